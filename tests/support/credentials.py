@@ -1,0 +1,74 @@
+"""Makes certificates and tokens for tests. It uses the program openssl, and none of muster's own code."""
+import hashlib
+import os
+import secrets
+import ssl
+import subprocess
+from pathlib import Path
+
+LOOPBACK = "DNS:localhost,IP:127.0.0.1,IP:::1"
+ALL_ROLES = ("read", "register:*", "operate")
+
+
+def replace(path, text):
+    """Writes a file so that no reader sees a part of it."""
+    Path(f"{path}.new").write_text(text, encoding="utf-8")
+    os.replace(f"{path}.new", path)
+
+
+class Authority:
+    """A certificate authority with its files in `folder`. `file` is its own certificate."""
+
+    def __init__(self, folder, name="authority"):
+        self.folder = Path(folder)
+        self.folder.mkdir(parents=True, exist_ok=True)
+        self.file, self.key = self._make(name, 90, "-addext", "keyUsage=critical,keyCertSign")
+
+    def issue(self, name, names=LOOPBACK, days=90):
+        """Returns the paths of a new certificate and of its key. `name` is its common name."""
+        return self._make(name, days, "-CA", self.file, "-CAkey", self.key, "-addext", f"subjectAltName={names}",
+                          "-addext", "basicConstraints=critical,CA:FALSE")
+
+    def context(self, certificate=None):
+        """For a client that trusts this authority. `certificate` is a result of issue()."""
+        context = ssl.create_default_context(cafile=self.file)
+        if certificate:
+            context.load_cert_chain(*certificate)
+        return context
+
+    def _make(self, name, days, *options):
+        certificate, key = str(self.folder / f"{name}.pem"), str(self.folder / f"{name}.key")
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", f"/CN={name}", "-days", str(days), "-out", certificate, "-keyout", key, *options],
+                       check=True, capture_output=True)
+        return certificate, key
+
+
+class Credentials:
+    """What a node with TLS and tokens needs. The token `admin` has all roles."""
+
+    def __init__(self, folder):
+        self.authority = Authority(folder)
+        self.certificate, self.key = self.authority.issue("node")
+        self.context = self.authority.context()
+        self.tokens_file = str(Path(folder, "tokens"))
+        self.lines = {}
+        self.admin = self.token("admin", *ALL_ROLES)
+
+    def options(self):
+        """The flags for musterd."""
+        return ["--tls-cert", self.certificate, "--tls-key", self.key, "--tokens-file", self.tokens_file]
+
+    def token(self, name, *roles):
+        """Adds a token to the file, and returns it."""
+        token = "muster_" + secrets.token_urlsafe(32)
+        self.lines[token] = " ".join([name, "sha256:" + hashlib.sha256(token.encode()).hexdigest(), *roles])
+        self.write()
+        return token
+
+    def revoke(self, token):
+        del self.lines[token]
+        self.write()
+
+    def write(self):
+        replace(self.tokens_file, "".join(line + "\n" for line in self.lines.values()))
