@@ -6,6 +6,7 @@ import shutil
 import statistics
 import subprocess
 import sys
+import urllib.request
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -13,6 +14,7 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 
 import cluster_delay
 import cluster_report as report
+import etcd
 import load
 import nodes as clusters
 import population as people
@@ -21,7 +23,6 @@ import surroundings
 from cluster_report import Figure
 
 SERVERS_CORE = 0
-SETTINGS = "[http]\nconnections = 20000\n"
 CHANGES = 200
 FEW_CHANGES = 5
 WATCHERS = 5_000
@@ -36,8 +37,7 @@ def arguments():
     parser = argparse.ArgumentParser(prog="tests/bench/run watch", description=__doc__)
     parser.add_argument("--quick", action="store_true", help="one short round, as a trial")
     parser.add_argument("--rounds", type=int, help="the rounds of each row (5; quick: 1)")
-    parser.add_argument("--rows", default="delay,spread,storm,memory",
-                        help="rows to measure, separated by commas: delay, spread, storm, memory")
+    parser.add_argument("--rows", default=",".join(ROWS), help="rows to measure, separated by commas: " + ", ".join(ROWS))
     parser.add_argument("--program", type=Path, help="the program watch_load")
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "bench", help="where the results go")
     options = parser.parse_args()
@@ -55,6 +55,12 @@ def changes(options, *words):
     """Returns the milliseconds until the median and the last watcher had each change."""
     run = subprocess.run(command(options, load.LOAD_CORE, *words), stdout=subprocess.PIPE, text=True, check=True)
     return [[float(word) / 1000 for word in line.split()] for line in run.stdout.splitlines()]
+
+
+def single_node(folder):
+    node = clusters.Node(folder, core=SERVERS_CORE)
+    node.set_peers([])
+    return node
 
 
 def percentile(values, share):
@@ -100,9 +106,7 @@ def spread(options, work, say):
     """One change to many watchers, beside a plain loop of writes to as many sockets. Heartbeats go on meanwhile."""
     lasts, loops, ratios, delays = [], [], [], []
     few, many = FEW_CHANGES, FEW_CHANGES + options.changes // 4
-    node = clusters.Node(work / "spread", core=SERVERS_CORE, more=SETTINGS)
-    node.set_peers([])
-    with node:
+    with single_node(work / "spread") as node:
         people.register_all(node.port, 0, INSTANCES)
         for turn in range(options.rounds):
             # The difference leaves out what the connections cost.
@@ -122,38 +126,86 @@ def spread(options, work, say):
             Figure("heartbeats while these changes go on, p99", "ms", delays, most=10)]
 
 
+def one_storm(options, folder, instances):
+    with single_node(folder) as node:
+        people.register_all(node.port, 0, INSTANCES)
+        heart = load.start_background("probe", node.port, INSTANCES, HEARTBEATS_PER_SECOND, options.storm_s + 2)
+        [(took, last)] = changes(options, "storm", node.port, IDLE_WATCHERS, options.storm_s, instances)
+        delays = json.loads(heart.communicate()[0])
+        return options.storm_s * 1e6 / took, last, delays["p99_ms"], node.resident_bytes() / 1e6
+
+
 def storm(options, work, say):
     """1,000 changes per second for 10,000 watchers, of which 1 % read nothing."""
-    node = clusters.Node(work / "storm", core=SERVERS_CORE, more=SETTINGS)
-    node.set_peers([])
-    with node:
+    figures = []
+    for instances in (1, 20):
+        say(f"    {instances} instances")
+        rates, lasts, delays, sizes = zip(*(one_storm(options, work / f"storm-{instances}-{turn}", instances)
+                                            for turn in range(options.rounds)))
+        title = f"storm for {IDLE_WATCHERS:,} watchers, service of {instances}"
+        figures += [Figure(f"{title}: changes", "1/s", rates),
+                    Figure(f"{title}: time until all that read have the last state", "ms", lasts),
+                    Figure(f"{title}: heartbeats, p99", "ms", delays, most=10),
+                    Figure(f"{title}: resident memory", "MB", sizes)]
+    return figures
+
+
+def restart(options, work, say):
+    """All watchers return at once after a restart of their node."""
+    times, delays = [], []
+    with single_node(work / "restart") as node:
         people.register_all(node.port, 0, INSTANCES)
-        clients = subprocess.Popen(command(options, load.LOAD_CORE, "storm", node.port, IDLE_WATCHERS, options.storm_s),
-                                   stdout=subprocess.PIPE, text=True)
-        heart = load.start_background("probe", node.port, INSTANCES, HEARTBEATS_PER_SECOND, options.storm_s)
-        delays = json.loads(heart.communicate()[0])
-        took, last = [float(word) / 1000 for word in clients.communicate()[0].split()]
-        memory_mb = node.resident_bytes() / 1e6
-    say(f"    {options.storm_s}k changes in {took / 1000:.1f} s, last state after {last:.0f} ms, heartbeats {delays}, {memory_mb:.0f} MB")
-    title = f"1,000 changes/s for {IDLE_WATCHERS:,} watchers, of which 1 % read nothing"
-    return [Figure(f"{title}: time until all others have the last state", "ms", [last]),
-            Figure(f"{title}: heartbeats, p99", "ms", [delays["p99_ms"]], most=10),
-            Figure(f"{title}: resident memory", "MB", [memory_mb])]
+        for turn in range(options.rounds):
+            with urllib.request.urlopen(f"http://127.0.0.1:{node.port}/v1/watch?service=watched") as stream:
+                cursor = next(line for line in stream if line.startswith(b"id: "))[4:].decode().strip()
+            changes(options, "storm", node.port, 0, 1, 20)  # the watchers miss the changes of 20 instances
+            node.stop()
+            node.start()
+            heart = load.start_background("probe", node.port, INSTANCES, HEARTBEATS_PER_SECOND, 2)
+            times += changes(options, "return", node.port, IDLE_WATCHERS, cursor)[0]
+            delays.append(json.loads(heart.communicate()[0])["p99_ms"])
+            say(f"    round {turn + 1}: {times[-1]:.0f} ms, heartbeats' p99 {delays[-1]} ms")
+    return [Figure(f"{IDLE_WATCHERS:,} watchers return after a restart: time until all are synced", "ms", times),
+            Figure("heartbeats meanwhile, p99", "ms", delays, most=10)]
 
 
-def memory(options, work, say):
+def kilobytes_per_watcher(options, server, *flags):
+    before = server.resident_bytes()
+    clients = subprocess.Popen(command(options, load.LOAD_CORE, "idle", server.port, IDLE_WATCHERS, *flags),
+                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    clients.stdout.readline()
+    each = (server.resident_bytes() - before) / IDLE_WATCHERS / 1024
+    clients.communicate()
+    return each
+
+
+def memory(options, work, _):
     """The memory of watchers that wait."""
-    node = clusters.Node(work / "memory", core=SERVERS_CORE, more=SETTINGS)
-    node.set_peers([])
-    with node:
-        before = node.resident_bytes()
-        clients = subprocess.Popen(command(options, load.LOAD_CORE, "idle", node.port, IDLE_WATCHERS), stdin=subprocess.PIPE,
-                                   stdout=subprocess.PIPE, text=True)
-        clients.stdout.readline()
-        each = (node.resident_bytes() - before) / IDLE_WATCHERS / 1024
-        clients.communicate()
-    say(f"    {each:.2f} KB")
-    return [Figure(f"memory of an idle watcher, of {IDLE_WATCHERS:,}", "KB", [each], most=3)]
+    with single_node(work / "memory") as node, etcd.cluster(1, SERVERS_CORE) as (member,):
+        return [Figure(f"memory of an idle watcher, of {IDLE_WATCHERS:,}", "KB", [kilobytes_per_watcher(options, node)], most=3),
+                Figure("the same with etcd", "KB", [kilobytes_per_watcher(options, member, "--etcd")])]
+
+
+def beside_etcd(options, work, say):
+    """Three nodes of each server, measured in turn."""
+    figures = []
+    with clusters.Cluster(work / "etcd", 3, cores=[SERVERS_CORE] * 3) as cluster, etcd.cluster(3, SERVERS_CORE) as members:
+        for what, share, words in (
+                ("write to event at another node, p99", 0.99,
+                 lambda nodes: ("delay", nodes[0].port, nodes[1].port, options.changes)),
+                (f"one change to {WATCHERS:,} watchers, the last one", 0.5,
+                 lambda nodes: ("spread", nodes[0].port, WATCHERS, options.changes // 10))):
+            say(f"    {what}")
+            ours, theirs = [], []
+            for _ in range(options.rounds):
+                ours.append(percentile([last for _, last in changes(options, *words(cluster.nodes))], share))
+                theirs.append(percentile([last for _, last in changes(options, *words(members), "--etcd")], share))
+            figures += [Figure(f"{what}: musterd", "ms", ours), Figure(f"{what}: etcd", "ms", theirs),
+                        Figure(f"{what}: etcd / musterd", "x", [b / a for a, b in zip(ours, theirs)])]
+    return figures
+
+
+ROWS = {"delay": delay, "spread": spread, "storm": storm, "restart": restart, "memory": memory, "etcd": beside_etcd}
 
 
 def main():
@@ -164,7 +216,7 @@ def main():
     say, figures = surroundings.Progress(), []
     for name in options.rows.split(","):
         say(f"row {name}")
-        figures += {"delay": delay, "spread": spread, "storm": storm, "memory": memory}[name](options, work, say)
+        figures += ROWS[name](options, work, say)
     document = {**surroundings.of_this_run(), "mode": f"{options.rounds} rounds"}
     text = report.text(document, figures)
     document["figures"] = report.as_json(figures)

@@ -6,8 +6,13 @@
 //   watch_load delay PORT OTHER CHANGES      changes an instance at the node PORT, and prints the microseconds until a
 //                                            watcher at the node OTHER had it
 //   watch_load idle PORT WATCHERS            watches until standard input ends
-//   watch_load storm PORT WATCHERS SECONDS   1,000 changes per second, while one in a hundred watchers reads nothing.
-//                                            Prints the microseconds from the last change until all others had it
+//   watch_load storm PORT WATCHERS SECONDS INSTANCES
+//                                            1,000 changes per second, while one in a hundred watchers reads nothing.
+//                                            Prints the microseconds that the changes took, and those from the last
+//                                            change until all other watchers had it
+//   watch_load return PORT WATCHERS CURSOR   all watchers connect at once. Prints the microseconds until all are synced
+//
+// With `--etcd` as the last argument, spread, delay and idle talk to etcd.
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -26,11 +31,22 @@
 #include <utility>
 #include <vector>
 
+#include "tests/bench/watchers/etcd_requests.hpp"
+
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds pause{50};  // between changes, so that each of them is the first after a quiet time
+
+constexpr std::size_t etcd_value_bytes = 700;  // makes its events about as long as those of musterd
+
+enum class Server { musterd, etcd };
+
+std::string watch_request(Server server, const std::string& cursor = {}) {
+  if (server == Server::etcd) return etcd::watch("watched");
+  return "GET /v1/watch?service=watched&alive_ms=60000&after=" + cursor + " HTTP/1.1\r\nHost: a\r\n\r\n";
+}
 
 void check(bool good, const char* what) {
   if (good) return;
@@ -63,10 +79,11 @@ int connect_to(int port) {
 class Watchers {
  public:
   /// One in `deaf` watchers reads nothing; none if it is 0.
-  Watchers(int port, std::size_t count, std::size_t deaf = 0) : epoll_(::epoll_create1(0)), seen_(count, 0) {
+  Watchers(int port, const std::string& request, std::size_t count, std::size_t deaf = 0)
+      : epoll_(::epoll_create1(0)), seen_(count, 0) {
     for (std::size_t i = 0; i < count; ++i) {
       const int socket = connect_to(port);
-      send_all(socket, "GET /v1/watch?service=watched&alive_ms=60000 HTTP/1.1\r\nHost: a\r\n\r\n");
+      send_all(socket, request);
       if (deaf != 0 && i % deaf == 0) continue;
       ++readers_;
       epoll_event event{};
@@ -82,12 +99,13 @@ class Watchers {
     }
   }
 
-  /// Returns when each watcher received something, in order.
+  /// Returns when each watcher received an event, in order.
   std::vector<Clock::time_point> times_of_next() {
     std::vector<Clock::time_point> times;
     ++round_;
     while (times.size() < readers_) {
-      const bool more = receive(10'000, [&](std::size_t watcher, std::string_view) {
+      const bool more = receive(10'000, [&](std::size_t watcher, std::string_view bytes) {
+        if (bytes.find("watched") == std::string_view::npos) return;
         if (std::exchange(seen_[watcher], round_) != round_) times.push_back(Clock::now());
       });
       check(more, "a watcher got nothing");
@@ -128,33 +146,42 @@ class Watchers {
 /// Changes one instance at each call.
 class Writer {
  public:
-  explicit Writer(int port) : socket_(connect_to(port)) {}
+  Writer(Server server, int port, std::size_t instances = 1)
+      : server_(server), socket_(connect_to(port)), instances_(instances) {}
 
   void change() {
+    if (server_ == Server::etcd)
+      return send_all(socket_, etcd::put(number_++, "watched", std::string(etcd_value_bytes, 'x')));
     const std::string body = R"({"address":"10.0.0.1","port":)" + std::to_string(++number_ % 60'000 + 1) + "}";
-    send_all(socket_, "PUT /v1/services/watched/instances/a HTTP/1.1\r\nHost: a\r\nContent-Length: " +
-                          std::to_string(body.size()) + "\r\n\r\n" + body);
+    send_all(socket_, "PUT /v1/services/watched/instances/" + std::to_string(number_ % instances_) +
+                          " HTTP/1.1\r\nHost: a\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body);
   }
-  void remove() { send_all(socket_, "DELETE /v1/services/watched/instances/a HTTP/1.1\r\nHost: a\r\n\r\n"); }
+  void remove() { send_all(socket_, "DELETE /v1/services/watched/instances/0 HTTP/1.1\r\nHost: a\r\n\r\n"); }
   void read_response() {
     char bytes[65536];
-    check(::read(socket_, bytes, sizeof bytes) > 0, "read");
+    ssize_t size = 0;
+    do {
+      size = ::read(socket_, bytes, sizeof bytes);
+      check(size > 0, "read");
+    } while (server_ == Server::etcd && !etcd::ends_response({bytes, static_cast<std::size_t>(size)}));
   }
 
  private:
+  Server server_;
   int socket_;
-  int number_ = 0;
+  std::size_t instances_;
+  std::size_t number_ = 0;
 };
 
 long long microseconds(Clock::duration time) {
   return std::chrono::duration_cast<std::chrono::microseconds>(time).count();
 }
 
-void measure(int port, int watched_port, std::size_t watchers, int changes) {
-  Writer writer(port);
+void measure(Server server, int port, int watched_port, std::size_t watchers, int changes) {
+  Writer writer(server, port);
   writer.change();
   writer.read_response();
-  Watchers all(watched_port, watchers);
+  Watchers all(watched_port, watch_request(server), watchers);
   all.settle(std::chrono::milliseconds(1000));
   for (int i = 0; i < changes; ++i) {
     std::this_thread::sleep_for(pause);
@@ -167,11 +194,11 @@ void measure(int port, int watched_port, std::size_t watchers, int changes) {
 }
 
 /// The last change removes the instance, since no earlier event has `null` in place of an instance.
-void storm(int port, std::size_t watchers, int seconds) {
-  Writer writer(port);
+void storm(int port, std::size_t watchers, int seconds, std::size_t instances) {
+  Writer writer(Server::musterd, port, instances);
   writer.change();
   writer.read_response();
-  Watchers all(port, watchers, /*deaf=*/100);
+  Watchers all(port, watch_request(Server::musterd), watchers, /*deaf=*/100);
   all.settle(std::chrono::milliseconds(1000));
   const auto began = Clock::now();
   for (int i = 0; i < seconds * 1000; ++i) {
@@ -186,6 +213,14 @@ void storm(int port, std::size_t watchers, int seconds) {
   std::printf("%lld %lld\n", microseconds(last - began), microseconds(Clock::now() - last));
 }
 
+void come_back(int port, std::size_t watchers, const std::string& cursor) {
+  const auto began = Clock::now();
+  Watchers all(port, watch_request(Server::musterd, cursor), watchers);
+  while (all.count("event: synced", 10'000) < all.readers()) {
+  }
+  std::printf("%lld\n", microseconds(Clock::now() - began));
+}
+
 void serve_loop(std::size_t size) {
   const int listener = ::socket(AF_INET, SOCK_STREAM, 0);
   sockaddr_in address = loopback(0);
@@ -196,7 +231,8 @@ void serve_loop(std::size_t size) {
   std::printf("%d\n", ntohs(address.sin_port));
   std::fflush(stdout);
   const int writer = ::accept(listener, nullptr, nullptr);  // the first connection is the one that writes
-  const std::string part(size, 'x');
+  std::string part = "watched";
+  part.resize(size, 'x');
   std::vector<int> watchers;
   char bytes[4096];
   const auto answer = [&] { send_all(writer, "HTTP/1.1 204 No Content\r\n\r\n"); };
@@ -233,17 +269,21 @@ int main(int count, char** arguments) {
   files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
   const std::string_view mode = count > 1 ? arguments[1] : "";
+  const Server server = std::string_view(arguments[count - 1]) == "--etcd" ? Server::etcd : Server::musterd;
+  if (server == Server::etcd) --count;
   const auto number = [&](int at) { return std::atoi(arguments[at]); };
   if (mode == "loop" && count == 3) {
     serve_loop(static_cast<std::size_t>(number(2)));
   } else if (mode == "spread" && count == 5) {
-    measure(number(2), number(2), static_cast<std::size_t>(number(3)), number(4));
+    measure(server, number(2), number(2), static_cast<std::size_t>(number(3)), number(4));
   } else if (mode == "delay" && count == 5) {
-    measure(number(2), number(3), 1, number(4));
-  } else if (mode == "storm" && count == 5) {
-    storm(number(2), static_cast<std::size_t>(number(3)), number(4));
+    measure(server, number(2), number(3), 1, number(4));
+  } else if (mode == "storm" && count == 6) {
+    storm(number(2), static_cast<std::size_t>(number(3)), number(4), static_cast<std::size_t>(number(5)));
+  } else if (mode == "return" && count == 5) {
+    come_back(number(2), static_cast<std::size_t>(number(3)), arguments[4]);
   } else if (mode == "idle" && count == 4) {
-    Watchers all(number(2), static_cast<std::size_t>(number(3)));
+    Watchers all(number(2), watch_request(server), static_cast<std::size_t>(number(3)));
     all.settle(std::chrono::milliseconds(1000));
     std::puts("ready");
     std::fflush(stdout);
