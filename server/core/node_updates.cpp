@@ -68,7 +68,7 @@ Update Node::Impl::update(const FollowedServices& services, std::uint64_t revisi
   return out;
 }
 
-/// Adds the live instances of a service, or of all services if the name is empty, that a reader may know in another
+/// Adds the instances of a service, or of all services if the name is empty, that a reader may know in another
 /// state.
 void Node::Impl::add_unknown(const std::string& service, const VersionVector& known, Update& update) const {
   const Catalog& catalog = records.catalog();
@@ -83,6 +83,11 @@ void Node::Impl::add_unknown(const std::string& service, const VersionVector& kn
   } else if (const ServiceViewPtr view = catalog.service_view(service)) {
     view->for_each(add_live);
   }
+  tombstones.for_each(service, [&](const EntryPtr& entry) {
+    // Without a tombstone, only an override has ended. The reader knows that the instance is gone.
+    if (entry->record.tombstone && is_news(entry->record, known))
+      update.changes.push_back({0, entry->record.tombstone->cause(), entry, LeaseState::ok, /*removed=*/true});
+  });
 }
 
 /// Whether a reader may have seen writes that were lost with their node. Nothing would replace them. Once a boot is
@@ -107,12 +112,6 @@ Update Node::Impl::update(const FollowedServices& services, const Position& posi
     else
       add_unknown(service, position.known, out);
   }
-  tombstones.for_each([&](const EntryPtr& entry) {
-    if (!entry->record.tombstone) return;  // Only an override has ended. The reader knows that the instance is gone.
-    if (!services.empty() && !contains(services, *entry->service)) return;
-    if (!contains(position.new_services, *entry->service) && is_news(entry->record, position.known))
-      out.changes.push_back({0, entry->record.tombstone->cause(), entry, LeaseState::ok, /*removed=*/true});
-  });
   return out;
 }
 

@@ -11,7 +11,12 @@ void Tombstones::keep(Slot& slot, Monotonic span) {
   drop(slot);
   slot.ended_ = time_.running();
   slots_.emplace(place_of(slot), &slot);
+  by_key_.insert(&slot);
   schedule(slot, span);
+}
+
+void Tombstones::drop(const Slot& slot) {
+  if (slots_.erase(place_of(slot)) > 0) by_key_.erase(&slot);
 }
 
 bool Tombstones::may_forget(Slot& slot, std::size_t peers) {
