@@ -40,16 +40,31 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
 void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   PortState& port = slot.port;
   if (registered) port = PortState{};
-  if (!caller || !settings_.crash_detection.enabled || !leases_.is_home(slot)) return;
+  if (!caller || !settings_.crash_detection.enabled) return;
   const bool again = caller->connection != 0 && port.connection == caller->connection;
   port.connection = caller->connection;
   port.keeps_connections = port.keeps_connections || again;
   port.followed = port.followed && again;
-  if (port.open_in != round_) return learn_port(slot, caller);
+  if (!leases_.is_home(slot)) {
+    if (!again || !has_moved_here(slot, *caller)) return;
+    leases_.become_home(slot);
+  }
+  if (port.open_in != round_) learn_port(slot, caller);
+  if (port.open_in != round_ && port.check == 0) return;
   if (port.followed || !port.keeps_connections || caller->connection == 0) return;
   auto& keys = followed_[caller->connection];
   port.followed = keys.size() < keys_per_connection;
   if (port.followed) keys.insert(slot.key());
+}
+
+/// Whether the instance itself has sent its last two renewals to this node. A balancer calls from another address, and
+/// may choose another node each time.
+bool CrashDetector::has_moved_here(const Slot& slot, const Caller& caller) const {
+  const Registration& registration = *slot.entry->record.registration;
+  const Monotonic interval = std::chrono::seconds(registration.lease.interval_s);
+  if (time_.monotonic() > slot.renewed_here + interval * 3 / 2) return false;
+  const auto target = target_of(*registration.payload);
+  return target && calls_from(caller, *target);
 }
 
 /// Connects to the port of an instance that is UP, to learn whether refusals will mean anything. `caller` is null if
@@ -61,9 +76,7 @@ void CrashDetector::learn_port(Slot& slot, const Caller* caller) {
   // Half of the allowance is for suspicions. If it is used up, the next renewal tries again.
   if (allowance_ < settings_.crash_detection.probes_per_second / 2.0 || checks_.size() >= checks_max) return;
   const auto target = target_of(*registration.payload);
-  if (target && caller)
-    port.own_address =
-        !caller->behind_proxy && model::parse_ip_address(caller->address) == model::parse_ip_address(target->address);
+  if (target && caller) port.own_address = calls_from(*caller, *target);
   if (target && may_connect(slot, *target))
     probe(check_of(slot, *target), Step::opening, 1, true);
   else
@@ -299,7 +312,7 @@ void CrashDetector::report_unreachable(Checks::iterator place, Slot& slot, std::
 void CrashDetector::evaluate_unreachable(Checks::iterator place, Slot& slot) {
   Check& check = place->second;
   if (check.here == ProbeResult::connected && successor_of(slot, check.target).empty()) {
-    leases_.reached(slot);
+    leases_.become_home(slot);
     slot.port.open_in = check.open_in;
   }
   wait(check);

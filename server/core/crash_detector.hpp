@@ -34,8 +34,8 @@ namespace muster::core {
 /// * **Recovery**: a renewal makes the instance reachable again, and so does a successful connection. If it renews
 ///   although its port is closed, it is not accused again until it registers again.
 ///
-/// Only the home node of an instance checks it. The second node is the same for all instances: the witness. Times are
-/// running time.
+/// Only the home node of an instance checks it. So a node becomes the home as soon as the instance keeps a connection
+/// to it. The second node is the same for all instances: the witness. Times are running time.
 class CrashDetector {
  public:
   /// The references must outlive this object. `settings` may change.
@@ -87,6 +87,7 @@ class CrashDetector {
   using Checks = std::map<std::uint64_t, Check>;
 
   Slot* slot_of(const Checks::value_type& item) const;
+  bool has_moved_here(const Slot& slot, const Caller& caller) const;
   void learn_port(Slot& slot, const Caller* caller);
   void learn_ports_again();
   void suspect(Slot& slot);

@@ -37,8 +37,9 @@ class Leases {
   void renew(Slot& slot);
   /// Makes the lease late before its time, because the instance may have crashed. Precondition: this node is the home.
   void suspect(Slot& slot);
-  /// Call it when the instance is reachable again, although it has not renewed. Precondition: this node is the home.
-  void reached(Slot& slot) { set_home(slot, settings_.origin); }
+  /// Writes that this node is the home. This also ends the finding that the instance is unreachable. If another node
+  /// was the home, call renew() afterwards.
+  void become_home(Slot& slot) { set_home(slot, settings_.origin); }
   /// Returns the time at which the next renewal is late. Precondition: the instance is live.
   Monotonic late_at(const Slot& slot) const;
   /// Returns the time at which the lease ends unless it is renewed. Precondition: the instance is live.

@@ -21,6 +21,10 @@ std::optional<ProbeTarget> target_of(const std::string& payload) {
   return ProbeTarget{model::to_string(*address), usable(view.port) ? view.port.number : view.secure_port.number};
 }
 
+bool calls_from(const Caller& caller, const ProbeTarget& target) {
+  return !caller.behind_proxy && model::parse_ip_address(caller.address) == model::parse_ip_address(target.address);
+}
+
 bool may_probe(const ProbeTarget& target, const Caller& caller, const CrashDetectionSettings& settings) {
   const auto address = model::parse_ip_address(target.address);
   if (!address) return false;
@@ -28,7 +32,7 @@ bool may_probe(const ProbeTarget& target, const Caller& caller, const CrashDetec
                   [&](const model::IpNetwork& network) { return network.contains(*address); }))
     return true;
   if (model::is_loopback(*address) && !settings.loopback) return false;
-  return !caller.behind_proxy && address == model::parse_ip_address(caller.address);
+  return calls_from(caller, target);
 }
 
 }  // namespace muster::core

@@ -45,6 +45,9 @@ struct CrashCounters {
 /// nothing if it has no port, or if its address is not an IP address.
 std::optional<ProbeTarget> target_of(const std::string& payload);
 
+/// Whether the caller has the address of the target.
+bool calls_from(const Caller& caller, const ProbeTarget& target);
+
 /// Whether this node may connect to the target on behalf of `caller`, who renews the instance. Anybody can register any
 /// address. So a node connects only to the address that the instance itself calls from, and to networks that the
 /// operator allows.

@@ -218,4 +218,40 @@ TEST_CASE("what a node knows about a port ends with a registration at another no
   CHECK(all.accusations() == 0);
 }
 
+TEST_CASE("a killed program is DOWN within a second, also if it renewed at another node than it registered") {
+  Programs all;
+  Program& program = *all.programs[0];
+  program.start();
+  program.close_connection();
+  program.move(2);
+  all.cluster.run_for(12s);
+  program.kill();
+  all.cluster.run_for(1s);
+  CHECK(all.all_show("0", Status::down));
+}
+
+TEST_CASE("a program that crashes again and again is DOWN once for each crash") {
+  Programs all;
+  for (std::size_t crashes = 1; crashes <= 5; ++crashes) {
+    all.programs[0]->start();
+    all.cluster.run_for(6s);
+    CHECK(all.all_show("0", Status::up));
+    all.programs[0]->kill();
+    all.cluster.run_for(1s);
+    CHECK(all.accusations() == crashes * all.cluster.size());
+  }
+}
+
+TEST_CASE("an instance that misses one heartbeat stays UP") {
+  Programs all;
+  all.programs[0]->start();
+  all.cluster.run_for(12s);
+  all.programs[0]->freeze();
+  for (int second = 0; second < 30; ++second) {
+    if (second == 5) all.programs[0]->thaw();
+    all.cluster.run_for(1s);
+    CHECK(all.all_show("0", Status::up));
+  }
+}
+
 }  // namespace muster::sim
