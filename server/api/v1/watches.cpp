@@ -18,6 +18,8 @@ namespace {
 
 /// How long to wait until this node has the writes that the client knows. They usually take milliseconds.
 constexpr core::Monotonic catch_up_max{1'000'000};
+/// Writes that have not arrived after this time were lost with their node, unless this node is isolated.
+constexpr core::Monotonic lost_after{10'000'000};
 constexpr core::Monotonic check_period{50'000};
 
 constexpr int alive_ms_min = 1'000;
@@ -65,6 +67,19 @@ std::optional<Problem> read_query(const Exchange& exchange, const model::Instanc
   return std::nullopt;
 }
 
+/// Responds with the problem. But a browser's EventSource stops for good after any status other than 200. So it gets a
+/// stream that ends at once, and connects again.
+void ask_to_return(const Exchange& exchange, const Problem& problem) {
+  if (exchange.request.header("Accept") != "text/event-stream" ||
+      !exchange.request.header("User-Agent").starts_with("Mozilla/"))
+    return exchange.respond(problem_response(problem));
+  Response response;
+  response.content_type = "text/event-stream";
+  response.add_header("Cache-Control", "no-store");
+  response.text = ": " + problem.detail + "\nretry: 1000\n\n";
+  exchange.respond(std::move(response));
+}
+
 }  // namespace
 
 WatchStream::WatchStream(Watches& all, WatchQuery query)
@@ -94,7 +109,9 @@ bool WatchStream::open(Responder& responder) {
 
 /// Whether this node may lack writes that the client knows.
 bool WatchStream::may_be_old() {
-  if (lacking_ && !all_.registry_.core().is_behind(*lacking_)) lacking_ = nullptr;
+  if (lacking_ &&
+      (all_.registry_.monotonic() > catch_up_until_ + lost_after || !all_.registry_.core().is_behind(*lacking_)))
+    lacking_ = nullptr;
   return all_.isolated_ || lacking_;
 }
 
@@ -185,10 +202,10 @@ Watches::Watches(Registry& registry, Background& background, const WatchSettings
 
 void Watches::open(const ExchangePtr& exchange) {
   WatchQuery query;
-  if (!registry_.ready()) return exchange->respond(problem_response(not_ready_problem()));
+  if (!registry_.ready()) return ask_to_return(*exchange, not_ready_problem());
   if (const auto problem = read_query(*exchange, limits_, settings_.services_max, query))
     return exchange->respond(problem_response(*problem));
-  if (refused(*exchange)) return;
+  if (is_full()) return ask_to_return(*exchange, too_many_watchers());
   WatchStream& stream = streams_.emplace_back(*this, std::move(query));
   stream.place_ = std::prev(streams_.end());
   if (!stream.open(*exchange->responder)) return streams_.pop_back();
@@ -196,14 +213,8 @@ void Watches::open(const ExchangePtr& exchange) {
 }
 
 void Watches::wait(const ExchangePtr& exchange, core::Monotonic time, LongPoll::Attempt attempt) {
-  if (refused(*exchange)) return;
+  if (is_full()) return exchange->respond(problem_response(too_many_watchers()));
   LongPoll::begin(schedule_, counts_.polls, *exchange, schedule_.now() + time, std::move(attempt));
-}
-
-bool Watches::refused(const Exchange& exchange) const {
-  if (counts_.streams + counts_.polls < settings_.watchers_max) return false;
-  exchange.respond(problem_response(too_many_watchers()));
-  return true;
 }
 
 void Watches::set_isolated(bool isolated) {

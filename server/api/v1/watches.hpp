@@ -99,8 +99,7 @@ class Watches {
  private:
   friend WatchStream;
 
-  /// Responds with an error if there are too many watchers.
-  bool refused(const Exchange& exchange) const;
+  bool is_full() const { return counts_.streams + counts_.polls >= settings_.watchers_max; }
 
   Registry& registry_;
   Background& background_;

@@ -151,6 +151,8 @@ TEST_CASE("a node that lacks what the watcher knows waits for a second, then say
   const std::string text = watcher.read();
   CHECK(events(text) == Texts{"service", "synced"});
   CHECK(data_of(text, 1)["isolated"] == true);
+  pass(fixture, seconds(16));  // the writes never arrive
+  CHECK(data_of(watcher.read())["isolated"] == false);
 }
 
 TEST_CASE("watchers learn when their node is cut off") {
@@ -312,6 +314,9 @@ TEST_CASE("the number of watchers and of their services is limited") {
   CHECK(refused.header("Retry-After").has_value());
   CHECK(json_of(refused)["limit"] == "v1.watchers");
   CHECK(fixture.get("/v1/services/a?wait_ms=1000").status == 503);
+  const Watcher browser(fixture, "/v1/watch", {{"Accept", "text/event-stream"}, {"User-Agent", "Mozilla/5.0"}});
+  CHECK(browser.answer().status == 200);
+  CHECK(browser.answer().body.ends_with("\nretry: 1000\n\n"));
   second.hang_up();
   Watcher third(fixture, "/v1/watch");
   CHECK(third.answer().status == 200);
