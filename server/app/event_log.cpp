@@ -51,6 +51,9 @@ void EventLog::add(const core::Change& change) {
   if (is_eviction(change.cause)) sum_up(evicted_, text_of(*change.entry));
   if (change.cause == core::Cause::conflict)
     sum_up(conflict_, text_of(*change.entry) + " other_host=" + config::quoted(change.by));
+  if (change.cause == core::Cause::unreachable && change.entry->record.unreachable)
+    sum_up(unreachable_,
+           text_of(*change.entry) + " reason=" + config::quoted(change.entry->record.unreachable->reason));
   if (log_->should_log(spdlog::level::debug))
     log_->debug("{} instance={} by={}", core::to_string(change.cause), text_of(*change.entry),
                 config::quoted(change.by));
@@ -58,7 +61,7 @@ void EventLog::add(const core::Change& change) {
 
 void EventLog::sum_up(std::string& example, std::string text) {
   if (!example.empty()) return;
-  const bool waits = !evicted_.empty() || !conflict_.empty();
+  const bool waits = !evicted_.empty() || !conflict_.empty() || !unreachable_.empty();
   example = std::move(text);
   if (waits) return;
   summary_.expires_after(summary_interval);
@@ -78,6 +81,9 @@ void EventLog::flush() {
         "several hosts register with the same id, and only the last one is listed: give each its own id. ids={} "
         "example={}; see GET /v1/events for all",
         fresh(core::Cause::conflict), conflict_);
+  if (!unreachable_.empty())
+    log_->info("unreachable instances={} example={}", fresh(core::Cause::unreachable), unreachable_);
+  unreachable_.clear();
   evicted_.clear();
   conflict_.clear();
   logged_ = counts_;

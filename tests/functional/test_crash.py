@@ -110,6 +110,7 @@ class Crash(unittest.TestCase):
         self.assertEqual((shown["reported_status"], shown["lease"]["state"]), ("UP", "late"))
         self.assertRegex(shown["unreachable"]["reason"], rf"^127.0.0.1:{program.port} refuses connections from \S+ and \S+$")
         self.assertEqual(read(self.cluster[1], "CRASH", "killed")["status"], "DOWN")
+        self.cluster[0].wait_for_log(r"unreachable instances=\d+ example=.* refuses connections")
         program.start()
         eventually(SOON_S, lambda: self.expect_status("killed", "UP"), "UP at all nodes")
         self.assertNotIn("unreachable", self.instance("killed", self.cluster[1]))
