@@ -21,6 +21,13 @@ struct Header {
   std::string_view value;  ///< without surrounding blanks
 };
 
+/// What the session and the APIs share about a connection. It lasts over all its requests.
+struct Connection {
+  /// Set by an API when a heartbeat has arrived. From then on, the connection does not wait behind those without
+  /// heartbeats.
+  bool renews = false;
+};
+
 /// One complete request. All views point into the session's buffers. They are valid as long as its Responder, also
 /// after Responder::wait().
 struct Request {
@@ -30,6 +37,7 @@ struct Request {
   std::span<const Header> headers;
   std::string_view body;  ///< as sent, perhaps compressed
   core::CallerPtr caller;
+  Connection* connection = nullptr;  ///< never null in a handler
 
   /// Returns the value of the first header with this name, in upper or lower case. Returns an empty string if there is
   /// none.

@@ -41,6 +41,7 @@ ExitCode check(const config::Loaded& loaded) {
 
 ExitCode serve(CommandLine command_line, config::Loaded loaded) {
   tune_allocator();
+  reserve_descriptors(loaded.settings.http.connections);
   Signals signals;
   Log log(loaded.settings.log.level);
   std::optional<Server> server;

@@ -1,5 +1,6 @@
 #include "server/app/process.hpp"
 
+#include <fcntl.h>
 #include <malloc.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -50,6 +51,11 @@ std::size_t raise_open_files() {
   const rlim_t before = limit.rlim_cur;
   limit.rlim_cur = limit.rlim_max;
   return limit_of(::setrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : before);
+}
+
+void reserve_descriptors(std::size_t count) {
+  const int last = ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, static_cast<int>(std::min(count, raise_open_files() - 1)));
+  if (last >= 0) ::close(last);
 }
 
 void tune_allocator() {

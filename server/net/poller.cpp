@@ -2,11 +2,16 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 
+#include <boost/asio/post.hpp>
 #include <boost/system/system_error.hpp>
 
 namespace muster::net {
 namespace {
+
+/// After this time, other work of the loop gets its turn.
+constexpr std::chrono::milliseconds turn_max{1};
 
 int make_set() {
   const int set = ::epoll_create1(EPOLL_CLOEXEC);
@@ -42,13 +47,15 @@ void Poller::await() {
                     const auto self = weak.lock();
                     if (error || !self) return;
                     self->deliver();
-                    if (self->set_.is_open()) self->await();  // Fires at once if more sockets are ready.
                   });
 }
 
 void Poller::deliver() {
-  next_ = 0;
-  end_ = std::max(0, ::epoll_wait(set_.native_handle(), events_.data(), events_per_turn, 0));
+  if (next_ == end_) {
+    next_ = 0;
+    end_ = std::max(0, ::epoll_wait(set_.native_handle(), events_.data(), events_per_turn, 0));
+  }
+  const auto until = std::chrono::steady_clock::now() + turn_max;
   while (next_ < end_) {
     const epoll_event& event = events_[next_++];
     if (!event.data.ptr) continue;
@@ -57,7 +64,13 @@ void Poller::deliver() {
         ->on_ready({.input = closed || (event.events & (EPOLLIN | EPOLLRDHUP)) != 0,
                     .ended = closed || (event.events & EPOLLRDHUP) != 0,
                     .broken = (event.events & EPOLLERR) != 0});
+    if (std::chrono::steady_clock::now() > until) break;
   }
+  if (!set_.is_open()) return;
+  if (next_ == end_) return await();  // Fires at once if more sockets are ready.
+  boost::asio::post(set_.get_executor(), [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->deliver();
+  });
 }
 
 }  // namespace muster::net

@@ -176,6 +176,7 @@ class RequestReader::Message {
 RequestReader::RequestReader(const Limits& limits, core::CallerPtr caller, std::size_t& buffered)
     : limits_(limits), buffered_(&buffered), message_(std::make_unique<Message>(*this)) {
   request_.caller = std::move(caller);
+  request_.connection = &connection_;
 }
 
 RequestReader::~RequestReader() {

@@ -113,6 +113,7 @@ class RequestReader {
   std::size_t body_begin_ = 0;     ///< from begin_
   std::size_t body_size_ = 0;      ///< chunks are moved together, so that the body is contiguous
   std::size_t body_received_ = 0;  ///< including chunk framing
+  api::Connection connection_;
   api::Request request_;
   Refusal refusal_;
   bool keep_alive_ = false;

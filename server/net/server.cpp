@@ -61,6 +61,7 @@ class Server::Impl final : public ServerContext, public Listener::Owner, public 
     port_ = listener->port();
     listener_ = std::move(listener);
     poller->start();
+    heartbeat_poller->start();
   }
 
   std::uint16_t port() const { return port_; }
@@ -265,6 +266,7 @@ void Server::Impl::finish_draining_if_empty() {
   if (!draining || !drained_ || !sessions_.empty()) return;
   drain_deadline_.cancel();
   poller->stop();
+  heartbeat_poller->stop();
   boost::asio::post(loop, std::exchange(drained_, nullptr));
 }
 
@@ -274,6 +276,7 @@ void Server::Impl::close() {
   if (listener_) listener_->close();
   for_each_session([](Session& session) { session.close(); });
   poller->stop();
+  heartbeat_poller->stop();
   tick_.cancel();
   drain_deadline_.cancel();
 }

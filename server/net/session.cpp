@@ -136,6 +136,7 @@ void Session::process() {
     }
     if (reader_.request().target == server_->upgrade_path) return upgrade();
     call_handler();
+    if (connection().renews && !preferred_ && is_open()) prefer();
     if (phase_ != Phase::idle) return;  // The response is not complete yet, or was the last one.
   }
   if (reader_.started()) process_later();
@@ -173,6 +174,11 @@ void Session::call_handler() {
   const SessionPtr self = take_back();
   if (phase_ == Phase::streaming) return close();
   if (phase_ != Phase::closed) fail(500, "the server failed to handle this request; see its log");
+}
+
+void Session::prefer() {
+  preferred_ = server_->heartbeat_poller->add(stream_->descriptor(), *this);
+  if (preferred_) server_->poller->remove(stream_->descriptor(), *this);
 }
 
 /// Transfers the connection to the Upgrades, or refuses and closes it.
@@ -288,7 +294,7 @@ std::unique_ptr<ByteStream> Session::leave() {
   enter(Phase::closed);
   writer_.clear();
   count_unsent(nullptr);
-  server_->poller->remove(stream_->descriptor(), *this);
+  (preferred_ ? server_->heartbeat_poller : server_->poller)->remove(stream_->descriptor(), *this);
   std::unique_ptr<ByteStream> stream = std::move(stream_);
   if (!response_due_) reader_.drop();
   reader_.stop_counting();  // the session may outlive the server if the handler has yet to respond

@@ -35,7 +35,8 @@ struct ServerContext {
         handler(request_handler),
         refuse(refuse_function),
         limits(initial),
-        poller(std::make_shared<Poller>(io)) {}
+        poller(std::make_shared<Poller>(io)),
+        heartbeat_poller(std::make_shared<Poller>(io)) {}
   virtual ~ServerContext() = default;
   ServerContext(const ServerContext&) = delete;
   ServerContext& operator=(const ServerContext&) = delete;
@@ -45,6 +46,9 @@ struct ServerContext {
   const api::Refuse refuse;
   Limits limits;
   std::shared_ptr<Poller> poller;
+  /// For connections with heartbeats. The pollers take turns, so a heartbeat does not wait for thousands of other
+  /// sockets.
+  std::shared_ptr<Poller> heartbeat_poller;
   Stats stats;
   UnsentBodies unsent;
   std::size_t request_bytes = 0;  ///< memory of all requests in progress
@@ -115,6 +119,7 @@ class Session final : public api::Responder,
   Share place() const { return share(1); }
   Share request_memory() const { return share(reader_.buffer_bytes()); }
 
+  api::Connection& connection() const { return *reader_.request().connection; }
   bool counted() const { return counted_; }
   const core::Caller& caller() const { return *reader_.request().caller; }
   /// Returns an id of the body that the client has yet to read: see ResponseWriter::body(). Returns null if there is
@@ -147,6 +152,7 @@ class Session final : public api::Responder,
   void process();
   void process_later();
   void call_handler();
+  void prefer();
   void upgrade();
   void expect_more();
   void send_continue();
@@ -184,6 +190,7 @@ class Session final : public api::Responder,
   api::LongRequest* long_request_ = nullptr;  ///< the handler's object, while a request waits or a stream is open
   Phase phase_ = Phase::idle;
   const bool counted_;
+  bool preferred_ = false;     ///< the socket is in the poller for heartbeats
   bool readable_ = false;      ///< there may be unread input
   bool ended_ = false;         ///< the client has closed its side: reading on will find the end
   bool response_due_ = false;  ///< the handler has yet to respond, or to finish the stream

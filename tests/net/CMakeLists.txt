@@ -20,6 +20,7 @@ add_executable(net_tests
   peer_messages_test.cpp
   peer_strangers_test.cpp
   peers_test.cpp
+  priority_test.cpp
   prober_test.cpp
   raw_peer.cpp
   request_reader_test.cpp

@@ -83,7 +83,9 @@ inline Answer send(api::Handler& api, const Call& call) {
   } keep;
   std::vector<api::Header> headers;
   for (const auto& [name, value] : call.headers) headers.push_back({name, value});
+  api::Connection connection;
   api::Request request;
+  request.connection = &connection;
   request.method = method_of(call.method);
   request.method_name = call.method;
   request.target = call.target;

@@ -128,6 +128,7 @@ void Writes::register_instance(const ExchangePtr& exchange) {
 }
 
 void Writes::renew(Exchange& exchange) {
+  exchange.request.connection->renews = true;
   std::optional<model::Incarnation> incarnation;
   if (const auto problem = read_incarnation(exchange.target.query, incarnation)) return refuse(exchange, *problem);
   core::Renew command{std::move(exchange.key), std::nullopt, core::Api::native, false, incarnation};

@@ -20,6 +20,7 @@ class Watcher final : public api::Responder, public api::ResponseStream {
     for (const auto& [name, value] : headers_) views_.push_back({name, value});
     request_.method = api::Method::get;
     request_.method_name = "GET";
+    request_.connection = &connection_;
     request_.target = target_;
     request_.headers = views_;
     request_.caller = std::make_shared<const core::Caller>();
@@ -96,6 +97,7 @@ class Watcher final : public api::Responder, public api::ResponseStream {
   const std::string target_;
   const Headers headers_;
   std::vector<api::Header> views_;
+  api::Connection connection_;
   api::Request request_;
   api::LongRequest* waiting_ = nullptr;
   Answer answer_;
