@@ -33,6 +33,7 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
       outbox_(outbox),
       records_(records),
       leases_(leases),
+      allowance_(settings.crash_detection.probes_per_second),
       refilled_(time.running()) {}
 
 // --- signals

@@ -72,7 +72,7 @@ Result Node::Impl::renew(const Renew& command) {
   }
   if (incarnation && *incarnation < slot->incarnation) return Result::ignored_as_late;
   if (api == Api::eureka && slot->entry->visible == Status::unknown) return Result::unknown_status;
-  if (const OtherHosts::Host* other = sender_of(*slot, command, hash_of_caller(records.by()))) {
+  if (const OtherHosts::Host* other = sender_of(*slot, command, hash_of_caller(caller))) {
     report_conflict(*slot, other->place);
     return slot->lease == LeaseState::ok ? Result::replaced : unknown();
   }

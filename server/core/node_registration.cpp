@@ -70,7 +70,7 @@ Outcome Node::Impl::execute(const Register& command) {
   Slot* known = records.find(command.key);
   const auto refused = refusal(command, known);
   if (known && known->live)
-    report_conflict(*known, note_registration(*known, command, hash_of_caller(records.by()), refused.has_value()));
+    report_conflict(*known, note_registration(*known, command, hash_of_caller(caller), refused.has_value()));
   if (refused) {
     if (*refused == Result::ignored_as_late) return answer(*refused, *known);
     Outcome out;
@@ -93,7 +93,7 @@ Outcome Node::Impl::execute(const Register& command) {
       note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
       if (command.dirty_ms) replicate_dirty(slot, dirty);
     }
-    slot.caller = hash_of_caller(records.by());
+    slot.caller = hash_of_caller(caller);
     slot.renewed_once = false;
     leases.renew(slot);
     crashes.renewed(slot, caller, /*registered=*/true);
@@ -168,7 +168,7 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
   times.registered_ms = times.renewed_ms = time.wall_ms();
   times.up_since_ms = was_live ? slot.entry->times.up_since_ms : 0;
   if (!was_live) revive(slot);
-  slot.caller = hash_of_caller(records.by());
+  slot.caller = hash_of_caller(caller);
   const auto payload_before = was_live ? slot.entry->record.registration->payload : nullptr;
   records.commit(slot, std::move(record), times, was_live ? Cause::changed : Cause::registered, Action::added);
   leases.update_scopes(slot, payload_before.get());

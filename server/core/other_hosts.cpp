@@ -28,8 +28,9 @@ void remember(Slot& slot, OtherHosts::Host host) {
 
 }  // namespace
 
-std::uint32_t hash_of_caller(const std::string& by) {
-  return by.empty() ? 0 : static_cast<std::uint32_t>(XXH3_64bits(by.data(), by.size())) | 1U;
+std::uint32_t hash_of_caller(const Caller* caller) {
+  if (!caller || caller->address.empty()) return 0;
+  return static_cast<std::uint32_t>(XXH3_64bits(caller->address.data(), caller->address.size())) | 1U;
 }
 
 std::string note_registration(Slot& slot, const Register& command, std::uint32_t caller, bool refused) {

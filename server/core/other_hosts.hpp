@@ -28,8 +28,8 @@ struct OtherHosts {
   std::string alive;        ///< `place` of a replaced host that is still alive; empty if there is none
 };
 
-/// Returns a hash of the address or identity of a caller, or 0 if it is unknown.
-std::uint32_t hash_of_caller(const std::string& by);
+/// Returns a hash of the address of a caller, or 0 if it is unknown. Its identity does not tell hosts apart.
+std::uint32_t hash_of_caller(const Caller* caller);
 
 /// Remembers the host that a registration replaces, or the sender of a registration that was refused. It may be the
 /// same host with a new address. But if the sender had been replaced before, there are two hosts; then this returns the
