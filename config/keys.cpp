@@ -71,13 +71,11 @@ const char* refuse_level(std::string_view text) {
 
 const char* refuse_peer(std::string_view text) {
   constexpr const char* rule = "must be a URL or HOST[:PORT], such as \"http://10.0.0.2:8761\"";
-  constexpr std::string_view http = "http://";
   const auto scheme_end = text.find("://");
   if (scheme_end != std::string_view::npos) {
     const std::string scheme = model::to_lower(text.substr(0, scheme_end + 3));
-    if (scheme == "https://") return "must begin with http://: nodes do not speak TLS to each other yet";
-    if (scheme != http) return rule;
-    text.remove_prefix(http.size());
+    if (scheme != "http://" && scheme != "https://") return rule;
+    text.remove_prefix(scheme.size());
   }
   const std::string host(text.substr(0, text.find('/')));
   const bool with_port = parse_endpoint(host).has_value();
@@ -140,6 +138,40 @@ constexpr Key table[] = {
                                        refuse_secret, Shown::no),
     key<&S::cluster, &Cluster::secret_file>("cluster.secret_file", no, {0, path_bytes},
                                             "A file whose first line is the secret.", refuse_control),
+
+    key<&S::tls, &Tls::certificate_file>(
+        "tls.certificate_file", no, {0, path_bytes},
+        "A PEM file with the certificate of this node, followed by those of intermediate authorities.", refuse_control),
+    key<&S::tls, &Tls::key_file>("tls.key_file", no, {0, path_bytes},
+                                 "A PEM file with the private key of the certificate.", refuse_control),
+    key<&S::tls, &Tls::client_ca_file>("tls.client_ca_file", no, {0, path_bytes},
+                                       "A PEM file with the authorities that sign the certificates of clients.",
+                                       refuse_control),
+    key<&S::tls, &Tls::require_client_certificate>("tls.require_client_certificate", yes, {},
+                                                   "Whether requests without a client certificate get 403."),
+    key<&S::tls, &Tls::allow_plain>("tls.allow_plain", yes, {}, "Whether the port serves plain HTTP beside TLS."),
+
+    key<&S::access, &Access::tokens_file>("access.tokens_file", no, {0, path_bytes},
+                                          "A file with the hashes and roles of all tokens.", refuse_control),
+    key<&S::access, &Access::anonymous_roles>("access.anonymous_roles", yes, {0, 64},
+                                              "The roles that every client has, also without a valid token."),
+    key<&S::access, &Access::failures_per_minute>("access.failures_per_minute", yes, {1, million},
+                                                  "Maximum number of refusals per minute for one address and reason."),
+
+    key<&S::rate_limits, &RateLimits::heartbeats_per_second>("rate_limits.heartbeats_per_second", yes, {0, million},
+                                                             "Maximum rate of heartbeats of one identity."),
+    key<&S::rate_limits, &RateLimits::writes_per_second>("rate_limits.writes_per_second", yes, {0, million},
+                                                         "Maximum rate of other writes of one identity."),
+    key<&S::rate_limits, &RateLimits::reads_per_second>("rate_limits.reads_per_second", yes, {0, million},
+                                                        "Maximum rate of reads and new streams of one identity."),
+    key<&S::rate_limits, &RateLimits::full_reads_per_second>("rate_limits.full_reads_per_second", yes, {0, million},
+                                                             "Maximum rate of `GET /eureka/apps` of one identity."),
+    key<&S::rate_limits, &RateLimits::without_tokens>(
+        "rate_limits.without_tokens", yes, {}, "Whether these limits also apply on a node without a tokens file."),
+
+    key<&S::audit, &Audit::file>(
+        "audit.file", no, {0, path_bytes},
+        "A file to which the node appends a line of JSON for each write, refusal and eviction.", refuse_control),
 
     key<&S::snapshot, &Snapshot::period>("snapshot.period_ms", no, {100, hour_ms},
                                          "How often the registry is written to the data directory."),

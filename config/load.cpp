@@ -126,6 +126,15 @@ class Loader {
     const Cluster& cluster = loaded_.settings.cluster;
     if (!cluster.secret.empty() && !cluster.secret_file.empty())
       problems_.push_back(pair("cluster.secret", "cluster.secret_file") + ": set only one of them");
+    const Tls& tls = loaded_.settings.tls;
+    if (tls.certificate_file.empty() != tls.key_file.empty())
+      problems_.push_back(pair("tls.certificate_file", "tls.key_file") + ": set both, or none");
+    if (!tls.client_ca_file.empty() && tls.certificate_file.empty())
+      problems_.push_back(pair("tls.client_ca_file", "tls.certificate_file") +
+                          ": client certificates need TLS; set both");
+    if (tls.require_client_certificate && tls.client_ca_file.empty())
+      problems_.push_back(pair("tls.require_client_certificate", "tls.client_ca_file") +
+                          ": name the authorities that sign the certificates");
     const model::InstanceLimits& instance = loaded_.settings.instance;
     if (instance.metadata_value_bytes > instance.metadata_bytes)
       problems_.push_back(pair("instance.metadata_value_bytes", "instance.metadata_bytes") +

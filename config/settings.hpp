@@ -21,6 +21,32 @@ struct Cluster {
   std::string secret_file;
 };
 
+struct Tls {
+  std::string certificate_file;
+  std::string key_file;
+  std::string client_ca_file;
+  bool require_client_certificate = false;
+  bool allow_plain = false;
+};
+
+struct Access {
+  std::string tokens_file;
+  std::vector<std::string> anonymous_roles;
+  unsigned failures_per_minute = 60;
+};
+
+struct RateLimits {
+  unsigned heartbeats_per_second = 0;
+  unsigned writes_per_second = 5'000;
+  unsigned reads_per_second = 10'000;
+  unsigned full_reads_per_second = 100;
+  bool without_tokens = false;
+};
+
+struct Audit {
+  std::string file;
+};
+
 struct Snapshot {
   std::chrono::milliseconds period{30'000};
 };
@@ -111,6 +137,10 @@ struct Settings {
   std::string data_dir;
   bool insecure = false;
   Cluster cluster;
+  Tls tls;
+  Access access;
+  RateLimits rate_limits;
+  Audit audit;
   Snapshot snapshot;
   Log log;
   Shutdown shutdown;

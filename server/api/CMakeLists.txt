@@ -1,8 +1,12 @@
 add_library(muster_api STATIC)
 target_link_libraries(muster_api
   PUBLIC muster_core
-  PRIVATE nlohmann_json::nlohmann_json ZLIB::ZLIB PkgConfig::deflate PkgConfig::xxhash)
+  PRIVATE nlohmann_json::nlohmann_json OpenSSL::Crypto ZLIB::ZLIB PkgConfig::deflate PkgConfig::xxhash)
 target_sources(muster_api PRIVATE
+  access/access.cpp
+  access/rate_limiter.cpp
+  access/roles.cpp
+  access/tokens.cpp
   apis.cpp
   browser_check.cpp
   client_address.cpp

@@ -2,14 +2,14 @@
 
 namespace muster::api {
 
-Apis::Apis(Registry& registry, Background& background, Settings settings, Sources sources)
-    : eureka_api_(registry, background, std::move(settings.eureka), std::move(sources.replicas)),
-      native_api_(registry, background, std::move(settings.native), std::move(sources.documents)),
-      operations_api_(std::move(sources.operations)),
+Apis::Apis(Registry& registry, Background& background, Access& access, Settings settings, Sources sources)
+    : eureka_api_(registry, background, access, std::move(settings.eureka), std::move(sources.replicas)),
+      native_api_(registry, background, access, std::move(settings.native), std::move(sources.documents)),
+      operations_api_(access, std::move(sources.operations)),
       filter_settings_(std::move(settings.filter)),
-      eureka_(eureka_api_, filter_settings_),
-      native_(native_api_, filter_settings_),
-      operations_(operations_api_, filter_settings_),
+      eureka_(eureka_api_, access, filter_settings_),
+      native_(native_api_, access, filter_settings_),
+      operations_(operations_api_, access, filter_settings_),
       router_(eureka_.counted, native_.counted, operations_.counted) {}
 
 void Apis::reconfigure(Settings settings) {

@@ -19,6 +19,8 @@ namespace muster::api {
 ///
 ///     Router -> CountedApi -> RequestFilter -> EurekaApi, NativeApi or OperationsApi
 ///
+/// Each API finds the route, and then asks `Access`.
+///
 /// Runs on the loop of the sessions, with one object per loop.
 class Apis {
  public:
@@ -35,8 +37,8 @@ class Apis {
     ops::Sources operations;
   };
 
-  /// `registry` and `background` must outlive this object.
-  Apis(Registry& registry, Background& background, Settings settings, Sources sources);
+  /// The references must outlive this object.
+  Apis(Registry& registry, Background& background, Access& access, Settings settings, Sources sources);
 
   /// Handles all requests.
   Handler& handler() { return router_; }
@@ -52,9 +54,10 @@ class Apis {
   std::vector<std::pair<std::string_view, CountedApi::Counts>> counts() const;
 
  private:
-  /// What stands between the router and one API. New steps, such as authentication, belong here.
+  /// What stands between the router and one API.
   struct Chain {
-    Chain(Handler& api, const FilterSettings& settings) : filter(api, settings), counted(filter) {}
+    Chain(Handler& api, Access& access, const FilterSettings& settings)
+        : filter(api, access, settings), counted(filter) {}
 
     RequestFilter filter;
     CountedApi counted;

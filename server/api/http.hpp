@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,11 +22,20 @@ struct Header {
   std::string_view value;  ///< without surrounding blanks
 };
 
+struct Login;
+
 /// What the session and the APIs share about a connection. It lasts over all its requests.
 struct Connection {
   /// Set by an API when a heartbeat has arrived. From then on, the connection does not wait behind those without
   /// heartbeats.
   bool renews = false;
+  /// Set by an API if the client is over a limit. The session delays the response to the current request, and clears
+  /// it.
+  bool throttled = false;
+  bool secure = false;  ///< it uses TLS
+  /// The names in the verified certificate of the client. None if the client sent no certificate.
+  std::optional<std::vector<std::string>> certificate_names;
+  std::shared_ptr<Login> login;  ///< what Access knows from the last request
 };
 
 /// One complete request. All views point into the session's buffers. They are valid as long as its Responder, also

@@ -11,7 +11,8 @@ constexpr std::size_t shown_bytes_max = 200;  // Responses repeat at most this m
 Response without_body(unsigned status) {
   Response response;
   response.status = status;
-  if (status == 503) response.add_header("Retry-After", "1");
+  if (status == 401) response.add_header("WWW-Authenticate", basic_challenge);
+  if (status == 429 || status == 503) response.add_header("Retry-After", "1");
   return response;
 }
 

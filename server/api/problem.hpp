@@ -20,6 +20,9 @@ struct Problem {
   std::string limit;    ///< the configuration key of the limit that was reached
 };
 
+/// The value of WWW-Authenticate in each 401. It makes a browser ask for the token, as a password.
+inline constexpr std::string_view basic_challenge = "Basic realm=\"muster\"";
+
 /// `application/problem+json`.
 Response problem_response(const Problem& problem);
 

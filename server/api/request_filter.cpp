@@ -21,12 +21,12 @@ bool may_matter(const Header& header) {
 
 void RequestFilter::handle(const Request& request, Responder& responder) {
   if (std::none_of(request.headers.begin(), request.headers.end(), may_matter)) return api_.handle(request, responder);
-  if (const auto problem = refuse_foreign_page(request, settings_.public_origins))
-    return responder.respond(problem_response(*problem));
-  core::CallerPtr client = client_of(request, settings_.trusted_proxies);
-  if (client == request.caller) return api_.handle(request, responder);
   Request of_client = request;
-  of_client.caller = std::move(client);
+  of_client.caller = client_of(request, settings_.trusted_proxies);
+  if (const auto problem = refuse_foreign_page(request, settings_.public_origins)) {
+    access_.note_refusal(of_client, RefusalReason::foreign_page, *problem);
+    return responder.respond(problem_response(*problem));
+  }
   api_.handle(of_client, responder);
 }
 

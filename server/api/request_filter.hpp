@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "proto/model/ip_address.hpp"
+#include "server/api/access/access.hpp"
 #include "server/api/http.hpp"
 
 namespace muster::api {
@@ -17,12 +18,14 @@ struct FilterSettings {
 /// a trusted proxy, replaces the caller by the client that the proxy names.
 class RequestFilter final : public Handler {
  public:
-  /// `api` and `settings` must outlive this object. The settings may change between requests.
-  RequestFilter(Handler& api, const FilterSettings& settings) : api_(api), settings_(settings) {}
+  /// The references must outlive this object. The settings may change between requests.
+  RequestFilter(Handler& api, Access& access, const FilterSettings& settings)
+      : api_(api), access_(access), settings_(settings) {}
   void handle(const Request& request, Responder& responder) override;
 
  private:
   Handler& api_;
+  Access& access_;
   const FilterSettings& settings_;
 };
 

@@ -11,18 +11,11 @@
 #include <string_view>
 #include <vector>
 
+#include "server/api/access/roles.hpp"
 #include "server/api/http.hpp"
 
 // Each API has one table of routes: path, method, role, handler. What a path responds to other methods follows from it.
 namespace muster::api {
-
-/// What a client must be allowed to do to use a route. Nothing checks this yet: there is no authentication.
-enum class Role : std::uint8_t {
-  open,       ///< needs no permission, so that health checks work without authentication
-  read,       ///< read anything
-  register_,  ///< what an instance does to itself: register, renew, cancel, report its status
-  operate,    ///< what operators do to the instances of others: drain, override, change metadata
-};
 
 /// A path such as "/v1/services/{service}". `{name}` matches one segment, and `{name...}` one or more. A path can have
 /// one `{name...}`.

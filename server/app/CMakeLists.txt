@@ -9,12 +9,17 @@ target_link_libraries(muster_app
   PUBLIC muster_net muster_store muster_config spdlog::spdlog
   PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11 prometheus-cpp::core)
 target_sources(muster_app PRIVATE
+  audit.cpp
+  audit_lines.cpp
   background.cpp
   cluster.cpp
   command_line.cpp
+  credential_files.cpp
+  credentials.cpp
   data_directory.cpp
   event_ring.cpp
   event_log.cpp
+  exposure.cpp
   listen_address.cpp
   log.cpp
   loop_watch.cpp
@@ -28,10 +33,12 @@ target_sources(muster_app PRIVATE
   registry_loop.cpp
   secret_file.cpp
   server.cpp
+  server_status.cpp
   settings_map.cpp
   signals.cpp
   snapshots.cpp
   start_inputs.cpp
+  token_command.cpp
   ${PROJECT_BINARY_DIR}/generated/server/app/version.cpp
 )
 

@@ -82,11 +82,11 @@ bool leads_to_ourselves_alone(const std::vector<net::PeerAddressStatus>& address
   });
 }
 
-api::eureka::Replicas replicas_of(const std::vector<net::PeerAddressStatus>& addresses) {
+api::eureka::Replicas replicas_of(const std::vector<net::PeerAddressStatus>& addresses, const std::string& scheme) {
   api::eureka::Replicas out;
   std::set<std::string> listed;
   const auto add = [&](const std::string& place, net::PeerState state) {
-    const std::string url = "http://" + place + "/eureka/";
+    const std::string url = scheme + "://" + place + "/eureka/";
     if (state == net::PeerState::ourselves || !listed.insert(url).second) return;
     out.registered.push_back(url);
     (state == net::PeerState::connected ? out.available : out.unavailable).push_back(url);

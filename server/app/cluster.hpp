@@ -49,7 +49,8 @@ bool leads_to_ourselves_alone(const std::vector<net::PeerAddressStatus>& address
 
 /// The replicas that Eureka's status page shows: each address of the list once, without this node. A name with several
 /// addresses becomes one replica per address.
-api::eureka::Replicas replicas_of(const std::vector<net::PeerAddressStatus>& addresses);
+api::eureka::Replicas replicas_of(const std::vector<net::PeerAddressStatus>& addresses,
+                                  const std::string& scheme = "http");
 
 /// Connects the core to the links with other nodes. Encodes outgoing messages, each once for all links, and decodes
 /// incoming ones. Reports when a write has been flushed to a peer's socket. Updates the list of peers when the
@@ -80,7 +81,9 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   bool linked() const { return !links_.empty(); }
   void drain(std::chrono::milliseconds deadline, std::function<void()> done);
 
-  api::eureka::Replicas replicas() const { return replicas_of(peers_.status().addresses); }
+  api::eureka::Replicas replicas(const std::string& scheme) const {
+    return replicas_of(peers_.status().addresses, scheme);
+  }
   const ClusterCounts& counts() const { return counts_; }
 
   // PeerTransport

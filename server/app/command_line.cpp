@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "server/app/token_command.hpp"
 #include "server/app/version.hpp"
 
 namespace muster::app {
@@ -27,7 +28,7 @@ constexpr const char* footer =
 struct Parsed {
   std::string config;
   bool check_config = false;
-  std::optional<std::string> listen, data_dir, log_level;
+  std::optional<std::string> listen, data_dir, log_level, tls_cert, tls_key, tokens_file;
   std::vector<std::string> peers;
   bool insecure = false;
 };
@@ -43,11 +44,32 @@ void define(CLI::App& app, Parsed& parsed) {
   app.add_option("--config", parsed.config, "Configuration file; also set by the variable MUSTER_CONFIG")
       ->type_name("FILE")
       ->envname("MUSTER_CONFIG");
+  app.add_option("--tls-cert", parsed.tls_cert, "Certificate for TLS, as PEM")->type_name("FILE");
+  app.add_option("--tls-key", parsed.tls_key, "Private key of the certificate, as PEM")->type_name("FILE");
+  app.add_option("--tokens-file", parsed.tokens_file, "Tokens and their roles; see `musterd token new --help`")
+      ->type_name("FILE");
   app.add_flag("--insecure", parsed.insecure,
                "Allow other addresses than loopback, although clients are not authenticated");
   app.add_flag("--check-config", parsed.check_config,
                "Check the configuration, print problems or the effective settings, and exit");
   app.add_option("--log-level", parsed.log_level, "trace, debug, info, warn or error")->type_name("LEVEL");
+}
+
+const CLI::App& define_token_new(CLI::App& app, NewToken& wanted) {
+  CLI::App& token = *app.add_subcommand("token", "Make tokens for clients")->require_subcommand(1);
+  token.footer(
+      "Example: musterd token new shop --role read --role 'register:shop-*' --file tokens\nTo revoke a token, remove "
+      "its line from the file.");
+  CLI::App& command = *token.add_subcommand("new", "Make a token, and print it and its line for the tokens file");
+  command.add_option("NAME", wanted.name, "Who uses the token; logs and events show this name")->required();
+  command.add_option("--role", wanted.roles, "read, operate or register:PATTERN; repeat it for each role")
+      ->type_name("ROLE")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->required();
+  command.add_option("--file", wanted.file, "Append the line to this file, and print only the token")
+      ->type_name("FILE");
+  return command;
 }
 
 CommandLine command_line_of(Parsed parsed) {
@@ -58,6 +80,9 @@ CommandLine command_line_of(Parsed parsed) {
   if (parsed.data_dir) out.flags.push_back({"data_dir", "--data-dir", *parsed.data_dir});
   if (parsed.log_level) out.flags.push_back({"log.level", "--log-level", *parsed.log_level});
   if (!parsed.peers.empty()) out.flags.push_back({"cluster.peers", "--peer", std::move(parsed.peers)});
+  if (parsed.tls_cert) out.flags.push_back({"tls.certificate_file", "--tls-cert", *parsed.tls_cert});
+  if (parsed.tls_key) out.flags.push_back({"tls.key_file", "--tls-key", *parsed.tls_key});
+  if (parsed.tokens_file) out.flags.push_back({"access.tokens_file", "--tokens-file", *parsed.tokens_file});
   if (parsed.insecure) out.flags.push_back({"insecure", "--insecure", true});
   return out;
 }
@@ -68,11 +93,14 @@ std::variant<CommandLine, ExitCode> parse_command_line(int argc, const char* con
   CLI::App app("musterd: a service registry for Eureka clients and plain HTTP");
   Parsed parsed;
   define(app, parsed);
+  NewToken wanted;
+  const CLI::App& token_new = define_token_new(app, wanted);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? exit_good : exit_refused;
   }
+  if (token_new.parsed()) return make_token(wanted);
   return command_line_of(std::move(parsed));
 }
 

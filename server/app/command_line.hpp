@@ -23,7 +23,8 @@ struct CommandLine {
   std::vector<config::Inputs::Flag> flags;
 };
 
-/// Parses the arguments. Prints the text for --help, --version and mistakes, and returns the exit code for them.
+/// Parses the arguments. Executes `token new`, prints the text for --help, --version and mistakes, and returns the exit
+/// code for them.
 std::variant<CommandLine, ExitCode> parse_command_line(int argc, const char* const* argv);
 
 /// Loads the configuration at the start and at SIGHUP. Flags override `environment` (in the format of `environ`), which

@@ -264,6 +264,28 @@ void add_cluster(Families& out, const MetricsSnapshot& now) {
             static_cast<double>(now.snapshots->written_ms) / 1000);
 }
 
+void add_security(Families& out, const MetricsSnapshot& now) {
+  out.begin("muster_access_refused_total", "Requests that were not allowed, by reason.", MetricType::Counter);
+  for (std::size_t i = 0; i < api::refusal_names.size(); ++i)
+    out.add({{"reason", api::refusal_names[i]}}, static_cast<double>(now.access.refused[i]));
+  out.begin("muster_access_throttled_total", "Requests above a rate limit, by kind.", MetricType::Counter);
+  for (std::size_t i = 0; i < api::traffic_names.size(); ++i)
+    out.add({{"kind", api::traffic_names[i]}}, static_cast<double>(now.access.throttled[i]));
+  out.counter("muster_access_anonymous_total", "Requests without a valid token that access.anonymous_roles allowed.",
+              now.access.anonymous);
+  out.begin("muster_file_error", "1 while the node cannot use this file; the log says why.", MetricType::Gauge);
+  out.add({{"file", "tokens"}}, now.tokens_file_wrong);
+  out.add({{"file", "tls"}}, now.tls_files_wrong);
+  out.add({{"file", "audit"}}, now.audit_file_fails);
+  out.counter("muster_audit_dropped_total", "Lines that are missing from the audit log.", now.audit_dropped);
+  if (!now.certificate_expiry) return;
+  out.gauge("muster_tls_certificate_expiry_seconds", "When the certificate in use expires, in seconds since 1970.",
+            now.certificate_expiry->time_since_epoch().count());
+  out.counter("muster_tls_handshakes_total", "Successful TLS handshakes.", now.net.tls_handshakes);
+  out.counter("muster_tls_failures_total", "TLS handshakes that either side refused.", now.net.tls_failures);
+  out.counter("muster_tls_plain_connections_total", "Connections that did not use TLS.", now.net.plain_connections);
+}
+
 void add_process(Families& out, const MetricsSnapshot& now) {
   out.gauge("muster_ready", "1 if /readyz responds 200.", now.ready ? 1 : 0);
   out.gauge("muster_loop_lag_seconds", "Longest delay of the event loop in about the last minute.",
@@ -288,6 +310,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_cluster(families, snapshot);
   add_http(families, snapshot);
   add_watches(families, snapshot.watches);
+  add_security(families, snapshot);
   add_process(families, snapshot);
   return families.text();
 }

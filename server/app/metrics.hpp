@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/api/access/access.hpp"
 #include "server/api/counted_api.hpp"
 #include "server/api/v1/watches.hpp"
 #include "server/app/cluster.hpp"
@@ -32,6 +33,12 @@ struct MetricsSnapshot {
   net::Stats net;
   std::vector<std::pair<std::string_view, api::CountedApi::Counts>> apis;
   api::v1::WatchCounts watches;
+  api::AccessCounts access;
+  std::optional<std::chrono::sys_seconds> certificate_expiry;  ///< none without TLS
+  bool tokens_file_wrong = false;
+  bool tls_files_wrong = false;
+  bool audit_file_fails = false;
+  std::uint64_t audit_dropped = 0;
   ProcessFigures process;
   std::chrono::microseconds loop_lag{0};
   std::size_t background_jobs = 0;

@@ -51,6 +51,7 @@ std::string node_document(const NodeFacts& facts, const config::Loaded& configur
   out["started"] = utc(facts.started_ms);
   out["address"] = facts.address;
   out["port"] = facts.port;
+  out["warnings"] = facts.warnings;
   out["config"] = configuration_of(configuration);
   return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }

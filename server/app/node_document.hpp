@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "config/load.hpp"
 #include "proto/model/version.hpp"
@@ -18,6 +19,7 @@ struct NodeFacts {
   std::string node_address;  ///< the address by which other nodes know this one, or its id if they know no address
   std::string address;       ///< the address on which it listens
   std::uint16_t port = 0;
+  std::vector<std::string> warnings;
 };
 
 /// Returns the body of GET /v1/node: the identity of this node, and each setting with its value, its source, and

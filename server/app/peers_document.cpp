@@ -121,7 +121,7 @@ std::string peers_document(const ClusterFacts& facts) {
   out["isolated"] = facts.isolated;
   Json nodes = Json::array();
   for (const net::PeerLinkStatus& link : facts.links.links)
-    if (!link.address.empty()) nodes.push_back("http://" + link.address);
+    if (!link.address.empty()) nodes.push_back(facts.scheme + "://" + link.address);
   out["nodes"] = std::move(nodes);
   Json addresses = Json::array();
   for (const net::PeerAddressStatus& address : facts.links.addresses) addresses.push_back(address_of(address));

@@ -21,6 +21,7 @@ struct ClusterFacts {
   bool isolated = false;  ///< whether less than half of the other nodes are reachable
   std::vector<core::PeerView> peers;
   net::PeersStatus links;
+  std::string scheme = "http";  ///< of the URLs for clients
 };
 
 /// Returns the body of GET /v1/peers. It contains the listed addresses with their states, the discovered addresses, and

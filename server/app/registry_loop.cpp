@@ -37,6 +37,11 @@ void RegistryLoop::execute(core::CallerPtr caller, core::Command command, bool c
                            std::function<void(core::Outcome)> done) {
   const core::RequestId id = ++last_id_;
   const core::Now now = Clock::now();
+  if (audit_ && caller && is_audited(command))
+    done = [this, caller, command, now, next = std::move(done)](core::Outcome outcome) {
+      audit_->add(command, *caller, outcome.result, now.wall_ms);
+      next(std::move(outcome));
+    };
   const bool waits = transport_ != nullptr && waits_for_a_peer(command);
   core::Effects effects = node_.handle(core::Request{id, std::move(caller), std::move(command), confirm}, now);
   const bool wrote = waits && has_a_write(effects.messages);
@@ -76,7 +81,10 @@ void RegistryLoop::complete(core::Reply reply) {
 }
 
 void RegistryLoop::apply(core::Effects& effects, core::WallMs at_ms) {
-  for (const core::Change& change : effects.changes) events_.add(change);
+  for (const core::Change& change : effects.changes) {
+    events_.add(change);
+    if (audit_) audit_->add(change);
+  }
   if (follower_ && !effects.changes.empty()) follower_->on_changes(effects.changes);
   for (const core::PreservationChange& preservation : effects.preservations) events_.add(preservation, at_ms);
   for (const core::NodeChange& node : effects.nodes) events_.add(node);

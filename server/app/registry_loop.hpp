@@ -9,6 +9,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "server/api/registry.hpp"
+#include "server/app/audit.hpp"
 #include "server/app/event_log.hpp"
 #include "server/core/node.hpp"
 
@@ -40,6 +41,8 @@ class RegistryLoop final : public api::Registry {
   /// Sends the core's messages to `transport` from now on. `transport` must outlive this object, or be replaced by null
   /// before.
   void set_transport(PeerTransport* transport) { transport_ = transport; }
+  /// Reports commands and changes to `audit` from now on. It must outlive this object.
+  void set_audit(Audit& audit) { audit_ = &audit; }
   /// Sets the function that connects to instances. It must later pass a core::Probed to notify().
   void on_probe(std::function<void(const core::Probe&)> probe) { probe_ = std::move(probe); }
   /// Sets the function to call when the state of the node has changed.
@@ -95,6 +98,7 @@ class RegistryLoop final : public api::Registry {
   boost::asio::io_context& loop_;
   core::Node node_;
   EventLog& events_;
+  Audit* audit_ = nullptr;
   PeerTransport* transport_ = nullptr;
   std::function<void(const core::Probe&)> probe_;
   std::function<void(core::NodeState)> state_changed_;

@@ -14,8 +14,8 @@
 #include "config/reload.hpp"
 #include "server/api/problem.hpp"
 #include "server/app/clock.hpp"
+#include "server/app/exposure.hpp"
 #include "server/app/metrics.hpp"
-#include "server/app/node_document.hpp"
 #include "server/app/process.hpp"
 #include "server/app/settings_map.hpp"
 #include "server/app/version.hpp"
@@ -27,9 +27,6 @@ namespace {
 /// File descriptors for other uses than connections: standard streams, the loop, the listener, the data directory, and
 /// files that are read occasionally.
 constexpr std::size_t open_files_reserved = 64;
-/// If there are more services, a background thread writes the text of /metrics, because sorting them by size takes
-/// long.
-constexpr std::size_t services_on_loop_max = 1000;
 
 /// How long this node may take to send the last messages to its peers, after the clients are drained.
 constexpr std::chrono::milliseconds farewell_deadline{1'000};
@@ -91,14 +88,19 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
                 }),
       prober_(loop_),
       background_(loop_, log_, configuration_.settings.http.long_responses),
-      apis_(registry_, background_, api_settings(configuration_.settings), api_sources()),
+      access_(access_settings(configuration_.settings), access_sources()),
+      apis_(registry_, background_, access_, api_settings(configuration_.settings), api_sources()),
       net_(loop_, apis_.handler(), api::refusal, limits_within_open_files(),
            [this](const std::string& unusual) { log_->warn("{}", unusual); }),
+      credentials_(loop_, log_, configuration_.settings, inputs_.credentials, [this] { apply_credentials(); }),
       watch_(loop_),
       memory_(
           loop_, [this] { return registry_.gauges(); }, [this] { return apis_.drop_idle(); }) {
   saved_.reset();
   detect_crashes();
+  apply_credentials();
+  if (const std::string& file = configuration_.settings.audit.file; !file.empty())
+    registry_.set_audit(audit_.emplace(loop_, log_, file, origin_.node));
 }
 
 Server::~Server() {
@@ -110,6 +112,7 @@ ExitCode Server::run() {
   log_->info("starting version={} node={} boot={} data_dir={} config={}", version(), model::node_name(origin_.node),
              origin_.boot, config::quoted(configuration_.settings.data_dir), config::quoted(command_line_.config_path));
   start_listening();
+  log_exposure();
   state_ = State::serving;
   join_cluster();
   signals_.set_deadline(time_to_end(configuration_.settings));
@@ -134,7 +137,8 @@ void Server::start_listening() {
   log_->info("listening address={} port={} start_ms={:.1f}", inputs_.listen.address, net_.port(), took.count());
   const std::string here =
       is_every_address(inputs_.listen.address) ? "127.0.0.1" : net::host_in_url(inputs_.listen.address);
-  log_->info("try: curl -X PUT http://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'", here, net_.port());
+  log_->info("try: curl {}-X PUT {}://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'",
+             credentials_.state().tokens.value ? "-u :$TOKEN " : "", scheme(), here, net_.port());
 }
 
 void Server::join_cluster() {
@@ -159,6 +163,7 @@ void Server::join_cluster() {
   identity.origin = origin_;
   identity.cluster = settings.cluster.id;
   identity.secret = inputs_.secret;
+  identity.tls = credentials_.state().tls.value != nullptr;
   identity.version = version();
   identity.address = own_address().empty() ? ":" + std::to_string(net_.port()) : own_address();
   cluster_.emplace(loop_, std::move(identity), data_directory_.has_value(), registry_, log_);
@@ -181,6 +186,31 @@ void Server::detect_crashes() {
   });
 }
 
+api::Access::Sources Server::access_sources() {
+  return {.now = [] { return Clock::monotonic(); },
+          .refused =
+              [this](const api::Request& request, api::RefusalReason reason, const api::Problem& problem) {
+                if (audit_) audit_->add(request, reason, problem);
+              },
+          .warn = [this](const std::string& line) { log_->warn("{}", line); }};
+}
+
+void Server::apply_credentials() {
+  net_.set_tls(credentials_.state().tls.value);
+  access_.set_tokens(credentials_.state().tokens.value);
+  net_.check_watchers([this](api::Connection& connection) { return access_.may_still_read(connection); });
+}
+
+void Server::log_exposure() {
+  for (const std::string& warning : exposure_warnings(configuration_.settings, inputs_.listen.loopback))
+    log_->warn("{}", warning);
+}
+
+/// The scheme that works at all nodes. While plain HTTP is allowed, some may have no certificate yet.
+std::string Server::scheme() const {
+  return credentials_.state().tls.value && !configuration_.settings.tls.allow_plain ? "https" : "http";
+}
+
 core::Settings Server::core_settings_now() const {
   core::Settings out = core_settings(configuration_.settings, origin_);
   out.crash_detection.loopback = inputs_.listen.loopback;
@@ -196,7 +226,7 @@ core::Settings Server::core_settings_at_start(const SavedState& saved) const {
 }
 
 api::Apis::Sources Server::api_sources() {
-  return {.replicas = [this] { return cluster_ ? cluster_->replicas() : api::eureka::Replicas{}; },
+  return {.replicas = [this] { return cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{}; },
           .documents = {.node = [this] { return node_document_now(); },
                         .peers = [this] { return peers_document(cluster_facts()); },
                         .diff = [this] { return diff_document(cluster_facts()); },
@@ -209,6 +239,7 @@ api::Apis::Sources Server::api_sources() {
 ClusterFacts Server::cluster_facts() {
   ClusterFacts out;
   out.self = origin_;
+  out.scheme = scheme();
   out.address = registry_.address_of(origin_.node);
   out.now_ms = Clock::wall_ms();
   out.cluster = configuration_.settings.cluster.id;
@@ -258,13 +289,18 @@ void Server::finish() {
 
 void Server::on_reload() {
   if (state_ == State::draining) return log_->info("reload ignored: the node is stopping");
+  credentials_.reload();
   auto read = load_configuration(command_line_, ::environ);
   if (const auto* problems = std::get_if<config::Problems>(&read)) {
     for (const std::string& problem : *problems) log_->error("reload refused, nothing changed: {}", problem);
     return;
   }
   config::Reloaded reloaded = config::reload(configuration_, std::get<config::Loaded>(read));
+  if (const std::string problem = exposure_problem(reloaded.effective.settings, inputs_.listen.loopback);
+      !problem.empty())
+    return log_->error("reload refused, nothing changed: {}", problem);
   configuration_ = std::move(reloaded.effective);
+  log_exposure();
   apply(configuration_.settings);
   cluster_->configure(configuration_.settings.cluster);
   for (const config::Change& change : reloaded.applied)
@@ -281,6 +317,8 @@ void Server::apply(const config::Settings& settings) {
   signals_.set_deadline(time_to_end(settings));
   events_.set_events_max(settings.limits.events);
   reconfigure_registry();
+  access_.reconfigure(access_settings(settings));
+  apply_credentials();
   apis_.reconfigure(api_settings(settings));
   net_.set_limits(limits_within_open_files());
   background_.set_jobs_max(settings.http.long_responses);
@@ -310,71 +348,6 @@ net::Limits Server::limits_within_open_files() const {
   }
   limits.refused_kept = std::min(limits.refused_kept, available - limits.connections);
   return limits;
-}
-
-const char* Server::state_name() const {
-  switch (state_) {
-    case State::starting:
-      return "STARTING";
-    case State::serving:
-      return core::to_string(registry_.state()).data();
-    case State::draining:
-      return "DRAINING";
-  }
-  return "";
-}
-
-std::string Server::not_ready_reason() const {
-  const std::string state = std::string("the node is ") + state_name();
-  if (state_ != State::serving || !cluster_) return state;
-  if (registry_.state() == core::NodeState::warming)
-    return state + ": it found no instances, and gives clients 30 s to register again";
-  if (cluster_->linked()) return state + ": it receives the registry of the other nodes";
-  if (cluster_->refused().empty()) return state + ": it has not reached another node yet";
-  return state + ": it and the other nodes refuse each other. " + cluster_->refused() + ". See GET /v1/peers";
-}
-
-std::string Server::node_document_now() const {
-  NodeFacts facts;
-  facts.origin = origin_;
-  facts.state = state_name();
-  facts.clustered = cluster_ && !cluster_->alone();
-  facts.started_ms = started_ms_;
-  facts.node_address = registry_.address_of(origin_.node);
-  facts.address = inputs_.listen.address;
-  facts.port = net_.port();
-  return node_document(facts, configuration_);
-}
-
-MetricsSnapshot Server::metrics_now() {
-  MetricsSnapshot now;
-  now.counters = registry_.counters();
-  now.gauges = registry_.gauges();
-  now.changes = events_.counts();
-  now.services = registry_.services_now();
-  now.self_preservation = registry_.self_preservation_now();
-  now.net = net_.stats();
-  now.apis = apis_.counts();
-  now.watches = apis_.watches();
-  now.process = process_figures();
-  now.loop_lag = watch_.lag();
-  now.background_jobs = background_.jobs();
-  now.cluster = cluster_facts();
-  if (cluster_) now.cluster_counts = cluster_->counts();
-  if (snapshots_) now.snapshots = snapshots_->figures();
-  now.ready = ready();
-  now.started_ms = started_ms_;
-  now.services_max = configuration_.settings.metrics.services;
-  return now;
-}
-
-void Server::send_metrics(std::function<void(std::string)> done) {
-  auto now = std::make_shared<const MetricsSnapshot>(metrics_now());
-  if (now->services->size > services_on_loop_max) {
-    auto text = std::make_shared<std::string>();
-    if (background_.run([now, text] { *text = metrics_text(*now); }, [text, done] { done(std::move(*text)); })) return;
-  }
-  done(metrics_text(*now));  // If the background is full, write them here: a busy node must still show its metrics.
 }
 
 }  // namespace muster::app

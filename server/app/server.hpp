@@ -49,6 +49,10 @@ class Server {
   core::Settings core_settings_now() const;
   core::Settings core_settings_at_start(const SavedState& saved) const;
   void detect_crashes();
+  api::Access::Sources access_sources();
+  void apply_credentials();
+  void log_exposure();
+  std::string scheme() const;
   api::Apis::Sources api_sources();
   ClusterFacts cluster_facts();
   std::string events_document(const api::v1::EventQuery& query) const;
@@ -79,12 +83,15 @@ class Server {
   std::optional<DataDirectory> data_directory_;
   const model::Origin origin_;
   EventLog events_;
+  std::optional<Audit> audit_;
   std::optional<SavedState> saved_;  ///< the state read from disk, until the registry has loaded it
   RegistryLoop registry_;
   net::Prober prober_;
   Background background_;
+  api::Access access_;
   api::Apis apis_;
   net::Server net_;
+  Credentials credentials_;
   LoopWatch watch_;
   MemoryKeeper memory_;
   std::optional<Snapshots> snapshots_;

@@ -61,6 +61,7 @@ net::Limits net_limits(const config::Settings& settings) {
   out.idle_timeout = settings.http.idle_timeout;
   out.write_timeout = settings.http.write_timeout;
   out.stream_timeout = settings.http.stream_timeout;
+  out.plain_beside_tls = settings.tls.allow_plain;
   return out;
 }
 
@@ -91,6 +92,18 @@ api::v1::Settings v1_settings(const config::Settings& settings) {
   out.reason_bytes_max = settings.v1.reason_bytes;
   out.watch.watchers_max = settings.v1.watchers;
   out.watch.services_max = settings.v1.watched_services;
+  return out;
+}
+
+api::AccessSettings access_settings(const config::Settings& settings) {
+  api::AccessSettings out;
+  for (const std::string& role : settings.access.anonymous_roles) out.anonymous.add(role);
+  out.require_certificate = settings.tls.require_client_certificate;
+  out.failures_per_minute = settings.access.failures_per_minute;
+  const config::RateLimits& rates = settings.rate_limits;
+  out.per_second = {rates.heartbeats_per_second, rates.writes_per_second, rates.reads_per_second,
+                    rates.full_reads_per_second};
+  out.limit_without_tokens = rates.without_tokens;
   return out;
 }
 

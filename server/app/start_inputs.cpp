@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "server/app/audit.hpp"
+#include "server/app/exposure.hpp"
 #include "server/app/peers_file_watch.hpp"
 #include "server/app/secret_file.hpp"
 
@@ -17,12 +19,8 @@ ListenAddress listen_address_of(const config::Settings& settings) {
   auto resolved = resolve_listen(settings.listen);
   if (const auto* problem = std::get_if<std::string>(&resolved)) throw StartRefused(*problem);
   auto listen = std::get<ListenAddress>(std::move(resolved));
-  if (!listen.loopback && !settings.insecure)
-    throw StartRefused(
-        "listen: " + settings.listen +
-        " can be reached from other machines, and there is no authentication yet: every client that reaches it can "
-        "register and cancel any instance. Listen on 127.0.0.1, or allow it with --insecure if the network is "
-        "protected");
+  if (const std::string problem = exposure_problem(settings, listen.loopback); !problem.empty())
+    throw StartRefused(problem);
   return listen;
 }
 
@@ -56,6 +54,10 @@ StartInputs read_start_inputs(const config::Settings& settings) {
   out.listen = listen_address_of(settings);
   out.secret = secret_of(settings.cluster);
   check_peers_file(settings.cluster.peers_file);
+  out.credentials = Credentials::read(settings);
+  const std::string audit = settings.audit.file.empty() ? "" : Audit::problem_of(settings.audit.file);
+  for (const std::string& problem : {out.credentials.tokens.problem, out.credentials.tls.problem, audit})
+    if (!problem.empty()) throw StartRefused(problem);
   return out;
 }
 

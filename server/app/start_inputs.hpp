@@ -4,6 +4,7 @@
 #include <string>
 
 #include "config/settings.hpp"
+#include "server/app/credentials.hpp"
 #include "server/app/listen_address.hpp"
 
 namespace muster::app {
@@ -18,11 +19,12 @@ class StartRefused : public std::runtime_error {
 struct StartInputs {
   ListenAddress listen;
   std::string secret;  ///< the secret of the cluster; empty if there is none
+  Credentials::State credentials;
 };
 
-/// Resolves `listen`, and reads the files that `cluster` names. Throws StartRefused if a file cannot be read, or if the
-/// address is not loopback and `insecure` is not set. `--check-config` calls this as well, so it finds these mistakes.
-/// May block on the resolver or the disk.
+/// Resolves `listen`, and reads the files that the settings name. Throws StartRefused if a file cannot be read, or if
+/// the settings are unsafe. `--check-config` calls this as well, so it finds these mistakes. May block on the resolver
+/// or the disk.
 StartInputs read_start_inputs(const config::Settings& settings);
 
 }  // namespace muster::app

@@ -26,7 +26,11 @@ add_library(muster_net STATIC
   server.cpp
   session.cpp
   session_output.cpp
+  session_tls.cpp
+  throttle.cpp
+  tls_context.cpp
+  tls_stream.cpp
   upgrade.cpp
 )
-target_link_libraries(muster_net PUBLIC muster_api Threads::Threads PRIVATE OpenSSL::Crypto)
+target_link_libraries(muster_net PUBLIC muster_api Threads::Threads PRIVATE OpenSSL::SSL)
 set_target_properties(muster_net PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <utility>
 
 namespace muster::net {
 namespace {
@@ -18,7 +17,7 @@ bool would_wait(int error) {
 }  // namespace
 
 TcpStream::~TcpStream() {
-  if (descriptor_ >= 0) ::close(descriptor_);
+  ::close(descriptor_);
 }
 
 ByteStream::Input TcpStream::read(std::span<char> room) {
@@ -58,10 +57,6 @@ void TcpStream::shut_down() {
 void TcpStream::reset_on_close() {
   const ::linger at_once{.l_onoff = 1, .l_linger = 0};
   static_cast<void>(::setsockopt(descriptor_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once));
-}
-
-int TcpStream::release() {
-  return std::exchange(descriptor_, -1);
 }
 
 }  // namespace muster::net

@@ -5,12 +5,13 @@
 #include <cstddef>
 #include <optional>
 #include <span>
+#include <string>
 
 namespace muster::net {
 
 /// The bytes of one connection, in both directions. No function waits. The destructor closes the connection.
 ///
-/// TcpStream is the only implementation. An encrypted one may have to read before it can write, and may keep bytes that
+/// A TlsStream may have to read before it can write, and may keep bytes that
 /// the poller does not know of. The rules for `more` and write() allow for that.
 class ByteStream {
  public:
@@ -24,7 +25,7 @@ class ByteStream {
 
   virtual Input read(std::span<char> room) = 0;
   /// Returns how many bytes were accepted, or none if the connection is broken. If not all were accepted, write the
-  /// rest when the poller reports that the socket is writable or readable.
+  /// rest when the poller reports that the socket is writable or readable. The next call must begin with that rest.
   virtual std::optional<std::size_t> write(std::span<const iovec> pieces) = 0;
   /// How many of the written bytes the other side has not acknowledged yet.
   virtual std::size_t unacknowledged() const = 0;
@@ -36,9 +37,8 @@ class ByteStream {
 
   /// The socket, for the poller.
   virtual int descriptor() const = 0;
-  /// Returns the socket of a plain TCP connection, which the caller owns from now on. Used to pass the socket to Asio,
-  /// which has its own stream types.
-  virtual int release() = 0;
+  /// Bytes that only the two ends of this TLS session know (RFC 9266). Empty without TLS.
+  virtual std::string channel_binding() const = 0;
 };
 
 class TcpStream final : public ByteStream {
@@ -55,10 +55,10 @@ class TcpStream final : public ByteStream {
   void shut_down() override;
   void reset_on_close() override;
   int descriptor() const override { return descriptor_; }
-  int release() override;
+  std::string channel_binding() const override { return {}; }
 
  private:
-  int descriptor_;  ///< -1 after release()
+  const int descriptor_;
 };
 
 }  // namespace muster::net

@@ -33,6 +33,7 @@ struct Limits {
   std::chrono::milliseconds write_timeout{30'000};
   /// How long the client of a stream may acknowledge nothing of what was sent.
   std::chrono::milliseconds stream_timeout{120'000};
+  bool plain_beside_tls = false;  ///< whether a server with TLS also serves plain HTTP
 };
 
 /// Counts since start, for /metrics. Read them on the loop.
@@ -50,6 +51,9 @@ struct Stats {
   std::uint64_t cut_for_space = 0;       ///< slow clients disconnected: see Limits::unsent_bytes
   std::uint64_t refused_for_space = 0;   ///< requests refused: see Limits::request_bytes
   std::uint64_t handler_exceptions = 0;  ///< requests that got a 500
+  std::uint64_t tls_handshakes = 0;      ///< successful ones
+  std::uint64_t tls_failures = 0;        ///< handshakes that either side refused
+  std::uint64_t plain_connections = 0;   ///< connections without TLS to a server with TLS
   std::size_t unsent_bytes = 0;
   std::size_t request_bytes = 0;
   std::size_t open = 0;

@@ -26,6 +26,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds longest_tick{250};
 constexpr milliseconds shortest_tick{5};
 constexpr std::chrono::seconds report_interval{1};
+constexpr std::chrono::seconds tls_report_interval{10};
 /// To choose which connections to close, the server must visit all of them. So it frees a hundredth of the limit at a
 /// time.
 constexpr std::size_t freed_part = 100;
@@ -71,10 +72,16 @@ class Server::Impl final : public ServerContext, public Listener::Owner, public 
   void session_closed(Session& session) override;
   void cut_slow_readers_later() override;
   void refuse_requests(const Session& growing) override;
+  void tls_failed(const Session& session, const std::string& reason) override;
   void report(const std::string& sentence) override;
 
   void drain(milliseconds deadline, std::function<void()> done);
   void close();
+  void check_watchers(const std::function<bool(api::Connection&)>& allowed) {
+    for_each_session([&](Session& session) {
+      if (session.is_watching() && !allowed(session.connection())) session.close();
+    });
+  }
   void on_closed(Closed closed) { closed_ = std::move(closed); }
 
  private:
@@ -111,6 +118,7 @@ class Server::Impl final : public ServerContext, public Listener::Owner, public 
   bool cut_due_ = false;
   std::optional<milliseconds> all_busy_at_;
   std::optional<std::chrono::steady_clock::time_point> last_report_;
+  std::chrono::steady_clock::time_point next_tls_report_;
 };
 
 void Server::Impl::accepted(std::unique_ptr<ByteStream> stream, const tcp::endpoint& peer) {
@@ -220,6 +228,14 @@ void Server::Impl::cut_slow_readers() {
   }
 }
 
+void Server::Impl::tls_failed(const Session& session, const std::string& reason) {
+  ++stats.tls_failures;
+  const auto present = std::chrono::steady_clock::now();
+  if (present < next_tls_report_) return;
+  next_tls_report_ = present + tls_report_interval;
+  report("the TLS handshake with " + session.caller().address + " failed: " + reason);
+}
+
 void Server::Impl::report(const std::string& sentence) {
   const auto present = std::chrono::steady_clock::now();
   if (last_report_ && present - *last_report_ < report_interval) return;
@@ -309,6 +325,14 @@ std::uint16_t Server::port() const {
 void Server::set_limits(Limits limits) {
   impl_->limits = limits;
   impl_->clock.set_period(tick_for(limits));
+}
+
+void Server::set_tls(TlsContextPtr context) {
+  impl_->tls = std::move(context);
+}
+
+void Server::check_watchers(const std::function<bool(api::Connection&)>& allowed) {
+  impl_->check_watchers(allowed);
 }
 
 void Server::drain(std::chrono::milliseconds deadline, std::function<void()> done) {

@@ -10,6 +10,7 @@
 
 #include "server/api/http.hpp"
 #include "server/net/limits.hpp"
+#include "server/net/tls_context.hpp"
 #include "server/net/upgrade.hpp"
 
 namespace muster::net {
@@ -37,6 +38,11 @@ class Server {
   std::uint16_t port() const;
 
   void set_limits(Limits limits);  ///< open connections use them from their next request on
+
+  /// New connections use TLS with this context from now on. Open ones are not affected.
+  void set_tls(TlsContextPtr context);
+  /// Closes the connections with a stream or a waiting request for which `allowed` returns false.
+  void check_watchers(const std::function<bool(api::Connection&)>& allowed);
 
   /// Stops accepting connections. Closes idle connections at once, busy ones after their response, and those that
   /// remain after `deadline`. Calls `done` when all are closed.

@@ -27,10 +27,11 @@ Session::Session(ServerContext& server, std::unique_ptr<ByteStream> stream, core
       counted_(counted) {}
 
 void Session::serve() {
-  enter(Phase::idle);
+  enter(server_->tls ? Phase::handshake : Phase::idle);
 }
 
 void Session::refuse() {
+  if (server_->tls) return close();  // a handshake would cost too much now
   failed_ = true;
   send(server_->refuse(503, {}, {}), false);
 }
@@ -51,6 +52,7 @@ void Session::enter(Phase phase) {
     case Phase::idle:
       deadline_ = clock.deadline(limits.idle_timeout);
       break;
+    case Phase::handshake:
     case Phase::header:
       deadline_ = clock.deadline(limits.header_timeout);
       break;
@@ -64,6 +66,7 @@ void Session::enter(Phase phase) {
     case Phase::lingering:
       deadline_ = clock.deadline(linger_time);
       break;
+    case Phase::throttled:
     case Phase::handling:
     case Phase::streaming:
     case Phase::yielding:
@@ -77,6 +80,8 @@ void Session::on_ready(Poller::Ready ready) {
   const SessionPtr self(this);
   readable_ |= ready.input;
   ended_ |= ready.ended;
+  if (phase_ == Phase::handshake) shake_hands();
+  if (phase_ == Phase::throttled && ended_) return close();
   const bool with_handler = phase_ == Phase::handling || phase_ == Phase::streaming;
   if (with_handler && ready.broken) return close();
   if (long_request_ && ended_) return abandon();
@@ -107,6 +112,7 @@ bool Session::receive() {
   if (reader_.buffer_bytes() > memory && server_->request_bytes > server_->limits.request_bytes)
     server_->refuse_requests(*this);
   const ByteStream::Input input = stream_->read(room);
+  ended_ |= input.ended;
   if (input.ended) return false;
   readable_ = input.more || (ended_ && input.bytes > 0);
   if (input.bytes == 0) return true;
@@ -134,6 +140,7 @@ void Session::process() {
       case RequestReader::Progress::complete:
         break;
     }
+    if (server_->tls && !connection().secure && !server_->limits.plain_beside_tls) return refuse_plain();
     if (reader_.request().target == server_->upgrade_path) return upgrade();
     call_handler();
     if (connection().renews && !preferred_ && is_open()) prefer();
@@ -252,13 +259,15 @@ void Session::check_deadline() {
     case Phase::writing:
       // The kernel reports the socket as writable only when a good part of its buffer is free. On a slow line this may
       // take longer than the time-out. So acknowledged bytes count as progress too.
-      if (acknowledged() != acknowledged_ && !reads_too_slowly()) return enter(Phase::writing);
+      if (acknowledged_more() && !reads_too_slowly()) return enter(Phase::writing);
       return cut_as_too_slow();
     case Phase::streaming:
       return check_stream();
+    case Phase::handshake:
     case Phase::idle:
     case Phase::lingering:
       return close();
+    case Phase::throttled:
     case Phase::handling:
     case Phase::yielding:
     case Phase::closed:
@@ -268,6 +277,8 @@ void Session::check_deadline() {
 
 void Session::drain() {
   if (long_request_) return long_request_->on_drain();
+  if (phase_ == Phase::handshake) return close();
+  if (phase_ == Phase::throttled) return on_released();
   if (phase_ != Phase::idle) return;
   // A request that has arrived but was not read yet still gets its response.
   readable_ = true;
@@ -292,6 +303,7 @@ void Session::close() {
 std::unique_ptr<ByteStream> Session::leave() {
   const SessionPtr self(this);
   enter(Phase::closed);
+  leave_throttle();
   writer_.clear();
   count_unsent(nullptr);
   (preferred_ ? server_->heartbeat_poller : server_->poller)->remove(stream_->descriptor(), *this);

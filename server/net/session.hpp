@@ -20,6 +20,8 @@
 #include "server/net/poller.hpp"
 #include "server/net/request_reader.hpp"
 #include "server/net/response_writer.hpp"
+#include "server/net/throttle.hpp"
+#include "server/net/tls_context.hpp"
 #include "server/net/unsent_bodies.hpp"
 #include "server/net/upgrade.hpp"
 
@@ -36,7 +38,9 @@ struct ServerContext {
         refuse(refuse_function),
         limits(initial),
         poller(std::make_shared<Poller>(io)),
-        heartbeat_poller(std::make_shared<Poller>(io)) {}
+        heartbeat_poller(std::make_shared<Poller>(io)),
+        short_throttle(std::make_shared<Throttle>(io)),
+        long_throttle(std::make_shared<Throttle>(io)) {}
   virtual ~ServerContext() = default;
   ServerContext(const ServerContext&) = delete;
   ServerContext& operator=(const ServerContext&) = delete;
@@ -49,6 +53,9 @@ struct ServerContext {
   /// For connections with heartbeats. The pollers take turns, so a heartbeat does not wait for thousands of other
   /// sockets.
   std::shared_ptr<Poller> heartbeat_poller;
+  /// Two queues, so that short responses do not wait behind long ones.
+  std::shared_ptr<Throttle> short_throttle, long_throttle;
+  TlsContextPtr tls;  ///< for new connections; null without TLS
   Stats stats;
   UnsentBodies unsent;
   std::size_t request_bytes = 0;  ///< memory of all requests in progress
@@ -64,6 +71,7 @@ struct ServerContext {
   /// Called when the requests exceed Limits::request_bytes because the one of `growing` has grown. Refuses requests of
   /// other sessions.
   virtual void refuse_requests(const Session& growing) = 0;
+  virtual void tls_failed(const Session& session, const std::string& reason) = 0;
   virtual void report(const std::string& sentence) = 0;
 };
 
@@ -75,6 +83,7 @@ struct ServerContext {
 class Session final : public api::Responder,
                       public api::ResponseStream,
                       public Poller::Watched,
+                      public Throttle::Waiting,
                       public boost::intrusive_ref_counter<Session, boost::thread_unsafe_counter>,
                       public boost::intrusive::list_base_hook<> {
  public:
@@ -97,10 +106,13 @@ class Session final : public api::Responder,
   void finish() override;
 
   void on_ready(Poller::Ready ready) override;
+  void on_released() override;
 
   /// Called each tick. If the deadline has passed, closes the connection; an incomplete request gets a 408 before.
   void check_deadline();
   bool is_open() const { return phase_ != Phase::closed; }
+  /// Whether it has a stream, or a request that waits for an event.
+  bool is_watching() const { return long_request_ != nullptr; }
   /// Whether the client has closed its side.
   bool client_closed() const { return ended_; }
   /// Closes the connection at once if no request has begun, otherwise after the response to the current request.
@@ -129,11 +141,13 @@ class Session final : public api::Responder,
 
  private:
   enum class Phase : std::uint8_t {
-    idle,    ///< between requests
-    header,  ///< from the first byte of a request
+    handshake,  ///< until TLS is established, or the client turns out to use none
+    idle,       ///< between requests
+    header,     ///< from the first byte of a request
     body,
     handling,   ///< until the handler responds
     streaming,  ///< until the handler has finished the stream
+    throttled,  ///< the response waits in a Throttle
     writing,    ///< until the kernel has accepted the whole response
     yielding,   ///< buffered requests wait for the next turn of the loop
     lingering,  ///< the last response is sent; input is discarded, so that the client can still read the response
@@ -145,6 +159,9 @@ class Session final : public api::Responder,
   Share share(std::size_t size) const;
   void enter(Phase phase);
   bool wants_input() const { return phase_ == Phase::idle || phase_ == Phase::header || phase_ == Phase::body; }
+  bool begin_tls();
+  void shake_hands();
+  void refuse_plain();
   void read_input();
   void read_input_later();
   bool receive();
@@ -169,6 +186,7 @@ class Session final : public api::Responder,
   void write_later();
   void keep_unsent();
   std::size_t acknowledged() const;
+  bool acknowledged_more() const;
   bool reads_too_slowly();
   void cut_as_too_slow();
   void count_unsent(const void* body);

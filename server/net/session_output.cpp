@@ -13,6 +13,8 @@ namespace {
 // If a response takes longer than the write time-out, the client must read at least this fast on average.
 constexpr std::size_t read_pace_min = 64 * 1024;  // bytes a second
 
+constexpr std::size_t short_body_bytes = 16 * 1024;
+
 }  // namespace
 
 /// Ends the handler's use of this session, and returns its reference.
@@ -30,6 +32,19 @@ void Session::respond(api::Response response, bool streamed) {
   const SessionPtr self = take_back();
   if (phase_ == Phase::closed) return;
   start_response(std::move(response), reader_.keep_alive(), streamed);
+  if (std::exchange(connection().throttled, false) && !server_->draining) {
+    enter(Phase::throttled);
+    keep_unsent();
+    const std::size_t bytes = writer_.body() ? writer_.body_bytes() : 0;
+    return (bytes <= short_body_bytes ? server_->short_throttle : server_->long_throttle)->add(*this, bytes);
+  }
+  write_response();
+  serve_next();
+}
+
+void Session::on_released() {
+  const SessionPtr self(this);
+  leave_throttle();
   write_response();
   serve_next();
 }
@@ -120,10 +135,10 @@ void Session::resume_stream() {
 /// A stream may be idle for as long as the handler likes. But if the client acknowledges nothing of what was sent, it
 /// is gone.
 void Session::check_stream() {
-  const std::size_t before = std::exchange(acknowledged_, acknowledged());
   if (stream_->unacknowledged() == 0) {
     deadline_ = no_deadline;
-  } else if (acknowledged_ != before) {
+  } else if (acknowledged_more()) {
+    acknowledged_ = acknowledged();
     deadline_ = server_->clock.deadline(server_->limits.stream_timeout);
   } else {
     cut_as_too_slow();
@@ -181,9 +196,14 @@ void Session::count_unsent(const void* body) {
   if (unsent_) server_->unsent.add(unsent_, writer_.body_bytes());
 }
 
-/// A number that changes when the client acknowledges bytes, but not when more are written. It may overflow.
+/// A number that grows when the client acknowledges bytes. When more are written, it falls by what TLS adds to them. It
+/// may overflow.
 std::size_t Session::acknowledged() const {
   return writer_.written() - stream_->unacknowledged();
+}
+
+bool Session::acknowledged_more() const {
+  return static_cast<std::ptrdiff_t>(acknowledged() - acknowledged_) > 0;
 }
 
 /// Checks the average speed. A client that reads a few bytes now and then could otherwise keep an old body in memory

@@ -36,11 +36,11 @@ def free_port():
 class Node(musterd.Daemon):
     """One node. Its port and its data directory stay the same when it starts again."""
 
-    def __init__(self, port, *options, peers=(), config=None, environment=None, wrapper=()):
+    def __init__(self, port, *options, peers=(), config=None, environment=None, wrapper=(), credentials=None):
         self.wrapper = list(wrapper)
         for peer in peers:
             options += ("--peer", peer)
-        super().__init__(*options, config=config, environment=environment, listen=f"127.0.0.1:{port}")
+        super().__init__(*options, config=config, environment=environment, listen=f"127.0.0.1:{port}", credentials=credentials)
         self.port = port
 
     @property
@@ -108,12 +108,13 @@ class Node(musterd.Daemon):
 class Cluster:
     """Nodes with the same list of peers. The end of the `with` block stops all of them."""
 
-    def __init__(self, count=3, config=None, options=(), peers=None):
+    def __init__(self, count=3, config=None, options=(), peers=None, credentials=None):
         ports = set()
         while len(ports) < count:
             ports.add(free_port())
         addresses = [f"127.0.0.1:{port}" for port in ports]
-        self.nodes = [Node(port, *options, peers=peers or addresses, config=config) for port in ports]
+        self.nodes = [Node(port, *options, peers=peers or addresses, config=config, credentials=credentials)
+                      for port in ports]
 
     def __getitem__(self, number):
         return self.nodes[number]

@@ -35,19 +35,23 @@ class Closed(Exception):
 
 
 class Connection:
-    """One connection. To pipeline requests, send several, and then read their responses."""
+    """One connection. To pipeline requests, send several, and then read their responses. `tls` is an
+    ssl.SSLContext. `token` is sent with each request that has no Authorization header of its own."""
 
-    def __init__(self, port, timeout=30, receive_buffer=None, host="127.0.0.1"):
+    def __init__(self, port, timeout=30, receive_buffer=None, host="127.0.0.1", tls=None, token=None):
         self.socket = socket.socket()
         if receive_buffer:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
         self.socket.settimeout(timeout)
         try:
             self.socket.connect((host, port))
+            if tls:
+                self.socket = tls.wrap_socket(self.socket, server_hostname=host)
         except OSError:
             self.socket.close()
             raise
         self.port = port
+        self.headers = {"Authorization": f"Bearer {token}"} if token else {}
         self.pending = b""
 
     def __enter__(self):
@@ -63,7 +67,7 @@ class Connection:
         self.socket.sendall(data)
 
     def send(self, method, target, headers=None, body=None):
-        self.send_bytes(request_bytes(method, target, headers, body, self.port))
+        self.send_bytes(request_bytes(method, target, {**self.headers, **(headers or {})}, body, self.port))
 
     def read(self, method="GET"):
         head = self._until(b"\r\n\r\n")

@@ -42,11 +42,14 @@ def eventually(total, attempt, what="it", passing=()):
 
 
 class Daemon:
-    """One musterd. Use it in a `with` block. The end of the block stops the daemon, and checks that it exits with 0."""
+    """One musterd. Use it in a `with` block. The end of the block stops the daemon, and checks that it exits with 0.
+    With `credentials` (tests/support/credentials.py), it uses TLS and tokens, and requests have the token `admin`."""
 
-    def __init__(self, *options, config=None, environment=None, listen="127.0.0.1:0", open_files=None, data_dir=None):
+    def __init__(self, *options, config=None, environment=None, listen="127.0.0.1:0", open_files=None, data_dir=None,
+                 credentials=None):
         self.folder = tempfile.mkdtemp(prefix="muster-test-")
-        self.options = list(options)
+        self.credentials = credentials
+        self.options = list(options) + (credentials.options() if credentials else [])
         self.config = config
         self.environment = environment or {}
         self.listen = listen
@@ -183,6 +186,8 @@ class Daemon:
     # ---------------------------------------------------------------------------------------------- requests
 
     def connect(self, **options):
+        if self.credentials:
+            options = {"tls": self.credentials.context, "token": self.credentials.admin, **options}
         return http_exchange.Connection(self.port, **options)
 
     def request(self, method, target, headers=None, body=None):

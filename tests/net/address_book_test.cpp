@@ -43,7 +43,7 @@ TEST_CASE("an address of a node may be written in several forms", "[net]") {
   CHECK(parsed("[::1]:80") == PeerAddress{"::1", 80});
   CHECK(parsed("http://[fe80::1%eth0]/") == PeerAddress{"fe80::1%eth0", 8761});
   CHECK(parsed("::1") == PeerAddress{"::1", 8761});
-  CHECK(refusal("https://a").find("TLS") != std::string::npos);
+  CHECK(parsed("https://a") == PeerAddress{"a", 8761});
   for (const char* bad : {"", " ", "http://", "ftp://a", "a:", "a:0", "a:65536", "a:1x", "a b", "[::1", "[::1]x",
                           "user@a", "http://a\n", ":8761", "[a\"b]:1"}) {
     INFO(bad);

@@ -147,8 +147,8 @@ TEST_CASE("every reason to refuse a node is named", "[net]") {
   };
   for (const Case& one : cases) {
     INFO(one.reason);
-    Handshake a = make(Role::dialed, one.a);
-    Handshake b = make(Role::accepted, one.b);
+    Handshake a = make(Role::accepted, one.a);
+    Handshake b = make(Role::dialed, one.b);
     converse(a, b);
     CHECK(a.state() == State::refused);
     CHECK(a.reason() == one.reason);
@@ -180,7 +180,8 @@ TEST_CASE("a proof is valid for its own handshake only", "[net]") {
   // A message that an accepting node sent on another connection.
   Handshake before = make(Role::accepted, other);
   Handshake asking = make(Role::dialed, good);
-  const std::string kept = proof_of(before, asking);
+  CHECK_FALSE(before.accept(asking.opening()));  // it proves nothing to a stranger
+  const std::string kept = before.accept(proof_of(asking, before)).value();
   const auto refuses = [&](End now, const std::string& proof) {
     Handshake a = make(Role::dialed, now);
     Handshake b = make(Role::accepted, other);

@@ -207,7 +207,7 @@ TEST_CASE("the list changes while the node runs", "[net]") {
   LinkedNode c(loop, identity(3));
   a.peers().set_addresses({b.url()});
   REQUIRE(run_until(loop, [&] { return a.has(b.origin()) && b.has(a.origin()); }));
-  a.peers().set_addresses({c.url(), "http://localhost:" + std::to_string(b.port()), "https://b", "nowhere.invalid"});
+  a.peers().set_addresses({c.url(), "http://localhost:" + std::to_string(b.port()), "ftp://b", "nowhere.invalid"});
   REQUIRE(run_until(loop, [&] { return a.has(c.origin()) && c.has(a.origin()); }));
   REQUIRE(run_until(loop, [&] {
     const auto status = a.peers().status().addresses;
@@ -216,7 +216,7 @@ TEST_CASE("the list changes while the node runs", "[net]") {
   const auto status = a.peers().status().addresses;
   CHECK(status.at(1).state == PeerState::connected);
   CHECK(status.at(2).state == PeerState::invalid);
-  CHECK(status.at(2).reason.find("TLS") != std::string::npos);
+  CHECK(status.at(2).reason.find("only http") != std::string::npos);
   // A node that is found under another name keeps its link.
   CHECK(a.downs.empty());
 
@@ -242,7 +242,7 @@ TEST_CASE("nodes that must not be linked are not, and both learn the reason", "[
   SECTION("another secret") {
     mine.secret = "one";
     theirs.secret = "two";
-    reason = "its cluster.secret differs";
+    reason = "it reports: its cluster.secret differs";
   }
   SECTION("only one has a secret") {
     theirs.secret.clear();

@@ -5,6 +5,7 @@
 
 #include "proto/model/escape.hpp"
 #include "server/api/content.hpp"
+#include "server/api/problem.hpp"
 
 namespace muster::api::eureka {
 namespace {
@@ -68,6 +69,7 @@ Response error_response(unsigned status, std::string_view reason, Format format)
     model::append_xml_escaped(response.text, reason);
     response.text.append("</message></error>");
   }
+  if (status == 401) response.add_header("WWW-Authenticate", basic_challenge);
   response.add_header("X-Muster-Error", reason);
   return response;
 }

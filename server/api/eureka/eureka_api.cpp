@@ -22,19 +22,20 @@ using ReadHandler = void (Reads::*)(const ExchangePtr&);
 using WriteHandler = void (Writes::*)(Exchange&);
 using StatusHandler = void (StatusPage::*)(const Exchange&);
 using RouteHandler = std::variant<ReadHandler, WriteHandler, StatusHandler>;
+using EurekaRoute = Route<RouteHandler>;
 
 // Clients may send a version after /eureka. `apps/delta` is the delta. An application with the name "delta" is at
 // `apps/DELTA`.
-constexpr Route<RouteHandler> routes[] = {
+constexpr EurekaRoute routes[] = {
     {"/eureka/apps", Method::get, Role::read, &Reads::registry},
     {"/eureka/apps/delta", Method::get, Role::read, &Reads::delta},
     {"/eureka/apps/{app}", Method::get, Role::read, &Reads::service},
     {"/eureka/apps/{app}", Method::post, Role::register_, &Writes::register_instance},
-    {"/eureka/apps/{app}/{id...}/status", Method::put, Role::register_, &Writes::set_override},
-    {"/eureka/apps/{app}/{id...}/status", Method::delete_, Role::register_, &Writes::clear_override},
-    {"/eureka/apps/{app}/{id...}/metadata", Method::put, Role::operate, &Writes::patch_metadata},
+    {"/eureka/apps/{app}/{id...}/status", Method::put, Role::register_or_operate, &Writes::set_override},
+    {"/eureka/apps/{app}/{id...}/status", Method::delete_, Role::register_or_operate, &Writes::clear_override},
+    {"/eureka/apps/{app}/{id...}/metadata", Method::put, Role::register_or_operate, &Writes::patch_metadata},
     {"/eureka/apps/{app}/{id...}", Method::put, Role::register_, &Writes::renew},
-    {"/eureka/apps/{app}/{id...}", Method::delete_, Role::register_, &Writes::cancel},
+    {"/eureka/apps/{app}/{id...}", Method::delete_, Role::register_or_operate, &Writes::cancel},
     {"/eureka/apps/{app}/{id...}", Method::get, Role::read, &Reads::instance},
     {"/eureka/instances/{id...}", Method::get, Role::read, &Reads::by_id},
     {"/eureka/vips/{vip...}", Method::get, Role::read, &Reads::vip},
@@ -42,6 +43,12 @@ constexpr Route<RouteHandler> routes[] = {
     {"/eureka/status", Method::get, Role::read, &StatusPage::show},
     {"/eureka/asg/{group}/status", Method::put, Role::operate, &Writes::set_group_status},
 };
+
+Traffic traffic_of(const EurekaRoute& route) {
+  if (route.handler == RouteHandler(&Writes::renew)) return Traffic::heartbeat;
+  if (route.handler == RouteHandler(&Reads::registry)) return Traffic::full_read;
+  return route.method == Method::get ? Traffic::read : Traffic::write;
+}
 
 /// Whether `segment` is `word`. Ignores the matrix parameters (`;name=value`) that may follow each segment.
 bool is_word(std::string_view segment, std::string_view word) {
@@ -98,7 +105,7 @@ Response no_route(const Request& request, std::vector<std::string_view> allowed)
 
 /// Finds the first of several instances that is registered, and then runs the handler.
 struct Search {
-  const RouteHandler& handler;
+  const EurekaRoute& route;
   Exchange exchange;
   std::vector<core::Key> keys;
   std::size_t at = 0;
@@ -108,11 +115,12 @@ struct Search {
 
 class EurekaApi::Impl {
  public:
-  Impl(Registry& registry, Background& background, Settings settings, ReplicasNow replicas)
+  Impl(Registry& registry, Background& background, Access& access, Settings settings, ReplicasNow replicas)
       : registry_(registry),
+        access_(access),
         settings_(std::move(settings)),
         reads_(registry, background, settings_, [] { return std::chrono::steady_clock::now(); }),
-        writes_(registry, settings_),
+        writes_(registry, access, settings_),
         status_page_(settings_, std::move(replicas), registry.wall_ms()) {}
 
   void handle(const Request& request, Responder& responder);
@@ -120,11 +128,12 @@ class EurekaApi::Impl {
   bool drop_idle() { return reads_.drop_idle(); }
 
  private:
-  void handle_instance(const RouteHandler& handler, Exchange& exchange, std::vector<core::Key> keys);
+  void handle_instance(const EurekaRoute& route, Exchange& exchange, std::vector<core::Key> keys);
   void find(const std::shared_ptr<Search>& search);
-  void run(const RouteHandler& handler, Exchange& exchange);
+  void run(const EurekaRoute& route, Exchange& exchange);
 
   Registry& registry_;
+  Access& access_;
   Settings settings_;  ///< the next three members refer to it
   Reads reads_;
   Writes writes_;
@@ -145,6 +154,8 @@ void EurekaApi::Impl::handle(const Request& request, Responder& responder) {
   const auto format = choose_format(accept, Preference::ordered);
   if (!format) return respond_empty(responder, 406);
   Exchange exchange{{request, &responder}, std::move(*target), *format, error_format(accept), {}, {}};
+  if (const auto problem = access_.admit(exchange.request, route->role, traffic_of(*route), core::Api::eureka))
+    return respond_error(exchange, problem->status, problem->detail);
   if (std::holds_alternative<ReadHandler>(route->handler) && !registry_.ready())
     return respond_not_ready(responder, exchange.error_format);
 
@@ -152,25 +163,25 @@ void EurekaApi::Impl::handle(const Request& request, Responder& responder) {
   const auto app = path.find("{app}");
   const auto name = path.long_part();
   const std::vector<std::string_view>& segments = exchange.target.segments;
-  if (!app && !name) return run(route->handler, exchange);
+  if (!app && !name) return run(*route, exchange);
   if (app && name)
-    return handle_instance(route->handler, exchange, keys_in_path(segments[*app], long_name(exchange.target, path)));
+    return handle_instance(*route, exchange, keys_in_path(segments[*app], long_name(exchange.target, path)));
   exchange.names = app ? services_in_path(segments[*app]) : names_in_path(long_name(exchange.target, path));
   if (exchange.names.empty()) return refuse_path(exchange);
-  run(route->handler, exchange);
+  run(*route, exchange);
 }
 
-void EurekaApi::Impl::handle_instance(const RouteHandler& handler, Exchange& exchange, std::vector<core::Key> keys) {
+void EurekaApi::Impl::handle_instance(const EurekaRoute& route, Exchange& exchange, std::vector<core::Key> keys) {
   if (keys.empty()) return refuse_path(exchange);
-  if (keys.size() > 1) return find(std::make_shared<Search>(Search{handler, std::move(exchange), std::move(keys)}));
+  if (keys.size() > 1) return find(std::make_shared<Search>(Search{route, std::move(exchange), std::move(keys)}));
   exchange.key = std::move(keys.front());
-  run(handler, exchange);
+  run(route, exchange);
 }
 
 void EurekaApi::Impl::find(const std::shared_ptr<Search>& search) {
   const auto finish = [this](Search& found, core::Key& key) {
     found.exchange.key = std::move(key);
-    run(found.handler, found.exchange);
+    run(found.route, found.exchange);
   };
   if (search->at == search->keys.size()) return finish(*search, search->keys.front());
   registry_.execute(search->exchange.request.caller, core::ReadInstance{search->keys[search->at]},
@@ -181,14 +192,19 @@ void EurekaApi::Impl::find(const std::shared_ptr<Search>& search) {
                     });
 }
 
-void EurekaApi::Impl::run(const RouteHandler& handler, Exchange& exchange) {
+void EurekaApi::Impl::run(const EurekaRoute& route, Exchange& exchange) {
+  // A registration has no key yet. Its handler checks the service in the body.
+  if (const auto problem = access_.check_service(exchange.request, route.role, exchange.key.service))
+    return respond_error(exchange, problem->status, problem->detail);
+  const RouteHandler& handler = route.handler;
   if (const auto* const write = std::get_if<WriteHandler>(&handler)) return (writes_.**write)(exchange);
   if (const auto* const show = std::get_if<StatusHandler>(&handler)) return (status_page_.**show)(exchange);
   (reads_.*std::get<ReadHandler>(handler))(std::make_shared<const Exchange>(std::move(exchange)));
 }
 
-EurekaApi::EurekaApi(Registry& registry, Background& background, Settings settings, ReplicasNow replicas)
-    : impl_(std::make_unique<Impl>(registry, background, std::move(settings), std::move(replicas))) {}
+EurekaApi::EurekaApi(Registry& registry, Background& background, Access& access, Settings settings,
+                     ReplicasNow replicas)
+    : impl_(std::make_unique<Impl>(registry, background, access, std::move(settings), std::move(replicas))) {}
 
 EurekaApi::~EurekaApi() = default;
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "proto/model/limits.hpp"
+#include "server/api/access/access.hpp"
 #include "server/api/background.hpp"
 #include "server/api/eureka/status_page.hpp"
 #include "server/api/http.hpp"
@@ -28,7 +29,7 @@ struct Settings {
 /// loop. If encoding and compressing a body would block the loop for too long, `background` does it.
 class EurekaApi final : public Handler {
  public:
-  EurekaApi(Registry& registry, Background& background, Settings settings, ReplicasNow replicas);
+  EurekaApi(Registry& registry, Background& background, Access& access, Settings settings, ReplicasNow replicas);
   ~EurekaApi() override;
   void handle(const Request& request, Responder& responder) override;
   void reconfigure(Settings settings);

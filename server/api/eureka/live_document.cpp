@@ -44,6 +44,11 @@ DocumentPtr LiveDocument::recent(std::chrono::milliseconds& its_age) {
   return current_;
 }
 
+DocumentPtr LiveDocument::last(std::chrono::milliseconds& its_age) const {
+  its_age = age(clock_());
+  return its_age <= std::chrono::seconds(1) ? current_ : nullptr;
+}
+
 bool LiveDocument::drop_if_idle(TimePoint now) {
   if (!current_ || now - last_read_ <= idle_max) return false;
   current_.reset();

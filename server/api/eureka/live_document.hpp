@@ -53,6 +53,10 @@ class LiveDocument {
   /// the reader does not have to ask the registry for its newest state. Returns null otherwise.
   DocumentPtr recent(std::chrono::milliseconds& age);
 
+  /// For a client that is over its rate limit: returns the finished document, and sets `age`, unless the document is
+  /// older than a second.
+  DocumentPtr last(std::chrono::milliseconds& age) const;
+
   /// Frees the finished document if no client has read it for `idle_max`. Returns false if nothing was freed.
   bool drop_if_idle(std::chrono::steady_clock::time_point now);
 

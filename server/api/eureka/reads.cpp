@@ -134,6 +134,15 @@ void Reads::read_live(Live& live, const ExchangePtr& exchange, Form form, LiveDo
   });
 }
 
+/// A client that is over its rate limit gets what is encoded already. Returns false if it has got no response.
+bool Reads::respond_with_last(const Live& live, const Exchange& exchange) {
+  if (!exchange.request.connection->throttled) return false;
+  std::chrono::milliseconds age{0};
+  const DocumentPtr last = live[list_form(exchange.request).index()]->last(age);
+  if (last) respond_document(exchange, last, age);
+  return last != nullptr;
+}
+
 bool Reads::drop_idle() {
   const auto now = clock_();
   bool dropped = false;
@@ -143,6 +152,7 @@ bool Reads::drop_idle() {
 }
 
 void Reads::registry(const ExchangePtr& exchange) {
+  if (respond_with_last(full_, *exchange)) return;
   registry_.registry([this, exchange](core::RegistryViewPtr view) {
     const Form form = list_form(exchange->request);
     LiveDocument::Source source;
@@ -158,6 +168,7 @@ void Reads::registry(const ExchangePtr& exchange) {
 void Reads::delta(const ExchangePtr& exchange) {
   if (!settings_.delta)
     return respond_error(*exchange, 403, "apps/delta is disabled on this node (eureka.delta); use apps");
+  if (respond_with_last(delta_, *exchange)) return;
   const Form form = list_form(exchange->request);
   std::chrono::milliseconds age{0};
   if (const DocumentPtr recent = delta_[form.index()]->recent(age)) return respond_document(*exchange, recent, age);

@@ -37,6 +37,7 @@ class Reads {
   using Live = std::array<std::unique_ptr<LiveDocument>, segment_forms>;
 
   std::string tag(char kind, std::uint64_t revision, std::uint64_t more, Form form) const;
+  static bool respond_with_last(const Live& live, const Exchange& exchange);
   void read_live(Live& live, const ExchangePtr& exchange, Form form, LiveDocument::Source source);
   void encode_exactly(const ExchangePtr& exchange, Form form, std::size_t work, std::function<DocumentPtr()> encode);
   void read_instance(const ExchangePtr& exchange, core::Key key);

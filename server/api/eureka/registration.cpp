@@ -116,7 +116,10 @@ void Writes::register_instance(Exchange& exchange) {
   std::string reason = what_is_missing(registration, exchange.names);
   if (reason.empty()) reason = what_is_wrong(registration, settings_.instance);
   if (!reason.empty()) return respond_error(exchange, 400, reason);
-  registry_.execute(std::move(exchange.request.caller), command_of(std::move(registration)),
+  core::Register command = command_of(std::move(registration));
+  if (const auto problem = access_.check_service(exchange.request, Role::register_, command.key.service))
+    return respond_error(exchange, problem->status, problem->detail);
+  registry_.execute(std::move(exchange.request.caller), std::move(command),
                     [responder = exchange.responder, format = exchange.error_format](const core::Outcome& outcome) {
                       respond_registered(*responder, outcome, format);
                     });

@@ -86,7 +86,6 @@ void Writes::run(Exchange& exchange, core::Command command) {
 }
 
 void Writes::renew(Exchange& exchange) {
-  exchange.request.connection->renews = true;
   const DirtyTimestamp dirty = dirty_timestamp(exchange.target);
   if (!dirty.readable) return refuse(exchange, bad_timestamp);
   core::Renew renew{std::move(exchange.key), dirty.ms, core::Api::eureka, is_replicated(exchange.request)};

@@ -14,7 +14,8 @@ namespace muster::api::eureka {
 /// Executes the requests that change the registry. Handlers may move parts out of their exchange.
 class Writes {
  public:
-  Writes(Registry& registry, const Settings& settings) : registry_(registry), settings_(settings) {}
+  Writes(Registry& registry, Access& access, const Settings& settings)
+      : registry_(registry), access_(access), settings_(settings) {}
 
   /// POST apps/{app}. Checks the body in the order and with the messages of Netflix's server. See registration.cpp.
   void register_instance(Exchange& exchange);
@@ -32,6 +33,7 @@ class Writes {
   void run(Exchange& exchange, core::Command command);
 
   Registry& registry_;
+  Access& access_;
   const Settings& settings_;
 };
 

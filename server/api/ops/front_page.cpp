@@ -37,13 +37,13 @@ Register an instance of a service, renew it, find it, remove it:
 
 }  // namespace
 
-std::string front_page(std::string_view host) {
-  constexpr std::string_view mark = "HOST";
+std::string front_page(std::string_view host, bool secure) {
+  constexpr std::string_view mark = "://HOST";
   if (!is_plain(host)) host = "127.0.0.1:8761";
   std::string page;
   std::string_view rest = text;
   for (auto place = rest.find(mark); place != std::string_view::npos; place = rest.find(mark)) {
-    page.append(rest.substr(0, place)).append(host);
+    page.append(rest.substr(0, place)).append(secure ? "s://" : "://").append(host);
     rest.remove_prefix(place + mark.size());
   }
   return page.append(rest);

@@ -63,7 +63,7 @@ void description(const Sources&, const Exchange& exchange) {
 }
 
 void front(const Sources&, const Exchange& exchange) {
-  std::string page = front_page(exchange.request.header("Host"));
+  std::string page = front_page(exchange.request.header("Host"), exchange.request.connection->secure);
   const std::string etag = etag_of(page);
   exchange.respond(document_response(exchange.request, etag, std::move(page), plain_text));
 }
@@ -94,7 +94,7 @@ std::vector<std::string_view> segments_of(std::string_view path) {
 
 }  // namespace
 
-OperationsApi::OperationsApi(Sources sources) : sources_(std::move(sources)) {}
+OperationsApi::OperationsApi(Access& access, Sources sources) : access_(access), sources_(std::move(sources)) {}
 
 void OperationsApi::handle(const Request& request, Responder& responder) {
   std::string_view path = request.target;
@@ -102,8 +102,11 @@ void OperationsApi::handle(const Request& request, Responder& responder) {
   if (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
   if (path.empty()) path = "/";
   const auto [route, allowed] = find_route(routes, request.method, segments_of(path));
-  if (route != nullptr) return route->handler(sources_, Exchange{request, &responder});
-  responder.respond(allowed.empty() ? no_such_path(path) : only_allowed(request, allowed));
+  if (route == nullptr) return responder.respond(allowed.empty() ? no_such_path(path) : only_allowed(request, allowed));
+  Exchange exchange{request, &responder};
+  if (const auto problem = access_.admit(exchange.request, route->role, Traffic::read, core::Api::native))
+    return exchange.respond(problem_response(*problem));
+  route->handler(sources_, exchange);
 }
 
 std::vector<Endpoint> OperationsApi::endpoints() {

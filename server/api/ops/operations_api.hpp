@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "server/api/access/access.hpp"
 #include "server/api/http.hpp"
 #include "server/api/routes.hpp"
 
@@ -21,12 +22,13 @@ struct Sources {
 /// Any other path gets 404.
 class OperationsApi final : public Handler {
  public:
-  explicit OperationsApi(Sources sources);
+  OperationsApi(Access& access, Sources sources);
   void handle(const Request& request, Responder& responder) override;
 
   static std::vector<Endpoint> endpoints();
 
  private:
+  Access& access_;
   Sources sources_;
 };
 

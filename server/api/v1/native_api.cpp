@@ -22,12 +22,13 @@ constexpr Route<RouteHandler> routes[] = {
     {"/v1/services/{service}/instances", Method::post, Role::register_, &Writes::register_instance},
     {"/v1/services/{service}/instances/{id}", Method::get, Role::read, &Reads::instance},
     {"/v1/services/{service}/instances/{id}", Method::put, Role::register_, &Writes::register_instance},
-    {"/v1/services/{service}/instances/{id}", Method::delete_, Role::register_, &Writes::cancel},
+    {"/v1/services/{service}/instances/{id}", Method::delete_, Role::register_or_operate, &Writes::cancel},
     {"/v1/services/{service}/instances/{id}/renew", Method::put, Role::register_, &Writes::renew},
     {"/v1/services/{service}/instances/{id}/status", Method::put, Role::register_, &Writes::set_status},
     {"/v1/services/{service}/instances/{id}/drain", Method::put, Role::operate, &Writes::drain},
     {"/v1/services/{service}/instances/{id}/drain", Method::delete_, Role::operate, &Writes::undrain},
-    {"/v1/services/{service}/instances/{id}/metadata", Method::patch, Role::operate, &Writes::patch_metadata},
+    {"/v1/services/{service}/instances/{id}/metadata", Method::patch, Role::register_or_operate,
+     &Writes::patch_metadata},
     {"/v1/watch", Method::get, Role::read, &Watches::open},
     {"/v1/renew", Method::post, Role::register_, &Writes::renew_many},
     {"/v1/self-preservation", Method::get, Role::read, &Reads::self_preservation},
@@ -39,6 +40,11 @@ constexpr Route<RouteHandler> routes[] = {
     {"/v1/diff", Method::get, Role::read, &Reads::diff},
     {"/v1/events", Method::get, Role::read, &Reads::events},
 };
+
+Traffic traffic_of(const Route<RouteHandler>& route) {
+  if (route.path.text().ends_with("/renew")) return Traffic::heartbeat;
+  return route.method == Method::get ? Traffic::read : Traffic::write;
+}
 
 /// Whether the path has an id that is an unencoded URL.
 bool has_bare_url(const std::vector<std::string>& segments) {
@@ -81,11 +87,12 @@ std::optional<Problem> read_key(const PathPattern& path, std::vector<std::string
 
 class NativeApi::Impl {
  public:
-  Impl(Registry& registry, Background& background, Settings settings, Documents documents)
-      : settings_(std::move(settings)),
+  Impl(Registry& registry, Background& background, Access& access, Settings settings, Documents documents)
+      : access_(access),
+        settings_(std::move(settings)),
         watches_(registry, background, settings_.watch, settings_.instance),
         reads_(registry, background, watches_, std::move(documents)),
-        writes_(registry, settings_) {}
+        writes_(registry, access, settings_) {}
 
   void handle(const Request& request, Responder& responder);
   void reconfigure(Settings settings) { settings_ = std::move(settings); }
@@ -104,6 +111,7 @@ class NativeApi::Impl {
     (watches_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
   }
 
+  Access& access_;
   Settings settings_;
   Watches watches_;  ///< refers to settings_
   Reads reads_;      ///< refers to watches_
@@ -119,13 +127,15 @@ void NativeApi::Impl::handle(const Request& request, Responder& responder) {
   if (route == nullptr)
     return responder.respond(allowed.empty() ? no_route(request, segments)
                                              : only_allowed(request, allowed, hint_for(segments)));
-  if (const auto problem = read_key(route->path, segments, settings_.instance, exchange.key))
-    return responder.respond(problem_response(*problem));
+  auto problem = access_.admit(exchange.request, route->role, traffic_of(*route), core::Api::native);
+  if (!problem) problem = read_key(route->path, segments, settings_.instance, exchange.key);
+  if (!problem) problem = access_.check_service(exchange.request, route->role, exchange.key.service);
+  if (problem) return responder.respond(problem_response(*problem));
   std::visit([&](auto handler) { run(handler, exchange); }, route->handler);
 }
 
-NativeApi::NativeApi(Registry& registry, Background& background, Settings settings, Documents documents)
-    : impl_(std::make_unique<Impl>(registry, background, std::move(settings), std::move(documents))) {}
+NativeApi::NativeApi(Registry& registry, Background& background, Access& access, Settings settings, Documents documents)
+    : impl_(std::make_unique<Impl>(registry, background, access, std::move(settings), std::move(documents))) {}
 NativeApi::~NativeApi() = default;
 
 void NativeApi::handle(const Request& request, Responder& responder) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "proto/model/limits.hpp"
+#include "server/api/access/access.hpp"
 #include "server/api/background.hpp"
 #include "server/api/http.hpp"
 #include "server/api/registry.hpp"
@@ -27,7 +28,7 @@ struct Settings {
 /// The native API under /v1/. Runs on the loop of its sessions, with one object per loop.
 class NativeApi final : public Handler {
  public:
-  NativeApi(Registry& registry, Background& background, Settings settings, Documents documents);
+  NativeApi(Registry& registry, Background& background, Access& access, Settings settings, Documents documents);
   ~NativeApi() override;
   void handle(const Request& request, Responder& responder) override;
   void reconfigure(Settings settings);

@@ -128,7 +128,6 @@ void Writes::register_instance(const ExchangePtr& exchange) {
 }
 
 void Writes::renew(Exchange& exchange) {
-  exchange.request.connection->renews = true;
   std::optional<model::Incarnation> incarnation;
   if (const auto problem = read_incarnation(exchange.target.query, incarnation)) return refuse(exchange, *problem);
   core::Renew command{std::move(exchange.key), std::nullopt, core::Api::native, false, incarnation};
@@ -153,6 +152,9 @@ void Writes::renew_many(const ExchangePtr& exchange) {
   if (renewals == nullptr) return;
   core::RenewMany command;
   for (const auto& [service, id] : *renewals) command.keys.push_back({model::service_key(service), id});
+  for (const core::Key& key : command.keys)
+    if (const auto problem = access_.check_service(exchange->request, Role::register_, key.service))
+      return refuse(*exchange, *problem);
   auto done = [exchange, items = std::move(*renewals)](core::Outcome outcome) {
     Response response;
     response.content_type = json_type;
@@ -218,7 +220,11 @@ void Writes::drain(const ExchangePtr& exchange) {
   command.key = exchange->key;
   command.reason = std::move(drain->reason);
   command.by = std::move(drain->by);
-  if (command.by.empty()) command.by = exchange->request.caller->name();
+  const core::Caller& caller = *exchange->request.caller;
+  if (command.by.empty())
+    command.by = caller.name();
+  else if (!caller.identity.empty())  // a client must not hide behind a name of its choice
+    command.by = caller.identity + " (" + command.by + ")";
   if (drain->ttl_s) command.ttl = std::chrono::seconds(*drain->ttl_s);
   run(exchange, std::move(command), options);
 }

@@ -15,7 +15,8 @@ namespace muster::api::v1 {
 /// Executes the requests that change the registry. Runs on the loop of the session.
 class Writes {
  public:
-  Writes(Registry& registry, const Settings& settings) : registry_(registry), settings_(settings) {}
+  Writes(Registry& registry, Access& access, const Settings& settings)
+      : registry_(registry), access_(access), settings_(settings) {}
 
   /// PUT, with the id from the path, and POST, for which the server picks the id.
   void register_instance(const ExchangePtr& exchange);
@@ -36,6 +37,7 @@ class Writes {
   void run(const ExchangePtr& exchange, core::Command command, WriteOptions options);
 
   Registry& registry_;
+  Access& access_;
   const Settings& settings_;
 };
 

@@ -54,6 +54,7 @@ std::optional<std::string> Handshake::accept(std::string_view greeting) {
     return receive_hello(*hello, greeting);
   if (const auto* proof = std::get_if<peer::Proof>(&received); proof && state_ == State::proof) {
     receive_proof(*proof);
+    if (state_ == State::verified && role_ == Role::accepted) return peer::write_greeting(peer::Proof{code_of(role_)});
     return std::nullopt;
   }
   const bool welcome = std::holds_alternative<peer::Welcome>(received);
@@ -93,7 +94,7 @@ std::optional<std::string> Handshake::receive_hello(const peer::Hello& hello, st
   } else {
     other_hello_ = bytes;
     state_ = secret_.empty() ? State::verified : State::proof;
-    if (state_ == State::proof) return peer::write_greeting(peer::Proof{code_of(role_)});
+    if (state_ == State::proof && role_ == Role::dialed) return peer::write_greeting(peer::Proof{code_of(role_)});
   }
   return std::nullopt;
 }
@@ -101,7 +102,9 @@ std::optional<std::string> Handshake::receive_hello(const peer::Hello& hello, st
 void Handshake::receive_proof(const peer::Proof& proof) {
   const peer::Code expected = code_of(role_ == Role::dialed ? Role::accepted : Role::dialed);
   if (CRYPTO_memcmp(expected.data(), proof.code.data(), expected.size()) != 0)
-    return refuse(RefusalCause::secret, "its cluster.secret differs");
+    return refuse(RefusalCause::secret, channel_binding_.empty()
+                                            ? "its cluster.secret differs"
+                                            : "its cluster.secret differs, or a proxy between the nodes ends TLS");
   state_ = State::verified;
 }
 
@@ -116,6 +119,7 @@ peer::Code Handshake::code_of(Role sender) const {
   text += sender == Role::dialed ? 'd' : 'a';
   append_sized(text, role_ == Role::dialed ? own_hello_ : other_hello_);
   append_sized(text, role_ == Role::dialed ? other_hello_ : own_hello_);
+  text += channel_binding_;
   peer::Code out{};
   unsigned size = 0;
   const auto* made = ::HMAC(::EVP_sha256(), secret_.data(), static_cast<int>(secret_.size()),

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "proto/peer/hello.hpp"
@@ -14,12 +15,13 @@ namespace muster::net {
 /// The handshake by which two nodes check each other when they connect. Uses no socket, clock or random numbers.
 ///
 ///     both: Hello      without waiting
-///     both: Proof      if both have a secret, after the other's hello
+///     both: Proof      if both have a secret, after the other's hello; the dialing side first
 ///     both: Welcome    once the other side is accepted
 ///
 /// A proof is an HMAC-SHA256 of the sender's role and both hellos, with the secret as key. The hellos contain both
 /// nonces, both origins and the cluster. So a proof cannot be replayed, sent back to its sender, or used between other
-/// nodes.
+/// nodes. With TLS, the proof also covers the channel binding, so it fails if somebody in between has ended the TLS
+/// session. A stranger who dials gets no proof against which to test guesses of the secret.
 class Handshake {
  public:
   enum class Role : std::uint8_t { dialed, accepted };  ///< what this end did
@@ -36,6 +38,8 @@ class Handshake {
   /// `own` is this side's hello, including its nonce. The constructor sets own.has_secret. `secret` may be empty.
   Handshake(Role role, peer::Hello own, std::string secret);
 
+  /// Binds the proofs to a TLS session. Call it before accept().
+  void bind(std::string channel_binding) { channel_binding_ = std::move(channel_binding); }
   /// Returns the first greeting. Send it at once, without waiting for the other side.
   const std::string& opening() const { return own_hello_; }
   /// Processes a greeting from the other side. Returns the greeting to send next, if any. Check state() afterwards.
@@ -60,6 +64,7 @@ class Handshake {
   const Role role_;
   const peer::Hello own_;
   const std::string secret_;
+  std::string channel_binding_;
   std::string own_hello_;    ///< as sent
   std::string other_hello_;  ///< as sent
   peer::Hello other_;

@@ -18,6 +18,7 @@ struct PeerIdentity {
   std::string version;             ///< version of the program
   std::string address;  ///< HOST:PORT at which it serves, `:PORT` if it listens on every address; may be empty
   std::vector<std::string> capabilities;  ///< optional features beyond the protocol
+  bool tls = false;                       ///< whether it dials with TLS
 };
 
 /// Throws std::invalid_argument if a text is longer than peers accept.

@@ -26,11 +26,11 @@ PeerLink::~PeerLink() {
   if (socket_ && state_ != State::ended) socket_->cut();
 }
 
-void PeerLink::dial(const boost::asio::ip::tcp::endpoint& to) {
+void PeerLink::dial(const boost::asio::ip::tcp::endpoint& to, bool tls) {
   remote_host_ = to.address().to_string();
   remote_ = text_of(to);
   deadline_ = clock_.deadline(options_.connect_timeout);
-  socket_ = WebSocket::dial(loop_, *this, to);
+  socket_ = WebSocket::dial(loop_, *this, to, tls);
 }
 
 void PeerLink::accept(UpgradedConnection connection) {
@@ -42,6 +42,7 @@ void PeerLink::accept(UpgradedConnection connection) {
 
 void PeerLink::on_opened() {
   state_ = State::greeting;
+  handshake_.bind(socket_->channel_binding());
   socket_->limit(item_head_bytes + peer::greeting_bytes_max);
   out_.add_greeting(handshake_.opening());
   flush();
@@ -85,6 +86,7 @@ void PeerLink::deliver() {
 void PeerLink::greet(std::string_view greeting) {
   if (auto answer = handshake_.accept(greeting)) out_.add_greeting(*std::move(answer));
   if (handshake_.state() == Handshake::State::verified) {
+    flush();  // With this proof, the other side knows which node it has reached, even if it is refused now.
     if (const auto refusal = owner_.link_verified(*this))
       return end(Ending::Kind::refused, refusal->reason, true, refusal->cause);
     out_.add_greeting(handshake_.welcome());

@@ -67,7 +67,7 @@ class PeerLink final : public std::enable_shared_from_this<PeerLink>, private We
   ~PeerLink();
 
   /// Call dial() or accept() first.
-  void dial(const boost::asio::ip::tcp::endpoint& to);
+  void dial(const boost::asio::ip::tcp::endpoint& to, bool tls);
   void accept(UpgradedConnection connection);
 
   /// Queues a message of at most item_bytes_max bytes and returns its number, starting with 1. Returns none if the link

@@ -35,9 +35,11 @@ std::variant<PeerAddress, std::string> parse_peer_address(std::string_view text)
   constexpr std::string_view http = "http://";
   constexpr std::string_view https = "https://";
   text = trimmed(text);
-  if (starts_ignoring_case(text, https)) return "TLS between nodes is not supported yet: write http://"s;
-  if (starts_ignoring_case(text, http)) text.remove_prefix(http.size());
-  if (text.find("://") != std::string_view::npos) return "only http:// URLs are supported"s;
+  if (starts_ignoring_case(text, https))
+    text.remove_prefix(https.size());
+  else if (starts_ignoring_case(text, http))
+    text.remove_prefix(http.size());
+  if (text.find("://") != std::string_view::npos) return "only http:// and https:// URLs are supported"s;
   text = text.substr(0, text.find_first_of("/?#"));
   if (const auto at = text.rfind('@'); at != std::string_view::npos) return "a user name is not supported"s;
 

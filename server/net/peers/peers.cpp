@@ -158,7 +158,7 @@ void Peers::Impl::dial(const tcp::endpoint& to) {
   if (const auto address = own_address_towards(to)) own = tcp::endpoint(*address, port_of(identity_.address));
   const LinkPtr link = make_link(Handshake::Role::dialed, own);
   links_.add({link, to, {}, true, 0, false});
-  link->dial(to);
+  link->dial(to, identity_.tls);
 }
 
 void Peers::Impl::resolve(const PeerAddress& name) {

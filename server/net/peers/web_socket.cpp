@@ -12,9 +12,21 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/websocket.hpp>
 
+#include "server/net/peers/async_stream.hpp"
 #include "server/net/peers/endpoint.hpp"
+#include "server/net/tls_stream.hpp"
 
 namespace muster::net {
+
+// Beast finds these two functions by their names.
+template <class Handler>
+void async_teardown(boost::beast::role_type, AsyncStream& stream, Handler&& handler) {
+  stream.async_close(std::forward<Handler>(handler));
+}
+void beast_close_socket(AsyncStream& stream) {
+  stream.close();
+}
+
 namespace {
 
 namespace asio = boost::asio;
@@ -40,12 +52,13 @@ websocket::close_reason close_reason_of(std::string_view sentence) {
 
 class Socket final : public WebSocket, public std::enable_shared_from_this<Socket> {
  public:
-  Socket(asio::io_context& loop, Owner& owner) : owner_(&owner), stream_(loop), closing_(loop) {}
+  Socket(asio::io_context& loop, Owner& owner) : owner_(&owner), connecting_(loop), stream_(loop), closing_(loop) {}
 
-  void dial(const tcp::endpoint& to);
+  void dial(const tcp::endpoint& to, bool tls);
   void accept(UpgradedConnection connection);
 
   bool connected() const override { return connected_; }
+  std::string channel_binding() const override { return stream_.next_layer().stream()->channel_binding(); }
   void read() override;
   void limit(std::size_t message_bytes) override { stream_.read_message_max(message_bytes); }
   void write(std::string_view first, std::string_view second, std::shared_ptr<const void> keep) override;
@@ -53,8 +66,9 @@ class Socket final : public WebSocket, public std::enable_shared_from_this<Socke
   void cut() override;
 
  private:
-  tcp::socket& socket() { return stream_.next_layer(); }
-  void prepare();
+  AsyncStream& socket() { return stream_.next_layer(); }
+  void prepare(std::unique_ptr<ByteStream> stream);
+  void begin_tls(TlsStream& tls, const tcp::endpoint& to);
   void request_upgrade(const tcp::endpoint& to);
   void opened();
   void read_some();
@@ -62,8 +76,9 @@ class Socket final : public WebSocket, public std::enable_shared_from_this<Socke
   void fail(const std::string& reason, bool reported = false);
   void fail(const error_code& error);
 
-  Owner* owner_;  ///< null after close() or cut()
-  websocket::stream<tcp::socket, /*deflateSupported=*/false> stream_;
+  Owner* owner_;            ///< null after close() or cut()
+  tcp::socket connecting_;  ///< until TCP has connected
+  websocket::stream<AsyncStream, /*deflateSupported=*/false> stream_;
   asio::steady_timer closing_;
   beast::flat_buffer in_;
   websocket::response_type response_;
@@ -72,13 +87,40 @@ class Socket final : public WebSocket, public std::enable_shared_from_this<Socke
   bool opened_ = false;
 };
 
-void Socket::dial(const tcp::endpoint& to) {
-  socket().async_connect(to, [self = shared_from_this(), to](const error_code& error) {
+void Socket::dial(const tcp::endpoint& to, bool tls) {
+  connecting_.async_connect(to, [self = shared_from_this(), to, tls](error_code error) {
+    if (!self->owner_) return;
+    if (!error) self->connecting_.native_non_blocking(true, error);
+    if (error) return self->fail(error);
+    auto tcp_stream = std::make_unique<TcpStream>(self->connecting_.release());
+    if (!tls) {
+      self->prepare(std::move(tcp_stream));
+      return self->request_upgrade(to);
+    }
+    auto tls_stream = std::make_unique<TlsStream>(TlsContext::for_peers(), std::move(tcp_stream));
+    TlsStream& stream = *tls_stream;
+    self->prepare(std::move(tls_stream));
+    self->begin_tls(stream, to);
+  });
+}
+
+/// `tls` is the stream of socket(), as long as that is open.
+void Socket::begin_tls(TlsStream& tls, const tcp::endpoint& to) {
+  if (!socket().stream()) return fail(asio::error::operation_aborted);
+  std::string reason;
+  const TlsStream::Progress progress = tls.handshake(reason);
+  if (progress == TlsStream::Progress::done) return request_upgrade(to);
+  if (progress == TlsStream::Progress::failed && reason.empty()) return fail(asio::error::eof);
+  if (progress == TlsStream::Progress::failed)
+    return fail(
+        "the TLS handshake failed (" + reason + "); this node uses TLS, so the other one needs a certificate too",
+        /*reported=*/true);
+  const auto event = progress == TlsStream::Progress::wants_input ? AsyncStream::Descriptor::wait_read
+                                                                  : AsyncStream::Descriptor::wait_write;
+  socket().descriptor().async_wait(event, [self = shared_from_this(), &tls, to](const error_code& error) {
     if (!self->owner_) return;
     if (error) return self->fail(error);
-    self->connected_ = true;
-    self->prepare();
-    self->request_upgrade(to);
+    self->begin_tls(tls, to);
   });
 }
 
@@ -90,27 +132,14 @@ void Socket::request_upgrade(const tcp::endpoint& to) {
                             if (error != websocket::error::upgrade_declined) return self->fail(error);
                             const unsigned status = self->response_.result_int();
                             self->fail("it responds " + std::to_string(status) + " " +
-                                           std::string(api::reason_phrase(status)) + " and accepts no link",
+                                           std::string(api::reason_phrase(status)) + " and accepts no link" +
+                                           (status == 400 ? "; if it uses TLS, this node needs a certificate too" : ""),
                                        /*reported=*/true);
                           });
 }
 
 void Socket::accept(UpgradedConnection connection) {
-  connected_ = true;
-  sockaddr_storage name{};
-  socklen_t size = sizeof name;
-  const int descriptor = connection.stream->descriptor();
-  const bool known = ::getsockname(descriptor, reinterpret_cast<sockaddr*>(&name), &size) == 0;
-  error_code error;
-  socket().assign(known && name.ss_family == AF_INET6 ? tcp::v6() : tcp::v4(), descriptor, error);
-  if (error) {
-    asio::post(stream_.get_executor(), [self = shared_from_this(), error] {
-      if (self->owner_) self->fail(error);
-    });
-    return;  // `connection` closes the socket.
-  }
-  connection.stream->release();
-  prepare();
+  prepare(std::move(connection.stream));
   // The session has checked the request. Beast gets the essential headers only, since it accepts no more than 1.5 KB
   // here.
   request_ = "GET " + std::string(peer_path) +
@@ -123,11 +152,13 @@ void Socket::accept(UpgradedConnection connection) {
   });
 }
 
-void Socket::prepare() {
-  error_code ignored;
-  socket().set_option(tcp::no_delay(true), ignored);
-  const unsigned patience = unconfirmed_ms;
-  static_cast<void>(::setsockopt(socket().native_handle(), IPPROTO_TCP, TCP_USER_TIMEOUT, &patience, sizeof patience));
+void Socket::prepare(std::unique_ptr<ByteStream> stream) {
+  connected_ = true;
+  const int on = 1;
+  static_cast<void>(::setsockopt(stream->descriptor(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on));
+  static_cast<void>(
+      ::setsockopt(stream->descriptor(), IPPROTO_TCP, TCP_USER_TIMEOUT, &unconfirmed_ms, sizeof unconfirmed_ms));
+  socket().open(std::move(stream));
   stream_.binary(true);
   stream_.auto_fragment(false);
   stream_.write_buffer_bytes(write_buffer_bytes);
@@ -187,7 +218,8 @@ void Socket::close(std::string_view reason) {
 void Socket::cut() {
   owner_ = nullptr;
   error_code ignored;
-  socket().close(ignored);
+  connecting_.close(ignored);
+  socket().close();
 }
 
 void Socket::fail(const std::string& reason, bool reported) {
@@ -211,9 +243,9 @@ void Socket::fail(const error_code& error) {
 
 }  // namespace
 
-std::shared_ptr<WebSocket> WebSocket::dial(asio::io_context& loop, Owner& owner, const tcp::endpoint& to) {
+std::shared_ptr<WebSocket> WebSocket::dial(asio::io_context& loop, Owner& owner, const tcp::endpoint& to, bool tls) {
   auto out = std::make_shared<Socket>(loop, owner);
-  out->dial(to);
+  out->dial(to, tls);
   return out;
 }
 

@@ -40,12 +40,14 @@ class WebSocket {
   };
 
   static std::shared_ptr<WebSocket> dial(boost::asio::io_context& loop, Owner& owner,
-                                         const boost::asio::ip::tcp::endpoint& to);
+                                         const boost::asio::ip::tcp::endpoint& to, bool tls);
   static std::shared_ptr<WebSocket> accept(boost::asio::io_context& loop, Owner& owner, UpgradedConnection connection);
   virtual ~WebSocket() = default;
 
   /// Whether TCP has connected.
   virtual bool connected() const = 0;
+  /// See ByteStream::channel_binding(). Call it in on_opened().
+  virtual std::string channel_binding() const = 0;
   /// Reads one message. Call it again only after on_message().
   virtual void read() = 0;
   /// Limits the length of messages, from the next read() on. A longer message ends the connection.

@@ -15,10 +15,10 @@ TEST_CASE("a file of peers has one peer on each line") {
 }
 
 TEST_CASE("a bad line in a file of peers does not affect the other lines") {
-  const PeersFile read = parse_peers_file("a\nhttps://b\nc d\ne");
+  const PeersFile read = parse_peers_file("a\nftp://b\nc d\ne");
   CHECK(read.peers == std::vector<std::string>{"a", "e"});
   REQUIRE(read.problems.size() == 2);
-  CHECK_THAT(read.problems[0], Catch::StartsWith("line 2: entry \"https://b\" must begin with http://"));
+  CHECK_THAT(read.problems[0], Catch::StartsWith("line 2: entry \"ftp://b\" must be a URL"));
   CHECK_THAT(read.problems[1], Catch::StartsWith("line 3: entry \"c d\" must be"));
 }
 

@@ -66,9 +66,11 @@ TEST_CASE("the listener's and the APIs' defaults are those of the configuration"
 TEST_CASE("every key changes the settings of a part of the program") {
   // `app` uses these keys itself. They do not change the settings of any other part.
   const auto acts_itself = [](std::string_view name) {
-    for (const char* own : {"listen", "data_dir", "insecure", "cluster.peers", "cluster.peers_file", "cluster.id",
-                            "cluster.secret", "cluster.secret_file", "snapshot.period_ms", "log.level",
-                            "shutdown.drain_deadline_ms", "metrics.services", "http.long_responses", "limits.events"})
+    for (const char* own :
+         {"listen", "data_dir", "insecure", "cluster.peers", "cluster.peers_file", "cluster.id", "cluster.secret",
+          "cluster.secret_file", "snapshot.period_ms", "log.level", "shutdown.drain_deadline_ms", "metrics.services",
+          "http.long_responses", "limits.events", "tls.certificate_file", "tls.key_file", "tls.client_ca_file",
+          "access.tokens_file", "audit.file"})
       if (name == own) return true;
     return false;
   };
@@ -80,6 +82,10 @@ TEST_CASE("every key changes the settings of a part of the program") {
     const api::FilterSettings filter = app::filter_settings(settings);
     std::string out = eureka.environment + "|" + eureka.own_id;
     const auto add = [&](auto number) { out += "|" + std::to_string(number); };
+    const api::AccessSettings access = app::access_settings(settings);
+    add(access.anonymous.allow(api::Role::read)), add(access.require_certificate), add(access.failures_per_minute);
+    add(access.limit_without_tokens), add(net.plain_beside_tls);
+    for (const unsigned rate : access.per_second) add(rate);
     add(core.lease.defaults.interval_s), add(core.lease.defaults.duration_s), add(core.lease.duration_max_s);
     add(core.lease.doubled), add(core.self_preservation.enabled), add(core.self_preservation.instances_min);
     add(core.self_preservation.failing_min), add(core.self_preservation.failing_percent);

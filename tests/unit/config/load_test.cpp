@@ -107,7 +107,7 @@ TEST_CASE("the error for a bad file names the line, the key and the allowed valu
       {"[cluster]\npeers = \"http://a\"", "cluster.peers = \"http://a\" must be a list of strings"},
       {"[cluster]\npeers = [1]", "a list with other values than strings"},
       {"[cluster]\npeers = [\"a b\"]", "entry \"a b\" must be a URL"},
-      {"[cluster]\npeers = [\"https://a\"]", "entry \"https://a\" must begin with http://"},
+      {"[cluster]\npeers = [\"ftp://a\"]", "entry \"ftp://a\" must be a URL"},
       {"[cluster]\nsecret = \"short\"", "cluster.secret = \"(set)\" must have at least 16 bytes"},
       {"[cluster]\nsecret = \"long enough for it\"\nsecret_file = \"f\"", "cluster.secret = \"(set)\" (file m.toml:2)"},
       {"[lease]\ninterval_s = 60",

@@ -20,7 +20,8 @@ using Headers = std::vector<std::pair<std::string, std::string>>;
 test::Answer answer(const std::string& method, const std::string& from, const Headers& headers) {
   const api::FilterSettings settings{{}, {api::origin_of_url("https://Registry.example.com/eureka/")}};
   Api api;
-  api::RequestFilter filter(api, settings);
+  api::Access access;
+  api::RequestFilter filter(api, access, settings);
   test::Call call;
   call.method = method;
   call.headers = headers;

@@ -25,7 +25,8 @@ std::string seen(const std::string& from, const Headers& headers) {
   for (const char* network : {"127.0.0.1", "10.1.0.0/16", "2001:db8:1::/48"})
     settings.trusted_proxies.push_back(model::parse_ip_network(network).value());
   Api api;
-  api::RequestFilter filter(api, settings);
+  api::Access access;
+  api::RequestFilter filter(api, access, settings);
   test::Call call;
   call.method = "PUT";
   call.headers = headers;

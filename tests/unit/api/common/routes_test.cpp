@@ -21,24 +21,10 @@ std::string name_of(Method method) {
   return std::string(with_implied_methods(Methods().set(static_cast<std::size_t>(method))).front());
 }
 
-std::string name_of(Role role) {
-  switch (role) {
-    case Role::open:
-      return "open";
-    case Role::read:
-      return "read";
-    case Role::register_:
-      return "register";
-    case Role::operate:
-      return "operate";
-  }
-  return "?";
-}
-
 std::vector<std::string> lines_of(const std::vector<Endpoint>& endpoints) {
   std::vector<std::string> lines;
   for (const Endpoint& each : endpoints)
-    lines.push_back(name_of(each.role) + " " + name_of(each.method) + " " + std::string(each.path.text()));
+    lines.push_back(role_text(each.role) + " " + name_of(each.method) + " " + std::string(each.path.text()));
   return lines;
 }
 
@@ -71,11 +57,11 @@ TEST_CASE("every route has the role that its clients need") {
             "read GET /eureka/apps/delta",
             "read GET /eureka/apps/{app}",
             "register POST /eureka/apps/{app}",
-            "register PUT /eureka/apps/{app}/{id...}/status",
-            "register DELETE /eureka/apps/{app}/{id...}/status",
-            "operate PUT /eureka/apps/{app}/{id...}/metadata",
+            "register or operate PUT /eureka/apps/{app}/{id...}/status",
+            "register or operate DELETE /eureka/apps/{app}/{id...}/status",
+            "register or operate PUT /eureka/apps/{app}/{id...}/metadata",
             "register PUT /eureka/apps/{app}/{id...}",
-            "register DELETE /eureka/apps/{app}/{id...}",
+            "register or operate DELETE /eureka/apps/{app}/{id...}",
             "read GET /eureka/apps/{app}/{id...}",
             "read GET /eureka/instances/{id...}",
             "read GET /eureka/vips/{vip...}",
@@ -90,12 +76,12 @@ TEST_CASE("every route has the role that its clients need") {
             "register POST /v1/services/{service}/instances",
             "read GET /v1/services/{service}/instances/{id}",
             "register PUT /v1/services/{service}/instances/{id}",
-            "register DELETE /v1/services/{service}/instances/{id}",
+            "register or operate DELETE /v1/services/{service}/instances/{id}",
             "register PUT /v1/services/{service}/instances/{id}/renew",
             "register PUT /v1/services/{service}/instances/{id}/status",
             "operate PUT /v1/services/{service}/instances/{id}/drain",
             "operate DELETE /v1/services/{service}/instances/{id}/drain",
-            "operate PATCH /v1/services/{service}/instances/{id}/metadata",
+            "register or operate PATCH /v1/services/{service}/instances/{id}/metadata",
             "read GET /v1/watch",
             "register POST /v1/renew",
             "read GET /v1/self-preservation",

@@ -54,10 +54,11 @@ struct EurekaServer {
   NodeRegistry registry;
   InlineBackground background;
   api::eureka::Replicas replicas;
+  api::Access access;
   api::eureka::EurekaApi api;
 
   explicit EurekaServer(api::eureka::Settings settings = {})
-      : api(registry, background, std::move(settings), [this] { return replicas; }) {}
+      : api(registry, background, access, std::move(settings), [this] { return replicas; }) {}
 
   Answer send(std::string method, std::string target, Headers headers = {}, std::string body = {}) {
     Call call;

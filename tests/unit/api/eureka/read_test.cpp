@@ -200,10 +200,13 @@ TEST_CASE("a large list is encoded in the background, and its reader waits") {
       command.payload = model::pack(instance);
       registry.run(std::move(command));
     }
-    api::eureka::EurekaApi api(registry, background, {}, [] { return api::eureka::Replicas{}; });
+    api::Access access;
+    api::eureka::EurekaApi api(registry, background, access, {}, [] { return api::eureka::Replicas{}; });
     keep.responses.clear();
     const api::Header accept{"Accept", "application/json"};
+    api::Connection connection;
     api::Request request;
+    request.connection = &connection;
     request.target = path;
     request.headers = {&accept, 1};
     background.full = true;

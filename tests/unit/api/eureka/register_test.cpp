@@ -165,7 +165,8 @@ TEST_CASE("a full registry names the limit that was reached") {
   settings.limits.instances = 1;
   test::NodeRegistry registry(settings);
   test::InlineBackground background;
-  api::eureka::EurekaApi api(registry, background, {}, [] { return api::eureka::Replicas{}; });
+  api::Access access;
+  api::eureka::EurekaApi api(registry, background, access, {}, [] { return api::eureka::Replicas{}; });
   test::Call call;
   call.method = "POST";
   call.target = "/eureka/apps/BILLING";

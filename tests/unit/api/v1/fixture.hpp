@@ -18,11 +18,13 @@ using Json = nlohmann::ordered_json;
 struct Fixture {
   NodeRegistry registry;
   InlineBackground background;
+  api::Access access;
   api::v1::Settings settings;
   api::v1::EventQuery asked;  ///< the query of the last GET /v1/events
   std::string events_json = R"({"events":[],"next":0,"dropped":false})";
   api::v1::NativeApi api{registry,
                          background,
+                         access,
                          settings,
                          {.node = [] { return std::string(R"({"id":"n1"})"); },
                           .peers = [] { return std::string(R"({"peers":[]})"); },

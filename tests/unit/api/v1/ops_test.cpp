@@ -12,7 +12,9 @@ namespace {
 
 struct Ops {
   bool ready = true;
-  api::ops::OperationsApi api{{.ready = [this] { return ready; },
+  api::Access access;
+  api::ops::OperationsApi api{access,
+                              {.ready = [this] { return ready; },
                                .not_ready_reason = [] { return std::string("The node is draining."); },
                                .metrics = [](auto done) { done("muster_instances 1\n"); }}};
 

@@ -49,7 +49,7 @@ TEST_CASE("an IPv4 address in an IPv6 spelling is recorded as IPv4") {
 TEST_CASE("an address at which no client could call the instance must be given explicitly") {
   Fixture fixture;
   api::FilterSettings trust_no_proxy;
-  api::RequestFilter filter(fixture.api, trust_no_proxy);
+  api::RequestFilter filter(fixture.api, fixture.access, trust_no_proxy);
   Call call;
   call.method = "PUT";
   call.target = instance_path;

@@ -1,0 +1,196 @@
+#include "server/api/access/access.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "proto/model/escape.hpp"
+#include "proto/model/ip_address.hpp"
+
+namespace muster::api {
+
+/// Saves hashing the token at each heartbeat. A proxy sends the tokens of many clients over one connection, so each
+/// request is compared with it.
+struct Login {
+  std::string authorization;
+  std::uint64_t generation = 0;  ///< of the tokens that `identity` points into; 0 before the search
+  const Identity* identity = nullptr;
+  core::CallerPtr caller;      ///< as the last request had it
+  core::CallerPtr identified;  ///< the same with the name of the identity
+};
+
+namespace {
+
+constexpr std::chrono::minutes one_minute{1};
+constexpr unsigned burst_seconds = 2;
+constexpr unsigned warnings_per_minute = 30;
+/// No header with a token is so long. The rest is ignored, so that a stranger cannot make a connection keep more.
+constexpr std::size_t authorization_bytes_max = 1024;
+constexpr std::size_t shown_service_bytes = 200;
+
+/// An IPv4 address, or the /64 of an IPv6 address, since one host can have all of that.
+std::string network_name(const std::string& address) {
+  auto six = address.find(':') == std::string::npos ? std::nullopt : model::parse_ip_address(address);
+  if (!six) return address;
+  std::fill(six->bytes.begin() + 8, six->bytes.end(), 0);
+  return model::to_string(*six);
+}
+
+Problem unauthorized(std::string detail) {
+  return {401, "unauthorized", "A valid token is needed", std::move(detail), "Authorization", "header", {}};
+}
+
+Problem forbidden(std::string detail) {
+  return {403, "forbidden", "Not allowed", std::move(detail), {}, {}, {}};
+}
+
+Problem too_many_requests(std::string detail, std::string limit) {
+  return {429, "too-many-requests", "Too many requests", std::move(detail), {}, {}, std::move(limit)};
+}
+
+}  // namespace
+
+Access::Access(AccessSettings settings, Sources sources)
+    : settings_(std::move(settings)), sources_(std::move(sources)) {}
+
+void Access::set_tokens(std::shared_ptr<const Tokens> tokens) {
+  tokens_ = std::move(tokens);
+  ++generation_;
+}
+
+std::optional<Problem> Access::admit(Request& request, Role role, Traffic traffic, core::Api api) {
+  if (role == Role::open) return std::nullopt;
+  Connection& connection = *request.connection;
+  if (settings_.require_certificate && !connection.certificate_names) {
+    const Problem problem = forbidden("This node requires a TLS client certificate. Ask its operator for one.");
+    note_refusal(request, RefusalReason::no_certificate, problem);
+    return problem;
+  }
+  if (tokens_) {
+    authenticate(request);
+    if (!allows(connection, role, {})) return refuse(request, role, {}, api == core::Api::native);
+    if (!connection.login->identity) ++counts_.anonymous;
+  } else if (!warned_of_password_ && request.has_header("Authorization")) {
+    warned_of_password_ = true;
+    sources_.warn(request.caller->address +
+                  " sends a password or token, but this node checks none. To check them, set access.tokens_file");
+  }
+  if (traffic == Traffic::heartbeat) connection.renews = true;
+  return limit_rate(request, traffic, api);
+}
+
+std::optional<Problem> Access::check_service(const Request& request, Role role, std::string_view service) {
+  if (allows(*request.connection, role, service)) return std::nullopt;
+  return refuse(request, role, service, /*may_ask_to_wait=*/false);
+}
+
+bool Access::may_still_read(Connection& connection) {
+  return (connection.certificate_names || !settings_.require_certificate) && allows(connection, Role::read, {});
+}
+
+void Access::authenticate(Request& request) {
+  std::shared_ptr<Login>& login = request.connection->login;
+  const std::string_view authorization = request.header("Authorization").substr(0, authorization_bytes_max);
+  if (!login || !equal_secrets(login->authorization, authorization)) {
+    login = std::make_shared<Login>();
+    login->authorization = authorization;
+  }
+  const Identity* const identity = identity_of(*request.connection);
+  if (!identity) return;
+  if (login->caller != request.caller) {
+    auto identified = std::make_shared<core::Caller>(*request.caller);
+    identified->identity = identity->name;
+    login->caller = request.caller;
+    login->identified = std::move(identified);
+  }
+  request.caller = login->identified;
+}
+
+const Identity* Access::identity_of(Connection& connection) {
+  if (!connection.login) return nullptr;
+  Login& login = *connection.login;
+  if (login.generation == generation_) return login.identity;
+  const bool by_certificate = login.authorization.empty() && connection.certificate_names;
+  login.identity = by_certificate ? tokens_->find_certificate(*connection.certificate_names)
+                                  : tokens_->find_token(token_in(login.authorization));
+  login.generation = generation_;
+  login.caller = nullptr;
+  return login.identity;
+}
+
+bool Access::allows(Connection& connection, Role role, std::string_view service) {
+  if (!tokens_) return true;
+  const Identity* const identity = identity_of(connection);
+  return (identity && identity->roles.allow(role, service)) || settings_.anonymous.allow(role, service);
+}
+
+Problem Access::refuse(const Request& request, Role role, std::string_view service, bool may_ask_to_wait) {
+  const Login& login = *request.connection->login;
+  const std::string needed = role_text(role, service.substr(0, shown_service_bytes));
+  Problem problem;
+  if (login.identity) {
+    problem = forbidden("The identity " + login.identity->name + " lacks the role " + needed +
+                        ". An operator can add it in the tokens file.");
+    note_refusal(request, RefusalReason::missing_role, problem);
+  } else if (login.authorization.empty()) {
+    // Never 429: browsers and some libraries send their token only after a 401.
+    problem = unauthorized("Send a token with the role " + needed +
+                           ", as `Authorization: Bearer TOKEN` or as the password in the URL.");
+    note_refusal(request, RefusalReason::no_token, problem);
+  } else {
+    problem = unauthorized(
+        "This node does not know the token. It may be revoked, or missing from the tokens file of this node. `musterd "
+        "token new` makes a new one.");
+    if (!note_refusal(request, RefusalReason::unknown_token, problem) && may_ask_to_wait)
+      return too_many_requests(problem.detail, "access.failures_per_minute");
+  }
+  return problem;
+}
+
+std::optional<Problem> Access::limit_rate(const Request& request, Traffic traffic, core::Api api) {
+  const auto kind = static_cast<std::size_t>(traffic);
+  const unsigned rate = settings_.per_second[kind];
+  if (rate == 0 || !(tokens_ || settings_.limit_without_tokens)) return std::nullopt;
+  const core::Caller& caller = *request.caller;
+  const std::string client = caller.identity.empty() ? network_name(caller.address) : caller.identity;
+  if (rates_[kind].allow(client, rate * burst_seconds, std::chrono::seconds(burst_seconds), sources_.now()))
+    return std::nullopt;
+  ++counts_.throttled[kind];
+  request.connection->throttled = true;
+  const std::string limit = "rate_limits." + std::string(traffic_names[kind]) + "_per_second";
+  const Problem problem = too_many_requests(client + " is over " + limit + " (" + std::to_string(rate) +
+                                                "). Send fewer requests, or ask an operator to raise it.",
+                                            limit);
+  if (api == core::Api::eureka || traffic == Traffic::heartbeat) {
+    warn(request, "throttled", problem.detail);
+    return std::nullopt;
+  }
+  note_refusal(request, RefusalReason::rate_limit, problem);
+  return problem;
+}
+
+bool Access::note_refusal(const Request& request, RefusalReason reason, const Problem& problem) {
+  const auto index = static_cast<std::size_t>(reason);
+  ++counts_.refused[index];
+  const std::string what = "refused reason=" + std::string(refusal_names[index]);
+  const std::string key = network_name(request.caller->address) + ' ' + request.caller->identity + ' ' + what;
+  if (!failures_.allow(key, settings_.failures_per_minute, one_minute, sources_.now())) {
+    request.connection->throttled = true;
+    return false;
+  }
+  sources_.refused(request, reason, problem);
+  warn(request, what, problem.detail);
+  return true;
+}
+
+void Access::warn(const Request& request, std::string_view what, const std::string& detail) {
+  std::string line = std::string(what) + " address=" + request.caller->address;
+  if (!request.caller->identity.empty()) line += " identity=" + request.caller->identity;
+  const core::Monotonic now = sources_.now();
+  if (!warnings_.allow(line, 1, one_minute, now) || !warnings_.allow("all", warnings_per_minute, one_minute, now))
+    return;
+  line += ": ";
+  model::append_json_escaped(line, detail);  // it may have names that the client chose
+  sources_.warn(line);
+}
+
+}  // namespace muster::api

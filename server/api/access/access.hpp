@@ -1,0 +1,100 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "server/api/access/rate_limiter.hpp"
+#include "server/api/access/tokens.hpp"
+#include "server/api/http.hpp"
+#include "server/api/problem.hpp"
+
+namespace muster::api {
+
+/// Each kind of request has a rate limit of its own.
+enum class Traffic : std::uint8_t { heartbeat, write, read, full_read };
+inline constexpr std::array<std::string_view, 4> traffic_names{"heartbeats", "writes", "reads", "full_reads"};
+
+enum class RefusalReason : std::uint8_t {
+  no_token,
+  unknown_token,
+  missing_role,
+  no_certificate,
+  foreign_page,
+  rate_limit
+};
+inline constexpr std::array<std::string_view, 6> refusal_names{"no_token",       "unknown_token", "missing_role",
+                                                               "no_certificate", "foreign_page",  "rate_limit"};
+
+struct AccessSettings {
+  Roles anonymous;  ///< of clients without a valid token
+  bool require_certificate = false;
+  unsigned failures_per_minute = 60;                        ///< for each address and reason
+  std::array<unsigned, traffic_names.size()> per_second{};  ///< for each identity, by Traffic; 0 means no limit
+  bool limit_without_tokens = false;
+};
+
+/// Counts since the start, for /metrics.
+struct AccessCounts {
+  std::array<std::uint64_t, refusal_names.size()> refused{};    ///< by RefusalReason
+  std::array<std::uint64_t, traffic_names.size()> throttled{};  ///< by Traffic
+  std::uint64_t anonymous = 0;                                  ///< requests that the anonymous roles allowed
+};
+
+/// Decides whether a request may use its route, and how often. Each API asks it when it has found the route. Without
+/// tokens, every client has all roles. Runs on the loop of the sessions.
+class Access {
+ public:
+  struct Sources {
+    std::function<core::Monotonic()> now = [] { return core::Monotonic{0}; };
+    /// For the audit log. Not called for failures above the limit of their address.
+    std::function<void(const Request&, RefusalReason, const Problem&)> refused = [](auto&&...) {};
+    /// For the log. Called once a minute for each client and reason, and 30 times a minute in all, at most.
+    std::function<void(const std::string&)> warn = [](auto&&) {};
+  };
+
+  Access() : Access({}, {}) {}
+  Access(AccessSettings settings, Sources sources);
+
+  void reconfigure(AccessSettings settings) { settings_ = std::move(settings); }
+  /// The tokens apply from the next request on, also on open connections.
+  void set_tokens(std::shared_ptr<const Tokens> tokens);
+
+  /// Returns why the request is refused, if it is. Adds the identity to `request.caller`, and marks the connection if
+  /// the client is over a limit. Clients of `core::Api::eureka` never get 429: they would take the node for dead, and
+  /// ask all others.
+  std::optional<Problem> admit(Request& request, Role role, Traffic traffic, core::Api api);
+  /// Call it after admit(), for each service that the request changes. `service` is in the form of
+  /// model::service_key().
+  std::optional<Problem> check_service(const Request& request, Role role, std::string_view service);
+  /// Whether the last request of this connection would still be allowed to read.
+  bool may_still_read(Connection& connection);
+  /// Counts and reports a refusal. Returns false if the address of the client has had too many.
+  bool note_refusal(const Request& request, RefusalReason reason, const Problem& problem);
+
+  const AccessCounts& counts() const { return counts_; }
+
+ private:
+  void authenticate(Request& request);
+  const Identity* identity_of(Connection& connection);
+  bool allows(Connection& connection, Role role, std::string_view service);
+  Problem refuse(const Request& request, Role role, std::string_view service, bool may_ask_to_wait);
+  std::optional<Problem> limit_rate(const Request& request, Traffic traffic, core::Api api);
+  void warn(const Request& request, std::string_view what, const std::string& detail);
+
+  AccessSettings settings_;
+  Sources sources_;
+  std::shared_ptr<const Tokens> tokens_;
+  std::uint64_t generation_ = 0;  ///< of the tokens
+  std::array<RateLimiter, traffic_names.size()> rates_;
+  RateLimiter failures_;
+  RateLimiter warnings_;
+  AccessCounts counts_;
+  bool warned_of_password_ = false;
+};
+
+}  // namespace muster::api

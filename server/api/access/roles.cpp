@@ -1,0 +1,77 @@
+#include "server/api/access/roles.hpp"
+
+#include <algorithm>
+
+#include "proto/model/service_name.hpp"
+
+namespace muster::api {
+namespace {
+
+bool matches_pattern(std::string_view pattern, std::string_view name) {
+  std::size_t star = pattern.find('*');
+  if (star == std::string_view::npos) return name == pattern;
+  if (!name.starts_with(pattern.substr(0, star))) return false;
+  do {  // The first occurrence of each part leaves the most for the next ones.
+    const std::size_t at = name.find(pattern.substr(0, star));
+    if (at == std::string_view::npos) return false;
+    name.remove_prefix(at + star);
+    pattern.remove_prefix(star + 1);
+    star = pattern.find('*');
+  } while (star != std::string_view::npos);
+  return name.ends_with(pattern);
+}
+
+}  // namespace
+
+bool Roles::add(std::string_view role) {
+  constexpr std::string_view prefix = "register:";
+  const auto is_separator = [](unsigned char c) { return c <= ' ' || c == ',' || c == '#'; };
+  if (role == "read")
+    read_ = true;
+  else if (role == "operate")
+    operate_ = true;
+  else if (role.starts_with(prefix) && role != prefix && std::none_of(role.begin(), role.end(), is_separator))
+    patterns_.push_back(model::service_key(role.substr(prefix.size())));
+  else
+    return false;
+  return true;
+}
+
+bool Roles::may_register(std::string_view service) const {
+  return std::any_of(patterns_.begin(), patterns_.end(),
+                     [&](const std::string& pattern) { return service.empty() || matches_pattern(pattern, service); });
+}
+
+bool Roles::allow(Role role, std::string_view service) const {
+  switch (role) {
+    case Role::open:
+      return true;
+    case Role::read:
+      return read_;
+    case Role::register_:
+      return may_register(service);
+    case Role::register_or_operate:
+      return operate_ || may_register(service);
+    case Role::operate:
+      return operate_;
+  }
+  return false;
+}
+
+std::string role_text(Role role, std::string_view service) {
+  switch (role) {
+    case Role::open:
+      return "open";
+    case Role::read:
+      return "read";
+    case Role::register_:
+      return service.empty() ? "register" : "register:" + std::string(service);
+    case Role::register_or_operate:
+      return role_text(Role::register_, service) + " or operate";
+    case Role::operate:
+      return "operate";
+  }
+  return {};
+}
+
+}  // namespace muster::api

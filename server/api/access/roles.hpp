@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace muster::api {
+
+/// What a client must be allowed to do to use a route.
+enum class Role : std::uint8_t {
+  open,                 ///< needs no permission, so that health checks work without authentication
+  read,                 ///< read anything
+  register_,            ///< what only an instance does: register, renew, report its status
+  register_or_operate,  ///< what an instance does to itself, and an operator to any: cancel, change metadata
+  operate,              ///< what only operators do: drain, end a preservation
+};
+
+/// What a client is allowed to do. No role includes another.
+class Roles {
+ public:
+  /// Adds `read`, `operate` or `register:PATTERN`. A pattern is the name of a service, in which `*` stands for any
+  /// text. Returns false if the text is none of these.
+  bool add(std::string_view role);
+  /// `service` is in the form of model::service_key(). If it is empty, the role for any one service is enough.
+  bool allow(Role role, std::string_view service = {}) const;
+
+ private:
+  bool may_register(std::string_view service) const;
+
+  bool read_ = false;
+  bool operate_ = false;
+  std::vector<std::string> patterns_;
+};
+
+/// The role as the tokens file has it, such as "register:orders". `service` may be empty.
+std::string role_text(Role role, std::string_view service = {});
+
+}  // namespace muster::api

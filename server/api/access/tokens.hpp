@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "server/api/access/roles.hpp"
+
+namespace muster::api {
+
+/// Who a client is. Several tokens may have the same name, for example during a rotation.
+struct Identity {
+  std::string name;
+  Roles roles;
+};
+
+/// The content of a tokens file. `#` begins a comment. Each line has one of two forms:
+///
+///     NAME sha256:HASH_OF_THE_TOKEN ROLE...
+///     NAME cert:NAME_IN_A_CLIENT_CERTIFICATE ROLE...
+class Tokens {
+ public:
+  /// Returns the tokens, or what is wrong in which line. The message never repeats the line, since somebody may have
+  /// pasted a token there.
+  static std::variant<Tokens, std::string> parse(std::string_view text);
+
+  /// These return null if there is no such line. The result is valid as long as this object.
+  const Identity* find_token(std::string_view token) const;
+  const Identity* find_certificate(std::span<const std::string> names) const;
+  std::size_t size() const { return by_hash_.size() + by_certificate_.size(); }
+
+ private:
+  struct Hashed {
+    std::string hash;
+    Identity identity;
+  };
+
+  std::string add(std::string_view line);
+
+  std::multimap<std::string, Hashed> by_hash_;  ///< by the first digits of the hash
+  std::map<std::string, Identity> by_certificate_;
+};
+
+/// Whether the text can be the name of an identity: 1 to 64 of the characters A-Z a-z 0-9 . _ -
+bool is_identity_name(std::string_view name);
+
+/// Returns `muster_` and 256 random bits as hexadecimal digits. Throws std::runtime_error if the system has no random
+/// numbers.
+std::string new_token();
+/// Returns `sha256:` and the hash, as the file has it.
+std::string token_hash(std::string_view token);
+/// Returns the token in the value of an Authorization header: that of Bearer, or the password of Basic. Empty if there
+/// is none.
+std::string token_in(std::string_view authorization);
+
+/// Compares in a time that depends only on the lengths.
+bool equal_secrets(std::string_view a, std::string_view b);
+
+}  // namespace muster::api

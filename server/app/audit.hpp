@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include <boost/asio/steady_timer.hpp>
+
+#include "server/app/audit_lines.hpp"
+#include "server/app/background.hpp"
+#include "server/app/log.hpp"
+
+namespace muster::app {
+
+/// The audit log. Another thread appends the lines ten times per second. It opens the file each time, so rotation needs
+/// no signal.
+///
+/// Requests never wait for the disk. While it fails, lines wait in memory. Above a limit they are dropped, and a later
+/// line says how many. Call every member on the loop.
+class Audit {
+ public:
+  static constexpr std::size_t waiting_bytes_max = 16 << 20;
+  static constexpr unsigned refusals_per_minute = 6'000;  ///< from all addresses together
+
+  /// Returns why the file cannot be written, or an empty text. Creates nothing.
+  static std::string problem_of(const std::string& path);
+
+  /// `node` is the id of this node.
+  Audit(boost::asio::io_context& loop, Log& log, std::string path, std::uint64_t node);
+  /// Writes the remaining lines. The loop must not run afterwards.
+  ~Audit();
+
+  void add(const core::Command& command, const core::Caller& caller, core::Result result, core::WallMs at_ms);
+  void add(const api::Request& request, api::RefusalReason reason, const api::Problem& problem);
+  /// Writes a line only if a rule of this node made the change. So each change is in the log of one node.
+  void add(const core::Change& change);
+
+  std::uint64_t dropped() const { return dropped_; }
+  bool fails() const { return fails_; }
+
+ private:
+  void add(const std::string& line);
+  void write_later();
+  void take_waiting();
+  void on_written();
+
+  Log& log_;
+  const std::string path_;
+  const std::uint64_t node_;
+  api::RateLimiter refusals_;
+  std::string waiting_;
+  std::string writing_;  ///< belongs to the thread while its job runs
+  int error_ = 0;        ///< errno of the last job; belongs to the thread while its job runs
+  std::uint64_t dropped_ = 0;
+  std::uint64_t reported_ = 0;  ///< the part of `dropped_` that has its line
+  bool busy_ = false;           ///< the timer or a job runs
+  bool fails_ = false;
+  boost::asio::steady_timer timer_;
+  Background writer_;
+};
+
+}  // namespace muster::app

@@ -1,0 +1,150 @@
+#include "server/app/audit_lines.hpp"
+
+#include "proto/v1/json_writer.hpp"
+#include "server/core/probe.hpp"
+
+namespace muster::app {
+namespace {
+
+constexpr std::size_t audited_path_bytes = 512;
+
+/// Writes the fields that all lines have, then those that `add` writes.
+template <class Add>
+std::string audit_line(std::string_view event, std::uint64_t node, core::WallMs at_ms, Add add) {
+  std::string text;
+  v1::JsonWriter out(text);
+  out.open_object().time("at", at_ms).text("node", model::node_name(node)).text("event", event);
+  add(out);
+  out.close_object();
+  return text + '\n';
+}
+
+struct CommandFields {
+  v1::JsonWriter& out;
+
+  v1::JsonWriter& action(std::string_view name, const core::Key& key) const {
+    return out.text("action", name).text("service", key.service).text("id", key.id);
+  }
+  void operator()(const core::Register& command) const {
+    action("register", command.key).text("status", model::to_string(command.reported));
+    if (const auto target = core::target_of(*command.payload)) out.text("endpoint", target->text());
+  }
+  void operator()(const core::Cancel& command) const { action("cancel", command.key); }
+  void operator()(const core::SetStatus& command) const {
+    action("set_status", command.key).text("status", model::to_string(command.status));
+  }
+  void operator()(const core::SetOverride& command) const {
+    action(command.api == core::Api::native ? "drain" : "override", command.key)
+        .text("status", model::to_string(command.value))
+        .text_or_null("reason", command.reason);
+  }
+  void operator()(const core::ClearOverride& command) const {
+    action(command.api == core::Api::native ? "undrain" : "clear_override", command.key);
+  }
+  void operator()(const core::PatchMetadata& command) const {
+    action("patch_metadata", command.key).key("keys").open_array();
+    for (const auto& [key, value] : command.changes) out.text(key);  // values may be secret
+    out.close_array();
+  }
+  void operator()(const core::ReleasePreservation& command) const {
+    out.text("action", "release_preservation").text("scope", core::to_string(command.kind)).text("name", command.name);
+  }
+  void operator()(const core::Renew&) const {}
+  void operator()(const core::RenewMany&) const {}
+  void operator()(const core::ReadInstance&) const {}
+};
+
+std::string_view audited_result(core::Result result) {
+  switch (result) {
+    case core::Result::created:
+      return "created";
+    case core::Result::ok:
+      return "changed";
+    case core::Result::unchanged:
+    case core::Result::client_is_newer:
+    case core::Result::client_is_older:
+      return "unchanged";
+    case core::Result::ignored_as_late:
+    case core::Result::replaced:
+      return "outdated";
+    case core::Result::unknown_instance:
+    case core::Result::unknown_status:
+    case core::Result::unknown_preservation:
+    case core::Result::cancelled:
+      return "not_found";
+    case core::Result::limit_reached:
+      return "limit_reached";
+    case core::Result::not_ready:
+      return "not_ready";
+  }
+  return {};
+}
+
+/// Returns an empty text if no rule has made the change.
+std::string_view action_of_rule(const core::Change& change) {
+  switch (change.cause) {
+    case core::Cause::expired:
+    case core::Cause::preservation_expired:
+    case core::Cause::preservation_released:
+      return "evict";
+    case core::Cause::unreachable:
+    case core::Cause::reachable_again:
+      return "set_status";
+    case core::Cause::undrained:
+      return change.by.empty() ? "undrain" : "";
+    case core::Cause::registered:
+    case core::Cause::changed:
+    case core::Cause::drained:
+    case core::Cause::cancelled:
+    case core::Cause::conflict:
+      return {};
+  }
+  return {};
+}
+
+}  // namespace
+
+bool is_audited(const core::Command& command) {
+  return !std::holds_alternative<core::Renew>(command) && !std::holds_alternative<core::RenewMany>(command) &&
+         !std::holds_alternative<core::ReadInstance>(command);
+}
+
+std::string allowed_line(const core::Command& command, const core::Caller& caller, core::Result result,
+                         std::uint64_t node, core::WallMs at_ms) {
+  return audit_line("allowed", node, at_ms, [&](v1::JsonWriter& out) {
+    out.text_or_null("identity", caller.identity).text("address", caller.address);
+    std::visit(CommandFields{out}, command);
+    out.text("result", audited_result(result));
+  });
+}
+
+std::string refusal_line(const api::Request& request, api::RefusalReason reason, const api::Problem& problem,
+                         std::uint64_t node, core::WallMs at_ms) {
+  return audit_line("refused", node, at_ms, [&](v1::JsonWriter& out) {
+    out.text_or_null("identity", request.caller->identity).text("address", request.caller->address);
+    out.text("method", request.method_name.substr(0, audited_path_bytes))
+        .text("path", request.path().substr(0, audited_path_bytes));
+    out.text("reason", api::refusal_names[static_cast<std::size_t>(reason)]).text("detail", problem.detail);
+  });
+}
+
+std::optional<std::string> rule_line(const core::Change& change) {
+  const std::string_view action = action_of_rule(change);
+  if (action.empty()) return std::nullopt;
+  const core::Entry& entry = *change.entry;
+  return audit_line("automatic", change.node, change.at_ms, [&](v1::JsonWriter& out) {
+    out.text("action", action).text("service", *entry.service).text("id", entry.id);
+    out.text("rule", change.cause == core::Cause::undrained ? "drain_expired" : core::to_string(change.cause));
+    if (action == "evict" && entry.record.registration)
+      out.time_or_null("renewed_at", entry.times.renewed_ms)
+          .count("lease_s", entry.record.registration->lease.duration_s);
+    if (change.cause == core::Cause::unreachable && entry.record.unreachable)
+      out.text("detail", entry.record.unreachable->reason);
+  });
+}
+
+std::string gap_line(std::uint64_t lines, std::uint64_t node, core::WallMs at_ms) {
+  return audit_line("gap", node, at_ms, [&](v1::JsonWriter& out) { out.count("lines", lines); });
+}
+
+}  // namespace muster::app

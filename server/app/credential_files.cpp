@@ -1,0 +1,59 @@
+#include "server/app/credential_files.hpp"
+
+#include <cerrno>
+#include <fstream>
+#include <system_error>
+#include <utility>
+
+namespace muster::app {
+namespace {
+
+constexpr std::size_t credential_bytes_max = 4 << 20;
+
+void add_file(FileTexts& out, const std::string& setting, const std::string& path) {
+  if (path.empty() || !out.problem.empty()) return;
+  std::string& text = out.texts.emplace_back();
+  std::ifstream in(path, std::ios::binary);
+  char part[4096];
+  while (in && text.size() <= credential_bytes_max)
+    text.append(part, static_cast<std::size_t>(in.read(part, sizeof part).gcount()));
+  if (!in.is_open() || in.bad())
+    out.problem = setting + " " + path + " cannot be read: " + std::generic_category().message(errno) +
+                  ". Check the path and the rights of the user that musterd runs as";
+  else if (text.size() > credential_bytes_max)
+    out.problem = setting + " " + path + " must not be longer than 4 MiB";
+}
+
+}  // namespace
+
+FileTexts read_tokens_file(const std::string& path) {
+  FileTexts out;
+  add_file(out, "access.tokens_file", path);
+  return out;
+}
+
+FileTexts read_tls_files(const config::Tls& settings) {
+  FileTexts out;
+  add_file(out, "tls.certificate_file", settings.certificate_file);
+  add_file(out, "tls.key_file", settings.key_file);
+  add_file(out, "tls.client_ca_file", settings.client_ca_file);
+  return out;
+}
+
+std::variant<TokensPtr, std::string> tokens_of(const FileTexts& files) {
+  if (!files.problem.empty()) return files.problem;
+  if (files.texts.empty()) return TokensPtr();
+  auto parsed = api::Tokens::parse(files.texts.front());
+  if (const auto* problem = std::get_if<std::string>(&parsed)) return "access.tokens_file, " + *problem;
+  return std::make_shared<const api::Tokens>(std::get<api::Tokens>(std::move(parsed)));
+}
+
+std::variant<net::TlsContextPtr, std::string> tls_context_of(const FileTexts& files) {
+  if (!files.problem.empty()) return files.problem;
+  if (files.texts.empty()) return net::TlsContextPtr();
+  net::TlsContext::Files pem{files.texts.at(0), files.texts.at(1), std::nullopt};
+  if (files.texts.size() > 2) pem.client_authorities = files.texts[2];
+  return net::TlsContext::for_server(pem);
+}
+
+}  // namespace muster::app

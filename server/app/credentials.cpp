@@ -1,0 +1,130 @@
+#include "server/app/credentials.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "proto/v1/json_writer.hpp"
+
+namespace muster::app {
+namespace {
+
+constexpr std::chrono::milliseconds files_period{400};
+constexpr std::chrono::hours reminder_period{24};
+constexpr std::chrono::seconds expiry_notice_max = std::chrono::days(30);
+
+/// Returns whether the files were right.
+template <class Pointer>
+bool update_from(FromFiles<Pointer>& out, const FileTexts& files, std::variant<Pointer, std::string> made) {
+  out.files = files;
+  out.problem.clear();
+  if (auto* problem = std::get_if<std::string>(&made))
+    out.problem = std::move(*problem);
+  else
+    out.value = std::get<Pointer>(std::move(made));
+  return out.problem.empty();
+}
+
+std::chrono::seconds time_left(const net::TlsContext& tls) {
+  return tls.not_after() - std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+}
+
+std::string expiry_of(const net::TlsContext& tls) {
+  return v1::rfc3339(std::chrono::milliseconds(tls.not_after().time_since_epoch()).count());
+}
+
+}  // namespace
+
+Credentials::State Credentials::read(const config::Settings& settings) {
+  const Found found{read_tokens_file(settings.access.tokens_file), read_tls_files(settings.tls)};
+  State out;
+  update_from(out.tokens, found.tokens, tokens_of(found.tokens));
+  update_from(out.tls, found.tls, tls_context_of(found.tls));
+  return out;
+}
+
+Credentials::Credentials(boost::asio::io_context& loop, Log& log, const config::Settings& settings, State state,
+                         std::function<void()> changed)
+    : log_(log),
+      tokens_file_(settings.access.tokens_file),
+      tls_files_(settings.tls),
+      state_(std::move(state)),
+      changed_(std::move(changed)),
+      timer_(loop) {
+  if (!state_.tokens.value && !state_.tls.value) return;
+  reader_.emplace(loop, log, 1);
+  check_later();
+}
+
+Credentials::Found Credentials::read_files() const {
+  return {read_tokens_file(tokens_file_), read_tls_files(tls_files_)};
+}
+
+void Credentials::reload() {
+  last_found_ = read_files();
+  apply_tokens(last_found_.tokens);
+  apply_tls(last_found_.tls);
+  remind();
+}
+
+void Credentials::check_later() {
+  timer_.expires_after(files_period);
+  timer_.async_wait([this](const boost::system::error_code& error) {
+    if (error) return;
+    check_later();
+    const auto found = std::make_shared<std::optional<Found>>();
+    reader_->run([this, found] { *found = read_files(); },
+                 [this, found] {
+                   if (!*found) return;
+                   // Files count only if two reads in a row agree: somebody may be writing them.
+                   const Found before = std::exchange(last_found_, std::move(**found));
+                   if (before.tokens == last_found_.tokens) apply_tokens(before.tokens);
+                   if (before.tls == last_found_.tls) apply_tls(before.tls);
+                   remind();
+                 });
+  });
+}
+
+void Credentials::apply_tokens(const FileTexts& files) {
+  if (files == state_.tokens.files || !update_from(state_.tokens, files, tokens_of(files))) return;
+  changed_();
+  log_->info("read access.tokens_file {} tokens={}", tokens_file_, state_.tokens.value->size());
+}
+
+void Credentials::apply_tls(const FileTexts& files) {
+  if (files == state_.tls.files) return;
+  auto made = tls_context_of(files);
+  if (const auto* tls = std::get_if<net::TlsContextPtr>(&made); tls && time_left(**tls).count() < 0)
+    made = "tls.certificate_file has a certificate that expired at " + expiry_of(**tls);
+  if (!update_from(state_.tls, files, std::move(made))) return;
+  changed_();
+  log_->info("read tls.certificate_file {} expires={}", tls_files_.certificate_file, expiry_of(*state_.tls.value));
+}
+
+std::vector<std::string> Credentials::warnings() const {
+  std::vector<std::string> out;
+  if (!state_.tokens.problem.empty())
+    out.push_back(state_.tokens.problem +
+                  ". Until the file is corrected, the earlier tokens stay valid, also those that you removed");
+  if (!state_.tls.problem.empty())
+    out.push_back(state_.tls.problem + ". Until the files are corrected, the earlier ones stay in use");
+  if (state_.tokens.value && state_.tokens.value->size() == 0)
+    out.push_back("access.tokens_file has no tokens. Add one with `musterd token new`");
+  // Tools renew a certificate after two thirds of its time. So a warning in the last fifth means that they failed.
+  if (const auto& tls = state_.tls.value;
+      tls && time_left(*tls) < std::min(expiry_notice_max, (tls->not_after() - tls->not_before()) / 5))
+    out.push_back(std::string("the certificate ") + (time_left(*tls).count() < 0 ? "expired" : "expires") + " at " +
+                  expiry_of(*tls) + ". Replace tls.certificate_file");
+  return out;
+}
+
+/// Logs the warnings when they change, and once a day.
+void Credentials::remind() {
+  const auto now = std::chrono::steady_clock::now();
+  std::vector<std::string> present = warnings();
+  if (present == logged_ && now < next_reminder_) return;
+  logged_ = std::move(present);
+  next_reminder_ = now + reminder_period;
+  for (const std::string& warning : logged_) log_->error("{}", warning);
+}
+
+}  // namespace muster::app

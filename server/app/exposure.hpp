@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "config/settings.hpp"
+
+// Finds settings that leave a node open. `loopback` says whether the node listens on loopback alone.
+namespace muster::app {
+
+/// Returns why the node must not run with these settings, or an empty text.
+std::string exposure_problem(const config::Settings& settings, bool loopback);
+
+/// Returns what is allowed, but unsafe: for the log and for GET /v1/node.
+std::vector<std::string> exposure_warnings(const config::Settings& settings, bool loopback);
+
+}  // namespace muster::app

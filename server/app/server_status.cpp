@@ -1,0 +1,91 @@
+#include <utility>
+
+#include "server/app/exposure.hpp"
+#include "server/app/node_document.hpp"
+#include "server/app/server.hpp"
+
+// What the daemon reports about itself: /readyz, /v1/node and /metrics.
+namespace muster::app {
+namespace {
+
+/// If there are more services, a background thread writes the text of /metrics, because sorting them by size takes
+/// long.
+constexpr std::size_t services_on_loop_max = 1000;
+
+}  // namespace
+
+const char* Server::state_name() const {
+  switch (state_) {
+    case State::starting:
+      return "STARTING";
+    case State::serving:
+      return core::to_string(registry_.state()).data();
+    case State::draining:
+      return "DRAINING";
+  }
+  return "";
+}
+
+std::string Server::not_ready_reason() const {
+  const std::string state = std::string("the node is ") + state_name();
+  if (state_ != State::serving || !cluster_) return state;
+  if (registry_.state() == core::NodeState::warming)
+    return state + ": it found no instances, and gives clients 30 s to register again";
+  if (cluster_->linked()) return state + ": it receives the registry of the other nodes";
+  if (cluster_->refused().empty()) return state + ": it has not reached another node yet";
+  return state + ": it and the other nodes refuse each other. " + cluster_->refused() + ". See GET /v1/peers";
+}
+
+std::string Server::node_document_now() const {
+  NodeFacts facts;
+  facts.origin = origin_;
+  facts.state = state_name();
+  facts.clustered = cluster_ && !cluster_->alone();
+  facts.started_ms = started_ms_;
+  facts.node_address = registry_.address_of(origin_.node);
+  facts.address = inputs_.listen.address;
+  facts.port = net_.port();
+  facts.warnings = exposure_warnings(configuration_.settings, inputs_.listen.loopback);
+  for (std::string& warning : credentials_.warnings()) facts.warnings.push_back(std::move(warning));
+  return node_document(facts, configuration_);
+}
+
+MetricsSnapshot Server::metrics_now() {
+  MetricsSnapshot now;
+  now.counters = registry_.counters();
+  now.gauges = registry_.gauges();
+  now.changes = events_.counts();
+  now.services = registry_.services_now();
+  now.self_preservation = registry_.self_preservation_now();
+  now.net = net_.stats();
+  now.apis = apis_.counts();
+  now.watches = apis_.watches();
+  now.access = access_.counts();
+  const auto& [tokens, tls] = credentials_.state();
+  if (tls.value) now.certificate_expiry = tls.value->not_after();
+  now.tokens_file_wrong = !tokens.problem.empty();
+  now.tls_files_wrong = !tls.problem.empty();
+  now.audit_file_fails = audit_ && audit_->fails();
+  now.audit_dropped = audit_ ? audit_->dropped() : 0;
+  now.process = process_figures();
+  now.loop_lag = watch_.lag();
+  now.background_jobs = background_.jobs();
+  now.cluster = cluster_facts();
+  if (cluster_) now.cluster_counts = cluster_->counts();
+  if (snapshots_) now.snapshots = snapshots_->figures();
+  now.ready = ready();
+  now.started_ms = started_ms_;
+  now.services_max = configuration_.settings.metrics.services;
+  return now;
+}
+
+void Server::send_metrics(std::function<void(std::string)> done) {
+  auto now = std::make_shared<const MetricsSnapshot>(metrics_now());
+  if (now->services->size > services_on_loop_max) {
+    auto text = std::make_shared<std::string>();
+    if (background_.run([now, text] { *text = metrics_text(*now); }, [text, done] { done(std::move(*text)); })) return;
+  }
+  done(metrics_text(*now));  // If the background is full, write them here: a busy node must still show its metrics.
+}
+
+}  // namespace muster::app

@@ -1,0 +1,54 @@
+#include <sys/socket.h>
+
+#include <utility>
+
+#include "server/net/session.hpp"
+#include "server/net/tls_stream.hpp"
+
+// How a session of a server with TLS begins.
+namespace muster::net {
+
+/// Looks at the first byte. Returns false if it has not arrived, or if the client uses plain HTTP.
+bool Session::begin_tls() {
+  constexpr char handshake_record = 22;
+  char first = 0;
+  if (!readable_ || ::recv(stream_->descriptor(), &first, 1, MSG_PEEK) != 1) {
+    if (ended_) close();
+    return false;
+  }
+  if (first != handshake_record) {
+    ++server_->stats.plain_connections;
+    enter(Phase::idle);
+    return false;
+  }
+  stream_ = std::make_unique<TlsStream>(*server_->tls, std::move(stream_));
+  connection().secure = true;
+  return true;
+}
+
+void Session::shake_hands() {
+  if (!connection().secure && !begin_tls()) return;
+  auto& tls = static_cast<TlsStream&>(*stream_);
+  std::string reason;
+  switch (tls.handshake(reason)) {
+    case TlsStream::Progress::wants_input:
+    case TlsStream::Progress::wants_output:
+      return;
+    case TlsStream::Progress::failed:
+      if (!reason.empty()) server_->tls_failed(*this, reason);
+      return close();
+    case TlsStream::Progress::done:
+      ++server_->stats.tls_handshakes;
+      connection().certificate_names = tls.client_names();
+      readable_ = true;
+      return enter(Phase::idle);
+  }
+}
+
+/// A redirect would hide from the client that it sends its token unencrypted.
+void Session::refuse_plain() {
+  failed_ = true;
+  send(server_->refuse(400, "this port uses TLS: begin the URL with https://", "/"), false);
+}
+
+}  // namespace muster::net

@@ -1,0 +1,175 @@
+#include "server/net/tls_stream.hpp"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <exception>
+#include <new>
+#include <utility>
+
+namespace muster::net {
+namespace {
+
+/// Cuts pieces into records of the largest size. Copies only where a record has several pieces.
+class TlsRecords {
+ public:
+  explicit TlsRecords(std::span<const iovec> pieces) : pieces_(pieces) {}
+
+  /// Returns an empty record at the end.
+  std::string_view next() {
+    std::size_t size = 0;
+    while (size < buffer_.size() && !pieces_.empty()) {
+      const std::string_view piece(static_cast<const char*>(pieces_[0].iov_base), pieces_[0].iov_len);
+      const std::string_view part = piece.substr(offset_, buffer_.size() - size);
+      offset_ += part.size();
+      if (offset_ == piece.size()) {
+        pieces_ = pieces_.subspan(1);
+        offset_ = 0;
+      }
+      if (size == 0 && (part.size() == buffer_.size() || pieces_.empty())) return part;
+      size += part.copy(buffer_.data() + size, part.size());
+    }
+    return {buffer_.data(), size};
+  }
+
+ private:
+  std::span<const iovec> pieces_;
+  std::size_t offset_ = 0;
+  std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> buffer_;
+};
+
+std::string bytes_of(const ASN1_STRING* text) {
+  return {reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+          static_cast<std::size_t>(ASN1_STRING_length(text))};
+}
+
+}  // namespace
+
+TlsStream::TlsStream(const TlsContext& context, std::unique_ptr<ByteStream> lower)
+    : lower_(std::move(lower)), session_(SSL_new(context.native()), SSL_free) {
+  static BIO_METHOD* const method = [] {
+    BIO_METHOD* const out = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "ByteStream");
+    if (!out) throw std::bad_alloc();
+    BIO_meth_set_read(out, read_lower);
+    BIO_meth_set_write(out, write_lower);
+    BIO_meth_set_ctrl(out, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
+    return out;
+  }();
+  BIO* const bio = session_ ? BIO_new(method) : nullptr;
+  if (!bio) throw std::bad_alloc();
+  BIO_set_data(bio, this);
+  SSL_set_bio(session_.get(), bio, bio);
+  if (SSL_is_server(session_.get()))
+    SSL_set_accept_state(session_.get());
+  else
+    SSL_set_connect_state(session_.get());
+}
+
+TlsStream::~TlsStream() {
+  send_close_notify();
+}
+
+int TlsStream::read_lower(BIO* bio, char* room, int size) {
+  auto& self = *static_cast<TlsStream*>(BIO_get_data(bio));
+  BIO_clear_retry_flags(bio);
+  self.last_input_ = self.lower_->read({room, static_cast<std::size_t>(size)});
+  if (self.last_input_.bytes > 0 || self.last_input_.ended) return static_cast<int>(self.last_input_.bytes);
+  BIO_set_retry_read(bio);
+  return -1;
+}
+
+int TlsStream::write_lower(BIO* bio, const char* bytes, int size) {
+  const iovec piece{const_cast<char*>(bytes), static_cast<std::size_t>(size)};
+  const auto written = static_cast<TlsStream*>(BIO_get_data(bio))->lower_->write({&piece, 1});
+  BIO_clear_retry_flags(bio);
+  if (written == 0) BIO_set_retry_write(bio);
+  return written > 0 ? static_cast<int>(*written) : -1;
+}
+
+TlsStream::Progress TlsStream::handshake(std::string& reason) {
+  ERR_clear_error();
+  const int error = SSL_get_error(session_.get(), SSL_do_handshake(session_.get()));
+  reason = take_tls_error();
+  if (error == SSL_ERROR_WANT_READ) return Progress::wants_input;
+  if (error == SSL_ERROR_WANT_WRITE) return Progress::wants_output;
+  open_ = error == SSL_ERROR_NONE;
+  if (open_) return Progress::done;
+  if (const long result = SSL_get_verify_result(session_.get()); result != X509_V_OK && SSL_is_server(session_.get()))
+    reason.append(": ").append(X509_verify_cert_error_string(result));
+  return Progress::failed;
+}
+
+/// Call it after a read or write without success. Returns false if the connection has ended.
+bool TlsStream::must_wait(int result) {
+  const int error = SSL_get_error(session_.get(), result);
+  if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return true;
+  ERR_clear_error();  // other connections of this thread would take the error for their own
+  if (error != SSL_ERROR_ZERO_RETURN) open_ = false;
+  return false;
+}
+
+ByteStream::Input TlsStream::read(std::span<char> room) {
+  std::size_t bytes = 0;
+  if (SSL_read_ex(session_.get(), room.data(), room.size(), &bytes) == 1)
+    return {.bytes = bytes, .more = last_input_.more || SSL_has_pending(session_.get()) == 1, .ended = false};
+  if (!must_wait(0)) return {.bytes = 0, .more = false, .ended = true};
+  // OpenSSL also returns after a record without data, although more may follow.
+  return {.bytes = 0, .more = last_input_.bytes > 0 && SSL_want_read(session_.get()), .ended = false};
+}
+
+std::optional<std::size_t> TlsStream::write(std::span<const iovec> pieces) {
+  TlsRecords records(pieces);
+  std::size_t written = 0;
+  for (std::string_view record = records.next(); !record.empty(); record = records.next()) {
+    const int result = SSL_write(session_.get(), record.data(), static_cast<int>(record.size()));
+    if (result <= 0) return must_wait(result) ? std::optional(written) : std::nullopt;
+    written += record.size();
+  }
+  return written;
+}
+
+void TlsStream::send_close_notify() {
+  if (std::exchange(open_, false) && SSL_shutdown(session_.get()) < 0) ERR_clear_error();
+}
+
+void TlsStream::shut_down() {
+  send_close_notify();
+  lower_->shut_down();
+}
+
+void TlsStream::reset_on_close() {
+  open_ = false;
+  lower_->reset_on_close();
+}
+
+std::string TlsStream::channel_binding() const {
+  constexpr std::string_view label = "EXPORTER-Channel-Binding";
+  std::array<unsigned char, 32> out{};
+  if (SSL_export_keying_material(session_.get(), out.data(), out.size(), label.data(), label.size(), nullptr, 0, 0) !=
+      1)
+    std::terminate();  // Most likely out of memory. A binding of zeros would be unsafe.
+  return {out.begin(), out.end()};
+}
+
+std::optional<std::vector<std::string>> TlsStream::client_names() const {
+  const X509* const certificate = SSL_get0_peer_certificate(session_.get());
+  if (!certificate) return std::nullopt;
+  std::vector<std::string> out;
+  auto* const names =
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
+  for (int i = 0; i < sk_GENERAL_NAME_num(names); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names, i);
+    if (name->type == GEN_DNS || name->type == GEN_URI) out.push_back(bytes_of(name->d.ia5));
+  }
+  GENERAL_NAMES_free(names);
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  if (const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1); at >= 0)
+    out.push_back(bytes_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at))));
+  return out;
+}
+
+}  // namespace muster::net

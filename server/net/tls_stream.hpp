@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/net/byte_stream.hpp"
+#include "server/net/tls_context.hpp"
+
+namespace muster::net {
+
+/// TLS over another stream. The context decides whether this end is the server. Use it on one thread.
+class TlsStream final : public ByteStream {
+ public:
+  enum class Progress : std::uint8_t { done, wants_input, wants_output, failed };
+
+  /// `context` need not outlive the stream. Throws std::bad_alloc.
+  TlsStream(const TlsContext& context, std::unique_ptr<ByteStream> lower);
+  ~TlsStream() override;
+  TlsStream(const TlsStream&) = delete;
+  TlsStream& operator=(const TlsStream&) = delete;
+
+  /// Call it until it is done, before read() and write(). After `failed`, `reason` says why. It is empty if the
+  /// connection has just ended.
+  Progress handshake(std::string& reason);
+  /// The DNS names, URIs and common name in the verified certificate of the client. None if it sent no certificate.
+  std::optional<std::vector<std::string>> client_names() const;
+
+  Input read(std::span<char> room) override;
+  std::optional<std::size_t> write(std::span<const iovec> pieces) override;
+  std::size_t unacknowledged() const override { return lower_->unacknowledged(); }
+  void shut_down() override;
+  void reset_on_close() override;
+  int descriptor() const override { return lower_->descriptor(); }
+  std::string channel_binding() const override;
+
+ private:
+  static int read_lower(BIO* bio, char* room, int size);
+  static int write_lower(BIO* bio, const char* bytes, int size);
+  bool must_wait(int result);
+  void send_close_notify();
+
+  std::unique_ptr<ByteStream> lower_;
+  std::unique_ptr<SSL, void (*)(SSL*)> session_;
+  Input last_input_;   ///< of `lower_`
+  bool open_ = false;  ///< the handshake is done, and nothing has failed or been closed since
+};
+
+}  // namespace muster::net

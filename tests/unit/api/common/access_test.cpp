@@ -1,0 +1,146 @@
+// Goal: no route is open by oversight, and limits hit only those who exceed them. Method: the test walks the tables of
+// all APIs, and sends each request with each kind of token.
+#include <catch2/catch.hpp>
+
+#include <map>
+#include <set>
+
+#include "server/api/apis.hpp"
+#include "tests/support/exchange.hpp"
+#include "tests/support/node_registry.hpp"
+
+namespace muster::test {
+namespace {
+
+const std::map<std::string, std::string> roles_by_token{{"reader", "read"},
+                                                        {"owner", "register:ord*"},
+                                                        {"neighbour", "register:carts"},
+                                                        {"operator", "operate"},
+                                                        {"admin", "read operate register:*"}};
+
+struct Guarded {
+  explicit Guarded(api::AccessSettings settings = {})
+      : access(std::move(settings), {.now = [this] { return registry.monotonic(); }}) {
+    std::string file;
+    for (const auto& [token, roles] : roles_by_token) file += token + " " + api::token_hash(token) + " " + roles + "\n";
+    access.set_tokens(std::make_shared<api::Tokens>(std::get<api::Tokens>(api::Tokens::parse(file))));
+    REQUIRE(call("admin", "PUT", "/v1/services/orders/instances/a").status == 201);
+  }
+
+  Answer call(const std::string& token, std::string method, std::string target, std::string body = {}) {
+    Call one{std::move(method), std::move(target), std::move(body), {}, address};
+    if (!token.empty()) one.headers = {{"Authorization", "Bearer " + token}};
+    return send(apis.handler(), one);
+  }
+
+  /// Sends a request for the instance orders/a.
+  Answer call(const std::string& token, const api::Endpoint& route) {
+    std::string target, body;
+    for (std::size_t at = 0; at < route.path.size(); ++at) {
+      const std::string_view part = route.path.part(at);
+      target.append("/").append(part.starts_with("{id") ? "a" : part.starts_with('{') ? "orders" : part);
+    }
+    if (target == "/v1/renew") body = R"({"instances": [{"service": "orders", "id": "a"}]})";
+    if (target == "/eureka/apps/orders")
+      body = R"({"instance": {"app": "ORDERS", "instanceId": "a", "hostName": "h", "ipAddr": "10.0.0.1",
+                              "dataCenterInfo": {"name": "MyOwn"}}})";
+    const auto method = api::with_implied_methods(api::Methods().set(static_cast<std::size_t>(route.method))).front();
+    return call(token, std::string(method), target, body);
+  }
+
+  static api::Apis::Sources sources() {
+    const auto text = [](auto&&...) { return std::string("{}"); };
+    return {[] { return api::eureka::Replicas{}; },
+            {text, text, text, text},
+            {[] { return true; }, text, [](auto done) { done(""); }}};
+  }
+
+  std::string address = "192.0.2.1";
+  NodeRegistry registry;
+  InlineBackground background;
+  api::Access access;
+  api::Apis apis{registry, background, access, {}, sources()};
+};
+
+}  // namespace
+
+TEST_CASE("every route of every API refuses all clients without its role") {
+  const std::set<std::string> everybody{"", "unknown", "reader", "owner", "neighbour", "operator"};
+  const std::map<api::Role, std::set<std::string>> allowed{{api::Role::open, everybody},
+                                                           {api::Role::read, {"reader"}},
+                                                           {api::Role::register_, {"owner"}},
+                                                           {api::Role::register_or_operate, {"owner", "operator"}},
+                                                           {api::Role::operate, {"operator"}}};
+  for (const auto& table :
+       {api::eureka::EurekaApi::endpoints(), api::v1::NativeApi::endpoints(), api::ops::OperationsApi::endpoints()}) {
+    for (const api::Endpoint& route : table) {
+      for (const std::string& token : everybody) {
+        Guarded node;
+        const auto revision = node.registry.node().revision();
+        const Answer answer = node.call(token, route);
+        CAPTURE(route.path.text(), route.method, token, answer.body);
+        if (allowed.at(route.role).contains(token)) {
+          CHECK((answer.status >= 200 && answer.status != 401 && answer.status != 403));
+        } else {
+          CHECK(answer.status == (roles_by_token.contains(token) ? 403 : 401));
+          CHECK(node.registry.node().revision() == revision);
+        }
+      }
+    }
+  }
+}
+
+TEST_CASE("a path with several meanings cannot reach the service of another") {
+  Guarded node;
+  REQUIRE(node.call("admin", "PUT", "/v1/services/carts;x/instances/a").status == 201);
+  for (const char* path : {"/eureka/apps/carts;x/a", "/eureka/apps/orders;carts/a", "/eureka/carts/apps/%256frders/a"})
+    CHECK(node.call("neighbour", "DELETE", path).status == 403);
+}
+
+TEST_CASE("rate limits count by identity and kind of request") {
+  api::AccessSettings settings;
+  settings.per_second = {1, 1, 1, 1};
+  Guarded node(settings);
+  for (const unsigned status : {200U, 200U, 429U}) CHECK(node.call("admin", "GET", "/v1/services").status == status);
+  CHECK(node.call("reader", "GET", "/v1/services").status == 200);
+  for (int i = 0; i < 5; ++i) CHECK(node.call("admin", "PUT", "/v1/services/orders/instances/a/renew").status == 204);
+  node.registry.advance(std::chrono::seconds(1));
+  for (const unsigned status : {200U, 429U}) CHECK(node.call("admin", "GET", "/v1/services").status == status);
+}
+
+TEST_CASE("a Eureka client above its limit gets the last encoded body") {
+  api::AccessSettings settings;
+  settings.per_second = {0, 0, 0, 1};
+  Guarded node(settings);
+  node.call("reader", "GET", "/eureka/apps");
+  const std::string before = node.call("reader", "GET", "/eureka/apps").body;
+  node.call("admin", "PUT", "/v1/services/carts/instances/a");
+  CHECK(node.call("reader", "GET", "/eureka/apps").body == before);
+  CHECK(node.call("admin", "GET", "/eureka/apps").body != before);
+}
+
+TEST_CASE("failures count by address, and by network in IPv6") {
+  api::AccessSettings settings;
+  settings.failures_per_minute = 1;
+  Guarded node(settings);
+  const std::pair<const char*, unsigned> attempts[] = {{"10.0.0.1", 401},    {"10.0.0.1", 429},
+                                                       {"10.0.0.2", 401},    {"2001:db8::1", 401},
+                                                       {"2001:db8::2", 429}, {"2001:db8:1::1", 401}};
+  for (const auto& [address, status] : attempts) {
+    node.address = address;
+    CHECK(node.call("unknown", "GET", "/v1/services").status == status);
+  }
+}
+
+TEST_CASE("a rate limiter keeps a limited number of keys") {
+  using namespace std::chrono_literals;
+  api::RateLimiter limiter;
+  std::size_t allowed = 0;
+  for (std::size_t i = 0; i < 2 * limiter.keys_max; ++i) allowed += limiter.allow(std::to_string(i), 1, 1s, 5s);
+  CHECK(allowed == limiter.keys_max + 1);
+  CHECK(limiter.size() == limiter.keys_max + 1);
+  CHECK(limiter.allow("later", 1, 1s, 6s));
+  CHECK(limiter.size() == 1);
+}
+
+}  // namespace muster::test
