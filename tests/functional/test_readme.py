@@ -8,8 +8,10 @@ import runpy
 import shlex
 import subprocess
 import sys
+import tempfile
 import unittest
 
+import cluster
 import musterd
 from thin_clients import languages
 
@@ -43,6 +45,18 @@ class Picture(unittest.TestCase):
             drawn = runpy.run_path(os.path.join(BENCH, "chart.py"))["draw"](table.read())
         with open(os.path.join(BENCH, "measured.svg"), encoding="utf-8") as picture:
             self.assertEqual(picture.read(), drawn)
+
+
+class Network(unittest.TestCase):
+    def test_the_lines_put_a_node_on_the_network(self):
+        with open(README, encoding="utf-8") as file:
+            lines = re.search(r"^## Putting it on a network.*?```sh\n(.*?)```", file.read(), re.MULTILINE | re.DOTALL).group(1)
+        lines = lines.replace("8761", str(cluster.free_port())).replace("$(hostname)", "localhost")
+        path = os.path.dirname(os.path.abspath(musterd.binary())) + ":" + os.environ["PATH"]
+        with tempfile.TemporaryDirectory() as folder:
+            done = subprocess.run(["sh", "-ec", "trap 'kill $!' EXIT\n" + lines], cwd=folder, env={"PATH": path},
+                                  capture_output=True, text=True, timeout=RUN_SECONDS, check=False)
+        self.assertRegex(done.stdout, r'"instances":\[\{.*"id":"s1"', done.stderr)
 
 
 class Readme(musterd.DaemonTest):
