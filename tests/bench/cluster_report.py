@@ -1,6 +1,10 @@
 """Formats the figures of clusters as a table."""
+import json
+import shutil
 import statistics
 from dataclasses import asdict, dataclass
+
+import surroundings
 
 
 @dataclass
@@ -47,3 +51,19 @@ def text(document, figures):
                  one.verdict())
         lines.append("| " + " | ".join(cells) + " |")
     return "\n".join(lines)
+
+
+def measure_rows(title, rows, options):
+    """Calls the functions in `rows` that `options.rows` names. Prints their figures, and writes TITLE.json and TITLE.md."""
+    work = options.out / f"work-{title}"
+    shutil.rmtree(work, ignore_errors=True)
+    work.mkdir(parents=True)
+    say, figures = surroundings.Progress(), []
+    for name in options.rows.split(","):
+        say(f"row {name}")
+        figures += rows[name](options, work, say)
+    document = {**surroundings.of_this_run(), "mode": f"{options.rounds} rounds", "figures": as_json(figures)}
+    table = text(document, figures)
+    (options.out / f"{title}.json").write_text(json.dumps(document, indent=1), encoding="utf-8")
+    (options.out / f"{title}.md").write_text(table + "\n", encoding="utf-8")
+    print(f"\n{table}\n\nwritten: {options.out}/{title}.json, {title}.md")

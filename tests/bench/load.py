@@ -14,10 +14,10 @@ class LoadFailed(Exception):
     """A load generator ended early, or the server refused requests. The figures of this run would be wrong."""
 
 
-def wrk(port, requests_file, seconds, connections=16, rate=None):
+def wrk(port, requests_file, seconds, connections=16, rate=None, scheme="http"):
     """Runs wrk, at full speed or at `rate` requests a second. Returns the totals of its report."""
     command = ["taskset", "-c", str(LOAD_CORE), "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "20s",
-               "-s", str(HERE / "wrk" / "rotate.lua"), f"http://127.0.0.1:{port}/"]
+               "-s", str(HERE / "wrk" / "rotate.lua"), f"{scheme}://127.0.0.1:{port}/"]
     paced = {"MUSTER_RATE": str(rate)} if rate else {}
     run = subprocess.run(command, env=dict(os.environ, MUSTER_REQUESTS=str(requests_file), **paced),
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
@@ -31,10 +31,10 @@ def wrk(port, requests_file, seconds, connections=16, rate=None):
     return report
 
 
-def measure(server, requests_file, seconds):
+def measure(server, requests_file, seconds, scheme="http"):
     """Returns the requests per second, the requests per CPU second of the server, and more."""
     before = server.cpu_seconds()
-    report = wrk(server.port, requests_file, seconds)
+    report = wrk(server.port, requests_file, seconds, scheme=scheme)
     used = server.cpu_seconds() - before
     return {"per_second": report["requests"] / report["seconds"], "per_cpu_second": report["requests"] / max(used, 0.01),
             "cpu_share": used / report["seconds"], "p50_us": report["p50_us"], "p99_us": report["p99_us"],

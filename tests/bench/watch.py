@@ -2,7 +2,6 @@
 import argparse
 import json
 import os
-import shutil
 import statistics
 import subprocess
 import sys
@@ -19,7 +18,6 @@ import load
 import nodes as clusters
 import population as people
 import rows
-import surroundings
 from cluster_report import Figure
 
 SERVERS_CORE = 0
@@ -209,20 +207,7 @@ ROWS = {"delay": delay, "spread": spread, "storm": storm, "restart": restart, "m
 
 
 def main():
-    options = arguments()
-    work = options.out / "work-watch"
-    shutil.rmtree(work, ignore_errors=True)
-    work.mkdir(parents=True)
-    say, figures = surroundings.Progress(), []
-    for name in options.rows.split(","):
-        say(f"row {name}")
-        figures += ROWS[name](options, work, say)
-    document = {**surroundings.of_this_run(), "mode": f"{options.rounds} rounds"}
-    text = report.text(document, figures)
-    document["figures"] = report.as_json(figures)
-    (options.out / "watch.json").write_text(json.dumps(document, indent=1), encoding="utf-8")
-    (options.out / "watch.md").write_text(text + "\n", encoding="utf-8")
-    print(f"\n{text}\n\nwritten: {options.out}/watch.json, watch.md")
+    report.measure_rows("watch", ROWS, arguments())
 
 
 if __name__ == "__main__":

@@ -1,0 +1,170 @@
+"""Measures TLS beside nginx, the cost of tokens, and heartbeats during floods. Called by `tests/bench/run secure`."""
+import argparse
+import base64
+import contextlib
+import http.client
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path.insert(0, str(ROOT / "tests" / "support"))
+
+import cluster_report as report
+import load
+import nodes
+import population as people
+from background import percentiles
+from cluster_report import Figure
+from credentials import Credentials
+from servers import Nginx, free_port
+
+SERVERS_CORE = 0
+INSTANCES = 1_000
+NO_LIMITS = "[rate_limits]\nreads_per_second = 0\nfull_reads_per_second = 0\n"
+FLOOD_CONNECTIONS = 1_000  # 16 keep a node busy
+HEARTBEATS_PER_SECOND = 200
+ON_LOAD_CORE = ["taskset", "-c", str(load.LOAD_CORE)]
+
+
+def authorization(token):
+    return "Basic " + base64.b64encode(f"shop:{token}".encode()).decode()
+
+
+def signed(request, token):
+    return request.replace(b"\r\n\r\n", f"\r\nAuthorization: {authorization(token)}\r\n\r\n".encode(), 1)
+
+
+def requests_file(work, requests, token):
+    people.write_requests(work / "requests", [signed(request, token) for request in requests])
+    return work / "requests"
+
+
+@contextlib.contextmanager
+def filled_node(folder, flags, token, settings=""):
+    """A node with instances. It also serves plain HTTP, over which they are registered."""
+    node = nodes.Node(folder, core=SERVERS_CORE, more="[tls]\nallow_plain = true\n" + settings)
+    node.set_peers([])
+    node.options += flags
+    with node, contextlib.closing(people.Connection(node.port)) as connection:
+        if {connection.exchange(signed(people.registration(number), token)) for number in range(INSTANCES)} != {204}:
+            raise load.LoadFailed("registering failed")
+        yield node
+
+
+def ask(connection, method, path, token):
+    connection.request(method, path, headers={"Authorization": authorization(token), "Accept": "application/json",
+                                              "Accept-Encoding": "gzip" if path == "/eureka/apps" else "identity"})
+    response = connection.getresponse()
+    return response.status, response.read()
+
+
+def connect(node, credentials):
+    return contextlib.closing(http.client.HTTPSConnection("127.0.0.1", node.port, timeout=20, context=credentials.context))
+
+
+def handshakes(server, seconds):
+    """Full handshakes per CPU second."""
+    before = server.cpu_seconds()
+    text = subprocess.check_output([*ON_LOAD_CORE, "openssl", "s_time", "-connect", f"127.0.0.1:{server.port}", "-new",
+                                    "-www", "/readyz", "-time", str(seconds)], text=True)
+    return int(re.search(r"(\d+) connections in", text).group(1)) / (server.cpu_seconds() - before)
+
+
+def beside_nginx(options, work, say):
+    """Both servers have the same certificate, get the same requests, and send the same bodies."""
+    credentials, port, figures = Credentials(work), free_port(), []
+    service = "/eureka/apps/" + people.service_of(0).upper()
+    locations = f"""listen 127.0.0.1:{port} ssl; ssl_protocols TLSv1.3;
+        ssl_certificate {credentials.certificate}; ssl_certificate_key {credentials.key}; location / {{ return 200; }}
+        location = {service} {{ alias {work}/service; }} location = /eureka/apps {{ alias {work}/all; }}"""
+
+    def rate_of(*requests):
+        return lambda server: load.measure(server, requests_file(work, requests, credentials.admin), options.seconds,
+                                           "https")["per_cpu_second"]
+
+    with filled_node(work / "tls", credentials.options(), credentials.admin, NO_LIMITS) as node, \
+            Nginx(work / "nginx", SERVERS_CORE, locations=locations) as nginx, connect(node, credentials) as connection:
+        nginx.port = port
+        for name, path in (("service", service), ("all", "/eureka/apps")):
+            (work / name).write_bytes(ask(connection, "GET", path, credentials.admin)[1])
+        for what, goal, rate in (("heartbeats", 0.9, rate_of(*map(people.heartbeat, range(INSTANCES)))),
+                                 ("reads of a service of 20", 0.9, rate_of(people.read(service))),
+                                 ("full reads, 1k, gzip", 0.9, rate_of(people.read("/eureka/apps", gzip=True))),
+                                 ("handshakes", None, lambda server: handshakes(server, options.seconds))):
+            say(f"    {what}")
+            pairs = [(rate(node), rate(nginx)) for _ in range(options.rounds)]
+            figures += [Figure(f"{what} over TLS", "per CPU second", [ours for ours, _ in pairs]),
+                        Figure("the same, relative to nginx", "x", [ours / theirs for ours, theirs in pairs], least=goal)]
+    return figures
+
+
+def token_cost(options, work, say):
+    """The same heartbeats at a node with 1,000 tokens and at one without any. TLS would hide the difference."""
+    credentials, costs = Credentials(work), []
+    for number in range(999):
+        token = credentials.token(f"service-{number}", "register:*")
+    file = requests_file(work, map(people.heartbeat, range(INSTANCES)), token)
+    for turn in range(4 * options.rounds):  # Two processes differ by chance, so each round has new ones.
+        with filled_node(work / f"checking-{turn}", ["--tokens-file", credentials.tokens_file], token) as checking, \
+                filled_node(work / f"open-{turn}", [], token) as unchecked:
+            rates = [load.measure(node, file, 1)["per_cpu_second"] for node in (checking, unchecked, unchecked, checking)]
+        costs.append(100 * ((rates[1] + rates[2]) / (rates[0] + rates[3]) - 1))
+        say(f"    round {turn + 1}: {costs[-1]:.1f} %")
+    return [Figure("CPU time that a token adds to a heartbeat", "%", costs, most=2)]
+
+
+def heartbeats_during(flood, connection, token):
+    """Returns how many failed, and the p99 of their delays."""
+    path = people.heartbeat(0).split()[1].decode()
+    ask(connection, "PUT", path, token)
+    failed, delays = 0, []
+    with subprocess.Popen(["nice", "-n", "19", *ON_LOAD_CORE, *flood], stdout=subprocess.DEVNULL) as process:
+        began = time.monotonic()
+        while process.poll() is None:
+            due = began + len(delays) / HEARTBEATS_PER_SECOND
+            time.sleep(max(0, due - time.monotonic()))
+            failed += ask(connection, "PUT", path, token)[0] != 200
+            delays.append(time.monotonic() - due)
+    if process.returncode != 0:
+        raise load.LoadFailed("the flood failed")
+    return failed, percentiles(delays)["p99_ms"]
+
+
+def floods(options, work, say):
+    """Each connection of a flood sends as fast as it can, with the token that the heartbeats use."""
+    credentials, figures = Credentials(work), []
+    valid = "Authorization: " + authorization(credentials.admin)
+    for number, (what, path, header, settings) in enumerate((
+            ("full reads", "/eureka/apps", valid, ""), ("full reads, no rate limits", "/eureka/apps", valid, NO_LIMITS),
+            ("wrong tokens", "/v1/services", "Authorization: Bearer wrong", ""), ("handshakes", "/healthz", "Connection: close", ""))):
+        say(f"    {what}")
+        with filled_node(work / f"flood-{number}", credentials.options(), credentials.admin, settings) as node, \
+                connect(node, credentials) as connection:
+            flood = ["wrk", "-t1", f"-c{FLOOD_CONNECTIONS}", f"-d{2 * options.seconds}s", "-H", header,
+                     f"https://127.0.0.1:{node.port}{path}"]
+            failed, delays = zip(*(heartbeats_during(flood, connection, credentials.admin) for _ in range(options.rounds)))
+        figures += [Figure(f"flood of {what}: failed heartbeats", "", [sum(failed)], most=0),
+                    Figure(f"flood of {what}: heartbeats, p99", "ms", delays)]
+    return figures
+
+
+ROWS = {"tls": beside_nginx, "token": token_cost, "flood": floods}
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="tests/bench/run secure", description=__doc__)
+    parser.add_argument("--quick", action="store_true", help="one short round, as a trial")
+    parser.add_argument("--rounds", type=int, help="the rounds of each row (5; quick: 1)")
+    parser.add_argument("--rows", default=",".join(ROWS), help="rows to measure, separated by commas: " + ", ".join(ROWS))
+    parser.add_argument("--out", type=Path, default=ROOT / "build" / "bench", help="where the results go")
+    options = parser.parse_args()
+    options.rounds = options.rounds or (1 if options.quick else 5)
+    options.seconds = 2 if options.quick else 3
+    report.measure_rows("secure", ROWS, options)
+
+
+if __name__ == "__main__":
+    main()
