@@ -1,0 +1,184 @@
+#!/usr/bin/env python3
+"""Goal: TLS protects clients and links against somebody on the network, and certificates change without an outage.
+Method: real daemons, and attackers who downgrade, record, replay and relay."""
+import asyncio
+import contextlib
+import shutil
+import socket
+import ssl
+import subprocess
+import threading
+
+import cluster
+import musterd
+from musterd import eventually
+from secured import INSTANCE, SOON_S, SecuredTest
+from credentials import Authority  # secured has set the path
+
+SECRET = '[cluster]\nsecret = "the secret of this cluster"\n'
+
+
+@contextlib.contextmanager
+def relay(port, recorded=None, as_server=None, as_client=None):
+    """Yields a port that forwards to `port`. Appends what clients send to `recorded`. With contexts, it ends TLS."""
+    async def copy(reader, writer, seen):
+        with contextlib.suppress(OSError), contextlib.closing(writer):
+            while data := await reader.read(1 << 16):
+                seen.append(data)
+                writer.write(data)
+
+    async def serve(reader, writer):
+        back, forth = await asyncio.open_connection("127.0.0.1", port, ssl=as_client)
+        with contextlib.suppress(asyncio.CancelledError):
+            await asyncio.gather(copy(reader, forth, [] if recorded is None else recorded), copy(back, writer, []))
+
+    with asyncio.Runner() as runner:
+        server = runner.run(asyncio.start_server(serve, "127.0.0.1", 0, ssl=as_server))
+        loop = runner.get_loop()
+        thread = threading.Thread(target=loop.run_forever)
+        thread.start()
+        try:
+            yield server.sockets[0].getsockname()[1]
+        finally:
+            loop.call_soon_threadsafe(loop.stop)
+            thread.join()
+            server.close()
+
+
+class Clients(SecuredTest):
+    def test_no_downgrade(self):
+        node = self.start()
+        self.assertIn("https://", self.expect(400, "PUT", INSTANCE, tls=None).text)
+        self.expect(404, "GET", INSTANCE)
+        for options, accepted in (("-tls1_3", True), ("-tls1_2", True), ("-tls1_1 -cipher ALL:@SECLEVEL=0", False),
+                                  ("-tls1_2 -cipher ALL:eNULL:!AESGCM:!CHACHA20:@SECLEVEL=0", False), ("-tls1_3 -groups ffdhe8192", False)):
+            result = subprocess.run(["openssl", "s_client", "-connect", f"127.0.0.1:{node.port}", *options.split()],
+                                    input=b"", capture_output=True, check=False)
+            self.assertEqual(result.returncode == 0, accepted, options)
+        self.assertEqual(self.metric("muster_tls_failures_total"), 3)
+
+    def test_a_recorded_connection_reveals_nothing_and_cannot_be_replayed(self):
+        node, recorded = self.start(), []
+        with relay(node.port, recorded) as port:
+            with musterd.http_exchange.Connection(port, tls=self.credentials.context, token=self.credentials.admin) as client:
+                self.assertEqual(client.exchange("PUT", INSTANCE).status, 201)
+        self.assertNotIn(self.credentials.admin.encode(), b"".join(recorded))
+        self.expect(204, "DELETE", INSTANCE)
+        with node.connect(tls=None) as attacker:
+            attacker.send_bytes(b"".join(recorded))
+            node.wait_for_log("TLS handshake with 127.0.0.1 failed")
+        self.assertEqual(self.metric("muster_registrations_total"), 1)
+
+    def test_an_unfinished_handshake_is_closed(self):
+        node = self.start("[http]\nheader_timeout_ms = 2000\n")
+        with node.connect(tls=None) as silent, node.connect(tls=None) as slow:
+            slow.send_bytes(b"\x16\x03\x01")
+            self.assertTrue(silent.at_end() and slow.at_end())
+
+    def test_long_pipelined_responses_reach_a_slow_reader(self):
+        metadata = {str(key): str(key) * 3000 for key in range(4)}
+        with self.start().connect(receive_buffer=16384) as client:
+            for number in range(100):
+                self.assertEqual(client.exchange("PUT", f"{INSTANCE}{number}", body={"metadata": metadata}).status, 201)
+            for _ in range(6):
+                client.send("GET", "/v1/services/orders")
+            eventually(SOON_S, lambda: self.assertGreater(self.metric("muster_http_unsent_bytes"), 0))
+            for _ in range(6):
+                self.assertEqual([one["metadata"] for one in client.read().json()["instances"]], [metadata] * 100)
+
+    def test_a_crash_is_detected_over_tls(self):
+        with self.start().connect() as client, socket.create_server(("127.0.0.1", 0)) as port:
+            client.exchange("PUT", INSTANCE, body={"port": port.getsockname()[1]})
+            port.settimeout(SOON_S)
+            with port.accept()[0] as probe, contextlib.suppress(ConnectionResetError):
+                probe.recv(1)
+            client.exchange("PUT", INSTANCE + "/renew")
+        self.audited(event="automatic", rule="unreachable", id="a")
+
+    def test_a_new_certificate_drops_no_connection(self):
+        node = self.start()
+        expiry = self.metric("muster_tls_certificate_expiry_seconds")
+        certificate, key = self.credentials.authority.issue("renewed", days=200)
+        with node.connect() as stream:
+            stream.send("GET", "/v1/watch")
+            shutil.copy(certificate, self.credentials.certificate)
+            node.wait_for_log("error tls.key_file must have the key")
+            self.assertEqual(self.metric('muster_file_error{file="tls"}'), 1)
+            shutil.copy(key, self.credentials.key)
+            node.wait_for_log("read tls.certificate_file")
+            with node.connect() as later:
+                self.assertIn("renewed", str(later.socket.getpeercert()["subject"]))
+                later.exchange("PUT", INSTANCE)
+            self.assertTrue(self.read_until(stream, b"orders"))
+        self.assertGreater(self.metric("muster_tls_certificate_expiry_seconds"), expiry)
+
+    def test_client_certificates(self):
+        authority = self.credentials.authority
+        self.credentials.lines["shop"] = "shop cert:spiffe://example.org/shop register:orders"
+        self.credentials.write()
+        self.start(f'[tls]\nclient_ca_file = "{authority.file}"\nrequire_client_certificate = true\n')
+        shop, forged = (authority.context(each.issue("shop", "URI:spiffe://example.org/shop"))
+                        for each in (authority, Authority(self.folder / "other")))
+        unlisted = authority.context(authority.issue("unlisted"))
+        self.assertIn("client certificate", self.expect(403, "GET", "/v1/services").text)
+        self.expect(201, "PUT", INSTANCE, tls=shop, token=None)
+        self.expect(403, "GET", INSTANCE, tls=shop, token=None)
+        self.expect(401, "GET", INSTANCE, tls=unlisted, token=None)
+        self.expect(200, "GET", INSTANCE, tls=unlisted)
+        with self.assertRaises((OSError, musterd.http_exchange.Closed)):
+            self.expect(200, "GET", "/healthz", tls=forged)
+
+
+class Peers(SecuredTest):
+    def caller(self, port, config, credentials):
+        node = cluster.Node(cluster.free_port(), peers=[f"127.0.0.1:{port}"], config=config, credentials=credentials)
+        self.addCleanup(node.__exit__, None)
+        return node.start(wait_ready=False)
+
+    def expect_refusal(self, node, reason):
+        eventually(SOON_S, lambda: self.assertIn(reason, str(node.peers()["addresses"])))
+        self.assertEqual(self.node.get("/v1/peers").json()["peers"], [])
+
+    def test_nodes_replicate_without_showing_anything(self):
+        recorded = []
+        with self.start(SECRET).connect() as client:
+            for number in range(300):
+                client.exchange("PUT", f"{INSTANCE}{number}", body={"metadata": {"text": "x" * 4000}})
+        other = self.caller(self.enterContext(relay(self.node.port, recorded)), SECRET, self.credentials)
+        eventually(SOON_S, lambda: self.assertEqual(len(other.ids("orders")), 300))
+        other.put("/v1/services/confidential/instances/a")
+        eventually(SOON_S, lambda: self.expect(200, "GET", "/v1/services/confidential"))
+        self.assertNotRegex(b"".join(recorded), b"confidential|/v1/peer")
+        self.assertEqual(other.peers()["nodes"], [f"https://127.0.0.1:{self.node.port}"])
+
+    def test_a_certificate_does_not_replace_the_secret(self):
+        port = self.start(SECRET).port
+        self.expect_refusal(self.caller(port, SECRET.replace("this", "another"), self.credentials), "cluster.secret differs")
+
+    def test_somebody_who_ends_tls_between_two_nodes_gets_no_link(self):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.credentials.certificate, self.credentials.key)
+        port = self.enterContext(relay(self.start(SECRET).port, as_server=context, as_client=self.credentials.context))
+        self.expect_refusal(self.caller(port, SECRET, self.credentials), "a proxy between the nodes ends TLS")
+
+    def test_links_do_not_fall_back_to_plain_http(self):
+        plain = self.caller(self.start(SECRET).port, SECRET, None)
+        self.expect_refusal(plain, "this node needs a certificate too")
+        self.expect_refusal(self.caller(plain.port, SECRET, self.credentials), "the other one needs a certificate too")
+
+    def test_a_running_cluster_moves_to_tls(self):
+        with cluster.Cluster(config=SECRET) as nodes:
+            nodes[0].put(INSTANCE, {"lease": {"duration_s": 600}})
+            for node in nodes:
+                node.stop()
+                node.close_log()
+                node.options += self.credentials.options()
+                node.credentials, node.config = self.credentials, SECRET + "[tls]\nallow_plain = true\n"
+                node.restart(wipe=True)
+                nodes.wait_linked()
+                with node.connect(tls=None) as client:
+                    self.assertEqual(client.exchange("GET", INSTANCE).status, 200)
+
+
+if __name__ == "__main__":
+    musterd.main()
