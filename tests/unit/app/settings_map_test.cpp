@@ -119,7 +119,8 @@ TEST_CASE("every key changes the settings of a part of the program") {
     if (auto* flag = std::get_if<bool>(&other)) *flag = !*flag;
     if (auto* number = std::get_if<std::int64_t>(&other)) *number += 1;
     if (auto* text = std::get_if<std::string>(&other)) *text += "x";
-    if (auto* texts = std::get_if<config::Texts>(&other)) texts->push_back("10.0.0.1");
+    if (auto* texts = std::get_if<config::Texts>(&other))
+      texts->push_back(key.name.ends_with("roles") ? "read" : "10.0.0.1");
     key.write(settings, other);
     CHECK(fingerprint(settings) != defaults);
   }
