@@ -7,12 +7,14 @@ import threading
 from typing import Any, Callable, Collection, Dict, Mapping, Optional, Set, Tuple
 
 from .clock import Clock
+from .credentials import Token
 from .errors import Refused, TransportError, Unavailable
 from .nodes import ATTEMPTS_MAX, Nodes
 from .settings import Settings
 from .transport import Kept, Opened
 
 PROBLEM = "urn:muster:problem:"
+DENIAL_LOG_MS = 60_000  # the log gets one denied request in this time
 LOG = logging.getLogger("muster")
 
 
@@ -25,6 +27,10 @@ class ApiResponse:
         self.isolated = headers.get("muster-isolated") == "true"  # the node reaches less than half of its peers
 
 
+class _Denied(Exception):
+    """One node responded with 401 or 403."""
+
+
 def is_false() -> bool:
     return False
 
@@ -35,9 +41,11 @@ class Caller:
     def __init__(self, settings: Settings, nodes: Nodes, transport, clock: Clock):
         self.nodes = nodes
         self._settings, self._transport, self._clock = settings, transport, clock
+        self._token = Token(settings)
         self._lock = threading.Lock()
         self._counts: Dict[str, int] = {}
         self._warns = True  # until a node responds, or a warning says that none does
+        self._log_denial_at = float("-inf")
         self.last_error: Optional[str] = None
         self.on_response: Callable[[], None] = lambda: None
         self.can_open = hasattr(transport, "open")  # transports of tests may lack it
@@ -56,10 +64,12 @@ class Caller:
             give_up: Callable[[], bool] = is_false, kept: Optional[Kept] = None) -> ApiResponse:
         """Sends the request to up to `attempts` nodes. Returns the first success, or a problem whose kind is in `kinds`.
         `check` examines each response. If it returns an error text, the client asks the next node. `kept` has the
-        connection to reuse. Raises Refused for a problem of another kind, and Unavailable if no node responded."""
+        connection to reuse. Raises Refused for a problem of another kind, and Unavailable if no node responded or
+        allowed the request."""
         tried: Set[str] = set(without)
         isolated: Optional[ApiResponse] = None  # the first response of an isolated node; used only if no other node responds
         reason = "every node sent Retry-After, so the client must wait"
+        last_denial = ""
         for others in range(0 if only else attempts - 1, -1, -1):
             left = deadline - self._clock.now()
             if left <= 0 or give_up():
@@ -69,12 +79,17 @@ class Caller:
                 break
             tried.add(node)
             share = left / (1 + min(others, self.nodes.count_without(tried)))
-            response, reason = self._ask_one(node, method, path, document, tag, kinds, check, share, kept)
+            try:
+                response, reason = self._ask_one(node, method, path, document, tag, kinds, check, share, kept)
+            except _Denied as denied:
+                response, last_denial = None, str(denied)
             if response is not None and not response.isolated:
                 return accepted(response, kinds)
             isolated = isolated or response
         if isolated is not None:
             return accepted(isolated, kinds)
+        if last_denial:
+            raise Unavailable(last_denial)
         error = Unavailable(f"no node responded to {method} {path} ({reason}); check that one of "
                             f"{', '.join(self.nodes.order[:3])} runs and can be reached")
         with self._lock:
@@ -85,8 +100,8 @@ class Caller:
 
     def _ask_one(self, node: str, method: str, path: str, document: Any, tag: str, kinds: Collection[str],
                  check: Callable[[ApiResponse], Optional[str]], left: float, kept: Optional[Kept]) -> Tuple[Optional[ApiResponse], str]:
-        """Sends the request to this node. Returns its response, or None and why the node failed."""
-        headers = {"Accept": "application/json"}
+        """Sends the request to this node. Returns its response, or None and why the node failed. Raises _Denied."""
+        headers = {"Accept": "application/json", **self._token.headers()}
         body = None
         if document is not None:
             headers["Content-Type"] = "application/json"
@@ -94,7 +109,7 @@ class Caller:
         if tag:
             headers["If-None-Match"] = tag
         self.count("requests")
-        sent, retry_after = self._clock.now(), None
+        sent, retry_after, raw = self._clock.now(), None, None
         try:
             raw = self._transport.request(method, node + path, headers, body, self._settings.connect_timeout_ms,
                                           min(self._settings.request_timeout_ms, left), kept)
@@ -111,20 +126,34 @@ class Caller:
             raise
         if response is None or fault:
             self.failed(node, sent, fault, retry_after)
+            if raw is not None and raw.status in (401, 403):
+                raise self._denied(fault)
             return None, fault
         if response.isolated:
             self.nodes.isolated(node, sent)
         else:
             self.nodes.succeeded(node)
+        if response.status == 403 and response.kind not in kinds:  # no quarantine: the token may allow other requests
+            raise self._denied(denial(node, response.status, response.document))
         self._warns = False
         self.on_response()
         return response, ""
 
+    def _denied(self, fault: str) -> _Denied:
+        self.last_error = fault
+        with self._lock:
+            logs = self._clock.now() >= self._log_denial_at
+            if logs:
+                self._log_denial_at = self._clock.now() + DENIAL_LOG_MS
+        if logs:
+            LOG.warning("muster: %s. The client continues to try", fault)
+        return _Denied(fault)
 
     def open(self, node: str, path: str, headers: Mapping[str, str]) -> Opened:
         """Returns a response that arrives piece by piece. Raises TransportError if there is none. A node that refuses the
         request may still serve others, so this does not count as a failure."""
         self.count("requests")
+        headers = {**headers, **self._token.headers()}
         sent = self._clock.now()
         try:
             opened = self._transport.open("GET", node + path, headers, None, self._settings.connect_timeout_ms,
@@ -153,6 +182,12 @@ def accepted(response: ApiResponse, kinds: Collection[str]) -> ApiResponse:
     return response
 
 
+def denial(node: str, status: int, document: Any) -> str:
+    """The error text for a 401 or 403."""
+    detail = f" {document['detail']}" if isinstance(document, dict) and "detail" in document else ""
+    return f"{node}: denied access ({status}{detail}); check the client's token and its roles"
+
+
 def classify(node: str, raw, tagged: bool) -> Tuple[Optional[ApiResponse], str]:
     """Returns the response. If the response counts as a failure of the node, returns None and the reason."""
     status = raw.status
@@ -168,6 +203,8 @@ def classify(node: str, raw, tagged: bool) -> Tuple[Optional[ApiResponse], str]:
     kind = kind[len(PROBLEM):] if known else ""
     if status == 304 and not tagged or 300 <= status < 304 or 304 < status < 400:
         return None, f"{node}: responded with {status}; check that this is the URL of a muster node"
+    if status == 401 or status == 403 and kind != "forbidden":
+        return None, denial(node, status, document)
     # The parameters come from the client, not from the program. A node that does not know one of them is older than the
     # client, so the client asks another node.
     older = status == 400 and kind == "invalid-parameter"

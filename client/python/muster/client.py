@@ -16,6 +16,7 @@ from .call import Call
 from .caller import Caller
 from .choice import Metadata
 from .clock import Clock
+from .credentials import tls_context
 from .errors import LimitReached, MusterError, SettingError
 from .finder import Finder
 from .listing import Endpoint, Listing
@@ -43,7 +44,7 @@ class Client:
         self._rng = rng or random.Random()
         self.nodes = Nodes(self.settings, self.clock, self._rng)
         self.cache = Cache(self.settings.cache_dir, self.settings.nodes)
-        self._caller = Caller(self.settings, self.nodes, transport or HttpTransport(), self.clock)
+        self._caller = Caller(self.settings, self.nodes, transport or HttpTransport(tls_context(self.settings)), self.clock)
         self._finder = Finder(self.settings, self._caller, self.cache, self.clock, self._rng)
         self._lock = threading.RLock()  # guards the fields below
         self._registrations: Dict[Tuple[str, str], Registration] = {}

@@ -189,7 +189,8 @@ class Finder:
         """Asks a node for the nodes of the cluster. Returns the number of milliseconds until the next time."""
         period = self._settings.peers_ms
         try:
-            response = self._caller.ask("GET", "/v1/peers")
+            # A token without the role `read` discovers no nodes.
+            response = self._caller.ask("GET", "/v1/peers", kinds=("forbidden",))
             found = response.document.get("nodes") if isinstance(response.document, dict) else None
             self.watcher.responded(response.node)
             if isinstance(found, list):

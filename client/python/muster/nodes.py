@@ -49,6 +49,8 @@ class Nodes:
                 found.append(node_url(str(url)))
             except SettingError:
                 continue
+        if any(map(_is_https, self._settings.nodes)):
+            found = list(filter(_is_https, found))
         if not found:
             return False
         found = list(dict.fromkeys([sender, *found] if sender else found))[:NODES_MAX]
@@ -158,6 +160,10 @@ class Nodes:
         with self._lock:
             now = self._clock.now()
             return {url: kept.until - now for url, kept in self._quarantine.items() if kept.until > now}
+
+
+def _is_https(url: str) -> bool:
+    return url.lower().startswith("https:")
 
 
 def retry_after_ms(text: Optional[str]) -> float:

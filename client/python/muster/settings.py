@@ -18,11 +18,15 @@ DEFAULT_NODE = "http://127.0.0.1:8761"
 NODE_URL = re.compile(r"https?://(?:\[(?P<ipv6>[0-9a-f:.]+)\]|[a-z0-9._-]{1,253})(?::(?P<port>[1-9][0-9]{0,4}))?/?", re.IGNORECASE | re.ASCII)
 PORT_MAX = 65535
 STATUSES = ("UP", "DOWN", "STARTING", "OUT_OF_SERVICE", "UNKNOWN")
+# If the program gives no setting of a group, the group comes from the environment.
+CREDENTIALS = (("token", "token_file"), ("ca_file",), ("certificate_file", "key_file"))
 
 
 def node_url(text: str) -> str:
     """The URL of a node in the form in which URLs are compared: without a trailing slash. Raises SettingError for other
     URLs."""
+    if "@" in str(text):  # the error must not show the password
+        raise SettingError("the URL of a node has a user; write http://HOST:PORT, and use the setting token")
     found = NODE_URL.fullmatch(text) if isinstance(text, str) else None
     try:
         if not found or int(found["port"] or 0) > PORT_MAX or found["ipv6"] and not ipaddress.IPv6Address(found["ipv6"]):
@@ -58,6 +62,11 @@ class Settings:
     eject_max_ms: float = 300_000
     drain_ms: float = 6000
     stop_timeout_ms: float = 2000
+    token: Optional[str] = dataclasses.field(default=None, repr=False)
+    token_file: Optional[str] = None
+    ca_file: Optional[str] = None
+    certificate_file: Optional[str] = None
+    key_file: Optional[str] = None
 
     def __post_init__(self) -> None:
         if isinstance(self.nodes, str):
@@ -68,13 +77,27 @@ class Settings:
         object.__setattr__(self, "nodes", nodes)
         if not isinstance(self.watch, bool):
             raise SettingError(f"watch is {self.watch!r}; give True or False")
+        self._complete_credentials()
         for field in dataclasses.fields(self):
-            if field.name in ("nodes", "client_id", "cache_dir", "watch"):
+            if field.type not in ("float", "int"):
                 continue
             value = getattr(self, field.name)
             least = 0 if field.name in ("preserve_ms", "drain_ms", "ready_timeout_ms") else 1
             if isinstance(value, bool) or not isinstance(value, (int, float)) or not least <= value < 1e10:
                 raise SettingError(f"{field.name} is {value!r}; give a number of at least {least}")
+
+    def _complete_credentials(self) -> None:
+        for group in CREDENTIALS:
+            given = any(getattr(self, name) for name in group)
+            for name in group:
+                value = getattr(self, name) if given else os.environ.get("MUSTER_" + name.upper())
+                if value and not isinstance(value, (str, os.PathLike)):
+                    raise SettingError(f"{name} is not a string; give one, or leave it out")
+                object.__setattr__(self, name, os.fspath(value) if value else None)
+        if self.token and self.token_file:
+            raise SettingError("token and token_file are both set; give only one")
+        if bool(self.certificate_file) != bool(self.key_file):
+            raise SettingError("only one of certificate_file and key_file is set; give both")
 
 
 def service_key(service: str) -> str:

@@ -36,18 +36,20 @@ class Kept:
         self._connected: Optional[socket.socket] = None
 
     def take(self, node: Tuple[str, str]) -> Optional[socket.socket]:
-        """Returns the connection if it leads to this node, else closes it."""
+        """Returns the connection if it leads to this node. Otherwise it stays open, since the other node may fail."""
+        if self._node != node:
+            return None
         connected, self._connected = self._connected, None
-        if connected is None or self._node == node:
-            return connected
-        connected.close()
-        return None
+        return connected
 
     def put(self, node: Tuple[str, str], connected: socket.socket) -> None:
+        self.close()
         self._node, self._connected = node, connected
 
     def close(self) -> None:
-        self.take(("", ""))
+        if self._connected is not None:
+            self._connected.close()
+        self._connected = None
 
 
 class HttpTransport:
@@ -63,7 +65,7 @@ class HttpTransport:
         leaves it there for the next request."""
         with self.open(method, url, headers, body, connect_ms, total_ms, kept) as opened:
             response = opened.complete()
-            if kept is not None:
+            if kept is not None and response.status not in (401, 403):  # the lease is not renewed at this node
                 opened.leave_to(kept)
             return response
 
