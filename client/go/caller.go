@@ -3,6 +3,7 @@ package muster
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -16,7 +17,12 @@ const (
 	attemptsMax   = 3
 	problemPrefix = "urn:muster:problem:"
 	detailMax     = 1000 // an error message repeats at most this many bytes of a node's text
+
+	denialLogPause = time.Minute // the log gets one denied request in this time
 )
+
+// errDenied means that one node responded with 401 or 403.
+var errDenied = errors.New("denied access")
 
 // apiResponse is a response of a muster node.
 type apiResponse struct {
@@ -67,6 +73,7 @@ type caller struct {
 	warnOnce      sync.Once
 	mu            sync.Mutex // guards the fields below
 	stats         Stats
+	logDenialAt   time.Duration
 }
 
 func newCaller(config *Config, nodes *nodeSet, clock clock) *caller {
@@ -89,6 +96,7 @@ func (c *caller) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
 	}
 	reason := "there was no time left, or every node sent Retry-After"
 	var isolated *apiResponse // the first response of an isolated node; used only if no other node responds
+	var lastDenial error
 	for attempt := 1; attempt <= q.attempts; attempt++ {
 		bound := c.bound(q, tried, attempt)
 		if bound <= 0 || (attempt > 1 && q.giveUp != nil && q.giveUp()) {
@@ -106,6 +114,8 @@ func (c *caller) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
+		case errors.Is(err, errDenied):
+			lastDenial = err
 		case err != nil:
 			reason = err.Error()
 		case !got.isolated:
@@ -116,6 +126,9 @@ func (c *caller) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
 	}
 	if isolated != nil {
 		return isolated, isolated.refusal(q.kinds)
+	}
+	if lastDenial != nil {
+		return nil, faultf(ErrUnavailable, "%v", lastDenial)
 	}
 	known := c.nodes.show().Order
 	if len(known) > attemptsMax {
@@ -155,7 +168,8 @@ func (c *caller) bound(q apiRequest, tried map[string]bool, attempt int) time.Du
 	return least(c.config.RequestTimeout, (q.until()-c.clock.now())/time.Duration(attempts))
 }
 
-// askOne sends the request to one node. An error means that the node failed, or that the context ended.
+// askOne sends the request to one node. An error means that the node failed or denied access, or that the context
+// ended.
 func (c *caller) askOne(ctx context.Context, node string, q apiRequest, bound time.Duration) (*apiResponse, error) {
 	sent := c.clock.now()
 	bounded, cancel := context.WithTimeout(ctx, bound)
@@ -177,11 +191,33 @@ func (c *caller) askOne(ctx context.Context, node string, q apiRequest, bound ti
 		c.nodes.unknown(node)
 		return nil, ctx.Err() // the program stopped the request, so the node did not fail
 	}
+	if errors.Is(err, errDenied) {
+		return nil, c.denied(c.failed(node, sent, "", err))
+	}
 	if err != nil {
 		return nil, c.failed(node, sent, retryAfter, err)
 	}
 	c.succeeded(node, got.isolated)
+	if got.status == http.StatusForbidden && got.refusal(q.kinds) != nil { // no quarantine: the token may allow other requests
+		return nil, c.denied(fmt.Errorf("%s: %w", node, got.denial()))
+	}
 	return got, nil
+}
+
+// denied records and logs that a node has denied access. It returns the error as an errDenied.
+func (c *caller) denied(err error) error {
+	now := c.clock.now()
+	c.mu.Lock()
+	c.stats.LastError = err.Error()
+	logs := now >= c.logDenialAt
+	if logs {
+		c.logDenialAt = now + denialLogPause
+	}
+	c.mu.Unlock()
+	if logs {
+		c.config.Logf("muster: %v. The client continues to try", err)
+	}
+	return faultf(errDenied, "%v", err)
 }
 
 // failed puts the node into quarantine. It returns the error with the URL of the node.
@@ -223,6 +259,9 @@ func classify(node string, raw *response, tagged bool) (*apiResponse, error) {
 		got.kind = cut(strings.TrimPrefix(kind, problemPrefix))
 	}
 	got.detail, got.field = cut(textOf(fields["detail"])), cut(textOf(fields["field"]))
+	if status == http.StatusUnauthorized || status == http.StatusForbidden && got.kind != "forbidden" {
+		return nil, got.denial()
+	}
 	fromProxy := got.kind == "" &&
 		(status == http.StatusNotFound || status == http.StatusConflict || status == http.StatusGone)
 	// This library adds the query parameters, not its user. A node that does not know one of them is older than this
@@ -232,6 +271,11 @@ func classify(node string, raw *response, tagged bool) (*apiResponse, error) {
 		return nil, fmt.Errorf("responded with %s", strings.TrimSpace(fmt.Sprint(status, " ", got.detail)))
 	}
 	return got, nil
+}
+
+// denial returns the error for a 401 or 403.
+func (a *apiResponse) denial() error {
+	return fmt.Errorf("%w (%s); check the client's token and its roles", errDenied, strings.TrimSpace(fmt.Sprint(a.status, " ", a.detail)))
 }
 
 // refusal returns the error for a problem whose kind is not in kinds.

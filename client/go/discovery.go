@@ -62,7 +62,8 @@ func (n *discovery) run(ctx context.Context) {
 func (n *discovery) step(ctx context.Context) time.Duration {
 	if now := n.clock.now(); n.due <= now {
 		period := n.config.Peers
-		got, err := n.caller.ask(ctx, apiRequest{method: http.MethodGet, path: "/v1/peers"})
+		// A token without the role `read` discovers no nodes.
+		got, err := n.caller.ask(ctx, apiRequest{method: http.MethodGet, path: "/v1/peers", kinds: []string{"forbidden"}})
 		if err != nil {
 			period = least(n.config.Poll, period) // ask again soon
 		} else {

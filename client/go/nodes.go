@@ -92,11 +92,14 @@ func (n *nodeSet) discover(urls []string, sender string) bool {
 		seen[sender] = true
 		found = append(found, sender)
 	}
-	named := false
+	named, needsHTTPS := false, anyHTTPS(n.config.Nodes...)
 	for _, text := range urls {
 		url, err := nodeURL(text)
-		named = named || err == nil
-		if err == nil && !seen[url] && len(found) < nodesMax {
+		if err != nil || needsHTTPS && !anyHTTPS(url) {
+			continue
+		}
+		named = true
+		if !seen[url] && len(found) < nodesMax {
 			seen[url] = true
 			found = append(found, url)
 		}

@@ -35,6 +35,17 @@ type Config struct {
 	// NoWatch makes the client poll only. By default it follows a stream of changes, and polls only while none works.
 	NoWatch bool
 
+	// Token is the token for the nodes. Or give TokenFile, which is read before each request. If both are empty, the
+	// client uses the variable MUSTER_TOKEN or MUSTER_TOKEN_FILE.
+	Token     Token
+	TokenFile string
+	// CAFile is a PEM file with the certificate authorities that nodes may use. The default is the variable
+	// MUSTER_CA_FILE, else the authorities of the system.
+	CAFile string
+	// CertificateFile and KeyFile are PEM files with a client certificate and its key. If both are empty, the client
+	// uses the variables MUSTER_CERTIFICATE_FILE and MUSTER_KEY_FILE.
+	CertificateFile, KeyFile string
+
 	// If ReadyTimeout or Drain is negative, the client does not wait at all.
 
 	Poll           time.Duration // time between polls of a service, and between signs of life of the stream. Default 5 s
@@ -52,8 +63,8 @@ type Config struct {
 	Drain          time.Duration // how long Close keeps instances OUT_OF_SERVICE before it cancels them. Default 6 s
 	StopTimeout    time.Duration // time limit of the rest of the shutdown. Default 2 s
 
-	// Transport sends the requests. Set it to use your own TLS settings. It must not follow redirects, and
-	// ConnectTimeout has no effect on it. Default: a transport without proxies.
+	// Transport sends the requests. Set it to use your own TLS settings. It must not follow redirects.
+	// ConnectTimeout, CAFile, CertificateFile and KeyFile have no effect on it. Default: a transport without proxies.
 	Transport http.RoundTripper
 	// WallClock returns the time for incarnations and the dates of files. Default: time.Now.
 	WallClock func() time.Time
@@ -108,10 +119,11 @@ func (c Config) complete() (Config, error) {
 	if c.Logf == nil {
 		c.Logf = log.Printf
 	}
-	if c.Transport == nil {
-		c.Transport = newTransport(c.ConnectTimeout)
+	if err := c.completeCredentials(); err != nil {
+		return c, err
 	}
-	return c, nil
+	err := c.completeTransport()
+	return c, err
 }
 
 func (c *Config) completeNodes() error {
@@ -157,11 +169,24 @@ func (c *Config) names(nodes []string) bool {
 	return false
 }
 
+// anyHTTPS reports whether one of these URLs has the scheme https.
+func anyHTTPS(urls ...string) bool {
+	for _, url := range urls {
+		if strings.HasPrefix(strings.ToLower(url), "https:") {
+			return true
+		}
+	}
+	return false
+}
+
 // nodePattern matches a scheme, a name or an address, and perhaps a port.
 var nodePattern = regexp.MustCompile(`^(?i:https?)://(?:\[([0-9A-Fa-f:.]+)\]|[A-Za-z0-9._-]{1,253})(?::([1-9][0-9]{0,4}))?/?$`)
 
 // nodeURL returns the URL of a node in the form in which URLs are compared: without a trailing slash.
 func nodeURL(text string) (string, error) {
+	if strings.Contains(text, "@") { // the error must not show the password
+		return "", faultf(ErrInvalid, "the URL of a node has a user; write http://HOST:PORT, and use the setting Token")
+	}
 	found := nodePattern.FindStringSubmatch(text)
 	if found != nil {
 		ipv6, port := found[1], found[2]

@@ -106,6 +106,10 @@ func (a *agent) respond(line []byte) []byte {
 // options converts `--poll-ms 100` to a setting. `--node` may be given several times.
 func options(arguments []string) (muster.Config, error) {
 	var config muster.Config
+	texts := map[string]*string{
+		"--cache": &config.CacheDir, "--client-id": &config.ClientID, "--token-file": &config.TokenFile,
+		"--ca-file": &config.CAFile, "--certificate-file": &config.CertificateFile, "--key-file": &config.KeyFile,
+	}
 	durations := map[string]*time.Duration{
 		"--poll-ms": &config.Poll, "--peers-ms": &config.Peers, "--connect-timeout-ms": &config.ConnectTimeout,
 		"--request-timeout-ms": &config.RequestTimeout, "--retry-ms": &config.Retry, "--quarantine-ms": &config.Quarantine,
@@ -122,10 +126,10 @@ func options(arguments []string) (muster.Config, error) {
 		switch {
 		case name == "--node":
 			config.Nodes = append(config.Nodes, value)
-		case name == "--cache":
-			config.CacheDir = value
-		case name == "--client-id":
-			config.ClientID = value
+		case texts[name] != nil:
+			*texts[name] = value
+		case name == "--token":
+			config.Token = muster.Token(value)
 		case name == "--watch":
 			if value != "true" && value != "false" {
 				return config, fmt.Errorf("--watch is %q; give true or false", value)

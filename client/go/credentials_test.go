@@ -1,0 +1,26 @@
+package muster
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// Goal: a program that logs its settings does not log the token. Method: prints them and the client in each format.
+func TestPrintingHidesTheToken(t *testing.T) {
+	config := Config{Token: "muster_abc"}
+	client, _, _ := testClient(t, func(c *Config) { c.Token = config.Token }, nil)
+	for _, format := range []string{"%v", "%+v", "%#v"} {
+		equal(t, format, strings.Contains(fmt.Sprintf(format+format, config, client), "muster_abc"), false)
+	}
+}
+
+// Goal: the token goes to nodes only. Method: an instance responds with the header that it has received.
+func TestInstancesGetNoToken(t *testing.T) {
+	t.Setenv("MUSTER_TOKEN", "muster_abc")
+	service := newOrders(t, &http.Transport{}, serve(t, func(response http.ResponseWriter, request *http.Request) {
+		fmt.Fprint(response, request.Header.Get("Authorization"))
+	}))
+	equal(t, "response", service.send("GET", "http://orders/", ""), "200 ")
+}
