@@ -24,6 +24,16 @@ export interface Settings {
   clientId: string;
   /** A folder in which lists survive a restart of the program. Default: null, lists are kept in memory only. */
   cacheDir: string | null;
+  /** The token for the nodes. It is not enumerable, so printing the settings does not show it. Default: `MUSTER_TOKEN`. */
+  token: string | null;
+  /** A file with the token, instead of `token`. It is read before each request. Default: `MUSTER_TOKEN_FILE`. */
+  tokenFile: string | null;
+  /** A PEM file with the certificate authorities that nodes may use. Default: `MUSTER_CA_FILE`, else those of Node. */
+  caFile: string | null;
+  /** A PEM file with a client certificate. Default: `MUSTER_CERTIFICATE_FILE`. */
+  certificateFile: string | null;
+  /** A PEM file with the key of the client certificate. Default: `MUSTER_KEY_FILE`. */
+  keyFile: string | null;
   /**
    * Whether to follow one stream with the changes of all services, and to poll only while none works. Default: true.
    */

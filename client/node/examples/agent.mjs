@@ -8,7 +8,15 @@ import { Client, MusterError, SettingError, version } from '../index.js';
 const LINE_BYTES_MAX = 1 << 20;
 const COUNT_MAX = 10_000;
 const NEW_LINE = 0x0a;
-const TEXT_OPTIONS = { '--cache': 'cacheDir', '--client-id': 'clientId' };
+const TEXT_OPTIONS = {
+  '--cache': 'cacheDir',
+  '--client-id': 'clientId',
+  '--token': 'token',
+  '--token-file': 'tokenFile',
+  '--ca-file': 'caFile',
+  '--certificate-file': 'certificateFile',
+  '--key-file': 'keyFile',
+};
 
 const camel = (name) => name.replace(/[-_]([a-z])/g, (_, letter) => letter.toUpperCase());
 const snake = (name) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);

@@ -1,9 +1,11 @@
 /** Sends a request to the cluster: to one node after another, until one responds. */
+import { Token } from './credentials.js';
 import { RefusedError, UnavailableError } from './errors.js';
 
 const ATTEMPTS_MAX = 3;
 const PROBLEM = 'urn:muster:problem:';
 const NODES_SHOWN = 3;
+const DENIAL_WARNING_MS = 60_000; // one denied request causes a warning in this time
 
 /**
  * A response of a muster node: a success, or a problem document.
@@ -31,17 +33,19 @@ const NODES_SHOWN = 3;
  */
 
 /**
- * Counts requests and responses. Calls `onResponse` after each response of a node, and `onSilence` once, if no node
- * responds to the first request.
+ * Counts requests and responses. Calls `onResponse` after each response of a node. Calls `onWarning` if no node
+ * responds to the first request, or if a node denies access.
  */
 export class Caller {
   counts = { requests: 0, failures: 0, not_modified: 0, polls: 0, streams: 0, changes: 0, renewals: 0, registrations: 0 };
   lastError = null;
   onResponse = () => {};
-  onSilence = () => {};
+  onWarning = () => {};
   #settings;
   #transport;
   #clock;
+  #token;
+  #warnOfDenialAt = -Infinity;
   #isNew = true; // no request has ended yet
 
   constructor(settings, nodes, transport, clock) {
@@ -49,6 +53,7 @@ export class Caller {
     this.#settings = settings;
     this.#transport = transport;
     this.#clock = clock;
+    this.#token = new Token(settings);
   }
 
   /** Whether `open` works. A transport of the program may lack it. */
@@ -58,7 +63,7 @@ export class Caller {
 
   /**
    * Resolves to the first success, or to a problem whose kind is in `kinds`. Rejects with RefusedError for any other
-   * problem, and with UnavailableError if no node responded.
+   * problem, and with UnavailableError if no node responded or allowed the request.
    * @param {string} method
    * @param {string} path
    * @param {Ask} how
@@ -69,6 +74,7 @@ export class Caller {
     const tried = new Set(without);
     let isolated = null;
     let reason = '';
+    let lastDenial = '';
     for (let left = only ? 1 : attempts; left > 0; left -= 1) {
       const node = only ?? this.nodes.next(tried, left === 1 && attempts > 1);
       const time = deadline - this.#clock.now();
@@ -83,23 +89,25 @@ export class Caller {
       }
       const share = time / (only ? 1 : Math.min(left, this.nodes.countBeside(tried)));
       tried.add(node);
-      const { response, fault } = await this.#askOne(node, method, path, how, share);
+      const { response, fault, isDenied } = await this.#askOne(node, method, path, how, share);
       if (response && !response.isIsolated) return accepted(response, how.kinds);
       if (response) isolated ??= response;
+      else if (isDenied) lastDenial = fault;
       else reason = fault;
     }
     if (isolated) return accepted(isolated, how.kinds);
+    if (lastDenial) throw new UnavailableError(lastDenial);
     const error = new UnavailableError(
       `no node responded to ${method} ${path} (${reason || 'no time was left'}); check that one of ` +
         `${this.nodes.order.slice(0, NODES_SHOWN).join(', ')} runs and can be reached`,
     );
-    if (this.#isNew) this.onSilence(error);
+    if (this.#isNew) this.onWarning(error);
     this.#isNew = false;
     throw error;
   }
 
-  async #askOne(node, method, path, { document, tag, check = () => null }, time) {
-    const headers = { Accept: 'application/json' };
+  async #askOne(node, method, path, { document, tag, kinds = [], check = () => null }, time) {
+    const headers = { Accept: 'application/json', ...this.#token.headers() };
     const body = document === undefined ? null : JSON.stringify(document);
     if (body !== null) headers['Content-Type'] = 'application/json';
     if (tag) headers['If-None-Match'] = tag;
@@ -127,13 +135,25 @@ export class Caller {
     const { response, fault } = result;
     if (!response) {
       this.failed(node, began, fault, delayOf(raw));
-      return { response: null, fault };
+      return [401, 403].includes(raw?.status) ? this.#denied(fault) : { response: null, fault };
     }
     this.nodes.succeeded(node);
     if (response.isIsolated) this.nodes.failed(node, began); // the quarantine does not grow if this happens again
+    if (response.status === 403 && !kinds.includes(response.kind)) {
+      return this.#denied(denial(node, response.status, response.document)); // no quarantine: the token may allow other requests
+    }
     this.#isNew = false;
     this.onResponse();
     return { response, fault: '' };
+  }
+
+  #denied(fault) {
+    this.lastError = fault;
+    if (this.#clock.now() >= this.#warnOfDenialAt) {
+      this.#warnOfDenialAt = this.#clock.now() + DENIAL_WARNING_MS;
+      this.onWarning(new UnavailableError(fault));
+    }
+    return { response: null, fault, isDenied: true };
   }
 
   /**
@@ -141,7 +161,8 @@ export class Caller {
    * still serve others, so this does not count as a failure.
    * @returns {Promise<import('./transport.js').Opened|null>}
    */
-  async open(node, path, headers) {
+  async open(node, path, streamHeaders) {
+    const headers = { ...streamHeaders, ...this.#token.headers() };
     const { connectTimeoutMs: connectMs, requestTimeoutMs: totalMs } = this.#settings;
     this.counts.requests += 1;
     const began = this.#clock.now();
@@ -187,6 +208,12 @@ function refusal({ status, kind, document }) {
   return new RefusedError(status, kind, text('detail') ?? 'the node gave no reason', text('field'));
 }
 
+/** The error text for a 401 or 403. */
+function denial(node, status, document) {
+  const detail = typeof document?.detail === 'string' ? ` ${document.detail}` : '';
+  return `${node}: denied access (${status}${detail}); check the client's token and its roles`;
+}
+
 /** Returns the response, or the reason why it counts as a failure of the node. */
 export function classify(node, raw, tagged) {
   const { status, headers } = raw;
@@ -196,6 +223,9 @@ export function classify(node, raw, tagged) {
   const known = type.startsWith(PROBLEM);
   if (status < 200 || (status >= 300 && status < 400 && !(status === 304 && tagged))) {
     return { response: null, fault: `${node}: responded with ${status}; check that this is the URL of a muster node` };
+  }
+  if (status === 401 || (status === 403 && type !== `${PROBLEM}forbidden`)) {
+    return { response: null, fault: denial(node, status, document) };
   }
   // The parameters come from the client, not from the program. A node that does not know one of them is older than the
   // client, so the client asks another node.

@@ -4,6 +4,7 @@ import { choose } from './address.js';
 import { Cache } from './cache.js';
 import { Caller } from './caller.js';
 import { Clock } from './clock.js';
+import { tlsOptions } from './credentials.js';
 import { ClosedError, LimitError, SettingError, UnavailableError } from './errors.js';
 import { fetchByName } from './fetch.js';
 import { Finder } from './finder.js';
@@ -112,10 +113,10 @@ export class Client extends EventEmitter {
     // The listeners run later, so that an error in one of them does not stop the caller.
     const warn = (error) => process.nextTick(() => this.emit('warning', error));
     const nodes = new Nodes(this.#settings, clock, random);
-    this.#transport = transport ?? new HttpTransport();
+    this.#transport = transport ?? new HttpTransport(tlsOptions(this.#settings));
     this.#cache = new Cache(this.#settings.cacheDir, nodes, warn);
     const caller = new Caller(this.#settings, nodes, this.#transport, clock);
-    caller.onSilence = ({ message, code }) => {
+    caller.onWarning = ({ message, code }) => {
       const text = `${message}. The client continues to try`;
       warn(new UnavailableError(text));
       process.emitWarning(text, { type: 'MusterWarning', code });

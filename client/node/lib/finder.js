@@ -232,7 +232,8 @@ export class Finder {
 
   /** Whether a node responded. */
   async #discoverOnce() {
-    const response = await this.#caller.ask('GET', '/v1/peers', { giveUp: () => this.#isStopped }).catch(() => null);
+    const how = { kinds: ['forbidden'], giveUp: () => this.#isStopped }; // a token without the role `read` discovers no nodes
+    const response = await this.#caller.ask('GET', '/v1/peers', how).catch(() => null);
     if (response) this.#watcher.responded(response.node);
     if (response) this.#nodesDirty = this.#caller.nodes.discover(response.document?.nodes, [response.node]) || this.#nodesDirty;
     return response !== null;

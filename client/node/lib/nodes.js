@@ -8,6 +8,8 @@ import { NODES_MAX, nodeUrl } from './settings.js';
 const RETRY_AFTER_MAX_S = 300;
 const DOUBLINGS_MAX = 30; // the exponent stops here; every duration has reached its maximum long before
 
+const isHttps = (url) => /^https:/i.test(url);
+
 /** Sends nothing itself. */
 export class Nodes {
   #settings;
@@ -45,10 +47,11 @@ export class Nodes {
    */
   discover(urls, senders = []) {
     const found = new Set();
+    const needsHttps = this.#settings.nodes.some(isHttps);
     for (const url of Array.isArray(urls) ? urls : []) {
       if (found.size >= NODES_MAX) break;
       try {
-        found.add(nodeUrl(url));
+        if (!needsHttps || isHttps(url)) found.add(nodeUrl(url));
       } catch {
         continue; // ignore this entry, as the others may be valid
       }

@@ -41,6 +41,13 @@ const NUMBERS = {
   stopTimeoutMs: [2000, 1],
 };
 
+/** Settings and their variables. If the program gives no setting of a group, the group comes from the environment. */
+const CREDENTIALS = [
+  { token: 'MUSTER_TOKEN', tokenFile: 'MUSTER_TOKEN_FILE' },
+  { caFile: 'MUSTER_CA_FILE' },
+  { certificateFile: 'MUSTER_CERTIFICATE_FILE', keyFile: 'MUSTER_KEY_FILE' },
+];
+
 /**
  * All settings, frozen. Settings that are not given have their defaults.
  * @param {Record<string, unknown>} options
@@ -53,15 +60,31 @@ export function settle(options = {}, environment = process.env) {
     throw new SettingError('cacheDir is not a path; give the path of a folder, or leave it out to keep lists in memory');
   }
   if (typeof watch !== 'boolean') throw new SettingError(`watch is ${shown(watch)}; give true or false`);
-  const found = { nodes: nodesOf(nodes ?? environmentNodes(environment)), clientId, cacheDir, watch };
+  const found = { nodes: nodesOf(nodes ?? environmentNodes(environment)), clientId, cacheDir, watch, ...credentialsOf(rest, environment) };
   for (const [name, [usual, least]] of Object.entries(NUMBERS)) {
     found[name] = number(name, rest[name] ?? usual, least);
-    delete rest[name];
   }
   for (const name of Object.keys(rest)) {
+    if (Object.hasOwn(found, name)) continue;
     throw new SettingError(`there is no setting ${name}; the settings are ${Object.keys(found).join(', ')}`);
   }
+  Object.defineProperty(found, 'token', { enumerable: false }); // so that printing the settings does not show it
   return Object.freeze(found);
+}
+
+function credentialsOf(options, environment) {
+  const found = {};
+  for (const group of CREDENTIALS) {
+    const isGiven = Object.keys(group).some((name) => options[name]);
+    for (const [name, variable] of Object.entries(group)) {
+      const value = (isGiven ? options[name] : environment[variable]) || null;
+      if (value && typeof value !== 'string') throw new SettingError(`${name} is not a string; give one, or leave it out`);
+      found[name] = value;
+    }
+  }
+  if (found.token && found.tokenFile) throw new SettingError('token and tokenFile are both set; give only one');
+  if (!found.certificateFile !== !found.keyFile) throw new SettingError('only one of certificateFile and keyFile is set; give both');
+  return found;
 }
 
 /**
@@ -99,6 +122,10 @@ function nodesOf(given) {
  * @param {unknown} text
  */
 export function nodeUrl(text) {
+  if (String(text).includes('@')) {
+    // The error must not show the password.
+    throw new SettingError('the URL of a node has a user; write http://HOST:PORT, and use the setting token');
+  }
   const [, , ipv6, port = 0] = (typeof text === 'string' && NODE.exec(text)) || [null, null, null, Infinity];
   if (port > PORT_MAX || (ipv6 && !isIPv6(ipv6))) {
     throw new SettingError(`${shown(text)} is not the URL of a node; write http://HOST:PORT, without a path, a user or blanks`);
