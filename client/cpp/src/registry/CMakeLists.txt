@@ -33,6 +33,7 @@ target_sources(muster_client PRIVATE
   service_view.cpp
   signals.cpp
   task.cpp
+  token.cpp
   watched.cpp
   watcher.cpp
 )

@@ -9,11 +9,17 @@ namespace muster::registry {
 
 namespace {
 
+bool expects(const Question& question, const Reply& reply) {
+  return std::find(question.problems.begin(), question.problems.end(), reply.problem) != question.problems.end();
+}
+
+bool is_denial(int status) {
+  return status == 401 || status == 403;
+}
+
 /// Returns the reply, or an error if it is a problem that the question does not expect.
 Result<Reply> expected(Reply reply, const Question& question) {
-  const auto& problems = question.problems;
-  const bool known = std::find(problems.begin(), problems.end(), reply.problem) != problems.end();
-  if (reply.status < 400 || known) return reply;
+  if (reply.status < 400 || expects(question, reply)) return reply;
   const std::string detail = reply.detail.empty() ? "the node gave no reason; see its log" : reply.detail;
   const std::string problem = reply.problem.empty() ? "" : " " + reply.problem;
   Error error(ErrorKind::refused, std::to_string(reply.status) + problem + ": " + detail);
@@ -33,6 +39,7 @@ boost::asio::awaitable<Result<Reply>> Caller::ask(const Question& question, Stop
   tried.insert(question.without);
   std::string reason = "every node sent Retry-After, so the client must wait";
   std::optional<Reply> isolated;  // the first reply of an isolated node; used only if no other node responds
+  std::string last_denial;
   for (int attempt = 1; attempt <= question.attempts; ++attempt) {
     const Duration time = limit(question, tried, attempt);
     if (time <= Duration(0) || (attempt > 1 && question.give_up && question.give_up())) break;
@@ -43,6 +50,7 @@ boost::asio::awaitable<Result<Reply>> Caller::ask(const Question& question, Stop
     if (stop.requested()) co_return Error(ErrorKind::unavailable, "the request was stopped");
     if (!reply) {
       reason = reply.error().message;
+      if (is_denial(reply.error().status)) last_denial = reason;
     } else if (!reply->isolated) {
       co_return expected(std::move(*reply), question);
     } else if (!isolated) {
@@ -50,6 +58,7 @@ boost::asio::awaitable<Result<Reply>> Caller::ask(const Question& question, Stop
     }
   }
   if (isolated) co_return expected(std::move(*isolated), question);
+  if (!last_denial.empty()) co_return Error(ErrorKind::unavailable, last_denial);
   Error error = unavailable(question, reason);
   if (question.only.empty() && question.without.empty() && !stop.requested()) log_outage(error);
   co_return error;
@@ -94,9 +103,16 @@ boost::asio::awaitable<Result<Reply>> Caller::ask_node(std::string node, const Q
   if (reply && question.check && reply->status < 400) {
     if (const auto checked = question.check(*reply); !checked) reply = checked.error();
   }
-  if (!reply) co_return failed(node, sent, may_wait ? response->retry_after : "", reply.error().message);
+  if (!reply) {
+    const Error error = failed(node, sent, may_wait ? response->retry_after : "", reply.error().message);
+    if (is_denial(response->status)) co_return denied(error, response->status);
+    co_return error;
+  }
   nodes_.succeeded(node);
   if (reply->isolated) nodes_.failed(node, environment_.now(), "");
+  if (reply->status == 403 && !expects(question, *reply)) {  // no quarantine: the token may allow other requests
+    co_return denied(Error(ErrorKind::unavailable, node + ": " + denial(*reply).message), reply->status);
+  }
   if (!responded_.happened()) responded_.happen();
   if (outage_) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(environment_.now() - *outage_);
@@ -119,6 +135,14 @@ boost::asio::awaitable<std::shared_ptr<Stream>> Caller::open(const HttpRequest& 
   if ((*stream)->status() != 200) co_return nullptr;
   nodes_.succeeded(request.node);
   co_return *stream;
+}
+
+/// Records that a node has denied access, and logs it at most once a minute. Returns the error with the status.
+Error Caller::denied(Error error, int status) {
+  stats_.last_error = error.message;
+  if (denials_.allows(environment_.now())) environment_.log(error.message + ". The client continues to try");
+  error.status = status;
+  return error;
 }
 
 /// Logs that no node responds: once for each outage, and at most once a minute.

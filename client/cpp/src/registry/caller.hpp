@@ -31,6 +31,9 @@ struct Reply {
 /// Returns the reply, or an error if the response counts as a failure of the node. `tagged`: the request had a tag.
 Result<Reply> classify(const std::string& node, const HttpResponse& response, bool tagged);
 
+/// Returns the error for a 401 or 403.
+Error denial(const Reply& reply);
+
 /// A request to the cluster.
 struct Question {
   static constexpr int attempts_max = 3;
@@ -75,6 +78,7 @@ class Caller {
   boost::asio::awaitable<Result<Reply>> ask_node(std::string node, const Question& question, Duration limit,
                                                  Stop& stop);
   Error unavailable(const Question& question, const std::string& reason) const;
+  Error denied(Error error, int status);
   void log_outage(const Error& error);
 
   const Settings& settings_;
@@ -85,6 +89,7 @@ class Caller {
   Event responded_;
   std::optional<Duration> outage_;  ///< Since when no node responds, if the log says so.
   LogLimit outages_{1};
+  LogLimit denials_{1};
 };
 
 }  // namespace muster::registry

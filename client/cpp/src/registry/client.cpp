@@ -13,7 +13,7 @@ Result<Client> Client::create(Settings settings) {
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   auto complete = registry::complete(std::move(settings));
   if (!complete) return complete.error();
-  if (const auto valid = registry::check_certificates(complete->ca_file); !valid) return valid.error();
+  if (const auto valid = registry::check_certificates(*complete); !valid) return valid.error();
   return Client(registry::Core::create(std::move(*complete)));
 }
 

@@ -8,14 +8,19 @@
 #include "client/cpp/src/registry/environment.hpp"
 #include "client/cpp/src/registry/names.hpp"
 #include "client/cpp/src/registry/node_set.hpp"
+#include "client/cpp/src/registry/token.hpp"
 
 namespace muster::registry {
 
 namespace {
 
+std::string variable(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
 std::vector<std::string> nodes_of_environment() {
-  const char* value = std::getenv("MUSTER_NODES");
-  std::istringstream text(value == nullptr ? "" : value);
+  std::istringstream text(variable("MUSTER_NODES"));
   std::vector<std::string> nodes;
   for (std::string one; std::getline(text, one, ',');) {
     const std::size_t begin = one.find_first_not_of(" \t");
@@ -38,6 +43,26 @@ Result<void> complete_nodes(std::vector<std::string>& nodes) {
                                          std::to_string(nodes_max) + ", the client discovers the others");
   }
   nodes = std::move(urls);
+  return {};
+}
+
+Result<void> complete_credentials(Settings& settings) {
+  if (settings.token.empty() && settings.token_file.empty()) {
+    settings.token = variable("MUSTER_TOKEN");
+    settings.token_file = variable("MUSTER_TOKEN_FILE");
+  }
+  if (settings.ca_file.empty()) settings.ca_file = variable("MUSTER_CA_FILE");
+  if (settings.certificate_file.empty() && settings.key_file.empty()) {
+    settings.certificate_file = variable("MUSTER_CERTIFICATE_FILE");
+    settings.key_file = variable("MUSTER_KEY_FILE");
+  }
+  if (!settings.token.empty() && !settings.token_file.empty()) {
+    return Error(ErrorKind::invalid, "token and token_file are both set; give only one");
+  }
+  if (settings.certificate_file.empty() != settings.key_file.empty()) {
+    return Error(ErrorKind::invalid, "only one of certificate_file and key_file is set; give both");
+  }
+  if (const auto token = read_token(settings); !token) return token.error();
   return {};
 }
 
@@ -76,6 +101,7 @@ std::string random_id() {
 
 Result<Settings> complete(Settings settings) {
   if (auto done = complete_nodes(settings.nodes); !done) return done.error();
+  if (auto done = complete_credentials(settings); !done) return done.error();
   if (auto done = check_times(settings); !done) return done.error();
   if (settings.client_id.empty()) settings.client_id = random_id();
   return settings;

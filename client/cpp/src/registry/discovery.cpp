@@ -35,6 +35,7 @@ boost::asio::awaitable<std::optional<Duration>> Discovery::step() {
 boost::asio::awaitable<void> Discovery::discover() {
   Question question;
   question.path = "/v1/peers";
+  question.problems = {"forbidden"};  // a token without the role `read` discovers no nodes
   const auto reply = co_await engine_.caller.ask(question, stop_);
   Duration period = engine_.settings.peers;
   if (!reply) {

@@ -14,6 +14,7 @@
 #include <map>
 
 #include "client/cpp/src/registry/resolver.hpp"
+#include "client/cpp/src/registry/token.hpp"
 #include "client/cpp/src/registry/transport.hpp"
 #include "muster/client.hpp"
 
@@ -67,12 +68,35 @@ asio::awaitable<error_code> converse(Stream& stream, beast::flat_buffer& buffer,
   co_return read_error;
 }
 
-http::request<http::string_body> message_of(const HttpRequest& request) {
+bool has_tls_files(const Settings& settings) {
+  return !settings.ca_file.empty() || !settings.certificate_file.empty();
+}
+
+Result<void> load_tls_files(asio::ssl::context& context, const Settings& settings) {
+  error_code error;
+  if (!settings.ca_file.empty()) context.load_verify_file(settings.ca_file, error);
+  if (error) {
+    return Error(ErrorKind::invalid, "ca_file is " + settings.ca_file + ", which cannot be used (" + error.message() +
+                                         "); give a file with certificates in PEM");
+  }
+  if (settings.certificate_file.empty()) return {};
+  // Without this, OpenSSL asks for the password of a key on the terminal.
+  context.set_password_callback([](std::size_t, asio::ssl::context::password_purpose) { return std::string(); });
+  context.use_certificate_chain_file(settings.certificate_file, error);
+  if (!error) context.use_private_key_file(settings.key_file, asio::ssl::context::pem, error);
+  if (!error && SSL_CTX_check_private_key(context.native_handle()) == 1) return {};
+  const std::string why = error ? error.message() : "they do not match";
+  return Error(ErrorKind::invalid,
+               "certificate_file and key_file cannot be used (" + why + "); give a certificate and its key in PEM");
+}
+
+http::request<http::string_body> message_of(const HttpRequest& request, const std::string& token) {
   const auto verb = http::string_to_verb(request.method);
   http::request<http::string_body> message(verb, request.path, 11);
   message.set(http::field::host, request.node.substr(request.node.find("://") + 3));
   message.set(http::field::user_agent, std::string("muster-cpp/") + version);
   message.set(http::field::accept, "application/json");
+  if (!token.empty()) message.set(http::field::authorization, "Bearer " + token);
   if (!request.tag.empty()) message.set(http::field::if_none_match, request.tag);
   if (request.body) {
     message.set(http::field::content_type, "application/json");
@@ -160,7 +184,11 @@ asio::awaitable<Result<std::string>> HttpStream::piece(Duration limit) {
 
 class HttpTransport final : public Transport {
  public:
-  HttpTransport(asio::io_context& loop, const Settings& settings) : loop_(loop), settings_(settings), resolver_(loop) {}
+  HttpTransport(asio::io_context& loop, const Settings& settings) : loop_(loop), settings_(settings), resolver_(loop) {
+    // The files are read now, because the program may give up the right to read them.
+    token();
+    if (has_tls_files(settings)) tls();
+  }
 
   asio::awaitable<Result<HttpResponse>> send(const HttpRequest& request, Duration limit, Stop& stop) override;
   asio::awaitable<Result<std::shared_ptr<Stream>>> open(const HttpRequest& request, Duration limit,
@@ -173,17 +201,19 @@ class HttpTransport final : public Transport {
   ConnectionPointer idle(const std::string& node);
   void keep(const std::string& node, ConnectionPointer connection);
   asio::ssl::context& tls();
+  const std::string& token();
 
   asio::io_context& loop_;
   const Settings& settings_;
   Resolver resolver_;
   std::optional<asio::ssl::context> tls_;
+  std::string token_;
   std::map<std::string, std::list<ConnectionPointer>> idle_;
 };
 
 asio::awaitable<Result<HttpResponse>> HttpTransport::send(const HttpRequest& request, Duration limit, Stop& stop) {
   const auto end = Clock::now() + limit;
-  const auto message = message_of(request);
+  const auto message = message_of(request, token());
   ConnectionPointer connection = idle(request.node);
   while (true) {
     const bool reused = connection != nullptr;
@@ -215,7 +245,7 @@ asio::awaitable<Result<HttpResponse>> HttpTransport::send(const HttpRequest& req
 asio::awaitable<Result<std::shared_ptr<Stream>>> HttpTransport::open(const HttpRequest& request, Duration limit,
                                                                      Stop& stop) {
   const auto end = Clock::now() + limit;
-  auto message = message_of(request);
+  auto message = message_of(request, token());
   message.set(http::field::accept, "text/event-stream");
   if (!request.cursor.empty()) message.set("Last-Event-ID", request.cursor);
   ConnectionPointer connection;
@@ -243,6 +273,8 @@ asio::awaitable<error_code> HttpTransport::connect(const std::string& node, Cloc
     current.lowest().expires_after((connected - Clock::now()) / static_cast<int>(addresses.size() - at));
     const asio::ip::tcp::endpoint endpoint(addresses[at], where.port);
     error = open_socket(current.lowest().socket(), endpoint.protocol());
+    // Without this, a request waits until the end of the TLS handshake is acknowledged.
+    if (!error) current.lowest().socket().set_option(asio::ip::tcp::no_delay(true), error);
     if (error) continue;
     const auto [failed] = co_await current.lowest().async_connect(endpoint, tuple);
     error = failed;
@@ -263,19 +295,23 @@ asio::awaitable<error_code> HttpTransport::handshake(SecureStream& stream, const
   co_return error;
 }
 
-/// Reading the certificates takes some time, so it is done when they are needed. Without certificates, the handshake
-/// fails with an error that says so.
+/// Reading the system's certificates takes some time, so it is done when they are needed. Without certificates, the
+/// handshake fails with an error that says so.
 asio::ssl::context& HttpTransport::tls() {
   if (tls_) return *tls_;
   tls_.emplace(asio::ssl::context::tls_client);
   tls_->set_verify_mode(asio::ssl::verify_peer);
+  tls_->set_options(asio::ssl::context::no_tlsv1 | asio::ssl::context::no_tlsv1_1);
   error_code ignored;
-  if (settings_.ca_file.empty()) {
-    tls_->set_default_verify_paths(ignored);
-  } else {
-    tls_->load_verify_file(settings_.ca_file, ignored);
-  }
+  if (settings_.ca_file.empty()) tls_->set_default_verify_paths(ignored);
+  (void)load_tls_files(*tls_, settings_);  // Client::create has checked them
   return *tls_;
+}
+
+/// Keeps the last token while its file is being replaced.
+const std::string& HttpTransport::token() {
+  if (auto read = read_token(settings_)) token_ = std::move(*read);
+  return token_;
 }
 
 /// Returns the connection that was used last, and closes those that were idle for too long.
@@ -315,14 +351,10 @@ std::unique_ptr<Transport> http_transport(asio::io_context& loop, const Settings
   return std::make_unique<HttpTransport>(loop, settings);
 }
 
-Result<void> check_certificates(const std::string& ca_file) {
-  if (ca_file.empty()) return {};
+Result<void> check_certificates(const Settings& settings) {
+  if (!has_tls_files(settings)) return {};
   asio::ssl::context context(asio::ssl::context::tls_client);
-  error_code error;
-  context.load_verify_file(ca_file, error);
-  if (!error) return {};
-  return Error(ErrorKind::invalid, "ca_file is " + ca_file + ", which cannot be used (" + error.message() +
-                                       "); give a file with certificates in PEM");
+  return load_tls_files(context, settings);
 }
 
 }  // namespace muster::registry

@@ -16,6 +16,11 @@ bool has(const std::vector<std::string>& urls, const std::string& url) {
   return std::find(urls.begin(), urls.end(), url) != urls.end();
 }
 
+/// The URL is that of a node, so its scheme is http or https, in any case.
+bool is_https(const std::string& url) {
+  return url.find(':') == std::string_view("https").size();
+}
+
 }  // namespace
 
 NodeSet::NodeSet(const Settings& settings, const Environment& environment)
@@ -44,11 +49,13 @@ void NodeSet::arrange() {
 bool NodeSet::discover(const std::vector<std::string>& urls, const std::string& sender) {
   std::set<std::string> found;
   if (!sender.empty()) found.insert(sender);
+  const bool needs_https = std::any_of(configured_.begin(), configured_.end(), is_https);
   bool named = false;
   for (const std::string& text : urls) {
     const auto url = node_url(text);
-    named = named || url;
-    if (url && found.size() < nodes_max) found.insert(*url);
+    if (!url || (needs_https && !is_https(*url))) continue;
+    named = true;
+    if (found.size() < nodes_max) found.insert(*url);
   }
   std::vector<std::string> sorted(found.begin(), found.end());
   if (!named || sorted == discovered_) return false;

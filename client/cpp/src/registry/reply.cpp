@@ -34,6 +34,12 @@ void read_problem(Reply& reply) {
 
 }  // namespace
 
+Error denial(const Reply& reply) {
+  const std::string detail = reply.detail.empty() ? "" : " " + reply.detail;
+  return failure("denied access (" + std::to_string(reply.status) + detail +
+                 "); check the client's token and its roles");
+}
+
 Result<Reply> classify(const std::string& node, const HttpResponse& response, bool tagged) {
   Reply reply;
   reply.node = node;
@@ -44,6 +50,7 @@ Result<Reply> classify(const std::string& node, const HttpResponse& response, bo
   if (reply.status < 400) return success(std::move(reply), response, tagged);
   read_problem(reply);
   const int status = reply.status;
+  if (status == 401 || (status == 403 && reply.problem != "forbidden")) return denial(reply);
   const bool from_proxy = reply.problem.empty() && (status == 404 || status == 409 || status == 410);
   // The program does not choose the parameters, the client does. If a node does not know one, it is older than the
   // client, so another node is asked.

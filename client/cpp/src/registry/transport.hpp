@@ -62,7 +62,7 @@ boost::system::error_code open_socket(boost::asio::ip::tcp::socket& socket, cons
 /// The settings must exist as long as the transport.
 std::unique_ptr<Transport> http_transport(boost::asio::io_context& loop, const Settings& settings);
 
-/// Returns an error if the setting `ca_file` cannot be used.
-Result<void> check_certificates(const std::string& ca_file);
+/// Returns an error if `ca_file`, `certificate_file` or `key_file` cannot be used.
+Result<void> check_certificates(const Settings& settings);
 
 }  // namespace muster::registry

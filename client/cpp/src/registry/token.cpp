@@ -1,0 +1,41 @@
+#include "client/cpp/src/registry/token.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <system_error>
+
+namespace muster::registry {
+
+namespace {
+
+constexpr std::size_t token_bytes_max = 4096;
+constexpr std::size_t file_bytes_max = 2 * token_bytes_max;  // leaves room for white space
+constexpr const char* white_space = " \t\r\n";
+
+Result<std::string> token_in(std::string text, const std::string& setting) {
+  text.erase(text.find_last_not_of(white_space) + 1);
+  text.erase(0, text.find_first_not_of(white_space));
+  const bool visible = std::all_of(text.begin(), text.end(), [](char one) { return one >= '!' && one <= '~'; });
+  if (visible && !text.empty() && text.size() <= token_bytes_max) return text;
+  return Error(ErrorKind::invalid, setting + " has no valid token; give what `musterd token new` has printed");
+}
+
+}  // namespace
+
+Result<std::string> read_token(const Settings& settings) {
+  if (!settings.token.empty()) return token_in(settings.token, "the setting token");
+  if (settings.token_file.empty()) return std::string();
+  std::string text(file_bytes_max, '\0');
+  std::FILE* file = std::fopen(settings.token_file.c_str(), "re");  // "e": started programs do not inherit it
+  if (file == nullptr) {
+    const std::string why = std::generic_category().message(errno);
+    // The error does not show the path, which may be a token in the wrong setting.
+    return Error(ErrorKind::invalid, "token_file cannot be read (" + why + "); give the path of a file with the token");
+  }
+  text.resize(std::fread(text.data(), 1, text.size(), file));
+  std::fclose(file);
+  return token_in(std::move(text), "token_file");
+}
+
+}  // namespace muster::registry
