@@ -8,7 +8,8 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.dirname(HERE), os.path.join(HERE, "..", "..", "..", "client", "python")]
+sys.path[:0] = [HERE, os.path.dirname(HERE), os.path.join(HERE, "..", "..", "support"),
+                os.path.join(HERE, "..", "..", "..", "client", "python")]
 
 # pylint: disable=wrong-import-position
 import languages  # noqa: E402
