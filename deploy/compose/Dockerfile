@@ -52,10 +52,11 @@ RUN deploy/compose/build runtime-of health \
 
 FROM runtime AS musterd
 COPY --from=build-musterd /opt/muster/build/musterd.deb build/musterd.deb
-RUN deploy/compose/build runtime-of musterd \
+RUN deploy/compose/build runtime-of secret musterd \
  && rm -rf /var/lib/apt/lists/* \
- && install -d -m 0700 -o muster -g muster /run/muster
-COPY --from=sources /opt/muster/deploy/compose/make-secret deploy/compose/
+ && install -d -m 0700 -o muster -g muster /run/muster \
+ && install -d -m 0755 -o muster -g muster /run/access/prices /run/access/orders /run/access/shop /run/access/prometheus
+COPY --from=sources /opt/muster/deploy/compose/make-secrets deploy/compose/
 USER muster
 CMD ["musterd"]
 

@@ -19,19 +19,21 @@ x-node: &node
   image: muster-demo/musterd
   pull_policy: never
   user: muster
-  # There is no authentication yet, so a node listens beyond loopback only with `--insecure`. This network is private to the project.
-  command: [musterd, --listen, "0.0.0.0:8761", --insecure, --data-dir, /var/lib/muster]
+  command: [musterd, --listen, "0.0.0.0:8761", --data-dir, /var/lib/muster]
   environment:
     MUSTER_CLUSTER_ID: demo
     # All nodes have the same list, and each recognises itself.
-    MUSTER_CLUSTER_PEERS: http://node1:8761,http://node2:8761,http://node3:8761
+    MUSTER_CLUSTER_PEERS: https://node1:8761,https://node2:8761,https://node3:8761
     MUSTER_CLUSTER_SECRET_FILE: /run/muster/secret
+    MUSTER_TLS_CERTIFICATE_FILE: /run/muster/node.pem
+    MUSTER_TLS_KEY_FILE: /run/muster/node.key
+    MUSTER_ACCESS_TOKENS_FILE: /run/muster/tokens
     MUSTER_SNAPSHOT_PERIOD_MS: "5000"  # a short period, so that there is a snapshot even if all nodes are killed soon
   depends_on:
     secret: {condition: service_completed_successfully}
   healthcheck: &health
     # --noproxy is needed because engines pass on their proxy settings.
-    test: [CMD, curl, --noproxy, "*", -fsS, -m, "2", -o, /dev/null, "http://127.0.0.1:8761/readyz"]
+    test: [CMD, curl, --noproxy, "*", -fsS, -m, "2", -o, /dev/null, --cacert, /run/muster/authority.pem, "https://127.0.0.1:8761/readyz"]
     interval: 30s  # each check starts a process in the container, so checks are rare once it is healthy
     timeout: 3s
     retries: 3
@@ -43,7 +45,9 @@ x-app: &app
   user: demo
   environment: &settings
     LISTEN: 0.0.0.0:8080
-    MUSTER_NODES: http://node1:8761,http://node2:8761,http://node3:8761
+    MUSTER_NODES: https://node1:8761,https://node2:8761,https://node3:8761
+    MUSTER_CA_FILE: /run/access/authority.pem
+    MUSTER_TOKEN_FILE: /run/access/token  # each service mounts its own volume here
   depends_on: &after-the-nodes
     node1: {condition: service_healthy}
     node2: {condition: service_healthy}
@@ -53,17 +57,29 @@ x-app: &app
     test: [CMD, curl, --noproxy, "*", -fsS, -m, "2", -o, /dev/null, "http://127.0.0.1:8080/healthz"]
 
 services:
-  # Creates the shared secret of the cluster at the first start.
+  # Creates the secret of the cluster, the certificate of the nodes and all tokens at the first start.
   secret:
     <<: *service
     image: muster-demo/musterd
     build: {context: ../.., dockerfile: deploy/compose/Dockerfile, target: musterd}
     user: muster
     restart: "no"
-    command: [/opt/muster/deploy/compose/make-secret, /run/muster/secret]
+    command:
+      - /opt/muster/deploy/compose/make-secrets
+      - node1:8761,node2:8761,node3:8761
+      - /run/muster
+      - /run/access/prices
+      - /run/access/orders
+      - /run/access/shop
+      - /run/access/prometheus
     healthcheck: {disable: true}
     network_mode: none
-    volumes: ["secret:/run/muster"]
+    volumes:
+      - secret:/run/muster
+      - prices-access:/run/access/prices
+      - orders-access:/run/access/orders
+      - shop-access:/run/access/shop
+      - prometheus-access:/run/access/prometheus
 
   node1:
     <<: *node
@@ -84,6 +100,7 @@ services:
     build: {context: ../.., dockerfile: deploy/compose/Dockerfile, target: prices}
     command: [/opt/muster/build/demo/prices]
     deploy: {replicas: 3}
+    volumes: ["prices-access:/run/access:ro"]
 
   orders:
     <<: *app
@@ -91,6 +108,7 @@ services:
     build: {context: ../.., dockerfile: deploy/compose/Dockerfile, target: orders}
     command: [/opt/muster/deploy/compose/orders/orders.py]
     deploy: {replicas: 2}
+    volumes: ["orders-access:/run/access:ro"]
 
   shop:
     <<: *app
@@ -105,7 +123,7 @@ services:
       prices: {condition: service_healthy}
       orders: {condition: service_healthy}
     ports: ["127.0.0.1:8080:8080"]
-    volumes: ["shop:/var/cache/shop"]
+    volumes: ["shop:/var/cache/shop", "shop-access:/run/access:ro"]
 
   prometheus:
     <<: *service
@@ -123,10 +141,14 @@ services:
       <<: *health
       test: [CMD, curl, --noproxy, "*", -fsS, -m, "2", -o, /dev/null, "http://127.0.0.1:9090/-/ready"]
     ports: ["127.0.0.1:9090:9090"]
-    volumes: ["prometheus:/var/lib/prometheus"]
+    volumes: ["prometheus:/var/lib/prometheus", "prometheus-access:/run/access:ro"]
 
 volumes:
   secret: {}
+  prices-access: {}
+  orders-access: {}
+  shop-access: {}
+  prometheus-access: {}
   node1: {}
   node2: {}
   node3: {}

@@ -21,8 +21,10 @@ DOCUMENT = yaml.safe_load((FOLDER / "compose.yaml").read_text(encoding="utf-8"))
 SERVICES = DOCUMENT["services"]
 BUILDS = {one["image"]: one["build"] for one in SERVICES.values() if "build" in one}
 LONG_RUNNING = {name: one for name, one in SERVICES.items() if one["restart"] != "no"}
+CLIENTS = ("prices", "orders", "shop", "prometheus")
+MUSTERD = os.environ.get("MUSTERD") or str(ROOT / "build/release/bin/musterd")
 SECRET_NAME = re.compile(r"secret|password|passwd|token|credential|private", re.IGNORECASE)
-SECRET_LOOK = re.compile(r"\b[0-9a-fA-F]{24,}\b|BEGIN [A-Z ]*PRIVATE KEY")
+SECRET_LOOK = re.compile(r"\b[0-9a-fA-F]{24,}\b|muster_[\w-]{40,}|BEGIN [A-Z ]*PRIVATE KEY")
 # The keys that compose.yaml may use. The test fails for any other key, since it may be misspelt.
 KEYS = {"build", "cap_drop", "command", "depends_on", "deploy", "environment", "healthcheck", "image", "init", "logging", "network_mode",
         "pids_limit", "ports", "pull_policy", "read_only", "restart", "security_opt", "stop_grace_period", "tmpfs", "user", "volumes"}
@@ -108,7 +110,7 @@ class Secret(unittest.TestCase):
         for name, one in SERVICES.items():
             for variable, value in one.get("environment", {}).items():
                 if SECRET_NAME.search(variable):
-                    self.assertEqual((variable, value), ("MUSTER_CLUSTER_SECRET_FILE", "/run/muster/secret"), name)
+                    self.assertRegex(f"{variable}={value}", r"^\w+_FILE=/run/(muster|access)/\w+$", name)
 
     def test_only_the_nodes_get_the_secret_and_cannot_change_it(self):
         for name in ("node1", "node2", "node3"):
@@ -116,18 +118,39 @@ class Secret(unittest.TestCase):
         mounted = {name for name, one in SERVICES.items() if any(volume.startswith("secret:") for volume in one.get("volumes", []))}
         self.assertEqual(mounted, {"secret", "node1", "node2", "node3"})
 
-    def test_the_secret_is_created_at_the_first_start_and_kept(self):
-        with tempfile.TemporaryDirectory() as folder:
-            made = []
-            for name in ("a", "b", "a"):
-                path = os.path.join(folder, name)
-                subprocess.run([FOLDER / "make-secret", path], check=True, capture_output=True)
-                self.assertEqual(os.stat(path).st_mode & 0o777, 0o600)
-                made.append(Path(path).read_text(encoding="ascii"))
-            self.assertRegex(made[0], r"^[0-9a-f]{64}\n$")
-            self.assertNotEqual(made[0], made[1])
-            self.assertEqual(made[0], made[2])
-            self.assertEqual(sorted(os.listdir(folder)), ["a", "b"])
+    def test_each_service_gets_only_its_own_token(self):
+        for owner in CLIENTS:
+            mounts = {name: volume for name, one in SERVICES.items() for volume in one["volumes"] if volume.startswith(f"{owner}-access:")}
+            self.assertEqual(mounts, {"secret": f"{owner}-access:/run/access/{owner}", owner: f"{owner}-access:/run/access:ro"})
+
+    def test_no_node_is_insecure(self):
+        self.assertNotRegex(str(SERVICES), r"(?i)insecure|http://node")
+
+    def make_secrets(self, root):
+        """Runs the script. Returns the contents of all files by their paths."""
+        folders = [Path(root, name) for name in ("nodes", *CLIENTS)]
+        for folder in folders:
+            folder.mkdir(exist_ok=True)
+        subprocess.run([FOLDER / "make-secrets", "node1:8761", *folders], env={**os.environ, "MUSTERD": MUSTERD}, check=True,
+                       capture_output=True)
+        return {str(path.relative_to(root)): path.read_text(encoding="utf-8") for path in Path(root).glob("*/*")}
+
+    def test_the_secrets_are_created_at_the_first_start_and_kept(self):
+        with tempfile.TemporaryDirectory() as root:
+            made = self.make_secrets(root)
+            self.assertEqual(self.make_secrets(root), made)
+            self.assertRegex(made["nodes/secret"], r"^[0-9a-f]{64}\n$")
+            self.assertEqual([name for name, text in made.items() if "PRIVATE KEY" in text], ["nodes/node.key"])
+            for name in made:
+                self.assertEqual(Path(root, name).stat().st_mode & 0o007, 0 if name.startswith("nodes/") else 0o004, name)
+
+    def test_all_secrets_are_created_anew_if_a_volume_was_removed(self):
+        with tempfile.TemporaryDirectory() as root:
+            before = self.make_secrets(root)
+            shutil.rmtree(Path(root, "shop"))
+            after = self.make_secrets(root)
+            self.assertEqual(before.keys(), after.keys())
+            self.assertFalse(before.items() & after.items())
 
 
 class Images(unittest.TestCase):
@@ -172,8 +195,8 @@ class Images(unittest.TestCase):
 
     def test_the_dockerfile_uses_only_scripts_that_are_tested(self):
         """`tests/run package` runs deploy/package, and the walk runs deploy/compose/build. The other commands only make users and folders."""
-        allowed = r"deploy/package|deploy/compose/build (prices|tools-for (musterd|prices)|runtime-of (health|musterd|orders|shop|prometheus))"
-        small = r"rm -rf /var/lib/apt/lists/\*|mv build/package/musterd_\*\.deb build/musterd\.deb|useradd --system .*|install -d -m 0700 .*|chmod -R a\+rX \."
+        allowed = r"deploy/package|deploy/compose/build (prices|tools-for (musterd|prices)|runtime-of (health|secret musterd|orders|shop|prometheus))"
+        small = r"rm -rf /var/lib/apt/lists/\*|mv build/package/musterd_\*\.deb build/musterd\.deb|useradd --system .*|install -d -m 07(00|55) .*|chmod -R a\+rX \."
         for stage in self.stages.values():
             for command in stage.commands():
                 self.assertRegex(command, rf"^({allowed}|{small})$")
@@ -233,8 +256,12 @@ class Images(unittest.TestCase):
             stage = self.stages[BUILDS[one["image"]]["target"]]
             made = "\n".join([*stage.commands(), package if stage.name == "musterd" else ""])
             for volume in one.get("volumes", []):
-                target = volume.split(":")[1]
-                self.assertRegex(made, rf"install -d -m 07[05]0 -o {one['user']}( -g \w+)? {target}(?!\S)", name)
+                source, target, *_ = volume.split(":")
+                if target == "/run/access":  # with such a folder, this image would take the empty volume from the service `secret`
+                    self.assertNotIn(target, made, name)
+                    continue
+                mode = "0755" if source.endswith("-access") else "07[05]0"
+                self.assertRegex(made, rf"install -d -m {mode} -o {one['user']}( -g \w+)?( /\S+)* {target}(?!\S)", name)
 
 
 if __name__ == "__main__":

@@ -35,10 +35,11 @@ class Remembering extends HttpTransport {
   }
 }
 
-const transport = new Remembering();
+const { MUSTER_CA_FILE } = process.env; // the client applies it only to a transport that it creates itself
+const transport = new Remembering(MUSTER_CA_FILE ? { ca: readFileSync(MUSTER_CA_FILE) } : {});
 const client = new Client({ cacheDir: process.env.CACHE_DIR || null, pollMs: 1000, drainMs: 3000 }, { transport });
 client.on('warning', (warning) => console.error(`shop: ${warning.message}`));
-const nodes = new Nodes(transport, client.settings.nodes, process.env.NODE_NAMES?.split(',') ?? []);
+const nodes = new Nodes(transport, client.settings, process.env.NODE_NAMES?.split(',') ?? []);
 const callees = {
   prices: new Callee(client.service('prices'), '/price?item=tea', 'cents'),
   orders: new Callee(client.service('orders'), '/orders?item=tea', 'count'),

@@ -70,6 +70,7 @@ class Walk:
         if screenshot:
             import browser  # pylint: disable=import-outside-toplevel  # only this step needs it
             self.step("open the page in a browser", lambda: browser.look(self.processes.place.url("shop"), screenshot, say))
+        self.step("ask without permission", steps.ask_without_permission)
         self.step("kill a node", steps.kill_a_node)
         self.step("kill all nodes, restart shop", steps.kill_all_and_restart_the_shop, away=True)
         self.step("cut one off", steps.cut_one_off)
@@ -117,6 +118,7 @@ def run(asked, folder):
         if asked.stay:
             for (name, number), process in processes.running.items():
                 print(f"{name}-{number:<3} {place.url(name, number):28} process {process.pid}")
+            print(f"For requests to the nodes: api() {{ curl -sSK '{place.volume('secret')}/operator.curl' \"$@\"; }}")
             print(f"{terminal.HELP}\nCtrl-C stops everything and removes its files.", flush=True)
             terminal.obey(processes)
         with Load(place.address("shop", 1), services["shop"].port, CALLS_PER_SECOND) as load:

@@ -1,6 +1,9 @@
 """The steps of README.md. Each step does what README.md says, and checks that the promised result occurs. Meanwhile,
 users continue to call the shop."""
 import json
+import ssl
+import subprocess
+import urllib.error
 import urllib.parse
 import urllib.request
 
@@ -12,9 +15,10 @@ SOON_SECONDS = 15        # the time limit for a poll, a quarantine or the end of
 NODES = ("node1", "node2", "node3")
 
 
-def request(method, url, document=None):
+def request(method, url, document=None, token=None, tls=None):
     body = None if document is None else json.dumps(document).encode()
-    with urllib.request.urlopen(urllib.request.Request(url, method=method, data=body), timeout=RESPONSE_SECONDS) as response:
+    headers = {"Authorization": f"Bearer {token}"} if token else {}
+    with urllib.request.urlopen(urllib.request.Request(url, body, headers, method=method), timeout=RESPONSE_SECONDS, context=tls) as response:
         text = response.read()
     return json.loads(text) if text[:1] in (b"{", b"[") else text.decode()
 
@@ -26,6 +30,14 @@ class Steps:
         self.processes, self.place, self.load, self.say = processes, processes.place, load, say
         self.killed = set()  # instances that may be evicted
         self.cut_off = set()  # addresses of the nodes that were cut off
+        self.tls = ssl.create_default_context(cafile=self.place.volume("secret") / "authority.pem")
+        files = {name: self.place.volume(f"{name}-access") / "token" for name in ("prices", "orders", "shop", "prometheus")}
+        files["operator"] = self.place.volume("secret") / "operator.token"
+        self.tokens = {name: path.read_text(encoding="ascii").strip() for name, path in files.items()}
+
+    def ask(self, node, method, path, document=None, caller="operator"):
+        """Sends a request to a node, with the token of the caller if it has one."""
+        return request(method, self.place.url(node) + path, document, self.tokens.get(caller), self.tls)
 
     # ------------------------------------------------------------------------------------------- observations
 
@@ -45,7 +57,7 @@ class Steps:
 
     def urls(self, node):
         """The URL of a node in the configuration, and the one that its peers see."""
-        return self.place.network.named(f"http://{node}:8761"), self.place.url(node)
+        return self.place.url(node), f"https://{self.place.address(node, 1)}:8761"
 
     def after_calls(self, count):
         """Waits until users have made this many further calls."""
@@ -67,14 +79,14 @@ class Steps:
                 raise AssertionError(f"{sorted(evicted)} were evicted while they were running")
 
     def nodes_agree(self):
-        diffs = [request("GET", self.place.url(node) + "/v1/diff") for node in NODES]
+        diffs = [self.ask(node, "GET", "/v1/diff") for node in NODES]
         found = [peer["registry"] for diff in diffs for peer in diff["peers"]]
         return len({diff["content"] for diff in diffs}) == 1 and found == ["equal"] * len(NODES) * (len(NODES) - 1)
 
     def check_where_nodes_are(self):
         """Checks the addresses that each node gives for the others, since clients use them."""
         for node in NODES:
-            urls = request("GET", self.place.url(node) + "/v1/peers")["nodes"]
+            urls = self.ask(node, "GET", "/v1/peers")["nodes"]
             others = [other for other in NODES if other != node]
             if len(urls) != len(others) or not all(set(urls) & set(self.urls(other)) for other in others):
                 raise AssertionError(f"{node} gives wrong addresses for the others: {urls}")
@@ -82,7 +94,7 @@ class Steps:
     def evictions(self, service):
         """The events of all nodes about instances that a node has evicted."""
         path = f"/v1/events?service={service}&limit=1000"
-        events = [event for node in NODES for event in request("GET", self.place.url(node) + path)["events"]]
+        events = [event for node in NODES for event in self.ask(node, "GET", path)["events"]]
         return [event for event in events if event.get("cause") == "expired"]
 
     def evicted(self, service):
@@ -99,6 +111,23 @@ class Steps:
         self.after_calls(250)
         self.check_where_nodes_are()
         self.say("all instances of prices and orders answer, and each node knows the addresses of the others")
+
+    def ask_without_permission(self):
+        instance = "/v1/services/orders/instances/orders-1"
+        for caller, method, path, wanted in (("stranger", "GET", instance, 401), ("prices", "GET", instance, 403),
+                                             ("prices", "DELETE", instance, 403), ("orders", "DELETE", instance + "/drain", 403),
+                                             ("shop", "DELETE", instance, 403), ("prometheus", "DELETE", instance, 403)):
+            try:
+                found = self.ask("node1", method, path, caller=caller)
+            except urllib.error.HTTPError as error:
+                found = error.code
+            if found != wanted:
+                raise AssertionError(f"{method} {path} of {caller} got {found!r}, not {wanted}")
+        curl = ["curl", "-fsSK", self.place.volume("secret") / "operator.curl", self.place.url("node1") + instance]
+        if subprocess.run(curl, stdout=subprocess.DEVNULL, timeout=RESPONSE_SECONDS, check=False).returncode:
+            raise AssertionError("curl fails with the operator's settings")
+        self.after_calls(25)
+        self.say("a stranger cannot read, and no service can remove an instance of another one")
 
     def kill_a_node(self):
         node = eventually(SOON_SECONDS, self.source, "a node sending the shop its list")
@@ -140,19 +169,19 @@ class Steps:
         self.cut_off |= {urllib.parse.urlsplit(url).netloc for url in self.urls(node)}
         self.processes.cut(node)
         self.say(f"{node}, which sent the shop its list, is cut off; its connections stay open")
-        request("PUT", self.place.url(other) + "/v1/services/notes/instances/written-meanwhile", {})
+        self.ask(other, "PUT", "/v1/services/notes/instances/written-meanwhile", {})
         eventually(SOON_SECONDS, lambda: self.source() not in (None, node), "another node sending the list")
         self.after_calls(50 * (LEASE_SECONDS + 2))
         self.processes.join(node)
-        eventually(SOON_SECONDS, lambda: request("GET", self.place.url(node) + "/v1/services/notes/instances/written-meanwhile"),
+        eventually(SOON_SECONDS, lambda: self.ask(node, "GET", "/v1/services/notes/instances/written-meanwhile"),
                    "the write reaching the node that was cut off")
-        request("DELETE", self.place.url(node) + "/v1/services/notes/instances/written-meanwhile")
+        self.ask(node, "DELETE", "/v1/services/notes/instances/written-meanwhile")
         self.all_is_well()
         self.say(f"{node} has caught up and lists every instance; the others evicted none")
 
     def drain_one(self):
         path = "/v1/services/orders/instances/orders-1/drain"
-        request("PUT", self.place.url("node1") + path, {"reason": "the walk"})
+        self.ask("node1", "PUT", path, {"reason": "the walk"})
         eventually(SOON_SECONDS, lambda: self.listed("orders")["orders-1"] == "OUT_OF_SERVICE", "orders-1 out of service")
         self.after_calls(50)  # some of them chose it before the drain
         before = self.answered("orders", "orders-1")
@@ -160,7 +189,7 @@ class Steps:
         if self.answered("orders", "orders-1") != before:
             raise AssertionError("orders-1 was called while it was drained")
         self.say("orders-1, drained through node1, gets no calls")
-        request("DELETE", self.place.url("node3") + path)
+        self.ask("node3", "DELETE", path)
         eventually(SOON_SECONDS, lambda: self.answered("orders", "orders-1") > before, "calls of orders-1")
         self.say("the drain is ended through node3; orders-1 is called again")
         self.all_is_well()

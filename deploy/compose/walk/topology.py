@@ -23,6 +23,7 @@ class Service:
     depends_on: dict
     health: list   # the command of the health check; empty if it has none
     port: int      # the port on which it listens; 0 if it has none
+    tls: bool      # whether this port has TLS
 
 
 def read(path=FILE):
@@ -43,18 +44,19 @@ def read(path=FILE):
 
 def _service(name, one):
     health = one.get("healthcheck", {}).get("test", [])
-    ports = re.findall(r"http://127\.0\.0\.1:(\d+)/", " ".join(health))
+    ports = re.findall(r"https?://127\.0\.0\.1:(\d+)/", " ".join(health))
     return Service(
         name=name, command=list(one["command"]), environment=dict(one.get("environment", {})),
         replicas=one.get("deploy", {}).get("replicas", 1),
         volumes={target: source for source, target, *_ in (volume.split(":") for volume in one.get("volumes", []))},
         depends_on={before: how["condition"] for before, how in one.get("depends_on", {}).items()},
-        health=health[1:] if health[:1] == ["CMD"] else [], port=int(ports[0]) if ports else 0)
+        health=health[1:] if health[:1] == ["CMD"] else [], port=int(ports[0]) if ports else 0,
+        tls=any(word.startswith("https:") for word in health))
 
 
 class Place:
     """Gives services their addresses and folders. This class and networks.py have all differences between a container and a process:
-    * files under /opt/muster come from the checkout; those that name services are copied, with the addresses filled in;
+    * files under /opt/muster come from the checkout; those that name services are copied, with addresses and folders filled in;
     * the daemon is the program in the environment variable MUSTERD;
     * a volume is a folder in one temporary directory;
     * INSTANCE is set here; in a container `name-instance` sets it."""
@@ -68,25 +70,31 @@ class Place:
         return self.network.prefix + str(self._addresses.setdefault((name, number), len(self._addresses) + 1))
 
     def url(self, name, number=1):
-        return f"http://{self.address(name, number)}:{self.services[name].port}"
+        service = self.services[name]
+        if service.tls:  # the certificate has the name of the service
+            return self.network.named(f"https://{name}:{service.port}")
+        return f"http://{self.address(name, number)}:{service.port}"
 
     def translated(self, text, service, number):
-        text = self.network.translated(text, self.address(service.name, number))
-        for target, name in service.volumes.items():
-            text = re.sub(rf"(^|=){re.escape(target)}\b", lambda found, name=name: found.group(1) + str(self._volume(name)), text)
-        return re.sub(rf"(^|=){IMAGE_ROOT}/(\S+)", lambda found: found.group(1) + str(self._of_an_image(found.group(2))), text)
+        text = self._with_volumes(self.network.translated(text, self.address(service.name, number)), service)
+        return re.sub(rf"(^|=){IMAGE_ROOT}/(\S+)", lambda found: found.group(1) + str(self._of_an_image(found.group(2), service)), text)
 
-    def _volume(self, name):
+    def _with_volumes(self, text, service):
+        for target, name in service.volumes.items():
+            text = re.sub(rf"(^|[= ]){re.escape(target)}\b", lambda found, name=name: found.group(1) + str(self.volume(name)), text)
+        return text
+
+    def volume(self, name):
         path = self.folder / "volumes" / name
         path.mkdir(parents=True, exist_ok=True, mode=0o700)
         return path
 
-    def _of_an_image(self, name):
+    def _of_an_image(self, name, service):
         path = ROOT / name
         if path.suffix != ".yml":
             return path
         filled_in = self.folder / path.name
-        filled_in.write_text(self.network.named(path.read_text(encoding="utf-8")), encoding="utf-8")
+        filled_in.write_text(self._with_volumes(self.network.named(path.read_text(encoding="utf-8")), service), encoding="utf-8")
         return filled_in
 
     def command(self, service, number):
@@ -98,7 +106,7 @@ class Place:
 
     def environment(self, service, number):
         given = {name: self.translated(str(value), service, number) for name, value in service.environment.items()}
-        kept = {name: os.environ[name] for name in ("PATH", "HOME", "TMPDIR", "ASAN_OPTIONS", "UBSAN_OPTIONS") if name in os.environ}
+        kept = {name: os.environ[name] for name in ("PATH", "HOME", "TMPDIR", "MUSTERD", "ASAN_OPTIONS", "UBSAN_OPTIONS") if name in os.environ}
         if "MUSTER_CLUSTER_PEERS" in given:
             given |= self.network.node_environment
         if "MUSTER_NODES" in given:
