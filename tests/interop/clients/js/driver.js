@@ -3,7 +3,6 @@ const { Eureka } = require('eureka-js-client');
 const readline = require('readline');
 
 const [base, app, port, delta] = process.argv.slice(2);
-const server = new URL(base);
 const interval = Number(process.env.MUSTER_INTERVAL_S ?? 1);
 const duration = Number(process.env.MUSTER_LEASE_S ?? 3);
 const emit = (value) => process.stdout.write(`${JSON.stringify(value)}\n`);
@@ -24,9 +23,7 @@ const client = new Eureka({
     dataCenterInfo: { '@class': 'com.netflix.appinfo.InstanceInfo$DefaultDataCenterInfo', name: 'MyOwn' },
   },
   eureka: {
-    host: server.hostname,
-    port: server.port,
-    servicePath: '/eureka/v2/apps/',
+    serviceUrls: { default: [`${base}/v2/apps/`] },
     heartbeatInterval: 1000 * interval,
     registryFetchInterval: 500,
     filterUpInstances: false,
@@ -35,11 +32,15 @@ const client = new Eureka({
   },
 });
 
+let quitting = false; // the end of the input must not cut off the cancel
 const commands = {
   // Reads the lists by VIP address. With deltas, those by application are wrong: ../README.md has the details.
   find: (name) => emit({ found: client.getInstancesByVipAddress(name.toLowerCase()).map((one) => (
     { id: one.instanceId || one.hostName, status: one.status, port: Number(one.port.$), metadata: one.metadata })) }),
-  quit: () => client.stop((error) => process.exit(error ? 1 : 0)),
+  quit: () => {
+    quitting = true;
+    client.stop((error) => process.exit(error ? 1 : 0));
+  },
 };
 
 client.start((error) => {
@@ -51,5 +52,7 @@ client.start((error) => {
   readline.createInterface({ input: process.stdin }).on('line', (line) => {
     const [command, argument] = line.split(' ');
     commands[command](argument);
-  }).on('close', () => process.exit(0));
+  }).on('close', () => {
+    if (!quitting) process.exit(0);
+  });
 });
