@@ -17,7 +17,7 @@ class DriverFailed(Exception):
 
 
 class Driver:
-    """One client in its own process. It reaches musterd through a Tap."""
+    """One client in its own process. With `launch`, it reaches musterd through a Tap."""
 
     def __init__(self, name, command, *, deltas, whole=0, misses_registrations=False, registers_status=False,
                  registers_unasked=False):
@@ -36,13 +36,17 @@ class Driver:
 
     def launch(self, server_port, directory):
         self.tap = Tap(server_port)
+        self.start(self.tap.base, directory, {})
+
+    def start(self, base, directory, environment):
         self.log = directory / f"{self.name}.log"
         own_log = directory / f"{self.name}-own.log"
-        arguments = [part.format(base=self.tap.base, app=self.app, vip=self.app.lower(), port=self.port, log=own_log)
+        arguments = [part.format(base=base, app=self.app, vip=self.app.lower(), port=self.port, log=own_log)
                      for part in self.command]
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *arguments], stdin=subprocess.PIPE, text=True,
-                                            stdout=subprocess.PIPE, stderr=log, env=dict(os.environ, LC_ALL="C.UTF-8"))
+                                            stdout=subprocess.PIPE, stderr=log,
+                                            env=dict(os.environ, LC_ALL="C.UTF-8", **environment))
         threading.Thread(target=self._listen, daemon=True).start()
 
     def _listen(self):

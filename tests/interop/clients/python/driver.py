@@ -17,6 +17,8 @@ def emit(value):
 
 
 def found(client, name):
+    if client.applications is None:  # no read has succeeded
+        return []
     application = client.applications.get_application(name)
     instances = application.instances if application is not None else []
     return [{"id": one.instanceId, "status": one.status, "port": one.port.port, "metadata": one.metadata} for one in instances]
