@@ -12,6 +12,7 @@ import urllib.request
 
 import musterd
 from eureka import a_spring_instance, an_xml_instance
+from secured import Credentials
 
 CONFIG = """
 global: {{scrape_interval: 1s}}
@@ -27,6 +28,18 @@ scrape_configs:
       - {{source_labels: [__meta_eureka_app_instance_metadata_zone], target_label: zone}}
   - job_name: musterd
     static_configs: [{{targets: ["127.0.0.1:{port}"]}}]
+"""
+SECURED_JOBS = """
+  - job_name: {name}-discovered
+    eureka_sd_configs:
+      - server: https://prometheus:{token}@localhost:{port}/eureka
+        tls_config: {{ca_file: {authority}}}
+        refresh_interval: 2s
+  - job_name: {name}-musterd
+    scheme: https
+    authorization: {{credentials: {token}}}
+    tls_config: {{ca_file: {authority}}}
+    static_configs: [{{targets: ["localhost:{port}"]}}]
 """
 
 
@@ -123,6 +136,29 @@ class Discovery(unittest.TestCase):
         checked = subprocess.run(["promtool", "check", "metrics"], input=self.daemon.get("/metrics").raw,
                                  capture_output=True, timeout=60, check=False)
         self.assertEqual((checked.returncode, checked.stdout, checked.stderr), (0, b"", b""))
+
+
+class WithTlsAndTokens(unittest.TestCase):
+    def test_prometheus_discovers_and_scrapes_with_a_read_token_only(self):
+        credentials = Credentials(self.enterContext(tempfile.TemporaryDirectory()))
+        tokens = {"right": credentials.token("prometheus", "read"), "wrong": "muster_wrong"}
+        daemon = self.enterContext(musterd.Daemon(credentials=credentials))
+        self.assertEqual(daemon.put("/v1/services/shop/instances/s1", {"port": 8000}).status, 201)
+        jobs = [SECURED_JOBS.format(name=name, token=token, port=daemon.port, authority=credentials.authority.file)
+                for name, token in tokens.items()]
+        prometheus = Prometheus("global: {scrape_interval: 1s}\nscrape_configs:" + "".join(jobs))
+        self.addCleanup(prometheus.close)
+
+        def settled():
+            with open(prometheus.log.name, encoding="utf-8") as file:
+                self.assertRegex(file.read(), r"discovery=eureka.*status.*401")
+            targets = {one["scrapePool"]: one for one in prometheus.api("targets")["activeTargets"]}
+            self.assertEqual(set(targets), {"right-discovered", "right-musterd", "wrong-musterd"})
+            self.assertEqual(targets["right-discovered"]["labels"]["instance"], "s1")
+            self.assertIn("401", targets["wrong-musterd"]["lastError"])
+            scraped = prometheus.api("query?query=muster_registrations_total")["result"]
+            self.assertEqual({one["metric"]["job"] for one in scraped}, {"right-musterd"})
+        musterd.eventually(60, settled, "discovery and scraping")
 
 
 if __name__ == "__main__":
