@@ -23,7 +23,12 @@ endforeach()
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME musterd)
 install(TARGETS musterd RUNTIME DESTINATION ${CMAKE_INSTALL_SBINDIR})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/musterd.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright DESTINATION ${doc}/musterd)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright SECURITY.md DESTINATION ${doc}/musterd)
+# Only the package has these. Its postinst makes the configuration and the credentials.
+install(FILES ../config/musterd.toml DESTINATION share/muster EXCLUDE_FROM_ALL)
+install(PROGRAMS debian/make-credentials DESTINATION share/muster EXCLUDE_FROM_ALL)
+install(FILES debian/logrotate DESTINATION /etc/logrotate.d RENAME musterd EXCLUDE_FROM_ALL)
+install(DIRECTORY DESTINATION /etc/muster EXCLUDE_FROM_ALL)
 install(CODE "
   set(source \"${PROJECT_SOURCE_DIR}\")
   set(work \"${CMAKE_CURRENT_BINARY_DIR}\")
@@ -49,7 +54,8 @@ set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_ENABLE_COMPONENT_DEPENDS ON)
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_NAME musterd)
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_MUSTERD_PACKAGE_DEPENDS adduser)
+set(CPACK_DEBIAN_MUSTERD_PACKAGE_DEPENDS "adduser, openssl")
+set(CPACK_DEBIAN_MUSTERD_PACKAGE_RECOMMENDS "curl, logrotate")
 set(CPACK_DEBIAN_MUSTERD_DESCRIPTION "service registry for Eureka clients and plain HTTP
 Services register over HTTP and keep a lease alive by heartbeats; who wants to
 call them asks for the list. musterd speaks the REST dialect of Netflix Eureka,

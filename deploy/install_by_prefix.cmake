@@ -16,6 +16,11 @@ set(CONFIG "${etc}/muster/musterd.toml")
 configure_file("${source}/deploy/musterd.service.in" "${work}/musterd.service" @ONLY)
 file(INSTALL "${work}/musterd.service" DESTINATION "${units}")
 
+# CPack installs by component. The package has no configuration: debian/postinst makes it.
+if(CMAKE_INSTALL_COMPONENT)
+  return()
+endif()
+
 # The installed configuration is config/musterd.toml with one change: it sets data_dir, so that the service keeps its
 # state.
 set(untold "\n#data_dir = \"\"\n")

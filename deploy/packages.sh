@@ -18,7 +18,7 @@ test_packages=(
 # For deploy/package. dpkg-shlibdeps finds the libraries that the program needs; it uses `file`.
 package_packages=(dpkg-dev file binutils gzip)
 # For tests/package.
-package_test_packages=(adduser systemd util-linux mount iproute2 procps man-db)
+package_test_packages=(adduser systemd util-linux mount iproute2 procps man-db logrotate)
 # For deploy/compose/demo. Its option --networks needs iproute2.
 demo_packages=(python3 python3-yaml iproute2)
 # For the tests with a browser. chromium installs a hundred packages, so no other list has it.

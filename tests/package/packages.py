@@ -1,5 +1,4 @@
-"""Finds the package under test, and makes a copy of it with a higher version."""
-import hashlib
+"""Finds the package under test, and makes an earlier and a later version from it."""
 import os
 import re
 import subprocess
@@ -9,6 +8,9 @@ ROOT = Path(__file__).resolve().parents[2]
 CONFIG = "/etc/muster/musterd.toml"
 UNIT = "/lib/systemd/system/musterd.service"
 STATE = "/var/lib/muster"
+MANUAL = "/usr/share/muster/musterd.toml"
+CERTIFICATE = "/etc/muster/node.pem"
+ADMIN_TOKEN = "/etc/muster/admin.token"
 LATER_COMMENT = "# Written by a later release.\n"
 
 
@@ -27,23 +29,37 @@ def made(name, command):
 
 
 def later_package(folder):
-    """Makes a copy of the package with the version 99.0-1, and one more line in the configuration."""
-    tree = Path(folder) / "tree"
+    """Makes a copy of the package with the version 99.0-1, and one more line in the manual of the settings."""
+    tree = _extract(folder, "99.0-1")
+    with open(tree / MANUAL[1:], "a", encoding="utf-8") as file:
+        file.write(LATER_COMMENT)
+    return _build(tree)
+
+
+def package_without_tls(folder):
+    """Makes a package like those before TLS: its configuration is a conffile that sets only data_dir."""
+    tree = _extract(folder, "0.0.1-1")
+    (tree / CONFIG[1:]).write_text(f'data_dir = "{STATE}"\n', encoding="utf-8")
+    with open(tree / "DEBIAN" / "conffiles", "a", encoding="utf-8") as file:
+        file.write(CONFIG + "\n")
+    return _build(tree)
+
+
+def _extract(folder, version):
+    tree = Path(folder) / f"musterd_{version}"
     subprocess.run(["dpkg-deb", "--raw-extract", package(), tree], check=True)
     control = tree / "DEBIAN" / "control"
-    text, count = re.subn(r"^Version: .*$", "Version: 99.0-1", control.read_text(encoding="utf-8"), flags=re.MULTILINE)
+    text, count = re.subn(r"^Version: .*$", f"Version: {version}", control.read_text(encoding="utf-8"), flags=re.MULTILINE)
     assert count == 1
     control.write_text(text, encoding="utf-8")
-    config = tree / CONFIG[1:]
-    sums = tree / "DEBIAN" / "md5sums"
-    before = hashlib.md5(config.read_bytes()).hexdigest()
-    with open(config, "a", encoding="utf-8") as file:
-        file.write(LATER_COMMENT)
-    after = hashlib.md5(config.read_bytes()).hexdigest()
-    sums.write_text(sums.read_text(encoding="utf-8").replace(before, after), encoding="utf-8")
-    out = Path(folder) / "musterd_later.deb"
-    subprocess.run(["dpkg-deb", "--root-owner-group", "--build", tree, out], check=True, stdout=subprocess.DEVNULL)
-    return str(out)
+    (tree / "DEBIAN" / "md5sums").unlink()  # dpkg then computes them
+    return tree
+
+
+def _build(tree):
+    subprocess.run(["dpkg-deb", "--root-owner-group", "-Znone", "--build", tree, f"{tree}.deb"], check=True,
+                   stdout=subprocess.DEVNULL)
+    return f"{tree}.deb"
 
 
 def field(name, path=None):

@@ -12,6 +12,7 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "functional"))
 
 from musterd import eventually  # noqa: E402  the path is set above
+from packages import ADMIN_TOKEN, CERTIFICATE  # noqa: E402
 
 BOOT_SECONDS = 30
 COMMAND_SECONDS = 120
@@ -113,17 +114,21 @@ class System:
         done = self.run("dpkg", *options, "--install", self.copy_in(path))
         return done.stdout + done.stderr
 
-    def request(self, method, target, body=None, port=8761):
-        """Sends a request, and returns (status, text). Raises AssertionError if there is no response."""
-        words = ["curl", "-sS", "-m", "10", "-X", method, "-w", "\n%{http_code}", f"http://127.0.0.1:{port}{target}"]
+    def request(self, method, target, body=None, port=8761, plain=False, token=None):
+        """Sends a request, and returns (status, text). Raises AssertionError if there is no response. Unless it is
+        `plain`, it uses TLS, and `token` or else the one that the package has made."""
+        words = ["curl", "-sS", "-m", "10", "-X", method, "-w", "\n%{http_code}",
+                 f"{'http' if plain else 'https'}://127.0.0.1:{port}{target}"]
+        if not plain:
+            words += ["--cacert", CERTIFICATE, "--oauth2-bearer", token or self.read(ADMIN_TOKEN).strip()]
         if body is not None:
             words += ["-d", json.dumps(body)]
         text, _, status = self.run(*words).stdout.rpartition("\n")
         return int(status), text
 
-    def await_ready(self, port=8761):
+    def await_ready(self, port=8761, plain=False):
         def ready():
-            status, text = self.request("GET", "/readyz", port=port)
+            status, text = self.request("GET", "/readyz", port=port, plain=plain)
             assert status == 200, text
         eventually(BOOT_SECONDS, ready, "/readyz")
 

@@ -12,11 +12,16 @@ import tomllib
 import unittest
 
 import packages
-from packages import CONFIG, STATE, UNIT
+from packages import ADMIN_TOKEN, CERTIFICATE, CONFIG, MANUAL, STATE, UNIT
 from system import System, eventually, why_impossible
 
 SECRET = "/etc/muster/secret"
-KEPT_OLD = ("--force-confdef", "--force-confold")  # the options of unattended upgrades
+KEY = "/etc/muster/node.key"
+TOKENS = "/etc/muster/tokens"
+AUDIT = "/var/log/muster/audit.jsonl"
+LOGROTATE = "/etc/logrotate.d/musterd"
+MAKE_CREDENTIALS = "/usr/share/muster/make-credentials"
+PROGRAMS = ("/usr/sbin/musterd", MAKE_CREDENTIALS)
 STOP_SECONDS = 60
 # Files that other programs write: backups of the lists of users, logs, caches, and the state of systemd and dpkg.
 OF_OTHERS = re.compile(r"(/etc/(passwd|group|shadow|gshadow|subuid|subgid)-|/var/(log|cache|lib/systemd|lib/dpkg)(/.*)?|/var/tmp(/.*)?)$")
@@ -31,18 +36,18 @@ class Contents(unittest.TestCase):
     def test_the_package_has_exactly_the_expected_files(self):
         files = {path for path in packages.listing() if not path.endswith("/")}
         self.assertEqual(files, {
-            "/usr/sbin/musterd", CONFIG, UNIT, "/usr/share/man/man8/musterd.8.gz",
+            *PROGRAMS, MANUAL, UNIT, LOGROTATE, "/usr/share/man/man8/musterd.8.gz", "/usr/share/doc/musterd/SECURITY.md",
             "/usr/share/doc/musterd/copyright", "/usr/share/doc/musterd/changelog.Debian.gz"})
 
     def test_only_root_owns_and_writes_its_files(self):
         for path, (rights, owner) in packages.listing().items():
             self.assertEqual(owner, "root/root", path)
-            wanted = "rwxr-xr-x" if path.endswith("/") or path == "/usr/sbin/musterd" else "rw-r--r--"
+            wanted = "rwxr-xr-x" if path.endswith("/") or path in PROGRAMS else "rw-r--r--"
             self.assertEqual(rights[1:], wanted, path)
 
     def test_the_package_depends_on_its_libraries(self):
         needs = packages.field("Depends")
-        for name in ("adduser", "libc6", "libssl3", "libsimdjson14"):
+        for name in ("adduser", "openssl", "libc6", "libssl3", "libsimdjson14"):
             self.assertIn(name, needs)
         self.assertNotIn("-dev", needs)
 
@@ -74,10 +79,13 @@ class Installed(unittest.TestCase):
     def version(self):
         return self.system.run("dpkg-query", "-W", "-f", "${Version} ${db:Status-Status}", "musterd").stdout
 
-    def assert_registered(self, port=8761):
-        status, text = self.system.request("PUT", "/v1/services/orders/instances/o1", {"port": 9001}, port)
+    def checksums(self):
+        return set(self.system.run("sh", "-c", "sha256sum /etc/muster/*").stdout.splitlines())
+
+    def assert_registered(self, port=8761, plain=False):
+        status, text = self.system.request("PUT", "/v1/services/orders/instances/o1", {"port": 9001}, port, plain)
         self.assertEqual(status, 201, text)
-        status, text = self.system.request("GET", "/v1/services/orders", port=port)
+        status, text = self.system.request("GET", "/v1/services/orders", port=port, plain=plain)
         self.assertEqual(status, 200, text)
         self.assertIn('"o1"', text)
 
@@ -88,6 +96,7 @@ class Installed(unittest.TestCase):
     def assert_nothing_left(self):
         left = {path for path in self.before ^ self.system.changes() if not OF_OTHERS.match(path)}
         self.assertEqual(left, set())
+        self.assertFalse(self.system.exists("/var/log/muster"))
 
 
 class WithoutSystemd(Installed):
@@ -116,11 +125,13 @@ class WithoutSystemd(Installed):
         writes = self.system.run(*self.as_muster("test", "-w", CONFIG), check=False)
         self.assertEqual(writes.returncode, 1, "the daemon must not be able to change its configuration")
 
-    def test_the_installed_configuration_differs_from_the_manual_only_in_data_dir(self):
+    def test_the_installed_configuration_differs_from_the_manual_only_in_paths(self):
         text = self.system.read(CONFIG)
         manual = (packages.ROOT / "config" / "musterd.toml").read_text(encoding="utf-8")
-        self.assertEqual({key: value for key, value in tomllib.loads(text).items() if value != {}}, {"data_dir": STATE})
-        self.assertEqual(text.replace(f'\ndata_dir = "{STATE}"\n', '\n#data_dir = ""\n'), manual)
+        self.assertEqual({key: value for key, value in tomllib.loads(text).items() if value != {}}, {
+            "data_dir": STATE, "cluster": {"secret_file": SECRET}, "access": {"tokens_file": TOKENS},
+            "tls": {"certificate_file": CERTIFICATE, "key_file": KEY}, "audit": {"file": AUDIT}})
+        self.assertEqual(re.sub(r'(?m)^(\w+) = ".*"$', r'#\1 = ""', text), manual)
         shown = self.system.run("musterd", "--config", CONFIG, "--check-config").stdout
         self.assertIn('listen = "127.0.0.1:8761"', shown)
         self.assertIn("insecure = false", shown)
@@ -128,7 +139,8 @@ class WithoutSystemd(Installed):
     def test_the_manual_page_has_every_flag(self):
         page = self.system.run("man", "--warnings", "musterd")
         self.assertEqual(page.stderr, "")
-        flags = set(re.findall(r"--[a-z][a-z-]+", self.system.run("musterd", "--help").stdout))
+        helps = self.system.run("musterd", "--help").stdout + self.system.run("musterd", "token", "new", "--help").stdout
+        flags = set(re.findall(r"--[a-z][a-z-]+", helps))
         self.assertLessEqual(flags, set(re.findall(r"--[a-z][a-z-]+", page.stdout.replace("\u2010", "-"))))
 
     def test_the_unit_is_valid_and_restricts_the_daemon_as_documented(self):
@@ -150,22 +162,37 @@ class WithoutSystemd(Installed):
         self.assertEqual(daemon.returncode, 0, output)
         self.assert_snapshot()
 
-    def test_an_edited_configuration_survives_an_upgrade(self):
+    def test_an_upgrade_keeps_configuration_and_credentials(self):
         self.edit("#duration_s = 90", "duration_s = 60")
-        output = self.system.install(self.later(), *KEPT_OLD)
-        self.assertIn("Keeping old config file", output)
-        self.assertIn("\nduration_s = 60\n", self.system.read(CONFIG))
-        self.assertIn(packages.LATER_COMMENT, self.system.read(CONFIG + ".dpkg-dist"))
+        self.system.write(TOKENS, "# The operator has revoked the first token.\n")
+        self.system.run("rm", ADMIN_TOKEN)
+        before = self.checksums()
+        self.system.install(self.later())
+        self.assertEqual(self.checksums(), before)
+        self.assertIn(packages.LATER_COMMENT, self.system.read(MANUAL))
         self.assertEqual(self.version(), "99.0-1 installed")
         self.system.run("dpkg", "--purge", "musterd")
         self.assert_nothing_left()
 
-    def test_an_upgrade_replaces_an_unedited_configuration(self):
-        self.system.install(self.later())
-        self.assertIn(packages.LATER_COMMENT, self.system.read(CONFIG))
-        self.assertEqual(self.system.run("dpkg", "--verify", "musterd").stdout, "")
+    def test_only_those_who_need_a_credential_can_read_it(self):
+        wanted = {CONFIG: "root:root 644", CERTIFICATE: "root:root 644", KEY: "root:muster 640", SECRET: "root:muster 640",
+                  TOKENS: "root:muster 640", ADMIN_TOKEN: "root:root 600", "/etc/muster": "root:root 755",
+                  "/var/log/muster": "muster:muster 750"}
+        found = self.system.run("find", "/etc/muster", "/var/log/muster", "-printf", "%p %u:%g %m\n").stdout
+        self.assertEqual(dict(line.split(" ", 1) for line in found.splitlines()), wanted)
 
-    def test_a_removal_keeps_configuration_and_data(self):
+    def test_after_a_purge_all_credentials_are_new_and_the_certificate_names_the_host(self):
+        before = self.checksums()
+        self.system.run("dpkg", "--purge", "musterd")
+        self.system.run("hostname", "node1.example.org")
+        self.system.install(packages.package())
+        self.assertEqual([line.split()[1] for line in before & self.checksums()], [CONFIG])
+        for name in ("node1.example.org", "node1", "localhost"):
+            self.system.run("openssl", "verify", "-CAfile", CERTIFICATE, "-verify_hostname", name, CERTIFICATE)
+        self.assertIn("CA:FALSE", self.system.run("openssl", "x509", "-in", CERTIFICATE, "-noout", "-text").stdout)
+
+    def test_a_removal_keeps_configuration_credentials_and_data(self):
+        before = self.checksums()
         self.system.run("touch", f"{STATE}/snapshot-1")
         self.system.run("dpkg", "--remove", "musterd")
         self.assertTrue(self.system.exists(CONFIG))
@@ -174,13 +201,13 @@ class WithoutSystemd(Installed):
         self.assertFalse(self.system.exists("/usr/sbin/musterd"))
         self.assertFalse(self.system.exists(UNIT))
         self.system.install(packages.package())
+        self.assertEqual(self.checksums(), before)
         self.assertTrue(self.system.exists(f"{STATE}/snapshot-1"))
         self.assertEqual(self.system.run("dpkg", "--verify", "musterd").stdout, "")
 
     def test_a_purge_leaves_nothing_that_another_user_could_inherit(self):
         elsewhere = "/srv/kept"
         self.system.run("touch", f"{STATE}/snapshot-1")
-        self.system.run("install", "-m", "0640", "-g", "muster", "/dev/stdin", SECRET, input="secret")  # as documented
         self.system.run("install", "-m", "0600", "-o", "muster", "-g", "muster", "/dev/stdin", elsewhere, input="secret")
         self.system.run("dpkg", "--purge", "musterd")
         self.system.run("adduser", "--system", "--group", "--quiet", "--no-create-home", "--home", "/nonexistent", "next")
@@ -212,6 +239,67 @@ class WithSystemd(Installed):
         self.assert_registered()
         listening = self.system.run("ss", "-Hltn").stdout.split("\n")
         self.assertEqual([line.split()[3] for line in listening if line], ["127.0.0.1:8761"])
+
+    def await_reading(self, token=None):
+        eventually(STOP_SECONDS, lambda: self.assertEqual(self.system.request("GET", "/v1/services", token=token)[0], 200))
+
+    def test_clients_need_tls_and_a_token_and_no_log_shows_a_secret(self):
+        self.system.await_ready()
+        self.assert_registered()
+        self.assertEqual(self.system.request("GET", "/v1/services", plain=True)[0], 400)
+        self.assertEqual(self.system.request("GET", "/v1/services", token="wrong")[0], 401)
+        eventually(STOP_SECONDS, lambda: self.assertIn("unknown_token", self.system.read(AUDIT)))
+        for path in (ADMIN_TOKEN, SECRET):
+            self.assertNotIn(self.system.read(path).strip(), self.output + self.journal() + self.system.read(AUDIT))
+
+    def test_the_commands_that_the_installation_prints_work(self):
+        self.system.await_ready()
+        read, make_token = re.findall(r"(?m)^  (\w.*)$", self.output)
+        self.assertIn('"services"', self.system.run("sh", "-c", read).stdout)
+        self.await_reading(self.system.run("sh", "-c", "umask 077; " + make_token).stdout.strip())
+        self.assertEqual(self.system.run("stat", "-c", "%U:%G %a", TOKENS).stdout, "root:muster 640\n")
+
+    def test_lost_credentials_are_replaced_without_a_restart(self):
+        self.system.await_ready()
+        old_token, secret = self.system.read(ADMIN_TOKEN).strip(), self.system.read(SECRET)
+        self.system.run("rm", CERTIFICATE, KEY, TOKENS)
+        self.system.run(MAKE_CREDENTIALS, "DNS:muster.example.org", "IP:10.0.0.5")
+        self.await_reading()
+        self.assertEqual(self.system.request("GET", "/v1/services", token=old_token)[0], 401)
+        self.assertEqual(self.system.read(SECRET), secret)
+        self.system.run("openssl", "verify", "-CAfile", CERTIFICATE, "-verify_hostname", "muster.example.org",
+                        "-verify_ip", "10.0.0.5", CERTIFICATE)
+
+    def test_after_logrotate_the_audit_log_continues_in_a_new_file(self):
+        self.system.await_ready()
+        self.assert_registered()
+        eventually(STOP_SECONDS, lambda: self.assertIn('"register"', self.system.read(AUDIT)))
+        self.assertEqual(self.system.run("logrotate", "--force", LOGROTATE).stderr, "")
+        self.system.request("DELETE", "/v1/services/orders/instances/o1")
+        eventually(STOP_SECONDS, lambda: self.assertIn('"cancel"', self.system.read(AUDIT)))
+        self.assertIn('"register"', self.system.read(AUDIT + ".1"))
+
+    def test_the_configuration_can_turn_off_tls_and_tokens(self):
+        for path in (CERTIFICATE, KEY, TOKENS):
+            self.edit(f'"{path}"', '""')
+        self.systemctl("restart", "musterd")
+        self.system.await_ready(plain=True)
+        self.assert_registered(plain=True)
+
+    def test_an_upgrade_from_a_package_without_tls_locks_no_client_out(self):
+        self.system.run("dpkg", "--purge", "musterd")
+        self.system.install(packages.package_without_tls(self.folder))
+        self.system.await_ready(plain=True)
+        process, before = self.shown("MainPID"), self.checksums()
+        self.assertIn("To add tokens and TLS", self.system.install(packages.package(), "--force-confnew"))
+        self.assertNotIn(self.shown("MainPID"), (process, "0"))
+        self.system.await_ready(plain=True)
+        self.assert_registered(plain=True)
+        self.system.run("dpkg", "--remove", "musterd")
+        self.system.install(self.later())
+        self.assertEqual(self.checksums(), before)
+        self.system.run("dpkg", "--purge", "musterd")
+        self.assert_nothing_left()
 
     def test_the_daemon_has_no_privileges_but_can_lower_the_priority_of_a_thread(self):
         self.system.await_ready()
@@ -267,7 +355,7 @@ class WithSystemd(Installed):
         self.system.await_ready(18761)
         self.assert_registered(18761)
         before = self.shown("MainPID")
-        self.system.install(self.later(), *KEPT_OLD)
+        self.system.install(self.later())
         self.assertNotIn(self.shown("MainPID"), (before, "0"))
         self.system.await_ready(18761)
         self.assertIn('"o1"', self.system.request("GET", "/v1/services/orders", port=18761)[1])
