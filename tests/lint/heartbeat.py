@@ -11,7 +11,7 @@ import project
 PAGE = "server/README.md"
 HEADING = "## The way of a heartbeat\n"
 ROW = re.compile(r"^\| `([\w/]+\.cpp)` \| `([\w:]+)` \|", re.MULTILINE)
-FILES_MAX = 12
+FILES_MAX = 13
 
 
 def findings(page, read):
