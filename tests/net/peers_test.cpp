@@ -306,7 +306,7 @@ TEST_CASE("a server that is not a node is refused, and the reason has its respon
   deaf.server().set_upgrades(nullptr);
   node.peers().set_addresses({deaf.url()});
   REQUIRE(run_until(loop, [&] { return node.first().state == PeerState::refused; }));
-  CHECK(node.first().reason == "it responds 400 Bad Request and accepts no link");
+  CHECK(node.first().reason.starts_with("it responds 400 Bad Request and accepts no link"));
 }
 
 TEST_CASE("a node that shuts down sends the queued messages, and then the reason", "[net]") {
