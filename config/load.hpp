@@ -66,7 +66,7 @@ std::variant<File, std::string> read_file(const std::string& path);
 
 /// The MUSTER_ variables of `environ`, except those that are not settings:
 /// * MUSTER_CONFIG, the path of the file, which the command line reads;
-/// * MUSTER_NODES and MUSTER_ADDRESS, which muster's clients read;
+/// * MUSTER_NODES, MUSTER_TOKEN and the others that muster's clients read;
 /// * the variables that Kubernetes and container links set for a service called "muster" or "muster-…", such as
 ///   MUSTER_SERVICE_HOST and MUSTER_PORT_8761_TCP. They must not keep a node from starting.
 std::vector<std::pair<std::string, std::string>> environment(const char* const* environ);

@@ -217,6 +217,8 @@ TEST_CASE("variables of container platforms and of muster's clients are ignored"
                                    "MUSTER_HEADLESS_PORT_8761_TCP_PROTO=tcp",
                                    "MUSTER_NODES=http://10.0.0.1:8761",
                                    "MUSTER_ADDRESS=10.0.0.7",
+                                   "MUSTER_TOKEN=muster_1",
+                                   "MUSTER_CA_FILE=ca.pem",
                                    "MUSTER_LISTEN=127.0.0.1:1",
                                    "MUSTER_EMPTY=",
                                    nullptr};
