@@ -185,7 +185,7 @@ var nodePattern = regexp.MustCompile(`^(?i:https?)://(?:\[([0-9A-Fa-f:.]+)\]|[A-
 // nodeURL returns the URL of a node in the form in which URLs are compared: without a trailing slash.
 func nodeURL(text string) (string, error) {
 	if strings.Contains(text, "@") { // the error must not show the password
-		return "", faultf(ErrInvalid, "the URL of a node has a user; write http://HOST:PORT, and use the setting Token")
+		return "", faultf(ErrInvalid, "the URL of a node has a user; write https://HOST:PORT, and use the setting Token")
 	}
 	found := nodePattern.FindStringSubmatch(text)
 	if found != nil {

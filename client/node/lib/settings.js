@@ -124,7 +124,7 @@ function nodesOf(given) {
 export function nodeUrl(text) {
   if (String(text).includes('@')) {
     // The error must not show the password.
-    throw new SettingError('the URL of a node has a user; write http://HOST:PORT, and use the setting token');
+    throw new SettingError('the URL of a node has a user; write https://HOST:PORT, and use the setting token');
   }
   const [, , ipv6, port = 0] = (typeof text === 'string' && NODE.exec(text)) || [null, null, null, Infinity];
   if (port > PORT_MAX || (ipv6 && !isIPv6(ipv6))) {

@@ -26,7 +26,7 @@ def node_url(text: str) -> str:
     """The URL of a node in the form in which URLs are compared: without a trailing slash. Raises SettingError for other
     URLs."""
     if "@" in str(text):  # the error must not show the password
-        raise SettingError("the URL of a node has a user; write http://HOST:PORT, and use the setting token")
+        raise SettingError("the URL of a node has a user; write https://HOST:PORT, and use the setting token")
     found = NODE_URL.fullmatch(text) if isinstance(text, str) else None
     try:
         if not found or int(found["port"] or 0) > PORT_MAX or found["ipv6"] and not ipaddress.IPv6Address(found["ipv6"]):
