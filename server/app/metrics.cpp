@@ -283,7 +283,7 @@ void add_security(Families& out, const MetricsSnapshot& now) {
             now.certificate_expiry->time_since_epoch().count());
   out.counter("muster_tls_handshakes_total", "Successful TLS handshakes.", now.net.tls_handshakes);
   out.counter("muster_tls_failures_total", "TLS handshakes that either side refused.", now.net.tls_failures);
-  out.counter("muster_tls_plain_connections_total", "Connections that did not use TLS.", now.net.plain_connections);
+  out.counter("muster_tls_plain_requests_total", "Requests that did not use TLS.", now.net.plain_requests);
 }
 
 void add_process(Families& out, const MetricsSnapshot& now) {

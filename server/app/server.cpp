@@ -318,9 +318,9 @@ void Server::apply(const config::Settings& settings) {
   events_.set_events_max(settings.limits.events);
   reconfigure_registry();
   access_.reconfigure(access_settings(settings));
-  apply_credentials();
   apis_.reconfigure(api_settings(settings));
   net_.set_limits(limits_within_open_files());
+  apply_credentials();
   background_.set_jobs_max(settings.http.long_responses);
 }
 

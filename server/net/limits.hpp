@@ -53,7 +53,7 @@ struct Stats {
   std::uint64_t handler_exceptions = 0;  ///< requests that got a 500
   std::uint64_t tls_handshakes = 0;      ///< successful ones
   std::uint64_t tls_failures = 0;        ///< handshakes that either side refused
-  std::uint64_t plain_connections = 0;   ///< connections without TLS to a server with TLS
+  std::uint64_t plain_requests = 0;      ///< requests without TLS to a server with TLS
   std::size_t unsent_bytes = 0;
   std::size_t request_bytes = 0;
   std::size_t open = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <system_error>
@@ -23,6 +24,7 @@ using boost::asio::ip::tcp;
 using boost::system::error_code;
 using std::chrono::milliseconds;
 
+constexpr milliseconds resume_turn{1};
 constexpr milliseconds longest_tick{250};
 constexpr milliseconds shortest_tick{5};
 constexpr std::chrono::seconds report_interval{1};
@@ -70,16 +72,17 @@ class Server::Impl final : public ServerContext, public Listener::Owner, public 
   void accepted(std::unique_ptr<ByteStream> stream, const tcp::endpoint& peer) override;
   void accept_failed(const std::string& reason, unsigned turned_away) override;
   void session_closed(Session& session) override;
+  void resume_later(Session& session) override;
   void cut_slow_readers_later() override;
   void refuse_requests(const Session& growing) override;
-  void tls_failed(const Session& session, const std::string& reason) override;
+  void report_tls(const std::string& sentence) override;
   void report(const std::string& sentence) override;
 
   void drain(milliseconds deadline, std::function<void()> done);
   void close();
   void check_watchers(const std::function<bool(api::Connection&)>& allowed) {
     for_each_session([&](Session& session) {
-      if (session.is_watching() && !allowed(session.connection())) session.close();
+      if (session.is_watching() && (session.lacks_tls() || !allowed(session.connection()))) session.close();
     });
   }
   void on_closed(Closed closed) { closed_ = std::move(closed); }
@@ -88,6 +91,7 @@ class Server::Impl final : public ServerContext, public Listener::Owner, public 
   void start_ticking();
   void tick();
   void finish_draining_if_empty();
+  void post_resume();
   void cut_slow_readers();
   void close_inactive();
   template <typename Action>
@@ -110,6 +114,7 @@ class Server::Impl final : public ServerContext, public Listener::Owner, public 
   std::shared_ptr<Listener> listener_;
   std::uint16_t port_ = 0;  ///< also needed while draining, when the listener is closed
   boost::intrusive::list<Session> sessions_;
+  std::deque<SessionPtr> to_resume_;  ///< while it is not empty, a turn is posted or runs
   std::size_t refused_open_ = 0;
   boost::asio::steady_timer tick_;
   boost::asio::steady_timer drain_deadline_;
@@ -203,6 +208,25 @@ void Server::Impl::refuse_requests(const Session& growing) {
   report("requests in progress exceed http.request_bytes: the ones that were quiet for longest get a 503");
 }
 
+void Server::Impl::resume_later(Session& session) {
+  to_resume_.emplace_back(&session);
+  if (to_resume_.size() == 1) post_resume();
+}
+
+/// All sessions with more input share one turn. With a turn each, a thousand of them would starve the pollers.
+void Server::Impl::post_resume() {
+  boost::asio::post(loop, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    const auto until = std::chrono::steady_clock::now() + resume_turn;
+    do {
+      self->to_resume_.front()->resume();
+      self->to_resume_.pop_front();
+    } while (!self->to_resume_.empty() && std::chrono::steady_clock::now() < until);
+    if (!self->to_resume_.empty()) self->post_resume();
+  });
+}
+
 void Server::Impl::cut_slow_readers_later() {
   if (std::exchange(cut_due_, true)) return;
   boost::asio::post(loop, [weak = weak_from_this()] {
@@ -228,12 +252,11 @@ void Server::Impl::cut_slow_readers() {
   }
 }
 
-void Server::Impl::tls_failed(const Session& session, const std::string& reason) {
-  ++stats.tls_failures;
+void Server::Impl::report_tls(const std::string& sentence) {
   const auto present = std::chrono::steady_clock::now();
   if (present < next_tls_report_) return;
   next_tls_report_ = present + tls_report_interval;
-  report("the TLS handshake with " + session.caller().address + " failed: " + reason);
+  report(sentence);
 }
 
 void Server::Impl::report(const std::string& sentence) {

@@ -41,7 +41,7 @@ class Server {
 
   /// New connections use TLS with this context from now on. Open ones are not affected.
   void set_tls(TlsContextPtr context);
-  /// Closes the connections with a stream or a waiting request for which `allowed` returns false.
+  /// Closes the connections with a stream or a waiting request for which `allowed` returns false, or that lack TLS.
   void check_watchers(const std::function<bool(api::Connection&)>& allowed);
 
   /// Stops accepting connections. Closes idle connections at once, busy ones after their response, and those that

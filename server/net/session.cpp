@@ -4,14 +4,12 @@
 #include <exception>
 #include <utility>
 
-#include <boost/asio/post.hpp>
-
 namespace muster::net {
 namespace {
 
 // A connection that always has more input must not delay the others.
 constexpr unsigned reads_per_turn = 16;
-constexpr unsigned requests_per_turn = 64;
+constexpr std::chrono::microseconds requests_turn{200};
 // How long a connection stays open after its last response, so that a client that is still sending can read it.
 constexpr std::chrono::milliseconds linger_time{2'000};
 
@@ -84,6 +82,7 @@ void Session::on_ready(Poller::Ready ready) {
   if (phase_ == Phase::throttled && ended_) return close();
   const bool with_handler = phase_ == Phase::handling || phase_ == Phase::streaming;
   if (with_handler && ready.broken) return close();
+  if (long_request_ && ready.input) ended_ |= has_close_notify();
   if (long_request_ && ended_) return abandon();
   if (phase_ == Phase::streaming) return resume_stream();
   if (phase_ == Phase::writing) {
@@ -102,7 +101,16 @@ void Session::read_input() {
 }
 
 void Session::read_input_later() {
-  boost::asio::post(server_->loop, [self = SessionPtr(this)] { self->read_input(); });
+  if (!std::exchange(resume_due_, true)) server_->resume_later(*this);
+}
+
+void Session::resume() {
+  resume_due_ = false;
+  if (phase_ == Phase::yielding) {
+    enter(Phase::idle);
+    process();
+  }
+  read_input();
 }
 
 /// Returns false if the connection has ended.
@@ -130,7 +138,8 @@ bool Session::discard() {
 }
 
 void Session::process() {
-  for (unsigned served = 0; served < requests_per_turn; ++served) {
+  const auto until = std::chrono::steady_clock::now() + requests_turn;
+  do {
     switch (reader_.advance()) {
       case RequestReader::Progress::need_more:
         return expect_more();
@@ -140,23 +149,19 @@ void Session::process() {
       case RequestReader::Progress::complete:
         break;
     }
-    if (server_->tls && !connection().secure && !server_->limits.plain_beside_tls) return refuse_plain();
+    if (server_->tls && !connection().secure) ++server_->stats.plain_requests;
+    if (lacks_tls()) return refuse_plain();
     if (reader_.request().target == server_->upgrade_path) return upgrade();
     call_handler();
     if (connection().renews && !preferred_ && is_open()) prefer();
     if (phase_ != Phase::idle) return;  // The response is not complete yet, or was the last one.
-  }
-  if (reader_.started()) process_later();
+  } while (!(reader_.started() || readable_) || std::chrono::steady_clock::now() < until);
+  process_later();
 }
 
 void Session::process_later() {
   enter(Phase::yielding);
-  boost::asio::post(server_->loop, [self = SessionPtr(this)] {
-    if (self->phase_ != Phase::yielding) return;
-    self->enter(Phase::idle);
-    self->process();
-    self->read_input();
-  });
+  read_input_later();
 }
 
 void Session::call_handler() {

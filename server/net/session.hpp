@@ -71,7 +71,10 @@ struct ServerContext {
   /// Called when the requests exceed Limits::request_bytes because the one of `growing` has grown. Refuses requests of
   /// other sessions.
   virtual void refuse_requests(const Session& growing) = 0;
-  virtual void tls_failed(const Session& session, const std::string& reason) = 0;
+  /// Calls Session::resume() in a later turn of the loop.
+  virtual void resume_later(Session& session) = 0;
+  /// Like report(), but less often, since any stranger can cause it.
+  virtual void report_tls(const std::string& sentence) = 0;
   virtual void report(const std::string& sentence) = 0;
 };
 
@@ -107,12 +110,16 @@ class Session final : public api::Responder,
 
   void on_ready(Poller::Ready ready) override;
   void on_released() override;
+  /// Continues with the input that was left at the end of a turn.
+  void resume();
 
   /// Called each tick. If the deadline has passed, closes the connection; an incomplete request gets a 408 before.
   void check_deadline();
   bool is_open() const { return phase_ != Phase::closed; }
   /// Whether it has a stream, or a request that waits for an event.
   bool is_watching() const { return long_request_ != nullptr; }
+  /// Whether it uses plain HTTP although the server requires TLS.
+  bool lacks_tls() const { return server_->tls && !connection().secure && !server_->limits.plain_beside_tls; }
   /// Whether the client has closed its side.
   bool client_closed() const { return ended_; }
   /// Closes the connection at once if no request has begun, otherwise after the response to the current request.
@@ -162,6 +169,7 @@ class Session final : public api::Responder,
   bool begin_tls();
   void shake_hands();
   void refuse_plain();
+  bool has_close_notify();
   void read_input();
   void read_input_later();
   bool receive();
@@ -212,6 +220,7 @@ class Session final : public api::Responder,
   bool readable_ = false;      ///< there may be unread input
   bool ended_ = false;         ///< the client has closed its side: reading on will find the end
   bool response_due_ = false;  ///< the handler has yet to respond, or to finish the stream
+  bool resume_due_ = false;
   bool inside_handler_ = false;
   bool blocked_ = false;       ///< the stream has a part that the client has yet to read
   bool part_refused_ = false;  ///< the handler waits for on_writable()

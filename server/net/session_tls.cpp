@@ -17,7 +17,6 @@ bool Session::begin_tls() {
     return false;
   }
   if (first != handshake_record) {
-    ++server_->stats.plain_connections;
     enter(Phase::idle);
     return false;
   }
@@ -35,7 +34,9 @@ void Session::shake_hands() {
     case TlsStream::Progress::wants_output:
       return;
     case TlsStream::Progress::failed:
-      if (!reason.empty()) server_->tls_failed(*this, reason);
+      if (reason.empty()) return close();
+      ++server_->stats.tls_failures;
+      server_->report_tls("the TLS handshake with " + caller().address + " failed: " + reason);
       return close();
     case TlsStream::Progress::done:
       ++server_->stats.tls_handshakes;
@@ -45,8 +46,14 @@ void Session::shake_hands() {
   }
 }
 
+/// A client may end TLS, and wait for the server before it closes its socket.
+bool Session::has_close_notify() {
+  return connection().secure && static_cast<TlsStream&>(*stream_).at_end();
+}
+
 /// A redirect would hide from the client that it sends its token unencrypted.
 void Session::refuse_plain() {
+  server_->report_tls("refused plain HTTP from " + caller().address + "; its URL must begin with https://");
   failed_ = true;
   send(server_->refuse(400, "this port uses TLS: begin the URL with https://", "/"), false);
 }

@@ -121,6 +121,12 @@ ByteStream::Input TlsStream::read(std::span<char> room) {
   return {.bytes = 0, .more = last_input_.bytes > 0 && SSL_want_read(session_.get()), .ended = false};
 }
 
+bool TlsStream::at_end() {
+  char next = 0;
+  const int result = SSL_peek(session_.get(), &next, 1);
+  return result <= 0 && !must_wait(result);
+}
+
 std::optional<std::size_t> TlsStream::write(std::span<const iovec> pieces) {
   TlsRecords records(pieces);
   std::size_t written = 0;

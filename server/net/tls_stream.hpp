@@ -27,6 +27,8 @@ class TlsStream final : public ByteStream {
   Progress handshake(std::string& reason);
   /// The DNS names, URIs and common name in the verified certificate of the client. None if it sent no certificate.
   std::optional<std::vector<std::string>> client_names() const;
+  /// Whether the next read() would report the end.
+  bool at_end();
 
   Input read(std::span<char> room) override;
   std::optional<std::size_t> write(std::span<const iovec> pieces) override;

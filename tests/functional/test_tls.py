@@ -4,6 +4,7 @@ Method: real daemons, and attackers who downgrade, record, replay and relay."""
 import asyncio
 import contextlib
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -16,6 +17,8 @@ from secured import INSTANCE, SOON_S, SecuredTest
 from credentials import Authority  # secured has set the path
 
 SECRET = '[cluster]\nsecret = "the secret of this cluster"\n'
+UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
+WELCOME_FRAME = b"\x82\x91\0\0\0\0" b"\x0d\0\0\0" b"\xa1\x63say\x67welcome"  # skips the hello and the proof
 
 
 @contextlib.contextmanager
@@ -74,6 +77,13 @@ class Clients(SecuredTest):
         with node.connect(tls=None) as silent, node.connect(tls=None) as slow:
             slow.send_bytes(b"\x16\x03\x01")
             self.assertTrue(silent.at_end() and slow.at_end())
+
+    def test_a_watcher_that_ends_tls_frees_its_place(self):
+        with self.start().connect() as watcher:
+            watcher.send("GET", "/v1/watch?alive_ms=60000")
+            self.read_until(watcher, b"synced")
+            watcher.socket.unwrap()
+            self.assertEqual(self.metric('muster_watchers{form="stream"}'), 0)
 
     def test_long_pipelined_responses_reach_a_slow_reader(self):
         metadata = {str(key): str(key) * 3000 for key in range(4)}
@@ -154,6 +164,10 @@ class Peers(SecuredTest):
     def test_a_certificate_does_not_replace_the_secret(self):
         port = self.start(SECRET).port
         self.expect_refusal(self.caller(port, SECRET.replace("this", "another"), self.credentials), "cluster.secret differs")
+        with self.node.connect() as stranger:  # musterd itself does not dial without a secret
+            self.assertEqual(stranger.exchange("GET", "/v1/peer", UPGRADE).status, 101)
+            stranger.send_bytes(WELCOME_FRAME)
+            self.assertTrue(self.read_until(stranger, b"out of order"))
 
     def test_somebody_who_ends_tls_between_two_nodes_gets_no_link(self):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -178,6 +192,19 @@ class Peers(SecuredTest):
                 nodes.wait_linked()
                 with node.connect(tls=None) as client:
                     self.assertEqual(client.exchange("GET", INSTANCE).status, 200)
+            for self.node in nodes:
+                with self.node.connect(tls=None) as plain:
+                    plain.exchange("GET", INSTANCE)
+                    before = self.metric("muster_tls_plain_requests_total")
+                    plain.send("GET", "/v1/watch?alive_ms=60000")
+                    self.assertTrue(self.read_until(plain, b"synced"))
+                    self.assertEqual(self.metric("muster_tls_plain_requests_total"), before + 1)
+                    self.node.write_config(SECRET)
+                    self.node.signal(signal.SIGHUP)
+                    self.assertTrue(plain.at_end())
+                self.expect(400, "GET", INSTANCE, tls=None)
+            nodes[0].delete(INSTANCE)
+            eventually(SOON_S, lambda: self.assertEqual([node.ids("orders") for node in nodes], [[]] * 3))
 
 
 if __name__ == "__main__":

@@ -2,7 +2,6 @@
 // handler notes their order.
 #include <catch2/catch.hpp>
 
-#include <algorithm>
 #include <vector>
 
 #include "tests/net/one_loop.hpp"
@@ -12,11 +11,13 @@ namespace {
 
 struct OrderOfRequests final : api::Handler {
   void handle(const api::Request& request, api::Responder& responder) override {
-    targets.emplace_back(request.target);
+    if (request.target == "/renew") before_heartbeat = requests;
+    ++requests;
     request.connection->renews = request.target == "/renew";
     responder.respond({});
   }
-  std::vector<std::string> targets;
+  std::size_t requests = 0;
+  std::size_t before_heartbeat = 0;
 };
 
 }  // namespace
@@ -29,12 +30,25 @@ TEST_CASE("a heartbeat overtakes the requests of other connections") {
   renewing.send(request("PUT", "/renew"));
   std::vector<Client> clients;
   for (std::size_t i = 0; i < others; ++i) clients.emplace_back(one.port());
-  REQUIRE(one.until([&] { return one.open() == others + 1 && order.targets.size() == 1; }));
-  order.targets.clear();
+  REQUIRE(one.until([&] { return one.open() == others + 1 && order.requests == 1; }));
+  order.requests = 0;
   for (Client& client : clients) client.send(request("GET", "/"));
   renewing.send(request("PUT", "/renew"));
-  REQUIRE(one.until([&] { return order.targets.size() == others + 1; }));
-  CHECK(std::find(order.targets.begin(), order.targets.end(), "/renew") < order.targets.begin() + others / 2);
+  REQUIRE(one.until([&] { return order.requests == others + 1; }));
+  CHECK(order.before_heartbeat < others / 2);
+}
+
+TEST_CASE("a new connection does not wait for the pipelined requests of others") {
+  constexpr std::size_t others = 100, pipelined = 1'000;
+  OrderOfRequests order;
+  OneLoop one(order);
+  std::string requests;
+  for (std::size_t i = 0; i < pipelined; ++i) requests += request("GET", "/");
+  std::vector<Client> clients;
+  for (std::size_t i = 0; i < others; ++i) clients.emplace_back(one.port()).send(requests);
+  clients.emplace_back(one.port()).send(request("PUT", "/renew"));
+  REQUIRE(one.until([&] { return order.before_heartbeat > 0; }));
+  CHECK(order.before_heartbeat < others * pipelined / 3);
 }
 
 }  // namespace muster::test
