@@ -43,8 +43,8 @@ std::string Audit::problem_of(const std::string& path) {
          ". Check the path and the rights of the user that musterd runs as";
 }
 
-Audit::Audit(boost::asio::io_context& loop, Log& log, std::string path, std::uint64_t node)
-    : log_(log), path_(std::move(path)), node_(node), timer_(loop), writer_(loop, log, 1) {
+Audit::Audit(boost::asio::io_context& loop, Log& log, std::string path, model::Origin origin)
+    : log_(log), path_(std::move(path)), node_(origin.node), boot_(origin.boot), timer_(loop), writer_(loop, log, 1) {
   write_later();  // creates the file
 }
 
@@ -64,12 +64,17 @@ void Audit::add(const core::Command& command, const core::Caller& caller, core::
 void Audit::add(const api::Request& request, api::RefusalReason reason, const api::Problem& problem) {
   if (refusals_.allow({}, refusals_per_minute, std::chrono::minutes(1), Clock::monotonic()))
     return add(refusal_line(request, reason, problem, node_, Clock::wall_ms()));
+  drop_line();
+}
+
+void Audit::drop_line() {
   ++dropped_;
   write_later();
 }
 
 void Audit::add(const core::Change& change) {
-  if (change.past || change.node != node_) return;
+  // After a crash, the peers send back what this node wrote before.
+  if (change.past || change.node != node_ || change.boot != boot_) return;
   if (const auto line = rule_line(change)) add(*line);
 }
 

@@ -25,8 +25,8 @@ class Audit {
   /// Returns why the file cannot be written, or an empty text. Creates nothing.
   static std::string problem_of(const std::string& path);
 
-  /// `node` is the id of this node.
-  Audit(boost::asio::io_context& loop, Log& log, std::string path, std::uint64_t node);
+  /// `origin` is that of this node.
+  Audit(boost::asio::io_context& loop, Log& log, std::string path, model::Origin origin);
   /// Writes the remaining lines. The loop must not run afterwards.
   ~Audit();
 
@@ -34,6 +34,8 @@ class Audit {
   void add(const api::Request& request, api::RefusalReason reason, const api::Problem& problem);
   /// Writes a line only if a rule of this node made the change. So each change is in the log of one node.
   void add(const core::Change& change);
+  /// Counts a line that is left out.
+  void drop_line();
 
   std::uint64_t dropped() const { return dropped_; }
   bool fails() const { return fails_; }
@@ -47,6 +49,7 @@ class Audit {
   Log& log_;
   const std::string path_;
   const std::uint64_t node_;
+  const std::uint64_t boot_;
   api::RateLimiter refusals_;
   std::string waiting_;
   std::string writing_;  ///< belongs to the thread while its job runs

@@ -1,5 +1,6 @@
 #include "server/app/audit_lines.hpp"
 
+#include "proto/model/payload.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/core/probe.hpp"
 
@@ -28,6 +29,8 @@ struct CommandFields {
   void operator()(const core::Register& command) const {
     action("register", command.key).text("status", model::to_string(command.reported));
     if (const auto target = core::target_of(*command.payload)) out.text("endpoint", target->text());
+    if (model::PayloadView view; model::unpack(*command.payload, view))
+      out.text("vip", view.vip_address).text("secure_vip", view.secure_vip_address);
   }
   void operator()(const core::Cancel& command) const { action("cancel", command.key); }
   void operator()(const core::SetStatus& command) const {

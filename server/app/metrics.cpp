@@ -271,7 +271,7 @@ void add_security(Families& out, const MetricsSnapshot& now) {
   out.begin("muster_access_throttled_total", "Requests above a rate limit, by kind.", MetricType::Counter);
   for (std::size_t i = 0; i < api::traffic_names.size(); ++i)
     out.add({{"kind", api::traffic_names[i]}}, static_cast<double>(now.access.throttled[i]));
-  out.counter("muster_access_anonymous_total", "Requests without a valid token that access.anonymous_roles allowed.",
+  out.counter("muster_access_anonymous_total", "Requests that only access.anonymous_roles allowed.",
               now.access.anonymous);
   out.begin("muster_file_error", "1 while the node cannot use this file; the log says why.", MetricType::Gauge);
   out.add({{"file", "tokens"}}, now.tokens_file_wrong);

@@ -76,6 +76,7 @@ class RegistryLoop final : public api::Registry {
   core::NodeState state() const { return node_.state(); }
   core::Counters counters() const { return node_.counters(); }
   core::Gauges gauges() const { return node_.gauges(); }
+  bool has_instances(const std::string& service) { return node_.service(service) != nullptr; }
   core::ServicesViewPtr services_now() { return node_.services(); }
   core::SelfPreservationView self_preservation_now() const;
   std::vector<core::PeerView> peers_now() const;

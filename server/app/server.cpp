@@ -100,7 +100,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
   detect_crashes();
   apply_credentials();
   if (const std::string& file = configuration_.settings.audit.file; !file.empty())
-    registry_.set_audit(audit_.emplace(loop_, log_, file, origin_.node));
+    registry_.set_audit(audit_.emplace(loop_, log_, file, origin_));
 }
 
 Server::~Server() {
@@ -188,9 +188,14 @@ void Server::detect_crashes() {
 
 api::Access::Sources Server::access_sources() {
   return {.now = [] { return Clock::monotonic(); },
+          .has_instances = [this](const std::string& service) { return registry_.has_instances(service); },
           .refused =
               [this](const api::Request& request, api::RefusalReason reason, const api::Problem& problem) {
                 if (audit_) audit_->add(request, reason, problem);
+              },
+          .refused_again =
+              [this] {
+                if (audit_) audit_->drop_line();
               },
           .warn = [this](const std::string& line) { log_->warn("{}", line); }};
 }

@@ -55,6 +55,7 @@ Change describe(Cause cause, EntryPtr entry, const std::string& caller, WallMs n
   out.entry = std::move(entry);
   out.by = source.by.empty() ? caller : std::move(source.by);
   out.node = source.version.origin.node;
+  out.boot = source.version.origin.boot;
   const auto written_ms = static_cast<WallMs>(HybridClock::physical_ms(source.version));
   out.at_ms = source.version ? std::min(written_ms, now_ms) : now_ms;
   return out;

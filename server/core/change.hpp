@@ -22,6 +22,7 @@ struct Change : ContentChange {  ///< `revision` is 0 if content did not change
   WallMs at_ms = 0;              ///< when the change was written
   /// It happened before this node knew the instance, so it is not counted and not logged.
   bool past = false;
+  std::uint64_t boot = 0;  ///< of `node` when it wrote the change
 };
 
 /// Describes what happened to an instance. The description comes from the record, so that all nodes report the same.

@@ -36,6 +36,17 @@ class Attacks(SecuredTest):
         self.assertEqual(self.expect(200, "GET", INSTANCE, token=stolen).json()["status"], "UP")
         self.audited(event="refused", reason="missing_role", identity="dashboard")
 
+    def test_a_service_cannot_take_the_vip_address_of_another(self):
+        shop = self.credentials.token("shop", "register:shop")
+        self.credentials.token("pay", "register:pay*")
+        self.start().put(INSTANCE)
+        eureka = {"app": "SHOP", "instanceId": "a", "hostName": "h", "ipAddr": "10.0.0.1", "dataCenterInfo": {"name": "MyOwn"}}
+        for vip in ("orders", "shop, ORDERS ", "pay.example.org", ",".join("abcdefghijklmnopq")):
+            self.expect(403, "PUT", "/v1/services/shop/instances/a", {"secure_vip_address": vip}, token=shop)
+            self.expect(403, "POST", "/eureka/apps/SHOP", {"instance": {**eureka, "vipAddress": vip}}, token=shop)
+        self.expect(204, "POST", "/eureka/apps/SHOP", {"instance": {**eureka, "vipAddress": "shop.example.org"}}, token=shop)
+        self.audited(identity="shop", vip="shop.example.org")
+
     def test_requests_on_one_connection_do_not_share_their_tokens(self):
         reader = self.credentials.token("dashboard", "read")
         with self.start().connect(token=None) as proxy:
@@ -75,7 +86,8 @@ class Attacks(SecuredTest):
         self.expect(401, "GET", "/eureka/apps", token="guessed")
         self.expect(201, "PUT", INSTANCE)
         node.stop()
-        self.assertEqual([line["event"] for line in self.audit()], ["refused", "refused", "allowed"])
+        self.assertEqual([line["event"] for line in self.audit() if "lines" not in line], ["refused", "refused", "allowed"])
+        self.assertEqual(sum(line.get("lines", 0) for line in self.audit()), 3)
         self.assertEqual(sum("reason=unknown_token address=127.0.0.1" in line for line in node.lines), 1)
         for secret in ("guessed", self.credentials.admin):
             self.assertNotIn(secret, str(node.lines) + str(self.audit()))
@@ -149,11 +161,13 @@ class Operation(SecuredTest):
         self.assertEqual(sum("checks none" in line for line in node.lines), 1)
 
     def test_anonymous_roles_admit_clients_with_old_passwords(self):
+        without_read = self.credentials.token("shop", "register:shop")
         self.start('[access]\nanonymous_roles = ["read"]\n')
         for token in (None, "old"):
             self.expect(200, "GET", "/eureka/apps", token=token)
             self.expect(401, "PUT", INSTANCE, token=token)
-        self.assertEqual(self.metric("muster_access_anonymous_total"), 2)
+        self.expect(200, "GET", "/eureka/apps", token=without_read)
+        self.assertEqual(self.metric("muster_access_anonymous_total"), 3)
 
 
 class Audit(SecuredTest):

@@ -1,10 +1,12 @@
 #include "server/api/access/access.hpp"
 
 #include <algorithm>
+#include <sstream>
 #include <utility>
 
 #include "proto/model/escape.hpp"
 #include "proto/model/ip_address.hpp"
+#include "proto/model/service_name.hpp"
 
 namespace muster::api {
 
@@ -16,6 +18,7 @@ struct Login {
   const Identity* identity = nullptr;
   core::CallerPtr caller;      ///< as the last request had it
   core::CallerPtr identified;  ///< the same with the name of the identity
+  bool counted = false;        ///< the request is in AccessCounts::anonymous
 };
 
 namespace {
@@ -25,6 +28,8 @@ constexpr unsigned burst_seconds = 2;
 constexpr unsigned warnings_per_minute = 30;
 /// No header with a token is so long. The rest is ignored, so that a stranger cannot make a connection keep more.
 constexpr std::size_t authorization_bytes_max = 1024;
+/// How many VIP addresses without a role an instance may have. Each is compared with all lines of the tokens file.
+constexpr std::size_t free_vips_max = 16;
 constexpr std::size_t shown_service_bytes = 200;
 
 /// An IPv4 address, or the /64 of an IPv6 address, since one host can have all of that.
@@ -68,19 +73,36 @@ std::optional<Problem> Access::admit(Request& request, Role role, Traffic traffi
   if (tokens_) {
     authenticate(request);
     if (!allows(connection, role, {})) return refuse(request, role, {}, api == core::Api::native);
-    if (!connection.login->identity) ++counts_.anonymous;
   } else if (!warned_of_password_ && request.has_header("Authorization")) {
     warned_of_password_ = true;
     sources_.warn(request.caller->address +
                   " sends a password or token, but this node checks none. To check them, set access.tokens_file");
   }
-  if (traffic == Traffic::heartbeat) connection.renews = true;
+  // A batch of heartbeats can take milliseconds, so it must not delay the single ones.
+  if (traffic == Traffic::heartbeat && request.method == Method::put) connection.renews = true;
   return limit_rate(request, traffic, api);
 }
 
 std::optional<Problem> Access::check_service(const Request& request, Role role, std::string_view service) {
   if (allows(*request.connection, role, service)) return std::nullopt;
   return refuse(request, role, service, /*may_ask_to_wait=*/false);
+}
+
+std::optional<Problem> Access::check_vips(const Request& request, const model::Instance& instance) {
+  if (!tokens_) return std::nullopt;
+  const Identity* const identity = identity_of(*request.connection);
+  std::istringstream names(model::service_key(instance.vip_address + ',' + instance.secure_vip_address));
+  std::size_t without_role = 0;
+  for (std::string name; std::getline(names >> std::ws, name, ',');) {
+    name.erase(name.find_last_not_of(" \t") + 1);  // some clients trim the names
+    if (name.empty() || (identity && identity->roles.allow(Role::register_, name))) continue;
+    if (++without_role <= free_vips_max && !tokens_->claim(name) && !sources_.has_instances(name)) continue;
+    if (auto problem = check_service(request, Role::register_, name)) {
+      problem->detail += " The registration has this name as a VIP address.";
+      return problem;
+    }
+  }
+  return std::nullopt;
 }
 
 bool Access::may_still_read(Connection& connection) {
@@ -94,6 +116,7 @@ void Access::authenticate(Request& request) {
     login = std::make_shared<Login>();
     login->authorization = authorization;
   }
+  login->counted = false;
   const Identity* const identity = identity_of(*request.connection);
   if (!identity) return;
   if (login->caller != request.caller) {
@@ -120,7 +143,10 @@ const Identity* Access::identity_of(Connection& connection) {
 bool Access::allows(Connection& connection, Role role, std::string_view service) {
   if (!tokens_) return true;
   const Identity* const identity = identity_of(connection);
-  return (identity && identity->roles.allow(role, service)) || settings_.anonymous.allow(role, service);
+  if (identity && identity->roles.allow(role, service)) return true;
+  if (!settings_.anonymous.allow(role, service)) return false;
+  if (connection.login && !std::exchange(connection.login->counted, true)) ++counts_.anonymous;
+  return true;
 }
 
 Problem Access::refuse(const Request& request, Role role, std::string_view service, bool may_ask_to_wait) {
@@ -172,9 +198,13 @@ bool Access::note_refusal(const Request& request, RefusalReason reason, const Pr
   const auto index = static_cast<std::size_t>(reason);
   ++counts_.refused[index];
   const std::string what = "refused reason=" + std::string(refusal_names[index]);
-  const std::string key = network_name(request.caller->address) + ' ' + request.caller->identity + ' ' + what;
+  // Refused reads must not push refused writes out of the audit log.
+  const bool reads = request.method == Method::get || request.method == Method::head;
+  const std::string key =
+      network_name(request.caller->address) + ' ' + request.caller->identity + (reads ? " read " : " write ") + what;
   if (!failures_.allow(key, settings_.failures_per_minute, one_minute, sources_.now())) {
     request.connection->throttled = true;
+    sources_.refused_again();
     return false;
   }
   sources_.refused(request, reason, problem);

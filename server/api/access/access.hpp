@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "proto/model/instance.hpp"
 #include "server/api/access/rate_limiter.hpp"
 #include "server/api/access/tokens.hpp"
 #include "server/api/http.hpp"
@@ -42,7 +43,7 @@ struct AccessSettings {
 struct AccessCounts {
   std::array<std::uint64_t, refusal_names.size()> refused{};    ///< by RefusalReason
   std::array<std::uint64_t, traffic_names.size()> throttled{};  ///< by Traffic
-  std::uint64_t anonymous = 0;                                  ///< requests that the anonymous roles allowed
+  std::uint64_t anonymous = 0;                                  ///< requests that only the anonymous roles allowed
 };
 
 /// Decides whether a request may use its route, and how often. Each API asks it when it has found the route. Without
@@ -51,8 +52,10 @@ class Access {
  public:
   struct Sources {
     std::function<core::Monotonic()> now = [] { return core::Monotonic{0}; };
-    /// For the audit log. Not called for failures above the limit of their address.
+    std::function<bool(const std::string& service)> has_instances = [](auto&&) { return false; };
+    /// For the audit log. Above the limit for failures, `refused_again` is called instead.
     std::function<void(const Request&, RefusalReason, const Problem&)> refused = [](auto&&...) {};
+    std::function<void()> refused_again = [] {};
     /// For the log. Called once a minute for each client and reason, and 30 times a minute in all, at most.
     std::function<void(const std::string&)> warn = [](auto&&) {};
   };
@@ -71,6 +74,9 @@ class Access {
   /// Call it after admit(), for each service that the request changes. `service` is in the form of
   /// model::service_key().
   std::optional<Problem> check_service(const Request& request, Role role, std::string_view service);
+  /// Call it for a registration. Eureka clients find instances by their VIP addresses. So the client needs the role for
+  /// each of them that is the name of a service, or that a line of the tokens file claims.
+  std::optional<Problem> check_vips(const Request& request, const model::Instance& instance);
   /// Whether the last request of this connection would still be allowed to read.
   bool may_still_read(Connection& connection);
   /// Counts and reports a refusal. Returns false if the address of the client has had too many.

@@ -42,6 +42,11 @@ bool Roles::may_register(std::string_view service) const {
                      [&](const std::string& pattern) { return service.empty() || matches_pattern(pattern, service); });
 }
 
+bool Roles::claim(std::string_view name) const {
+  return std::any_of(patterns_.begin(), patterns_.end(),
+                     [&](const std::string& pattern) { return pattern != "*" && matches_pattern(pattern, name); });
+}
+
 bool Roles::allow(Role role, std::string_view service) const {
   switch (role) {
     case Role::open:

@@ -24,6 +24,8 @@ class Roles {
   bool add(std::string_view role);
   /// `service` is in the form of model::service_key(). If it is empty, the role for any one service is enough.
   bool allow(Role role, std::string_view service = {}) const;
+  /// Whether a pattern other than `*` matches this name.
+  bool claim(std::string_view name) const;
 
  private:
   bool may_register(std::string_view service) const;

@@ -103,6 +103,13 @@ const Identity* Tokens::find_certificate(std::span<const std::string> names) con
   return nullptr;
 }
 
+bool Tokens::claim(std::string_view name) const {
+  return std::any_of(by_hash_.begin(), by_hash_.end(),
+                     [&](const auto& line) { return line.second.identity.roles.claim(name); }) ||
+         std::any_of(by_certificate_.begin(), by_certificate_.end(),
+                     [&](const auto& line) { return line.second.roles.claim(name); });
+}
+
 bool is_identity_name(std::string_view name) {
   constexpr std::size_t bytes_max = 64;
   return !name.empty() && name.size() <= bytes_max &&

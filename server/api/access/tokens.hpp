@@ -30,6 +30,8 @@ class Tokens {
   /// These return null if there is no such line. The result is valid as long as this object.
   const Identity* find_token(std::string_view token) const;
   const Identity* find_certificate(std::span<const std::string> names) const;
+  /// Whether the roles of any line claim this name: see Roles::claim().
+  bool claim(std::string_view name) const;
   std::size_t size() const { return by_hash_.size() + by_certificate_.size(); }
 
  private:

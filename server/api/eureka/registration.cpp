@@ -116,10 +116,10 @@ void Writes::register_instance(Exchange& exchange) {
   std::string reason = what_is_missing(registration, exchange.names);
   if (reason.empty()) reason = what_is_wrong(registration, settings_.instance);
   if (!reason.empty()) return respond_error(exchange, 400, reason);
-  core::Register command = command_of(std::move(registration));
-  if (const auto problem = access_.check_service(exchange.request, Role::register_, command.key.service))
-    return respond_error(exchange, problem->status, problem->detail);
-  registry_.execute(std::move(exchange.request.caller), std::move(command),
+  auto problem = access_.check_service(exchange.request, Role::register_, model::service_key(registration.app));
+  if (!problem) problem = access_.check_vips(exchange.request, registration.instance);
+  if (problem) return respond_error(exchange, problem->status, problem->detail);
+  registry_.execute(std::move(exchange.request.caller), command_of(std::move(registration)),
                     [responder = exchange.responder, format = exchange.error_format](const core::Outcome& outcome) {
                       respond_registered(*responder, outcome, format);
                     });

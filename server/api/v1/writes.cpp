@@ -103,6 +103,8 @@ void Writes::register_instance(const ExchangePtr& exchange) {
   auto read = muster::v1::read_registration(*text, context);
   auto* registration = value_of(*exchange, read);
   if (registration == nullptr) return;
+  if (const auto problem = access_.check_vips(exchange->request, registration->instance))
+    return refuse(*exchange, *problem);
   if (!registration->address_given)
     if (const auto problem = address_problem(*exchange->request.caller)) return refuse(*exchange, *problem);
 
