@@ -13,14 +13,14 @@ Waiter::Waiter(WatchSchedule& schedule, core::FollowedServices services) : group
 
 WatchGroup::WatchGroup(WatchSchedule& all, core::FollowedServices followed)
     : schedule(all), services(std::move(followed)) {
-  for (const std::string& service : services) schedule.followers_[service].push_back(this);
-  if (services.empty()) schedule.followers_[{}].push_back(this);
+  for (const std::string& service : services) schedule.followers_[service].insert(this);
+  if (services.empty()) schedule.followers_[{}].insert(this);
 }
 
 WatchGroup::~WatchGroup() {
   const auto leave = [this](const std::string& service) {
     const auto place = schedule.followers_.find(service);
-    std::erase(place->second, this);
+    place->second.erase(this);
     if (place->second.empty()) schedule.followers_.erase(place);
   };
   std::for_each(services.begin(), services.end(), leave);

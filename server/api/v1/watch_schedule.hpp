@@ -7,6 +7,7 @@
 
 #include <boost/intrusive/list.hpp>
 #include <boost/intrusive/set.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 
 #include "server/api/registry.hpp"
 #include "server/core/update.hpp"
@@ -102,7 +103,7 @@ class WatchSchedule final : public Follower {
   Registry& registry_;
   std::map<core::FollowedServices, std::weak_ptr<WatchGroup>> groups_;
   /// The groups that follow a service. Those that follow all services have the empty name.
-  std::map<std::string, std::vector<WatchGroup*>, std::less<>> followers_;
+  std::map<std::string, boost::unordered_flat_set<WatchGroup*>, std::less<>> followers_;
   std::vector<WatchGroup*> changed_;  ///< to serve in the next round
   WatchGroup::Waiters due_;           ///< to serve in this round
   Timers timers_;

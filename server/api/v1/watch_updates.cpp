@@ -13,6 +13,9 @@ namespace {
 /// How long watchers get the same long lists, followed by what changed since.
 constexpr core::Monotonic long_lists_max_age{5'000'000};
 
+/// For how many cursors the parts are kept. Watchers that return together have few different ones.
+constexpr std::size_t resumed_max = 4;
+
 /// Whether the changes since then are not known, so that the reader gets full lists. There are none if all instances of
 /// all services are gone.
 bool is_full(const core::Update& update) {
@@ -135,6 +138,7 @@ WatchPartPtr WatchUpdates::next(std::uint64_t revision, const Synced& synced, bo
 WatchPartPtr WatchUpdates::resume(const core::Position& position, std::string_view cursor, bool isolated,
                                   std::uint64_t oldest) {
   drop_old();
+  if (resumed_.size() > resumed_max) resumed_.clear();
   WatchPartPtr& known = resumed_[{std::string(cursor), position.new_services, isolated}];
   if (known) return known;
   const core::Update update = registry_.core().update(services_, position);

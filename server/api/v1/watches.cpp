@@ -67,8 +67,8 @@ std::optional<Problem> read_query(const Exchange& exchange, const model::Instanc
   return std::nullopt;
 }
 
-/// Responds with the problem. But a browser's EventSource stops for good after any status other than 200. So it gets a
-/// stream that ends at once, and connects again.
+}  // namespace
+
 void ask_to_return(const Exchange& exchange, const Problem& problem) {
   if (exchange.request.header("Accept") != "text/event-stream" ||
       !exchange.request.header("User-Agent").starts_with("Mozilla/"))
@@ -79,8 +79,6 @@ void ask_to_return(const Exchange& exchange, const Problem& problem) {
   response.text = ": " + problem.detail + "\nretry: 1000\n\n";
   exchange.respond(std::move(response));
 }
-
-}  // namespace
 
 WatchStream::WatchStream(Watches& all, WatchQuery query)
     : Waiter(all.schedule_, std::move(query.services)),

@@ -30,6 +30,10 @@ struct WatchCounts {
   std::uint64_t events = 0;
 };
 
+/// Responds with the problem. But a browser's EventSource stops for good after any status other than 200. So it gets a
+/// stream that ends at once, and connects again.
+void ask_to_return(const Exchange& exchange, const Problem& problem);
+
 class Watches;
 
 /// The parameters of GET /v1/watch, and its header `Last-Event-ID`.

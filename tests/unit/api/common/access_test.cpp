@@ -102,6 +102,12 @@ TEST_CASE("rate limits count by identity and kind of request") {
   settings.per_second = {1, 1, 1, 1};
   Guarded node(settings);
   for (const unsigned status : {200U, 200U, 429U}) CHECK(node.call("admin", "GET", "/v1/services").status == status);
+  const Call browser{
+      "GET",
+      "/v1/watch",
+      "",
+      {{"Authorization", "Bearer admin"}, {"Accept", "text/event-stream"}, {"User-Agent", "Mozilla/5.0"}}};
+  CHECK(send(node.apis.handler(), browser).body.ends_with("retry: 1000\n\n"));
   CHECK(node.call("reader", "GET", "/v1/services").status == 200);
   for (int i = 0; i < 5; ++i) CHECK(node.call("admin", "PUT", "/v1/services/orders/instances/a/renew").status == 204);
   node.registry.advance(std::chrono::seconds(1));

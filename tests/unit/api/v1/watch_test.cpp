@@ -322,4 +322,14 @@ TEST_CASE("the number of watchers and of their services is limited") {
   CHECK(third.answer().status == 200);
 }
 
+TEST_CASE("the parts for only a few cursors are kept") {
+  Fixture fixture;
+  const core::FollowedServices all;
+  api::v1::WatchUpdates updates(fixture.registry, fixture.background, all, [] {});
+  const std::weak_ptr<const api::v1::WatchPart> first = updates.resume({}, "first", false, 0);
+  CHECK_FALSE(first.expired());
+  for (int i = 0; i < 5; ++i) updates.resume({}, std::to_string(i), false, 0);
+  CHECK(first.expired());
+}
+
 }  // namespace muster::test
