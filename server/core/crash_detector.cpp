@@ -335,11 +335,18 @@ void CrashDetector::pass_time() {
   refilled_ = now;
   if (!witness_ || !membership_.linked(*witness_)) choose_witness();
   learn_ports_again();
+  make_room();
   std::vector<std::uint64_t> due;
   for (const auto& [id, check] : checks_)
     if (check.due <= now) due.push_back(id);
   for (const std::uint64_t id : due)
     if (const auto place = checks_.find(id); place != checks_.end()) resume(place);
+}
+
+/// Instances may be late or unreachable for a day. If they are many, their checks end, so that new crashes are found.
+void CrashDetector::make_room() {
+  for (auto place = checks_.begin(); place != checks_.end() && checks_.size() > checks_max / 2;)
+    if (const auto oldest = place++; oldest->second.step == Step::waiting) drop(oldest);
 }
 
 /// Continues a check that has waited until now, or that got no results in time.

@@ -105,6 +105,7 @@ class CrashDetector {
   void wait(Check& check);
   void wait_until_late(Checks::iterator place, Slot& slot);
   void report_unreachable(Checks::iterator place, Slot& slot, std::string reason);
+  void make_room();
   void resume(Checks::iterator place);
   std::string successor_of(const Slot& slot, const ProbeTarget& target) const;
   void choose_witness();

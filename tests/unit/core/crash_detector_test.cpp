@@ -252,4 +252,22 @@ TEST_CASE("the number of probes per second is limited, and later renewals make u
   CHECK(probes >= 20);
 }
 
+TEST_CASE("thousands of unreachable instances do not hide the next crash") {
+  Settings settings = on_loopback();
+  settings.crash_detection.probes_per_second = 10'000;
+  settings.self_preservation.enabled = false;
+  Detecting node(settings);
+  for (int i = 0; i < 5'000; ++i) {
+    node.add(std::to_string(i), client);
+    node.respond(ProbeResult::connected);
+    node.command(Renew{{"orders", std::to_string(i)}}, client);
+    node.handle(ConnectionClosed{5});
+    node.respond(ProbeResult::refused);
+    node.respond(ProbeResult::refused);
+    if (i % 100 == 0) node.pass(100ms);
+    node.respond(ProbeResult::refused);
+  }
+  CHECK(node.node.counters().crashes.unreachable == 5'000);
+}
+
 }  // namespace muster::core::test
