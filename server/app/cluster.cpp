@@ -108,10 +108,10 @@ Cluster::Cluster(boost::asio::io_context& loop, net::PeerIdentity identity, bool
     : loop_(loop),
       registry_(registry),
       log_(log),
-      peers_(loop, with_capabilities(std::move(identity), lasting), {}, *this),
+      peers_(loop, with_capabilities(identity, lasting), {}, *this),
       deadline_(loop),
       check_timer_(loop),
-      file_(loop, log, [this] { apply_list(); }) {
+      file_(loop, log, identity.tls, [this] { apply_list(); }) {
   registry_.set_transport(this);
   check_peers();
 }

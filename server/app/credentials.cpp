@@ -100,27 +100,27 @@ void Credentials::apply_tls(const FileTexts& files) {
   log_->info("read tls.certificate_file {} expires={}", tls_files_.certificate_file, expiry_of(*state_.tls.value));
 }
 
-std::vector<std::string> Credentials::warnings() const {
+std::vector<std::string> Credentials::State::warnings() const {
   std::vector<std::string> out;
-  if (!state_.tokens.problem.empty())
-    out.push_back(state_.tokens.problem +
-                  ". Until the file is corrected, the earlier tokens stay valid, also those that you removed");
-  if (!state_.tls.problem.empty())
-    out.push_back(state_.tls.problem + ". Until the files are corrected, the earlier ones stay in use");
-  if (state_.tokens.value && state_.tokens.value->size() == 0)
+  if (!tokens.problem.empty())
+    out.push_back(tokens.problem +
+                  ". Until the file is corrected, the earlier tokens stay valid, including those that you removed");
+  if (!tls.problem.empty())
+    out.push_back(tls.problem + ". Until the files are corrected, the earlier ones stay in use");
+  if (tokens.value && tokens.value->size() == 0)
     out.push_back("access.tokens_file has no tokens. Add one with `musterd token new`");
   // Tools renew a certificate after two thirds of its time. So a warning in the last fifth means that they failed.
-  if (const auto& tls = state_.tls.value;
-      tls && time_left(*tls) < std::min(expiry_notice_max, (tls->not_after() - tls->not_before()) / 5))
-    out.push_back(std::string("the certificate ") + (time_left(*tls).count() < 0 ? "expired" : "expires") + " at " +
-                  expiry_of(*tls) + ". Replace tls.certificate_file");
+  if (tls.value &&
+      time_left(*tls.value) < std::min(expiry_notice_max, (tls.value->not_after() - tls.value->not_before()) / 5))
+    out.push_back(std::string("the certificate ") + (time_left(*tls.value).count() < 0 ? "expired" : "expires") +
+                  " at " + expiry_of(*tls.value) + ". Replace tls.certificate_file");
   return out;
 }
 
 /// Logs the warnings when they change, and once a day.
 void Credentials::remind() {
   const auto now = std::chrono::steady_clock::now();
-  std::vector<std::string> present = warnings();
+  std::vector<std::string> present = state_.warnings();
   if (present == logged_ && now < next_reminder_) return;
   logged_ = std::move(present);
   next_reminder_ = now + reminder_period;

@@ -29,6 +29,9 @@ class Credentials {
   struct State {
     FromFiles<TokensPtr> tokens;
     FromFiles<net::TlsContextPtr> tls;
+
+    /// What an operator must do: wrong files, no tokens, a certificate that expires.
+    std::vector<std::string> warnings() const;
   };
   /// Reads all files. May block on the disk.
   static State read(const config::Settings& settings);
@@ -40,8 +43,6 @@ class Credentials {
   /// Reads the files at once. May block on the disk.
   void reload();
   const State& state() const { return state_; }
-  /// What an operator must do: wrong files, no tokens, a certificate that expires.
-  std::vector<std::string> warnings() const;
 
  private:
   struct Found {

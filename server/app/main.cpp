@@ -26,7 +26,8 @@ void print_problems(const config::Problems& problems) {
 /// Prints the effective settings, one per line, in the order of the manual.
 ExitCode check(const config::Loaded& loaded) {
   try {
-    read_start_inputs(loaded.settings);
+    for (const std::string& warning : read_start_inputs(loaded.settings).credentials.warnings())
+      print_problems({"warning: " + warning});
   } catch (const StartRefused& refused) {
     print_problems({refused.what()});
     return exit_failed;

@@ -1,6 +1,7 @@
 #include "server/app/peers_file.hpp"
 
 #include "config/keys.hpp"
+#include "proto/model/ascii.hpp"
 
 namespace muster::app {
 namespace {
@@ -15,7 +16,7 @@ std::string_view trimmed(std::string_view line) {
 
 }  // namespace
 
-PeersFile parse_peers_file(std::string_view text) {
+PeersFile parse_peers_file(std::string_view text, bool tls) {
   constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
   if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
   const config::Key& key = *config::find_key("cluster.peers");
@@ -32,6 +33,8 @@ PeersFile parse_peers_file(std::string_view text) {
     }
     if (const auto wrong = config::refusal(key, config::Texts{std::string(line)})) {
       out.problems.push_back(where + *wrong);
+    } else if (!tls && model::to_lower(line).starts_with("https://")) {
+      out.problems.push_back(where + "https:// needs TLS at this node too; set tls.certificate_file and tls.key_file");
     } else {
       out.peers.emplace_back(line);
     }

@@ -13,7 +13,8 @@ struct PeersFile {
 };
 
 /// Parses the text of the file: one URL per line; empty lines and lines that begin with # are ignored. An invalid line
-/// does not affect the others, since a program may rewrite the file while the node runs.
-PeersFile parse_peers_file(std::string_view text);
+/// does not affect the others, since a program may rewrite the file while the node runs. `tls` says whether the node
+/// can dial https URLs.
+PeersFile parse_peers_file(std::string_view text, bool tls = false);
 
 }  // namespace muster::app

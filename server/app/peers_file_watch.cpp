@@ -14,8 +14,8 @@ constexpr std::size_t file_bytes_max = 64 * 1024;
 
 }  // namespace
 
-PeersFileWatch::PeersFileWatch(boost::asio::io_context& loop, Log& log, std::function<void()> changed)
-    : loop_(loop), log_(log), changed_(std::move(changed)) {}
+PeersFileWatch::PeersFileWatch(boost::asio::io_context& loop, Log& log, bool tls, std::function<void()> changed)
+    : loop_(loop), log_(log), tls_(tls), changed_(std::move(changed)) {}
 
 void PeersFileWatch::set_path(const std::string& path) {
   if (path != path_) {
@@ -53,7 +53,7 @@ PeersFileWatch::Found PeersFileWatch::read(const std::string& path) {
 /// Returns whether the list has changed.
 bool PeersFileWatch::apply(Found found) {
   PeersFile parsed;
-  if (found.problem.empty() && found.text != text_) parsed = parse_peers_file(found.text);
+  if (found.problem.empty() && found.text != text_) parsed = parse_peers_file(found.text, tls_);
   // A file that is read while it is being written may be empty. The node must not lose its cluster because of this.
   if (found.problem.empty() && found.text != text_ && parsed.peers.empty() && !peers_.empty())
     found.problem = "lists no nodes any more";

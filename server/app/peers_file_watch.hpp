@@ -20,7 +20,7 @@ class PeersFileWatch {
   static std::string problem_of(const std::string& path) { return read(path).problem; }
 
   /// `changed` is called when check() has found a different list.
-  PeersFileWatch(boost::asio::io_context& loop, Log& log, std::function<void()> changed);
+  PeersFileWatch(boost::asio::io_context& loop, Log& log, bool tls, std::function<void()> changed);
 
   /// Sets the file and reads it at once, which may block. If `path` is empty, there is no file.
   void set_path(const std::string& path);
@@ -39,6 +39,7 @@ class PeersFileWatch {
 
   boost::asio::io_context& loop_;
   Log& log_;
+  const bool tls_;  ///< see parse_peers_file()
   std::function<void()> changed_;
   std::string path_;
   std::string text_;

@@ -14,7 +14,7 @@ import cluster
 import musterd
 from musterd import eventually
 from secured import INSTANCE, SOON_S, SecuredTest
-from credentials import Authority  # secured has set the path
+from credentials import Authority, replace  # secured has set the path
 
 SECRET = '[cluster]\nsecret = "the secret of this cluster"\n'
 UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
@@ -121,6 +121,17 @@ class Clients(SecuredTest):
                 later.exchange("PUT", INSTANCE)
             self.assertTrue(self.read_until(stream, b"orders"))
         self.assertGreater(self.metric("muster_tls_certificate_expiry_seconds"), expiry)
+
+    def test_an_expired_certificate_does_not_replace_a_valid_one(self):
+        self.start()
+        expired = subprocess.check_output(["openssl", "x509", "-in", self.credentials.certificate, "-key", self.credentials.key,
+                                           "-days", "-1"], text=True)
+        replace(self.credentials.certificate, expired)
+        self.node.wait_for_log("error tls.certificate_file has a certificate that expired")
+        self.expect(200, "GET", "/readyz")
+        restarted = musterd.Daemon(credentials=self.credentials)
+        self.addCleanup(restarted.__exit__, None)
+        restarted.start(wait_ready=False).wait_for_log("error the certificate expired at")
 
     def test_client_certificates(self):
         authority = self.credentials.authority

@@ -15,6 +15,8 @@ TEST_CASE("a file of peers has one peer on each line") {
 }
 
 TEST_CASE("a bad line in a file of peers does not affect the other lines") {
+  CHECK(parse_peers_file("https://b", /*tls=*/false).peers.empty());
+  CHECK(parse_peers_file("https://b", /*tls=*/true).peers.size() == 1);
   const PeersFile read = parse_peers_file("a\nftp://b\nc d\ne");
   CHECK(read.peers == std::vector<std::string>{"a", "e"});
   REQUIRE(read.problems.size() == 2);
