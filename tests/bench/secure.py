@@ -7,6 +7,7 @@ import re
 import subprocess
 import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -25,7 +26,7 @@ SERVERS_CORE = 0
 INSTANCES = 1_000
 NO_LIMITS = "[rate_limits]\nreads_per_second = 0\nfull_reads_per_second = 0\n"
 FLOOD_CONNECTIONS = 1_000  # 16 keep a node busy
-HEARTBEATS_PER_SECOND = 200
+HEARTBEATS_PER_SECOND = 50
 ON_LOAD_CORE = ["taskset", "-c", str(load.LOAD_CORE)]
 
 
@@ -116,21 +117,28 @@ def token_cost(options, work, say):
     return [Figure("CPU time that a token adds to a heartbeat", "%", costs, most=2)]
 
 
-def heartbeats_during(flood, connection, token):
-    """Returns how many failed, and the p99 of their delays."""
-    path = people.heartbeat(0).split()[1].decode()
-    ask(connection, "PUT", path, token)
-    failed, delays = 0, []
-    with subprocess.Popen(["nice", "-n", "19", *ON_LOAD_CORE, *flood], stdout=subprocess.DEVNULL) as process:
-        began = time.monotonic()
+def heartbeats_during(flood, node, credentials):
+    """Returns how many failed, the p99 of the delays over a kept connection, and the longest delay over new ones."""
+    path, statuses = people.heartbeat(0).split()[1].decode(), []
+
+    def send(connection, keep):
+        delays, due = [], time.monotonic()
         while process.poll() is None:
-            due = began + len(delays) / HEARTBEATS_PER_SECOND
             time.sleep(max(0, due - time.monotonic()))
-            failed += ask(connection, "PUT", path, token)[0] != 200
+            statuses.append(ask(connection, "PUT", path, credentials.admin)[0])
             delays.append(time.monotonic() - due)
+            due = (due if keep else time.monotonic()) + 1 / HEARTBEATS_PER_SECOND
+            if not keep:
+                connection.close()
+        return percentiles(delays)
+
+    with connect(node, credentials) as one, connect(node, credentials) as other, ThreadPoolExecutor() as threads:
+        ask(one, "PUT", path, credentials.admin)
+        with subprocess.Popen(["nice", "-n", "19", *ON_LOAD_CORE, *flood], stdout=subprocess.DEVNULL) as process:
+            kept, new = threads.map(send, (one, other), (True, False))
     if process.returncode != 0:
         raise load.LoadFailed("the flood failed")
-    return failed, percentiles(delays)["p99_ms"]
+    return len(statuses) - statuses.count(200), kept["p99_ms"], new["max_ms"]
 
 
 def floods(options, work, say):
@@ -141,13 +149,13 @@ def floods(options, work, say):
             ("full reads", "/eureka/apps", valid, ""), ("full reads, no rate limits", "/eureka/apps", valid, NO_LIMITS),
             ("wrong tokens", "/v1/services", "Authorization: Bearer wrong", ""), ("handshakes", "/healthz", "Connection: close", ""))):
         say(f"    {what}")
-        with filled_node(work / f"flood-{number}", credentials.options(), credentials.admin, settings) as node, \
-                connect(node, credentials) as connection:
+        with filled_node(work / f"flood-{number}", credentials.options(), credentials.admin, settings) as node:
             flood = ["wrk", "-t1", f"-c{FLOOD_CONNECTIONS}", f"-d{2 * options.seconds}s", "-H", header,
                      f"https://127.0.0.1:{node.port}{path}"]
-            failed, delays = zip(*(heartbeats_during(flood, connection, credentials.admin) for _ in range(options.rounds)))
+            failed, kept, new = zip(*(heartbeats_during(flood, node, credentials) for _ in range(options.rounds)))
         figures += [Figure(f"flood of {what}: failed heartbeats", "", [sum(failed)], most=0),
-                    Figure(f"flood of {what}: heartbeats, p99", "ms", delays)]
+                    Figure(f"flood of {what}: heartbeats over a kept connection, p99", "ms", kept),
+                    Figure(f"flood of {what}: heartbeats over new connections, the slowest", "ms", new)]
     return figures
 
 
