@@ -18,7 +18,7 @@ COPY client/cpp client/cpp
 COPY proto proto
 COPY config config
 COPY server server
-COPY deploy/CMakeLists.txt deploy/batches.cmake deploy/build.sh deploy/install_by_prefix.cmake deploy/musterd.8 deploy/musterd.service.in deploy/package deploy/release.sh deploy/
+COPY deploy/CMakeLists.txt deploy/SECURITY.md deploy/batches.cmake deploy/build.sh deploy/install_by_prefix.cmake deploy/musterd.8 deploy/musterd.service.in deploy/package deploy/release.sh deploy/
 COPY deploy/debian deploy/debian
 RUN --mount=type=cache,target=/root/.cache/ccache deploy/package && mv build/package/musterd_*.deb build/musterd.deb
 
@@ -52,8 +52,9 @@ RUN deploy/compose/build runtime-of health \
 
 FROM runtime AS musterd
 COPY --from=build-musterd /opt/muster/build/musterd.deb build/musterd.deb
+# The package makes a key and a token. An image must not contain them.
 RUN deploy/compose/build runtime-of secret musterd \
- && rm -rf /var/lib/apt/lists/* \
+ && rm -rf /var/lib/apt/lists/* /etc/muster/* \
  && install -d -m 0700 -o muster -g muster /run/muster \
  && install -d -m 0755 -o muster -g muster /run/access/prices /run/access/orders /run/access/shop /run/access/prometheus
 COPY --from=sources /opt/muster/deploy/compose/make-secrets deploy/compose/
