@@ -196,7 +196,7 @@ class Images(unittest.TestCase):
     def test_the_dockerfile_uses_only_scripts_that_are_tested(self):
         """`tests/run package` runs deploy/package, and the walk runs deploy/compose/build. The other commands only make users and folders."""
         allowed = r"deploy/package|deploy/compose/build (prices|tools-for (musterd|prices)|runtime-of (health|secret musterd|orders|shop|prometheus))"
-        small = r"rm -rf /var/lib/apt/lists/\*|mv build/package/musterd_\*\.deb build/musterd\.deb|useradd --system .*|install -d -m 07(00|55) .*|chmod -R a\+rX \."
+        small = r"rm -rf /var/lib/apt/lists/\*( /etc/muster/\*)?|mv build/package/musterd_\*\.deb build/musterd\.deb|useradd --system .*|install -d -m 07(00|55) .*|chmod -R a\+rX \."
         for stage in self.stages.values():
             for command in stage.commands():
                 self.assertRegex(command, rf"^({allowed}|{small})$")
@@ -226,6 +226,10 @@ class Images(unittest.TestCase):
             configure = 'source deploy/release.sh && configure_build . build -DMUSTER_TESTS=OFF'  # as deploy/package does
             configured = subprocess.run(["bash", "-c", configure], cwd=folder, capture_output=True, text=True, check=False)
             self.assertEqual(configured.returncode, 0, configured.stderr)
+            script = Path(folder, "build/deploy/cmake_install.cmake").read_text(encoding="utf-8")
+            packaged = re.findall(rf'"({re.escape(folder)}/deploy/[^"]+)"', script)
+            self.assertTrue(packaged)
+            self.assertEqual([path for path in packaged if not os.path.exists(path)], [])
 
     def test_all_copied_files_exist(self):
         for stage in self.stages.values():
