@@ -112,7 +112,8 @@ std::size_t character_length(std::string_view text) {
 
 Result<std::string> node_url(std::string_view text) {
   if (text.find('@') != std::string_view::npos) {  // the error must not show the password
-    return Error(ErrorKind::invalid, "the URL of a node has a user; write https://HOST:PORT, and use the setting token");
+    return Error(ErrorKind::invalid,
+                 "the URL of a node has a user; write https://HOST:PORT, and use the setting token");
   }
   if (!is_node_url(text)) {
     return invalid_name(text, "the URL of a node; write http://HOST:PORT, without a path, a user or blanks");
