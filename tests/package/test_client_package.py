@@ -34,8 +34,8 @@ class ClientPackages(unittest.TestCase):
         daemon = system.spawn("musterd", "--listen", "127.0.0.1:8761", "--data-dir", "/srv/data")
         for end in (daemon.wait, daemon.stderr.close, daemon.kill):  # the last one runs first
             self.addCleanup(end)
-        system.await_ready()
-        system.request("PUT", "/v1/services/demo/instances/demo-1", {"port": 9001, "lease": {"duration_s": 600}})
+        system.await_ready(plain=True)
+        system.request("PUT", "/v1/services/demo/instances/demo-1", {"port": 9001, "lease": {"duration_s": 600}}, plain=True)
         system.run("mkdir", "/srv/shop")
         for name, text in languages.cpp_project().items():
             system.write(f"/srv/shop/{name}", text)
