@@ -132,8 +132,10 @@ class Client(threading.Thread):
     def drain(self, key):
         wanted = not key.drained
         method, body = ("PUT", {"reason": "test"}) if wanted else ("DELETE", None)
-        status, _, _, _, silent = self.ask(key, "drain", method, key.path + "/drain", body)
+        status, headers, _, _, silent = self.ask(key, "drain", method, key.path + "/drain?w=2", body)
         key.doubtful = key.doubtful or silent or status is None or status >= 300
+        # A drain that only one node has is lost if that node is killed while it is cut off.
+        key.doubtful = key.doubtful or not headers["Muster-Acknowledged"].startswith("w=2")
         key.drained = wanted
 
     def register_lasting(self):
