@@ -297,13 +297,13 @@ void Server::on_reload() {
   credentials_.reload();
   auto read = load_configuration(command_line_, ::environ);
   if (const auto* problems = std::get_if<config::Problems>(&read)) {
-    for (const std::string& problem : *problems) log_->error("reload refused, nothing changed: {}", problem);
+    for (const std::string& problem : *problems) log_->error("reload refused, no setting changed: {}", problem);
     return;
   }
   config::Reloaded reloaded = config::reload(configuration_, std::get<config::Loaded>(read));
   if (const std::string problem = exposure_problem(reloaded.effective.settings, inputs_.listen.loopback);
       !problem.empty())
-    return log_->error("reload refused, nothing changed: {}", problem);
+    return log_->error("reload refused, no setting changed: {}", problem);
   configuration_ = std::move(reloaded.effective);
   log_exposure();
   apply(configuration_.settings);
