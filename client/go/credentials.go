@@ -16,7 +16,7 @@ const (
 	tokenFileBytesMax = 2 * tokenBytesMax // leaves room for white space
 )
 
-// Token is a token for the nodes. Printing it does not show it.
+// Token authenticates the client to the nodes. It prints as "(hidden)", so that logs do not reveal it.
 type Token string
 
 // String hides the token.

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Goal: a program that logs its settings does not log the token. Method: prints them and the client in each format.
+// Goal: the token stays out of logs. Method: the test prints a Config and a Client in each format, and searches the output.
 func TestPrintingHidesTheToken(t *testing.T) {
 	config := Config{Token: "muster_abc"}
 	client, _, _ := testClient(t, func(c *Config) { c.Token = config.Token }, nil)

@@ -7,10 +7,10 @@
 #include "server/core/change.hpp"
 #include "server/core/command.hpp"
 
-// The lines of the audit log: one object of JSON each. deploy/SECURITY.md describes the fields.
+// The lines of the audit log: one JSON object each. deploy/SECURITY.md describes the fields.
 namespace muster::app {
 
-/// Whether the command gets a line. Reads and heartbeats get none.
+/// Whether the audit log records this command. It leaves out reads and heartbeats.
 bool is_audited(const core::Command& command);
 
 /// A command that a client was allowed to send. `node` is the id of this node.
@@ -21,7 +21,7 @@ std::string refusal_line(const api::Request& request, api::RefusalReason reason,
                          std::uint64_t node, core::WallMs at_ms);
 /// A change that a rule of the registry made. Returns none if a command made it.
 std::optional<std::string> rule_line(const core::Change& change);
-/// Stands for lines that were dropped.
+/// Reports how many lines were dropped.
 std::string gap_line(std::uint64_t lines, std::uint64_t node, core::WallMs at_ms);
 
 }  // namespace muster::app

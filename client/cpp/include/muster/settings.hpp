@@ -17,14 +17,14 @@ struct Settings {
   std::string client_id = {};
   /// A folder in which lists survive a restart of the program. If it is empty, they are kept in memory only.
   std::string cache_dir = {};
-  /// The token for the nodes, or a file with it, which is read before each request. If both are empty, MUSTER_TOKEN or
-  /// MUSTER_TOKEN_FILE.
+  /// The token that authenticates the client, or a file that contains it. The file is read before each request.
+  /// If both are empty, the client uses the environment variable MUSTER_TOKEN or MUSTER_TOKEN_FILE.
   std::string token = {};
   std::string token_file = {};
-  /// A file with the certificates of the authorities that nodes with https may use. If it is empty, MUSTER_CA_FILE, and
-  /// without that the authorities of the system.
+  /// A PEM file with the certificate authorities to trust. The default is $MUSTER_CA_FILE. If that is not set, the
+  /// client trusts the system's authorities.
   std::string ca_file = {};
-  /// PEM files with a client certificate and its key. If both are empty, MUSTER_CERTIFICATE_FILE and MUSTER_KEY_FILE.
+  /// PEM files with a client certificate and its key. The defaults are $MUSTER_CERTIFICATE_FILE and $MUSTER_KEY_FILE.
   std::string certificate_file = {};
   std::string key_file = {};
   /// The zone of the program. Calls go to instances of the same zone, as long as these are not too busy. If it is
