@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"time"
 )
 
 const (
@@ -95,14 +94,13 @@ func (f *finder) forgetRemoved(ctx context.Context, got *apiResponse) {
 // enough.
 func (f *finder) causesOf(ctx context.Context, node string, lost map[string]*Endpoint) map[string]string {
 	newest := map[string]string{}
-	end := f.clock.now() + f.config.RequestTimeout
-	count, _ := f.events(ctx, node, "", end, lost, newest)
+	count, _ := f.events(ctx, node, "", lost, newest)
 	if count < eventsLimit || len(newest) == len(lost) {
 		return newest
 	}
 	all, after := map[string]string{}, int64(0)
 	for page := 0; page < pagesMax; page++ {
-		count, next := f.events(ctx, node, fmt.Sprint("&after=", after), end, lost, all)
+		count, next := f.events(ctx, node, fmt.Sprint("&after=", after), lost, all)
 		if count < 0 {
 			break
 		}
@@ -116,9 +114,9 @@ func (f *finder) causesOf(ctx context.Context, node string, lost map[string]*End
 
 // events reads one page of events, and records the latest cause of each instance in latest. It returns the number of
 // events, or -1 if the node did not respond.
-func (f *finder) events(ctx context.Context, node, after string, end time.Duration, of map[string]*Endpoint, latest map[string]string) (count int, next int64) {
+func (f *finder) events(ctx context.Context, node, after string, of map[string]*Endpoint, latest map[string]string) (count int, next int64) {
 	got, err := f.caller.ask(ctx, apiRequest{
-		method: http.MethodGet, only: node, until: func() time.Duration { return end },
+		method: http.MethodGet, only: node,
 		path: fmt.Sprintf("/v1/events?service=%s&limit=%d%s", escaped(f.view.service), eventsLimit, after),
 	})
 	if err != nil {

@@ -10,14 +10,12 @@ const EVENT_PAGES_MAX = 20; // each with up to EVENTS_LIMIT events
 
 /** Updates a view at each poll. All state is in the view. */
 export class Poller {
-  #settings;
   #caller;
   #clock;
   #warn;
   #giveUp;
 
-  constructor({ settings, caller, clock, warn }, giveUp) {
-    this.#settings = settings;
+  constructor({ caller, clock, warn }, giveUp) {
     this.#caller = caller;
     this.#clock = clock;
     this.#warn = warn;
@@ -138,10 +136,9 @@ export class Poller {
 
   /** All events, the oldest first. Rejects if there are too many, because the latest ones would be missing. */
   async #allEvents(view, node) {
-    const deadline = this.#clock.now() + this.#settings.requestTimeoutMs;
     const all = [];
     for (let page = 0, after = 0; page < EVENT_PAGES_MAX; page += 1) {
-      const { events, next } = await this.#events(view, node, `&after=${after}`, deadline);
+      const { events, next } = await this.#events(view, node, `&after=${after}`);
       all.push(...events);
       if (events.length < EVENTS_LIMIT) return all;
       after = next;
@@ -149,9 +146,9 @@ export class Poller {
     throw new MusterError(`${node} has too many events of ${view.service}`);
   }
 
-  async #events(view, node, after = '', deadline = Infinity) {
+  async #events(view, node, after = '') {
     const path = `/v1/events?service=${encodeURIComponent(view.service)}&limit=${EVENTS_LIMIT}${after}`;
-    const { document } = await this.#caller.ask('GET', path, { only: node, deadline });
+    const { document } = await this.#caller.ask('GET', path, { only: node, giveUp: this.#giveUp });
     return { events: Array.isArray(document?.events) ? document.events : [], next: document?.next };
   }
 }

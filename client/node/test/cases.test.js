@@ -194,7 +194,7 @@ const checks = {
     const nodes = new Nodes(settings, clock, random);
     const caller = new Caller(settings, nodes, new FakeCluster((call) => responseOf(registry, call)), clock);
     const view = new View('s', settings);
-    const poller = new Poller({ settings, caller, clock, warn() {} }, () => false);
+    const poller = new Poller({ caller, clock, warn() {} }, () => false);
     for (const poll of polls) {
       Object.assign(registry, poll);
       for (let time = 0; time < (poll.times ?? 1); time += 1) {
@@ -243,7 +243,7 @@ const checks = {
     const registry = { home: null };
     const settings = settingsOf({}, { nodes: NODES.slice(0, 1) });
     const caller = new Caller(settings, new Nodes(settings, clock, random), new FakeCluster((call) => responseOf(registry, call)), clock);
-    const poller = new Poller({ settings, caller, clock, warn() {} }, () => false);
+    const poller = new Poller({ caller, clock, warn() {} }, () => false);
     const view = new View('s', settings);
     const watched = new WatchedLists();
     for (const step of steps) {

@@ -12,7 +12,6 @@ from .clock import Clock
 from .errors import MusterError, Refused, Unavailable
 from .listing import Endpoint, endpoints_of
 from .preservation import REMOVALS, events_in, latest_causes
-from .settings import Settings
 from .view import View
 from .watched import WatchedLists
 
@@ -24,8 +23,8 @@ LOG = logging.getLogger("muster")
 class Poller:
     """Has no state: it changes the view, and holds the lock of `changed` while it does so."""
 
-    def __init__(self, settings: Settings, caller: Caller, clock: Clock, changed: threading.Condition):
-        self._settings, self._caller, self._clock, self._changed = settings, caller, clock, changed
+    def __init__(self, caller: Caller, clock: Clock, changed: threading.Condition):
+        self._caller, self._clock, self._changed = caller, clock, changed
 
     def poll(self, view: View) -> bool:
         """Asks for the list and updates the view. Returns whether a node responded. If a stream has begun to send the
@@ -137,17 +136,16 @@ class Poller:
         """Maps each instance in `lost` to the cause of its latest event. Leaves out instances of which the node has no
         events."""
         path = f"/v1/events?service={quote(service, safe='')}&limit={EVENTS_LIMIT}"
-        deadline = self._clock.now() + self._settings.request_timeout_ms
         newest: Dict[str, Any] = {}
         try:
-            events = events_in(self._caller.ask("GET", path, only=node, deadline=deadline).document)
+            events = events_in(self._caller.ask("GET", path, only=node).document)
             newest = latest_causes(events, lost)
             if len(events) < EVENTS_LIMIT or lost <= newest.keys():
                 return newest
             causes: Dict[str, Any] = {}
             after = 0
             for _ in range(EVENT_PAGES_MAX):
-                document = self._caller.ask("GET", f"{path}&after={after}", only=node, deadline=deadline).document
+                document = self._caller.ask("GET", f"{path}&after={after}", only=node).document
                 events = events_in(document)
                 causes.update(latest_causes(events, lost))
                 if len(events) < EVENTS_LIMIT:

@@ -72,8 +72,7 @@ class Finder final : public Task {
   boost::asio::awaitable<Resolved> resolve(Reply reply);
   boost::asio::awaitable<void> forget_removed(std::string node, const Instances& response);
   boost::asio::awaitable<Causes> causes_of(std::string node, const Instances& lost);
-  boost::asio::awaitable<int> read_events(const std::string& node, Duration end, const Instances& lost,
-                                          EventPage& page);
+  boost::asio::awaitable<int> read_events(const std::string& node, const Instances& lost, EventPage& page);
   void set_tag(const Reply& reply);
   void publish();
 

@@ -141,14 +141,13 @@ boost::asio::awaitable<void> Finder::forget_removed(std::string node, const Inst
 
 /// Returns the causes for the lost instances. Reads all events if the newest page does not explain all losses.
 boost::asio::awaitable<Causes> Finder::causes_of(std::string node, const Instances& lost) {
-  const Duration end = environment_.now() + engine_.settings.request_timeout;
   EventPage newest;
-  const int count = co_await read_events(node, end, lost, newest);
+  const int count = co_await read_events(node, lost, newest);
   if (count < events_limit || newest.causes.size() == lost.size()) co_return newest.causes;
   EventPage all;
   for (int page = 0; page < pages_max; ++page) {
     all.after = "&after=" + std::to_string(all.next);
-    const int more = co_await read_events(node, end, lost, all);
+    const int more = co_await read_events(node, lost, all);
     if (more < 0) break;
     if (more < events_limit) co_return all.causes;
   }
@@ -156,11 +155,9 @@ boost::asio::awaitable<Causes> Finder::causes_of(std::string node, const Instanc
 }
 
 /// Adds the causes in one page of events. Returns the number of events, or -1 if the node did not respond.
-boost::asio::awaitable<int> Finder::read_events(const std::string& node, Duration end, const Instances& lost,
-                                                EventPage& page) {
+boost::asio::awaitable<int> Finder::read_events(const std::string& node, const Instances& lost, EventPage& page) {
   Question question;
   question.only = node;
-  question.deadline = [end] { return end; };
   question.path = "/v1/events?service=" + escaped(service()) + "&limit=" + std::to_string(events_limit) + page.after;
   const auto reply = co_await engine_.caller.ask(question, stop_);
   if (!reply) co_return -1;

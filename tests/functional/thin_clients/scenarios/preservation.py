@@ -138,6 +138,20 @@ class Reasons(Scenario):
             agent.process.send_signal(signal.SIGCONT)
         self.soon_equal(lambda: agent.ids("large"), [])
 
+    def test_all_events_of_a_slow_node_are_read(self):
+        """Goal: the time limit of a request applies to each page of events, not to all together. Method: a stand-in has
+        five pages, and needs a quarter of that limit for each. The cancels are on the oldest page."""
+        node = self.stand_in(slow=some(4))
+        agent = self.agent(node, request_timeout_ms=2000)
+        self.assertEqual(len(agent.ids("slow")), 4)
+        for one in some(4):
+            node.event("slow", one["id"], "cancelled")
+        for _ in range(4000):
+            node.event("slow", "another", "changed")
+        node.rules = [lambda request: time.sleep(0.5) if request.path == "/v1/events" else None]
+        node.services = {}
+        self.soon_equal(lambda: agent.ids("slow"), [])
+
     def test_an_expired_lease_removes_nothing_at_once(self):
         """Goal: if the network fails between the registry and a service, callers still know the service. Method: a
         stand-in sends events with the cause expired, and then with preservation_expired."""
