@@ -299,6 +299,8 @@ constexpr Key table[] = {
     key<&S::v1, &Native::watchers>(
         "v1.watchers", yes, {0, million},
         "Maximum number of clients that wait for changes, with GET /v1/watch or with `wait_ms`."),
+    key<&S::v1, &Native::watchers_per_identity>("v1.watchers_per_identity", yes, {1, million},
+                                                "Maximum number of watchers of one identity."),
     key<&S::v1, &Native::watched_services>("v1.watched_services", yes, {1, 10'000},
                                            "Maximum number of services that one stream can name."),
 

@@ -125,6 +125,7 @@ struct Native {
   std::size_t renew_batch = 10'000;
   std::size_t reason_bytes = 1024;
   std::size_t watchers = 20'000;
+  std::size_t watchers_per_identity = 15'000;
   std::size_t watched_services = 256;
 };
 

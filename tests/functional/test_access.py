@@ -36,6 +36,25 @@ class Attacks(SecuredTest):
         self.assertEqual(self.expect(200, "GET", INSTANCE, token=stolen).json()["status"], "UP")
         self.audited(event="refused", reason="missing_role", identity="dashboard")
 
+    def test_a_stolen_read_token_leaves_places_for_other_watchers(self):
+        token, long_poll = self.credentials.token("thief", "read"), "/v1/services/orders?wait_ms=60000"
+        node = self.start("[v1]\nwatchers_per_identity = 2\n")
+
+        def wait_for(streams, polls):
+            eventually(SOON_S, lambda: self.assertEqual(
+                [self.metric(f'muster_watchers{{form="{form}"}}') for form in ("stream", "poll")], [streams, polls]))
+
+        for _ in range(2):  # the second round needs the places of the first
+            with node.connect(token=token) as stream, node.connect(token=token) as poll, node.connect() as other:
+                stream.send("GET", "/v1/watch")
+                poll.send("GET", long_poll)
+                wait_for(streams=1, polls=1)
+                for target in (long_poll, "/v1/watch"):
+                    self.assertEqual(self.expect(503, "GET", target, token=token).json()["limit"], "v1.watchers_per_identity")
+                other.send("GET", "/v1/watch")
+                wait_for(streams=2, polls=1)
+            wait_for(streams=0, polls=0)
+
     def test_a_service_cannot_take_the_vip_address_of_another(self):
         shop = self.credentials.token("shop", "register:shop")
         self.credentials.token("pay", "register:pay*")
@@ -210,6 +229,25 @@ class Audit(SecuredTest):
         self.assertGreater(dropped, 0)
         self.assertEqual(sum(line["lines"] for line in lines if line["event"] == "gap"), dropped)
         self.assertEqual(sum(line["event"] == "allowed" for line in lines), 600 - dropped)
+
+    def test_refusals_above_6000_a_minute_are_only_counted(self):
+        node = self.start("[access]\nfailures_per_minute = 1000000\n")
+        sent, began = 0, time.monotonic()
+        with node.connect(token="guessed") as stranger:
+            while sent < 30_000 and self.metric("muster_audit_dropped_total") == 0:
+                for _ in range(10):
+                    for _ in range(100):
+                        stranger.send("GET", "/v1/services")
+                    self.assertEqual({stranger.read().status for _ in range(100)}, {401})
+                    sent += 100
+        minutes = (time.monotonic() - began) / 60
+        node.put(INSTANCE)
+        node.stop()
+        events = [line["event"] for line in self.audit()]
+        self.assertGreaterEqual(events.count("refused"), 6000)
+        self.assertLessEqual(events.count("refused"), 6000 * (1 + minutes))
+        self.assertEqual(sum(line.get("lines", 0) for line in self.audit()), sent - events.count("refused"))
+        self.assertIn("allowed", events)
 
 
 if __name__ == "__main__":

@@ -4,11 +4,11 @@
 
 namespace muster::api::v1 {
 
-LongPoll::LongPoll(WatchSchedule& schedule, std::size_t& waiting, const Exchange& exchange, core::Monotonic deadline,
+LongPoll::LongPoll(WatchSchedule& schedule, WatchPlaces& places, const Exchange& exchange, core::Monotonic deadline,
                    Attempt attempt)
     : Waiter(schedule, {exchange.key.service}),
       schedule_(schedule),
-      waiting_(waiting),
+      place_(std::in_place, places, exchange.request.caller->identity),
       accept_encoding_(exchange.request.header("Accept-Encoding")),
       if_none_match_(exchange.request.header("If-None-Match")),
       headers_{{{"Accept-Encoding", accept_encoding_}, {"If-None-Match", if_none_match_}}},
@@ -20,12 +20,11 @@ LongPoll::LongPoll(WatchSchedule& schedule, std::size_t& waiting, const Exchange
   exchange_.request.method = exchange.request.method;
   // An empty If-None-Match is not the same as none.
   exchange_.request.headers = std::span(headers_).first(exchange.request.has_header("If-None-Match") ? 2 : 1);
-  ++waiting_;
 }
 
-void LongPoll::begin(WatchSchedule& schedule, std::size_t& waiting, const Exchange& exchange, core::Monotonic deadline,
+void LongPoll::begin(WatchSchedule& schedule, WatchPlaces& places, const Exchange& exchange, core::Monotonic deadline,
                      Attempt attempt) {
-  const auto poll = std::make_shared<LongPoll>(schedule, waiting, exchange, deadline, std::move(attempt));
+  const auto poll = std::make_shared<LongPoll>(schedule, places, exchange, deadline, std::move(attempt));
   poll->self_ = poll;
   if (!exchange.responder->wait(*poll)) return void(poll->end());
   schedule.wake_at(*poll, deadline);
@@ -49,7 +48,7 @@ void LongPoll::respond(Response response) {
 /// Returns the responder of the client, or null if the client has gone. May destroy this object.
 Responder* LongPoll::end() {
   const std::shared_ptr<LongPoll> self = std::exchange(self_, nullptr);
-  if (self) --waiting_;
+  place_.reset();
   return std::exchange(client_, nullptr);
 }
 

@@ -1,12 +1,13 @@
 #pragma once
 
 #include <array>
-#include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "server/api/v1/exchange.hpp"
+#include "server/api/v1/watch_places.hpp"
 #include "server/api/v1/watch_schedule.hpp"
 
 namespace muster::api::v1 {
@@ -20,11 +21,11 @@ class LongPoll final : public Waiter, public LongRequest, public Responder {
   /// Responds if there is something new, and always if `last`. Returns false if it will not respond.
   using Attempt = std::function<bool(const ExchangePtr& exchange, bool last)>;
 
-  /// Waits until `deadline` at the latest. Adds 1 to `waiting` meanwhile. Both references must outlive the request.
-  static void begin(WatchSchedule& schedule, std::size_t& waiting, const Exchange& exchange, core::Monotonic deadline,
+  /// Waits until `deadline` at the latest. `schedule` and `places` must outlive the request.
+  static void begin(WatchSchedule& schedule, WatchPlaces& places, const Exchange& exchange, core::Monotonic deadline,
                     Attempt attempt);
 
-  LongPoll(WatchSchedule& schedule, std::size_t& waiting, const Exchange& exchange, core::Monotonic deadline,
+  LongPoll(WatchSchedule& schedule, WatchPlaces& places, const Exchange& exchange, core::Monotonic deadline,
            Attempt attempt);
 
   void serve() override;
@@ -39,7 +40,7 @@ class LongPoll final : public Waiter, public LongRequest, public Responder {
   Responder* end();
 
   WatchSchedule& schedule_;
-  std::size_t& waiting_;
+  std::optional<WatchPlaces::Place> place_;  ///< none after the end
   const std::string accept_encoding_;
   const std::string if_none_match_;
   std::array<Header, 2> headers_;

@@ -73,12 +73,12 @@ std::optional<Problem> address_problem(const core::Caller& caller) {
   return problem;
 }
 
-Problem too_many_watchers() {
+Problem too_many_watchers(std::string_view limit) {
   Problem problem =
       make(503, "too-many-watchers", "Too many clients wait for changes at this node",
-           "Use another node, or poll GET /v1/services/{service} with If-None-Match. An operator can raise "
-           "v1.watchers.");
-  problem.limit = "v1.watchers";
+           "Use another node, or poll GET /v1/services/{service} with If-None-Match. An operator can raise " +
+               std::string(limit) + ".");
+  problem.limit = limit;
   return problem;
 }
 

@@ -23,7 +23,8 @@ Problem body_problem(BodyError error, std::size_t bytes_max);
 /// instead.
 std::optional<Problem> address_problem(const core::Caller& caller);
 /// No more clients may wait for changes.
-Problem too_many_watchers();
+/// `limit` is the name of the setting that is reached.
+Problem too_many_watchers(std::string_view limit);
 Problem unknown_service(std::string_view service);
 Problem unknown_preservation(std::string_view kind, std::string_view name);
 Problem unknown_scope_kind(std::string_view kind);

@@ -80,20 +80,19 @@ void ask_to_return(const Exchange& exchange, const Problem& problem) {
   exchange.respond(std::move(response));
 }
 
-WatchStream::WatchStream(Watches& all, WatchQuery query)
+WatchStream::WatchStream(Watches& all, const std::string& identity, WatchQuery query)
     : Waiter(all.schedule_, std::move(query.services)),
       all_(all),
+      place_(all.stream_places_, identity),
       catch_up_until_(all.registry_.monotonic() + catch_up_max),
       alive_(query.alive) {
   if (!query.cursor.empty()) start_ = std::make_unique<WatchQuery>(std::move(query));
-  ++all_.counts_.streams;
   if (group_->updates) return;
   group_->updates = std::make_unique<WatchUpdates>(all.registry_, all.background_, group_->services,
                                                    [group = group_.get()] { group->schedule.wake(*group); });
 }
 
 WatchStream::~WatchStream() {
-  --all_.counts_.streams;
   all_.counts_.blocked -= blocked_ ? 1 : 0;
 }
 
@@ -173,7 +172,7 @@ void WatchStream::on_writable() {
 }
 
 void WatchStream::on_client_gone() {
-  all_.streams_.erase(place_);
+  all_.streams_.erase(position_);
 }
 
 /// Sends the last cursor, and ends the stream. The clients wait for different times, so that they do not all connect to
@@ -186,7 +185,7 @@ void WatchStream::on_drain() {
       std::make_shared<const std::string>("retry: " + std::to_string(milliseconds(all_.random_)) + "\n\n");
   std::ignore = stream_->write({text, *text});  // A client that reads slowly does without it.
   stream_->finish();
-  all_.streams_.erase(place_);
+  all_.streams_.erase(position_);
 }
 
 Watches::Watches(Registry& registry, Background& background, const WatchSettings& settings,
@@ -198,21 +197,31 @@ Watches::Watches(Registry& registry, Background& background, const WatchSettings
       schedule_(registry),
       random_(static_cast<std::minstd_rand::result_type>(registry.wall_ms())) {}
 
+/// Returns a problem if there is no place for another watcher.
+std::optional<Problem> Watches::check_limits(const std::string& identity) const {
+  if (counts_.streams + counts_.polls >= settings_.watchers_max) return too_many_watchers("v1.watchers");
+  const std::size_t used = stream_places_.used_by(identity) + poll_places_.used_by(identity);
+  if (!identity.empty() && used >= settings_.per_identity_max) return too_many_watchers("v1.watchers_per_identity");
+  return std::nullopt;
+}
+
 void Watches::open(const ExchangePtr& exchange) {
   WatchQuery query;
   if (!registry_.ready()) return ask_to_return(*exchange, not_ready_problem());
   if (const auto problem = read_query(*exchange, limits_, settings_.services_max, query))
     return exchange->respond(problem_response(*problem));
-  if (is_full()) return ask_to_return(*exchange, too_many_watchers());
-  WatchStream& stream = streams_.emplace_back(*this, std::move(query));
-  stream.place_ = std::prev(streams_.end());
+  const std::string& identity = exchange->request.caller->identity;
+  if (const auto problem = check_limits(identity)) return ask_to_return(*exchange, *problem);
+  WatchStream& stream = streams_.emplace_back(*this, identity, std::move(query));
+  stream.position_ = std::prev(streams_.end());
   if (!stream.open(*exchange->responder)) return streams_.pop_back();
   schedule_.wake(stream);
 }
 
 void Watches::wait(const ExchangePtr& exchange, core::Monotonic time, LongPoll::Attempt attempt) {
-  if (is_full()) return exchange->respond(problem_response(too_many_watchers()));
-  LongPoll::begin(schedule_, counts_.polls, *exchange, schedule_.now() + time, std::move(attempt));
+  if (const auto problem = check_limits(exchange->request.caller->identity))
+    return exchange->respond(problem_response(*problem));
+  LongPoll::begin(schedule_, poll_places_, *exchange, schedule_.now() + time, std::move(attempt));
 }
 
 void Watches::set_isolated(bool isolated) {

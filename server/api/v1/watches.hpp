@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <list>
 #include <memory>
+#include <optional>
 #include <random>
 #include <string>
 
@@ -12,14 +13,16 @@
 #include "server/api/registry.hpp"
 #include "server/api/v1/exchange.hpp"
 #include "server/api/v1/long_poll.hpp"
+#include "server/api/v1/watch_places.hpp"
 #include "server/api/v1/watch_schedule.hpp"
 #include "server/api/v1/watch_updates.hpp"
 
 namespace muster::api::v1 {
 
 struct WatchSettings {
-  std::size_t watchers_max = 20'000;  ///< streams and waiting requests together
-  std::size_t services_max = 256;     ///< the most services that one stream can name
+  std::size_t watchers_max = 20'000;      ///< streams and waiting requests together
+  std::size_t services_max = 256;         ///< the most services that one stream can name
+  std::size_t per_identity_max = 15'000;  ///< the most watchers of one identity
 };
 
 /// For /metrics.
@@ -49,7 +52,7 @@ struct WatchQuery {
 /// caught up. So a slow client gets the last state of each instance, but perhaps not those in between.
 class WatchStream final : public Waiter, public LongRequest {
  public:
-  WatchStream(Watches& all, WatchQuery query);
+  WatchStream(Watches& all, const std::string& identity, WatchQuery query);
   ~WatchStream();
 
   /// Returns false if there is nothing to do, because the client has gone already.
@@ -69,7 +72,8 @@ class WatchStream final : public Waiter, public LongRequest {
   void send(const WatchPartPtr& part);
 
   Watches& all_;
-  std::list<WatchStream>::iterator place_;
+  const WatchPlaces::Place place_;
+  std::list<WatchStream>::iterator position_;
   ResponseStream* stream_ = nullptr;
   /// What a client that continues has asked for. Null once it has got an update.
   std::unique_ptr<WatchQuery> start_;
@@ -103,15 +107,17 @@ class Watches {
  private:
   friend WatchStream;
 
-  bool is_full() const { return counts_.streams + counts_.polls >= settings_.watchers_max; }
+  std::optional<Problem> check_limits(const std::string& identity) const;
 
   Registry& registry_;
   Background& background_;
   const WatchSettings& settings_;
   const model::InstanceLimits& limits_;
   WatchSchedule schedule_;
-  std::list<WatchStream> streams_;
   WatchCounts counts_;
+  WatchPlaces stream_places_{counts_.streams};
+  WatchPlaces poll_places_{counts_.polls};
+  std::list<WatchStream> streams_;
   std::minstd_rand random_;
   bool isolated_ = false;
 };

@@ -60,6 +60,7 @@ TEST_CASE("the listener's and the APIs' defaults are those of the configuration"
   CHECK(v1.renew_batch_max == api::v1::Settings{}.renew_batch_max);
   CHECK(v1.reason_bytes_max == api::v1::Settings{}.reason_bytes_max);
   CHECK(v1.watch.watchers_max == api::v1::Settings{}.watch.watchers_max);
+  CHECK(v1.watch.per_identity_max == api::v1::Settings{}.watch.per_identity_max);
   CHECK(v1.watch.services_max == api::v1::Settings{}.watch.services_max);
 }
 
@@ -107,6 +108,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     add(net.idle_timeout.count()), add(net.write_timeout.count());
     add(eureka.body_bytes_max), add(eureka.depth_max), add(eureka.delta);
     add(v1.body_bytes_max), add(v1.depth_max), add(v1.renew_batch_max), add(v1.reason_bytes_max);
+    add(v1.watch.per_identity_max);
     add(v1.watch.watchers_max), add(v1.watch.services_max), add(net.stream_timeout.count());
     return out;
   };

@@ -304,7 +304,8 @@ TEST_CASE("a wrong parameter of a watch is named") {
 
 TEST_CASE("the number of watchers and of their services is limited") {
   Fixture fixture;
-  fixture.settings.watch = {.watchers_max = 2, .services_max = 2};
+  fixture.settings.watch = {
+      .watchers_max = 2, .services_max = 2, .per_identity_max = 1};  // these clients have no identity
   fixture.api.reconfigure(fixture.settings);
   CHECK(json_of(fixture.get("/v1/watch?service=a&service=b&service=c"))["limit"] == "v1.watched_services");
   Watcher first(fixture, "/v1/watch?service=a&service=b&service=A");

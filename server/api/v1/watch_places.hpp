@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+
+namespace muster::api::v1 {
+
+/// Counts the clients that wait for changes in one way, with a stream or with a long poll. Runs on the loop of the
+/// core.
+class WatchPlaces {
+  using Counts = std::map<std::string, std::size_t>;
+
+ public:
+  /// Counts one client for as long as it exists. `places` must outlive it.
+  class Place {
+   public:
+    Place(WatchPlaces& places, const std::string& identity)
+        : places_(places), count_(places.by_identity_.try_emplace(identity).first) {
+      ++places_.total_;
+      ++count_->second;
+    }
+    Place(const Place&) = delete;
+    Place& operator=(const Place&) = delete;
+    ~Place() {
+      --places_.total_;
+      if (--count_->second == 0) places_.by_identity_.erase(count_);
+    }
+
+   private:
+    WatchPlaces& places_;
+    Counts::iterator count_;
+  };
+
+  /// Keeps the number of all clients in `total`, which must outlive this object.
+  explicit WatchPlaces(std::size_t& total) : total_(total) {}
+
+  std::size_t used_by(const std::string& identity) const {
+    const auto found = by_identity_.find(identity);
+    return found == by_identity_.end() ? 0 : found->second;
+  }
+
+ private:
+  std::size_t& total_;
+  Counts by_identity_;
+};
+
+}  // namespace muster::api::v1
