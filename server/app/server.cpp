@@ -314,7 +314,23 @@ void Server::on_reload() {
   for (const config::Change& change : reloaded.needs_restart)
     log_->warn("reloaded key={} runs_with={} wants={}: takes effect after a restart", change.key->name,
                config::to_toml(change.before), config::to_toml(change.after));
-  log_->info("reloaded changed={} needs_restart={}", reloaded.applied.size(), reloaded.needs_restart.size());
+  const bool new_secret = report_new_secret(std::get<config::Loaded>(read).settings.cluster);
+  log_->info("reloaded changed={} needs_restart={}", reloaded.applied.size(),
+             reloaded.needs_restart.size() + (new_secret ? 1 : 0));
+}
+
+/// Returns whether the secret in the file has changed. Without a warning, an operator could believe that a stolen
+/// secret no longer works.
+bool Server::report_new_secret(const config::Cluster& cluster) {
+  try {
+    if (cluster.secret_file.empty() || read_secret(cluster) == inputs_.secret) return false;
+  } catch (const StartRefused& problem) {
+    log_->error("the next start will fail: {}", problem.what());
+    return false;
+  }
+  log_->warn("cluster.secret_file {} has a new secret: the old one stays in use until you restart this node",
+             cluster.secret_file);
+  return true;
 }
 
 void Server::apply(const config::Settings& settings) {

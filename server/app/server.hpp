@@ -59,6 +59,7 @@ class Server {
   std::string own_address() const;
   void on_stop(int signal);
   void on_reload();
+  bool report_new_secret(const config::Cluster& cluster);
   void apply(const config::Settings& settings);
   void reconfigure_registry();
   net::Limits limits_within_open_files() const;

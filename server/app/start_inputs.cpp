@@ -24,7 +24,18 @@ ListenAddress listen_address_of(const config::Settings& settings) {
   return listen;
 }
 
-std::string secret_of(const config::Cluster& cluster) {
+/// Without its list, a node would start alone and serve an empty registry.
+void check_peers_file(const std::string& path) {
+  if (path.empty()) return;
+  const std::string problem = PeersFileWatch::problem_of(path);
+  if (!problem.empty())
+    throw StartRefused("cluster.peers_file " + path + " " + problem +
+                       "; it must have one URL per line, and the user that musterd runs as must be able to read it");
+}
+
+}  // namespace
+
+std::string read_secret(const config::Cluster& cluster) {
   if (cluster.secret_file.empty()) return cluster.secret;
   std::ifstream in(cluster.secret_file, std::ios::binary);
   std::string text(secret_file_bytes_max, '\0');
@@ -38,21 +49,10 @@ std::string secret_of(const config::Cluster& cluster) {
   return std::move(read.secret);
 }
 
-/// Without its list, a node would start alone and serve an empty registry.
-void check_peers_file(const std::string& path) {
-  if (path.empty()) return;
-  const std::string problem = PeersFileWatch::problem_of(path);
-  if (!problem.empty())
-    throw StartRefused("cluster.peers_file " + path + " " + problem +
-                       "; it must have one URL per line, and the user that musterd runs as must be able to read it");
-}
-
-}  // namespace
-
 StartInputs read_start_inputs(const config::Settings& settings) {
   StartInputs out;
   out.listen = listen_address_of(settings);
-  out.secret = secret_of(settings.cluster);
+  out.secret = read_secret(settings.cluster);
   check_peers_file(settings.cluster.peers_file);
   out.credentials = Credentials::read(settings);
   const std::string audit = settings.audit.file.empty() ? "" : Audit::problem_of(settings.audit.file);

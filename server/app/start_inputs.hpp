@@ -22,6 +22,10 @@ struct StartInputs {
   Credentials::State credentials;
 };
 
+/// Returns the secret of the cluster, or an empty text. Throws StartRefused if its file is wrong. May block on the
+/// disk.
+std::string read_secret(const config::Cluster& cluster);
+
 /// Resolves `listen`, and reads the files that the settings name. Throws StartRefused if a file cannot be read, or if
 /// the settings are unsafe. `--check-config` calls this as well, so it finds these mistakes. May block on the resolver
 /// or the disk.

@@ -85,6 +85,18 @@ class Clients(SecuredTest):
             watcher.socket.unwrap()
             self.assertEqual(self.metric('muster_watchers{form="stream"}'), 0)
 
+    def test_a_watcher_that_reads_nothing_is_closed(self):
+        node = self.start("[http]\nstream_timeout_ms = 1000\n")
+        with node.connect(receive_buffer=4096) as stalled, node.connect() as idle, node.connect() as writer:
+            for watcher, service in ((stalled, "orders"), (idle, "quiet")):
+                watcher.send("GET", f"/v1/watch?service={service}")
+                self.assertTrue(self.read_until(watcher, b"synced"))
+            for number in range(100):
+                writer.exchange("PUT", f"{INSTANCE}{number}", body={"metadata": {"text": "x" * 4000}})
+            eventually(SOON_S, lambda: self.assertEqual(self.metric('muster_watchers{form="stream"}'), 1))
+            node.put("/v1/services/quiet/instances/newcomer")
+            self.assertTrue(self.read_until(idle, b"newcomer"))
+
     def test_long_pipelined_responses_reach_a_slow_reader(self):
         metadata = {str(key): str(key) * 3000 for key in range(4)}
         with self.start().connect(receive_buffer=16384) as client:
@@ -179,6 +191,21 @@ class Peers(SecuredTest):
             self.assertEqual(stranger.exchange("GET", "/v1/peer", UPGRADE).status, 101)
             stranger.send_bytes(WELCOME_FRAME)
             self.assertTrue(self.read_until(stranger, b"out of order"))
+
+    def test_a_reload_reports_a_changed_secret_file(self):
+        file = self.folder / "secret"
+        file.write_text("the first secret of this cluster\n")
+        node = self.start(f'[cluster]\nsecret_file = "{file}"\n')
+        node.signal(signal.SIGHUP)
+        node.wait_for_log("reloaded changed=0 needs_restart=0")
+        file.write_text("the second secret of this cluster\n")
+        node.signal(signal.SIGHUP)
+        node.wait_for_log("cluster.secret_file .* has a new secret")
+        node.wait_for_log("reloaded changed=0 needs_restart=1")
+        file.unlink()
+        node.signal(signal.SIGHUP)
+        node.wait_for_log("the next start will fail: cluster.secret_file .* cannot be read")
+        self.assertNotIn("secret of this cluster", str(node.lines))
 
     def test_somebody_who_ends_tls_between_two_nodes_gets_no_link(self):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
