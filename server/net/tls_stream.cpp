@@ -76,8 +76,9 @@ TlsStream::~TlsStream() {
 int TlsStream::read_lower(BIO* bio, char* room, int size) {
   auto& self = *static_cast<TlsStream*>(BIO_get_data(bio));
   BIO_clear_retry_flags(bio);
-  self.last_input_ = self.lower_->read({room, static_cast<std::size_t>(size)});
-  if (self.last_input_.bytes > 0 || self.last_input_.ended) return static_cast<int>(self.last_input_.bytes);
+  const Input input = self.lower_->read({room, static_cast<std::size_t>(size)});
+  self.last_input_ = input;
+  if (input.bytes > 0 || input.ended) return static_cast<int>(input.bytes);
   BIO_set_retry_read(bio);
   return -1;
 }
@@ -113,12 +114,17 @@ bool TlsStream::must_wait(int result) {
 }
 
 ByteStream::Input TlsStream::read(std::span<char> room) {
+  // An earlier read says nothing about the socket: bytes may have arrived since, and the poller reports them only once.
+  last_input_.reset();
   std::size_t bytes = 0;
   if (SSL_read_ex(session_.get(), room.data(), room.size(), &bytes) == 1)
-    return {.bytes = bytes, .more = last_input_.more || SSL_has_pending(session_.get()) == 1, .ended = false};
+    return {.bytes = bytes,
+            .more = !last_input_ || last_input_->more || SSL_has_pending(session_.get()) == 1,
+            .ended = false};
   if (!must_wait(0)) return {.bytes = 0, .more = false, .ended = true};
   // OpenSSL also returns after a record without data, although more may follow.
-  return {.bytes = 0, .more = last_input_.bytes > 0 && SSL_want_read(session_.get()), .ended = false};
+  return {
+      .bytes = 0, .more = (!last_input_ || last_input_->bytes > 0) && SSL_want_read(session_.get()), .ended = false};
 }
 
 bool TlsStream::at_end() {

@@ -46,8 +46,8 @@ class TlsStream final : public ByteStream {
 
   std::unique_ptr<ByteStream> lower_;
   std::unique_ptr<SSL, void (*)(SSL*)> session_;
-  Input last_input_;   ///< of `lower_`
-  bool open_ = false;  ///< the handshake is done, and nothing has failed or been closed since
+  std::optional<Input> last_input_;  ///< of `lower_`; none if the last read() used only buffered records
+  bool open_ = false;                ///< the handshake is done, and nothing has failed or been closed since
 };
 
 }  // namespace muster::net

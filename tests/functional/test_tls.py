@@ -97,6 +97,19 @@ class Clients(SecuredTest):
             node.put("/v1/services/quiet/instances/newcomer")
             self.assertTrue(self.read_until(idle, b"newcomer"))
 
+    def test_a_request_that_arrives_behind_a_buffered_one_is_answered(self):
+        """Two records arrive in one packet, so OpenSSL buffers the second. A third arrives while the first request waits."""
+        with self.start().connect() as client:
+            client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+            client.send("GET", "/v1/services/orders?wait_ms=60000")
+            client.send("GET", "/healthz")
+            client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
+            eventually(SOON_S, lambda: self.assertEqual(self.metric('muster_watchers{form="poll"}'), 1))
+            client.send("GET", "/healthz")
+            self.node.put(INSTANCE)
+            self.assertEqual([client.read().status for _ in range(3)], [200] * 3)
+
     def test_long_pipelined_responses_reach_a_slow_reader(self):
         metadata = {str(key): str(key) * 3000 for key in range(4)}
         with self.start().connect(receive_buffer=16384) as client:
