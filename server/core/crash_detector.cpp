@@ -42,6 +42,7 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   PortState& port = slot.port;
   if (registered) port = PortState{};
   if (!caller || !settings_.crash_detection.enabled) return;
+  if (port.check != 0) end_waiting(slot);
   const bool again = caller->connection != 0 && port.connection == caller->connection;
   port.connection = caller->connection;
   port.keeps_connections = port.keeps_connections || again;
@@ -56,6 +57,16 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   auto& keys = followed_[caller->connection];
   port.followed = keys.size() < keys_per_connection;
   if (port.followed) keys.insert(slot.key());
+}
+
+/// A check may wait for half a minute. After a renewal it has no purpose, and would hide the next crash.
+void CrashDetector::end_waiting(const Slot& slot) {
+  const auto place = checks_.find(slot.port.check);
+  if (place != checks_.end() && place->second.step == Step::waiting) drop(place);
+}
+
+void CrashDetector::became_home(Slot& slot, const Caller* caller) {
+  if (caller && settings_.crash_detection.enabled && slot.port.open_in != round_) learn_port(slot, caller);
 }
 
 /// Whether the instance itself has sent its last two renewals to this node. A balancer calls from another address, and
@@ -344,6 +355,7 @@ void CrashDetector::pass_time() {
 }
 
 /// Instances may be late or unreachable for a day. If they are many, their checks end, so that new crashes are found.
+/// Such an instance is UP again only when it renews or registers.
 void CrashDetector::make_room() {
   for (auto place = checks_.begin(); place != checks_.end() && checks_.size() > checks_max / 2;)
     if (const auto oldest = place++; oldest->second.step == Step::waiting) drop(oldest);

@@ -45,6 +45,8 @@ class CrashDetector {
   /// Call it before `leases` renews the lease, when the client has renewed at this node. `registered` is true if it has
   /// registered again. This runs at every heartbeat.
   void renewed(Slot& slot, const Caller* caller, bool registered);
+  /// Call it if `leases` has then made this node the home, for example because the earlier home has stopped.
+  void became_home(Slot& slot, const Caller* caller);
   /// Call it when an instance is unreachable. If it renews nevertheless, its port is tried once more. If that fails, it
   /// is not accused again.
   static void port_refuses(Slot& slot);
@@ -88,6 +90,7 @@ class CrashDetector {
 
   Slot* slot_of(const Checks::value_type& item) const;
   bool has_moved_here(const Slot& slot, const Caller& caller) const;
+  void end_waiting(const Slot& slot);
   void learn_port(Slot& slot, const Caller* caller);
   void learn_ports_again();
   void suspect(Slot& slot);

@@ -76,6 +76,18 @@ TEST_CASE("a killed program with one connection for each request is DOWN after o
   CHECK(all.all_show("0", Status::down));
 }
 
+TEST_CASE("a crash is found if the program has renewed once since its home node was restarted") {
+  Programs all;
+  all.programs[0]->start();
+  all.cluster.run_for(11s);
+  all.cluster.machine(0).kill();
+  all.cluster.machine(0).start();
+  all.cluster.run_for(6s);  // the last renewal was 2 s ago
+  all.programs[0]->kill();
+  all.cluster.run_for(7s);
+  CHECK(all.all_show("0", Status::down));
+}
+
 TEST_CASE("no other trouble makes an instance DOWN") {
   for (const Trouble& trouble : troubles) {
     INFO(trouble.name);

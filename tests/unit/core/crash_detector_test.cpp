@@ -110,6 +110,21 @@ TEST_CASE("an instance whose connection is closed and whose port refuses is unre
   CHECK(node.node.counters().crashes.unreachable == 1);
 }
 
+TEST_CASE("an instance that has recovered by a renewal is found when it crashes again at once") {
+  Detecting node;
+  node.add("a", client);
+  for (unsigned crashes = 1; crashes <= 3; ++crashes) {
+    for (int i = 0; i < 2; ++i) {
+      node.command(Renew{{"orders", "a"}}, client);
+      node.respond(ProbeResult::connected);
+    }
+    node.handle(ConnectionClosed{5});
+    node.respond(ProbeResult::refused);
+    node.respond(ProbeResult::refused);
+    CHECK(node.node.counters().crashes.unreachable == crashes);
+  }
+}
+
 TEST_CASE("an instance that renews while it is checked is not accused") {
   Detecting node;
   node.add("a", client);
