@@ -16,7 +16,7 @@ struct Expansion {
   char32_t letter;
   std::u32string_view upper;
 };
-constexpr std::array<Expansion, 11> expansions{{
+constexpr std::array<Expansion, 13> expansions{{
     {U'\u00df', U"SS"},
     {U'\u0149', U"\u02bcN"},
     {U'\u01f0', U"J\u030c"},
@@ -28,6 +28,8 @@ constexpr std::array<Expansion, 11> expansions{{
     {U'\ufb02', U"FL"},
     {U'\ufb03', U"FFI"},
     {U'\ufb04', U"FFL"},
+    {U'\ufb05', U"ST"},
+    {U'\ufb06', U"ST"},
 }};
 
 bool is_ascii(std::string_view text) {

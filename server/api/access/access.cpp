@@ -1,6 +1,7 @@
 #include "server/api/access/access.hpp"
 
 #include <algorithm>
+#include <array>
 #include <sstream>
 #include <utility>
 
@@ -38,6 +39,17 @@ std::string network_name(const std::string& address) {
   if (!six) return address;
   std::fill(six->bytes.begin() + 8, six->bytes.end(), 0);
   return model::to_string(*six);
+}
+
+/// Whether this VIP address, in lower case, could harm the clients of other services. Clients differ in how they
+/// convert and trim characters outside ASCII. And eureka-js-client fails if the name is a member of every JavaScript
+/// object.
+bool is_risky_vip(std::string_view name) {
+  static constexpr std::array<std::string_view, 7> members{
+      "constructor",    "hasownproperty", "isprototypeof", "propertyisenumerable",
+      "tolocalestring", "tostring",       "valueof"};
+  return name.starts_with("__") || std::find(members.begin(), members.end(), name) != members.end() ||
+         std::any_of(name.begin(), name.end(), [](char c) { return c < ' ' || c > '~'; });
 }
 
 Problem unauthorized(std::string detail) {
@@ -96,7 +108,9 @@ std::optional<Problem> Access::check_vips(const Request& request, const model::I
   for (std::string name; std::getline(names >> std::ws, name, ',');) {
     name.erase(name.find_last_not_of(" \t") + 1);  // some clients trim the names
     if (name.empty() || (identity && identity->roles.allow(Role::register_, name))) continue;
-    if (++without_role <= free_vips_max && !tokens_->claim(name) && !sources_.has_instances(name)) continue;
+    if (++without_role <= free_vips_max && !is_risky_vip(name) && !tokens_->claim(name) &&
+        !sources_.has_instances(name))
+      continue;
     if (auto problem = check_service(request, Role::register_, name)) {
       problem->detail += " The registration has this name as a VIP address.";
       return problem;

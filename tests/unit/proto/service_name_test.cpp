@@ -16,6 +16,8 @@ TEST_CASE("names are shown in the upper case that Java makes") {
       {"orders-Api_2", "ORDERS-API_2"},
       {"用户中心", "用户中心"},
       {"служба-заказов", "СЛУЖБА-ЗАКАЗОВ"},
+      {"\u00df\u0131\u017f\ufb00\ufb01\ufb02\ufb03\ufb04\ufb05\ufb06",
+       "SSISFFFIFLFFIFFLSTST"},  // all that become ASCII
       {"größe", "GRÖSSE"},
       {"çeşme-ısı", "ÇEŞME-ISI"},
       {"ΟΔΟΣ-οδος", "ΟΔΟΣ-ΟΔΟΣ"},
