@@ -38,7 +38,7 @@ struct Filter {
   bool by_status = false;
 
   bool empty() const { return !by_status && zones.empty() && metadata.empty(); }
-  bool operator==(const Filter&) const = default;
+  auto operator<=>(const Filter&) const = default;
 };
 
 /// The parameters of GET /v1/services/{service}.

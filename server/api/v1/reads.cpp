@@ -12,6 +12,8 @@ namespace muster::api::v1 {
 namespace {
 
 constexpr std::string_view json_type = "application/json";
+/// For how many filters the tags are kept. Clients choose the filters.
+constexpr std::size_t tags_max = 256;
 
 /// Refuses all parameters. For resources that have none. Returns true if there was one. Then the error has been sent.
 bool refused_parameters(const Exchange& exchange) {
@@ -119,11 +121,12 @@ bool Reads::respond_if_new(const ExchangePtr& exchange, const Filter& filter, bo
   return true;
 }
 
-/// Remembers the last tag, since many clients may wait with the same filter.
+/// Remembers the tags of the last view, since many clients may wait with a few filters, such as one for each zone.
 const std::string& Reads::tag_of(const core::ServiceViewPtr& view, const Filter& filter) {
-  if (last_tag_.text.empty() || last_tag_.view != view || last_tag_.filter != filter)
-    last_tag_ = {view, filter, content_tag(view.get(), filter)};
-  return last_tag_.text;
+  if (std::exchange(tagged_view_, view) != view || tags_.size() > tags_max) tags_.clear();
+  std::string& tag = tags_[filter];
+  if (tag.empty()) tag = content_tag(view.get(), filter);
+  return tag;
 }
 
 void Reads::respond(const ExchangePtr& exchange, const core::ServiceViewPtr& view, const std::string& etag,

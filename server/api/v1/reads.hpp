@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -47,11 +48,8 @@ class Reads {
   Background& background_;
   Watches& watches_;
   Documents documents_;
-  struct {
-    core::ServiceViewPtr view;
-    Filter filter;
-    std::string text;
-  } last_tag_;
+  core::ServiceViewPtr tagged_view_;
+  std::map<Filter, std::string> tags_;  ///< of that view
 };
 
 }  // namespace muster::api::v1
