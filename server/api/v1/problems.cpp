@@ -74,10 +74,10 @@ std::optional<Problem> address_problem(const core::Caller& caller) {
 }
 
 Problem too_many_watchers(std::string_view limit) {
-  Problem problem =
-      make(503, "too-many-watchers", "Too many clients wait for changes at this node",
-           "Use another node, or poll GET /v1/services/{service} with If-None-Match. An operator can raise " +
-               std::string(limit) + ".");
+  Problem problem = make(503, "too-many-watchers", "Too many clients wait for changes at this node",
+                         "The limit " + std::string(limit) +
+                             " is reached. Use another node, or poll GET /v1/services/{service} with If-None-Match. An "
+                             "operator can raise the limit.");
   problem.limit = limit;
   return problem;
 }

@@ -6,8 +6,7 @@
 
 namespace muster::api::v1 {
 
-/// Counts the clients that wait for changes in one way, with a stream or with a long poll. Runs on the loop of the
-/// core.
+/// Counts either streams or long polls, by identity. Runs on the loop of the core.
 class WatchPlaces {
   using Counts = std::map<std::string, std::size_t>;
 

@@ -30,6 +30,12 @@ std::size_t cost_of(const core::Update& update) {
   return instances;
 }
 
+std::size_t bytes_in(const WatchPart& part) {
+  std::size_t bytes = 0;
+  for (const std::string_view piece : part.pieces()) bytes += piece.size();
+  return bytes;
+}
+
 void write_synced(const Synced& synced, std::string& text) {
   muster::v1::JsonWriter out(text);
   out.open_object().boolean("complete", synced.complete).boolean("isolated", synced.isolated).close_object();
@@ -85,9 +91,18 @@ void WatchPart::add(const core::InstanceChange& change) {
   out.close_object();
 }
 
-WatchUpdates::WatchUpdates(Registry& registry, Background& background, const core::FollowedServices& services,
-                           std::function<void()> ready)
-    : registry_(registry), background_(background), services_(services), ready_(std::move(ready)) {}
+void RecentParts::add(WatchPartPtr part) {
+  bytes_ += bytes_in(*part);
+  while (!parts_.empty() && (parts_.size() >= parts_max || bytes_ > bytes_max)) {
+    bytes_ -= bytes_in(*parts_.front());
+    parts_.pop_front();
+  }
+  parts_.push_back(std::move(part));
+}
+
+WatchUpdates::WatchUpdates(Registry& registry, Background& background, RecentParts& recent,
+                           const core::FollowedServices& services, std::function<void()> ready)
+    : registry_(registry), background_(background), recent_(recent), services_(services), ready_(std::move(ready)) {}
 
 void WatchUpdates::drop_old() {
   const core::Node& core = registry_.core();
@@ -101,15 +116,19 @@ void WatchUpdates::drop_old() {
   resumed_.clear();
 }
 
-WatchPartPtr WatchUpdates::encode(const core::Update& update, std::optional<Synced> synced) const {
-  return std::make_shared<const WatchPart>(update, update.revision == revision_, synced,
-                                           write_cursor(registry_.core().known()));
+/// Encodes a part, and remembers it in `known`.
+WatchPartPtr WatchUpdates::encode(const core::Update& update, std::optional<Synced> synced, WeakPart& known) {
+  auto part = std::make_shared<const WatchPart>(update, update.revision == revision_, synced,
+                                                write_cursor(registry_.core().known()));
+  recent_.add(part);
+  known = part;
+  return part;
 }
 
 WatchPartPtr WatchUpdates::first(bool isolated, std::uint64_t oldest) {
   drop_old();
-  WatchPartPtr& known = first_[isolated ? 1 : 0];
-  if (known) return known;
+  WeakPart& known = first_[isolated ? 1 : 0];
+  if (auto part = known.lock()) return part;
   if (long_lists_ && !long_lists_->part) return nullptr;
   // The lists are only useful if the changes since then are known.
   if (long_lists_ && long_lists_->update.revision >= oldest &&
@@ -117,13 +136,13 @@ WatchPartPtr WatchUpdates::first(bool isolated, std::uint64_t oldest) {
     return long_lists_->part;
   core::Update update = registry_.core().everything(services_);
   if (cost_of(update) > loop_instances_max) return long_lists(std::move(update));
-  return known = encode(update, Synced{.complete = true, .isolated = isolated});
+  return encode(update, Synced{.complete = true, .isolated = isolated}, known);
 }
 
 WatchPartPtr WatchUpdates::next(std::uint64_t revision, const Synced& synced, bool wanted) {
   drop_old();
-  WatchPartPtr& known = next_[{revision, wanted, synced}];
-  if (known) return known;
+  WeakPart& known = next_[{revision, wanted, synced}];
+  if (auto part = known.lock()) return part;
   core::Update update = registry_.core().update(services_, revision);
   const bool full = is_full(update);
   if (full && cost_of(update) > loop_instances_max) return first(synced.isolated);
@@ -131,19 +150,19 @@ WatchPartPtr WatchUpdates::next(std::uint64_t revision, const Synced& synced, bo
     update.changes.resize(loop_instances_max);
     update.revision = update.changes.back().revision;
   }
-  if (!wanted && !full) return known = encode(update, std::nullopt);
-  return known = encode(update, Synced{.complete = synced.complete || update.complete, .isolated = synced.isolated});
+  if (!wanted && !full) return encode(update, std::nullopt, known);
+  return encode(update, Synced{.complete = synced.complete || update.complete, .isolated = synced.isolated}, known);
 }
 
 WatchPartPtr WatchUpdates::resume(const core::Position& position, std::string_view cursor, bool isolated,
                                   std::uint64_t oldest) {
   drop_old();
   if (resumed_.size() > resumed_max) resumed_.clear();
-  WatchPartPtr& known = resumed_[{std::string(cursor), position.new_services, isolated}];
-  if (known) return known;
+  WeakPart& known = resumed_[{std::string(cursor), position.new_services, isolated}];
+  if (auto part = known.lock()) return part;
   const core::Update update = registry_.core().update(services_, position);
   if (cost_of(update) > loop_instances_max) return first(isolated, oldest);
-  return known = encode(update, Synced{.complete = update.complete, .isolated = isolated});
+  return encode(update, Synced{.complete = update.complete, .isolated = isolated}, known);
 }
 
 /// Encodes lists in the background. Returns null.

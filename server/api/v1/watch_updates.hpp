@@ -4,6 +4,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -54,13 +55,27 @@ class WatchPart {
 };
 using WatchPartPtr = std::shared_ptr<const WatchPart>;
 
+/// Owns the newest parts of all streams, so that other watchers can get them too. An older part is freed once it is
+/// sent.
+class RecentParts {
+ public:
+  static constexpr std::size_t parts_max = 256;
+  static constexpr std::size_t bytes_max = 16 << 20;  ///< the newest part is kept even if it is larger
+
+  void add(WatchPartPtr part);
+
+ private:
+  std::deque<WatchPartPtr> parts_;
+  std::size_t bytes_ = 0;
+};
+
 /// What the watchers of the same services are sent. Each part is encoded once, however many watchers need it. Long
 /// lists are encoded in the background. Until that is done, the functions return null, and `ready` is called
 /// afterwards.
 class WatchUpdates {
  public:
   /// The references must outlive this object.
-  WatchUpdates(Registry& registry, Background& background, const core::FollowedServices& services,
+  WatchUpdates(Registry& registry, Background& background, RecentParts& recent, const core::FollowedServices& services,
                std::function<void()> ready);
 
   /// For a watcher that knows nothing yet. If a long list was encoded a moment ago, the part may not be the last one.
@@ -73,6 +88,7 @@ class WatchUpdates {
   WatchPartPtr resume(const core::Position& position, std::string_view cursor, bool isolated, std::uint64_t oldest);
 
  private:
+  using WeakPart = std::weak_ptr<const WatchPart>;
   struct Lists {
     core::Update update;
     core::Monotonic at{0};  ///< when the encoding began
@@ -80,20 +96,21 @@ class WatchUpdates {
   };
 
   void drop_old();
-  WatchPartPtr encode(const core::Update& update, std::optional<Synced> synced) const;
+  WatchPartPtr encode(const core::Update& update, std::optional<Synced> synced, WeakPart& known);
   WatchPartPtr long_lists(core::Update update);
 
   Registry& registry_;
   Background& background_;
+  RecentParts& recent_;
   const core::FollowedServices& services_;
   const std::function<void()> ready_;
 
   // Parts that lead to the present state, which has this revision and this clock.
   std::uint64_t revision_ = 0;
   std::uint64_t clock_ = 0;
-  std::array<WatchPartPtr, 2> first_;  ///< by `isolated`
-  std::map<std::tuple<std::uint64_t, bool, Synced>, WatchPartPtr> next_;
-  std::map<std::tuple<std::string, core::FollowedServices, bool>, WatchPartPtr> resumed_;
+  std::array<WeakPart, 2> first_;  ///< by `isolated`
+  std::map<std::tuple<std::uint64_t, bool, Synced>, WeakPart> next_;
+  std::map<std::tuple<std::string, core::FollowedServices, bool>, WeakPart> resumed_;
 
   std::shared_ptr<Lists> long_lists_;  ///< the last ones; null if they are too old
 };

@@ -88,7 +88,7 @@ WatchStream::WatchStream(Watches& all, const std::string& identity, WatchQuery q
       alive_(query.alive) {
   if (!query.cursor.empty()) start_ = std::make_unique<WatchQuery>(std::move(query));
   if (group_->updates) return;
-  group_->updates = std::make_unique<WatchUpdates>(all.registry_, all.background_, group_->services,
+  group_->updates = std::make_unique<WatchUpdates>(all.registry_, all.background_, all.recent_parts_, group_->services,
                                                    [group = group_.get()] { group->schedule.wake(*group); });
 }
 

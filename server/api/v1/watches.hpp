@@ -113,6 +113,7 @@ class Watches {
   Background& background_;
   const WatchSettings& settings_;
   const model::InstanceLimits& limits_;
+  RecentParts recent_parts_;
   WatchSchedule schedule_;
   WatchCounts counts_;
   WatchPlaces stream_places_{counts_.streams};
