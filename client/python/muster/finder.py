@@ -34,7 +34,7 @@ class Finder:
         self._settings, self._caller, self._cache = settings, caller, cache
         self._clock, self._rng = clock, rng
         self._changed = threading.Condition()  # guards the fields below
-        self._poller = Poller(caller, clock, self._changed)
+        self._poller = Poller(caller, clock, self._changed, lambda: self._stopped)
         self._views: Dict[str, View] = {}
         self.watcher = Watcher(settings, caller, clock, rng, self._views, self._poller)
         # When each service is polled next, or NEVER while a poll runs and before the first response of a node.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import logging
 import threading
-from typing import Any, Dict, Mapping, Optional, Set, Tuple
+from typing import Any, Callable, Dict, Mapping, Optional, Set, Tuple
 from urllib.parse import quote
 
 from .caller import ApiResponse, Caller
@@ -23,8 +23,8 @@ LOG = logging.getLogger("muster")
 class Poller:
     """Has no state: it changes the view, and holds the lock of `changed` while it does so."""
 
-    def __init__(self, caller: Caller, clock: Clock, changed: threading.Condition):
-        self._caller, self._clock, self._changed = caller, clock, changed
+    def __init__(self, caller: Caller, clock: Clock, changed: threading.Condition, stopped: Callable[[], bool]):
+        self._caller, self._clock, self._changed, self._stopped = caller, clock, changed, stopped
 
     def poll(self, view: View) -> bool:
         """Asks for the list and updates the view. Returns whether a node responded. If a stream has begun to send the
@@ -138,14 +138,14 @@ class Poller:
         path = f"/v1/events?service={quote(service, safe='')}&limit={EVENTS_LIMIT}"
         newest: Dict[str, Any] = {}
         try:
-            events = events_in(self._caller.ask("GET", path, only=node).document)
+            events = events_in(self._caller.ask("GET", path, only=node, give_up=self._stopped).document)
             newest = latest_causes(events, lost)
             if len(events) < EVENTS_LIMIT or lost <= newest.keys():
                 return newest
             causes: Dict[str, Any] = {}
             after = 0
             for _ in range(EVENT_PAGES_MAX):
-                document = self._caller.ask("GET", f"{path}&after={after}", only=node).document
+                document = self._caller.ask("GET", f"{path}&after={after}", only=node, give_up=self._stopped).document
                 events = events_in(document)
                 causes.update(latest_causes(events, lost))
                 if len(events) < EVENTS_LIMIT:

@@ -159,6 +159,12 @@ class FinderTest(unittest.TestCase):
         self.events = [{"id": name, "cause": "cancelled"} for name in names] + [{"cause": "preservation_began"}] * 700
         self.assertEqual(self.poll(), ([], []))
 
+    def test_a_poll_reads_no_events_after_the_stop(self):
+        self.begin("a")
+        self.lists["all"], self.events = None, [{"id": "a", "cause": "cancelled"}]
+        self.finder.stop()
+        self.assertEqual(self.poll(), (["a"], ["a"]))
+
     def test_a_failed_first_poll_is_repeated_soon(self):
         self.make(ready_timeout_ms=3000, poll_ms=100_000, retry_ms=250)
         self.silent = True
