@@ -24,12 +24,21 @@ bool update_from(FromFiles<Pointer>& out, const FileTexts& files, std::variant<P
   return out.problem.empty();
 }
 
-std::chrono::seconds time_left(const net::TlsContext& tls) {
-  return tls.not_after() - std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+net::TlsContext::Time wall_seconds() {
+  return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
 }
 
-std::string expiry_of(const net::TlsContext& tls) {
-  return v1::rfc3339(std::chrono::milliseconds(tls.not_after().time_since_epoch()).count());
+std::chrono::seconds time_left(const net::TlsContext& tls) {
+  return tls.not_after() - wall_seconds();
+}
+
+std::string date_text(net::TlsContext::Time time) {
+  return v1::rfc3339(std::chrono::milliseconds(time.time_since_epoch()).count());
+}
+
+std::string not_yet_valid(const net::TlsContext& tls) {
+  return "tls.certificate_file has a certificate that is not valid before " + date_text(tls.not_before()) +
+         ". Check the clock, or wait until then";
 }
 
 }  // namespace
@@ -91,13 +100,20 @@ void Credentials::apply_tokens(const FileTexts& files) {
 }
 
 void Credentials::apply_tls(const FileTexts& files) {
-  if (files == state_.tls.files) return;
+  if (files == state_.tls.files && wall_seconds() < retry_tls_at_) return;
+  retry_tls_at_ = net::TlsContext::Time::max();
   auto made = tls_context_of(files);
-  if (const auto* tls = std::get_if<net::TlsContextPtr>(&made); tls && time_left(**tls).count() < 0)
-    made = "tls.certificate_file has a certificate that expired at " + expiry_of(**tls);
+  const auto* tls = std::get_if<net::TlsContextPtr>(&made);
+  if (tls && time_left(**tls).count() < 0) {
+    made = "tls.certificate_file has a certificate that expired at " + date_text((*tls)->not_after());
+  } else if (tls && wall_seconds() < (*tls)->not_before()) {
+    retry_tls_at_ = (*tls)->not_before();
+    made = not_yet_valid(**tls);
+  }
   if (!update_from(state_.tls, files, std::move(made))) return;
   changed_();
-  log_->info("read tls.certificate_file {} expires={}", tls_files_.certificate_file, expiry_of(*state_.tls.value));
+  log_->info("read tls.certificate_file {} expires={}", tls_files_.certificate_file,
+             date_text(state_.tls.value->not_after()));
 }
 
 std::vector<std::string> Credentials::State::warnings() const {
@@ -105,15 +121,15 @@ std::vector<std::string> Credentials::State::warnings() const {
   if (!tokens.problem.empty())
     out.push_back(tokens.problem +
                   ". Until the file is corrected, the earlier tokens stay valid, including those that you removed");
-  if (!tls.problem.empty())
-    out.push_back(tls.problem + ". Until the files are corrected, the earlier ones stay in use");
+  if (!tls.problem.empty()) out.push_back(tls.problem + ". Meanwhile, the earlier files stay in use");
   if (tokens.value && tokens.value->size() == 0)
     out.push_back("access.tokens_file has no tokens. Add one with `musterd token new`");
+  if (tls.value && wall_seconds() < tls.value->not_before()) out.push_back(not_yet_valid(*tls.value));
   // Tools renew a certificate after two thirds of its time. So a warning in the last fifth means that they failed.
   if (tls.value &&
       time_left(*tls.value) < std::min(expiry_notice_max, (tls.value->not_after() - tls.value->not_before()) / 5))
     out.push_back(std::string("the certificate ") + (time_left(*tls.value).count() < 0 ? "expired" : "expires") +
-                  " at " + expiry_of(*tls.value) + ". Replace tls.certificate_file");
+                  " at " + date_text(tls.value->not_after()) + ". Replace tls.certificate_file");
   return out;
 }
 

@@ -59,6 +59,7 @@ class Credentials {
   const std::string tokens_file_;
   const config::Tls tls_files_;
   State state_;
+  net::TlsContext::Time retry_tls_at_ = net::TlsContext::Time::max();  ///< when a new certificate becomes valid
   std::function<void()> changed_;
   Found last_found_;
   std::vector<std::string> logged_;  ///< the last warnings

@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 
+#include <algorithm>
 #include <ctime>
 #include <new>
 #include <vector>
@@ -68,6 +69,15 @@ TlsContext::Time time_of(const ASN1_TIME* time) {
   return TlsContext::Time(std::chrono::seconds(::timegm(&parts)));
 }
 
+/// OpenSSL checks no certificate when a client resumes. So an expired one must cause a full handshake.
+SSL_TICKET_RETURN check_ticket(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t, SSL_TICKET_STATUS status,
+                               void*) {
+  if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW) return SSL_TICKET_RETURN_IGNORE_RENEW;
+  const X509* const client = SSL_SESSION_get0_peer(session);
+  if (client && X509_cmp_current_time(X509_get0_notAfter(client)) <= 0) return SSL_TICKET_RETURN_IGNORE_RENEW;
+  return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
+}
+
 }  // namespace
 
 TlsContext::TlsContext(SSL_CTX* context, int version_min) : context_(context, SSL_CTX_free) {
@@ -87,6 +97,7 @@ TlsContext::TlsContext(SSL_CTX* context, int version_min) : context_(context, SS
   // Clients resume with tickets, which cost no memory here. Early data stays off, since it can be replayed.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 1);
+  SSL_CTX_set_session_ticket_cb(context, nullptr, check_ticket, nullptr);
   constexpr unsigned char name[] = "muster";
   SSL_CTX_set_session_id_context(context, name, sizeof name);
 }
@@ -96,20 +107,16 @@ std::variant<TlsContextPtr, std::string> TlsContext::for_server(const Files& fil
   std::string problem = use_files(context.native(), files);
   ERR_clear_error();
   if (!problem.empty()) return problem;
+  for (const Certificate& certificate : read_certificates(files.certificates)) {
+    context.not_before_ = std::max(context.not_before_, time_of(X509_get0_notBefore(certificate.get())));
+    context.not_after_ = std::min(context.not_after_, time_of(X509_get0_notAfter(certificate.get())));
+  }
   return std::make_shared<const TlsContext>(std::move(context));
 }
 
 const TlsContext& TlsContext::for_peers() {
   static const TlsContext context(SSL_CTX_new(TLS_client_method()), TLS1_3_VERSION);
   return context;
-}
-
-TlsContext::Time TlsContext::not_before() const {
-  return time_of(X509_get0_notBefore(SSL_CTX_get0_certificate(native())));
-}
-
-TlsContext::Time TlsContext::not_after() const {
-  return time_of(X509_get0_notAfter(SSL_CTX_get0_certificate(native())));
 }
 
 std::string take_tls_error() {

@@ -34,15 +34,17 @@ class TlsContext {
   static const TlsContext& for_peers();
 
   SSL_CTX* native() const { return context_.get(); }
-  /// When the certificate of the server is valid.
-  Time not_before() const;
-  Time not_after() const;
+  /// When the certificate of the server and all intermediate ones are valid.
+  Time not_before() const { return not_before_; }
+  Time not_after() const { return not_after_; }
 
  private:
   /// Owns `context`.
   TlsContext(SSL_CTX* context, int version_min);
 
   std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> context_;
+  Time not_before_ = Time::min();
+  Time not_after_ = Time::max();
 };
 
 /// Returns the first reason in this thread's queue of OpenSSL errors, and clears the queue. Empty if there is none.

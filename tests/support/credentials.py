@@ -7,6 +7,7 @@ import subprocess
 from pathlib import Path
 
 LOOPBACK = "DNS:localhost,IP:127.0.0.1,IP:::1"
+FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 ALL_ROLES = ("read", "register:*", "operate")
 
 
@@ -24,10 +25,10 @@ class Authority:
         self.folder.mkdir(parents=True, exist_ok=True)
         self.file, self.key = self._make(name, 90, "-addext", "keyUsage=critical,keyCertSign")
 
-    def issue(self, name, names=LOOPBACK, days=90):
+    def issue(self, name, names=LOOPBACK, days=90, begins_in_s=0):
         """Returns the paths of a new certificate and of its key. `name` is its common name."""
         return self._make(name, days, "-CA", self.file, "-CAkey", self.key, "-addext", f"subjectAltName={names}",
-                          "-addext", "basicConstraints=critical,CA:FALSE")
+                          "-addext", "basicConstraints=critical,CA:FALSE", begins_in_s=begins_in_s)
 
     def context(self, certificate=None):
         """For a client that trusts this authority. `certificate` is a result of issue()."""
@@ -36,11 +37,12 @@ class Authority:
             context.load_cert_chain(*certificate)
         return context
 
-    def _make(self, name, days, *options):
+    def _make(self, name, days, *options, begins_in_s=0):
+        clock = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{begins_in_s:+}"} if begins_in_s else {}
         certificate, key = str(self.folder / f"{name}.pem"), str(self.folder / f"{name}.key")
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                         "-subj", f"/CN={name}", "-days", str(days), "-out", certificate, "-keyout", key, *options],
-                       check=True, capture_output=True)
+                       check=True, capture_output=True, env={**os.environ, **clock})
         return certificate, key
 
 
