@@ -14,6 +14,8 @@ namespace muster::app {
 namespace {
 
 constexpr std::chrono::milliseconds audit_period{100};
+/// A write that takes longer counts as failed until it ends.
+constexpr std::chrono::seconds audit_write_max{5};
 
 /// Removes from `text` what was written. Returns errno, or 0 if all was written.
 int append_to_file(const std::string& path, std::string& text) {
@@ -98,11 +100,17 @@ void Audit::write_later() {
   timer_.async_wait([this](const boost::system::error_code& error) {
     if (error) return;
     if (writing_.empty()) take_waiting();
+    write_deadline_ = Clock::monotonic() + audit_write_max;
     if (!writer_.run([this] { error_ = append_to_file(path_, writing_); }, [this] { on_written(); })) on_written();
   });
 }
 
+bool Audit::fails() const {
+  return fails_ || Clock::monotonic() > write_deadline_;
+}
+
 void Audit::on_written() {
+  write_deadline_ = core::Monotonic::max();
   if (error_ != 0 && !fails_)
     log_->error(
         "audit.file {} cannot be written: {}. Lines wait in memory, up to 16 MiB; check the disk and the rights", path_,

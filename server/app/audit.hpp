@@ -38,7 +38,8 @@ class Audit {
   void drop_line();
 
   std::uint64_t dropped() const { return dropped_; }
-  bool fails() const { return fails_; }
+  /// Whether the last write has failed, or the current one hangs.
+  bool fails() const;
 
  private:
   void add(const std::string& line);
@@ -58,6 +59,7 @@ class Audit {
   std::uint64_t reported_ = 0;  ///< the part of `dropped_` that has its line
   bool busy_ = false;           ///< the timer or a job runs
   bool fails_ = false;
+  core::Monotonic write_deadline_ = core::Monotonic::max();  ///< of the job that runs
   boost::asio::steady_timer timer_;
   Background writer_;
 };

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <random>
 #include <utility>
 
@@ -322,6 +323,8 @@ void Server::on_reload() {
 /// Returns whether the secret in the file has changed. Without a warning, an operator could believe that a stolen
 /// secret no longer works.
 bool Server::report_new_secret(const config::Cluster& cluster) {
+  std::error_code ignored;
+  if (std::filesystem::is_other(cluster.secret_file, ignored)) return false;  // reading a pipe would block the loop
   try {
     if (cluster.secret_file.empty() || read_secret(cluster) == inputs_.secret) return false;
   } catch (const StartRefused& problem) {

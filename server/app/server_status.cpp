@@ -47,7 +47,8 @@ std::string Server::node_document_now() const {
   facts.port = net_.port();
   facts.warnings = exposure_warnings(configuration_.settings, inputs_.listen.loopback);
   for (std::string& warning : credentials_.state().warnings()) facts.warnings.push_back(std::move(warning));
-  if (audit_ && audit_->fails()) facts.warnings.emplace_back("audit.file cannot be written; the log says why");
+  if (audit_ && audit_->fails())
+    facts.warnings.emplace_back("audit.file cannot be written; check the log and the disk");
   return node_document(facts, configuration_);
 }
 

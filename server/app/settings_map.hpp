@@ -17,7 +17,7 @@ api::FilterSettings filter_settings(const config::Settings& settings);
 api::eureka::Settings eureka_settings(const config::Settings& settings);
 api::v1::Settings v1_settings(const config::Settings& settings);
 /// Combines the results of the three functions above.
-api::AccessSettings access_settings(const config::Settings& settings);
 api::Apis::Settings api_settings(const config::Settings& settings);
+api::AccessSettings access_settings(const config::Settings& settings);
 
 }  // namespace muster::app

@@ -2,6 +2,7 @@
 """Goal: strangers, thieves and floods cannot harm a node with tokens, and the audit log shows what happened.
 Method: attacks on a real daemon. tests/unit/api/common/access_test.cpp tries each route with each role."""
 import contextlib
+import os
 import subprocess
 import threading
 import time
@@ -60,7 +61,7 @@ class Attacks(SecuredTest):
         self.credentials.token("pay", "register:pay*")
         self.start().put(INSTANCE)
         eureka = {"app": "SHOP", "instanceId": "a", "hostName": "h", "ipAddr": "10.0.0.1", "dataCenterInfo": {"name": "MyOwn"}}
-        for vip in ("orders", "shop, ORDERS ", "pay.example.org", ",".join("abcdefghijklmnopq")):
+        for vip in ("orders", "shop, ORDERS ", "pay.example.org", ",".join("abcdefghijklmnopq"), "orders\u00a0", "toString", "__proto__"):
             self.expect(403, "PUT", "/v1/services/shop/instances/a", {"secure_vip_address": vip}, token=shop)
             self.expect(403, "POST", "/eureka/apps/SHOP", {"instance": {**eureka, "vipAddress": vip}}, token=shop)
         self.expect(204, "POST", "/eureka/apps/SHOP", {"instance": {**eureka, "vipAddress": "shop.example.org"}}, token=shop)
@@ -135,6 +136,13 @@ class Attacks(SecuredTest):
 
 
 class Operation(SecuredTest):
+    def test_only_a_stream_gets_200_for_a_rate_limit(self):
+        browser = {"Accept": "text/event-stream", "User-Agent": "Mozilla/5.0"}
+        with self.start("[rate_limits]\nwrites_per_second = 1\nreads_per_second = 1\n").connect() as client:
+            eventually(SOON_S, lambda: self.assertEqual(client.exchange("PUT", INSTANCE, browser).status, 429))
+            # Below the limit, the wrong parameter gets a 400.
+            eventually(SOON_S, lambda: self.assertIn("retry: 1000", client.exchange("GET", "/v1/watch?alive_ms=0", browser).text))
+
     def test_new_tokens_work_without_a_restart(self):
         self.start()
         first, line = run_musterd("token", "new", "one", "--role", "register:ord*").stdout.splitlines()
@@ -216,6 +224,13 @@ class Audit(SecuredTest):
         self.audit_file.unlink()
         self.audited(action="cancel")
         self.assertEqual(len(self.audit()), 1)
+
+    def test_a_write_that_hangs_is_reported(self):
+        os.mkfifo(self.audit_file)
+        self.start()
+        eventually(SOON_S, lambda: self.assertEqual(self.metric('muster_file_error{file="audit"}'), 1))
+        self.addCleanup(os.close, os.open(self.audit_file, os.O_RDONLY | os.O_NONBLOCK))
+        eventually(SOON_S, lambda: self.assertEqual(self.metric('muster_file_error{file="audit"}'), 0))
 
     def test_lines_above_the_limit_are_counted(self):
         self.audit_file.symlink_to("/dev/full")
