@@ -9,7 +9,8 @@ namespace muster::net {
 /// What one listener accepts from clients. The defaults are the ones in `config/musterd.toml`.
 struct Limits {
   /// How many connections may be open. Beyond this, the server closes inactive ones to accept new ones: see
-  /// fair_share.hpp. If all are busy, a new connection gets a 503. Must be below the process's limit of open files.
+  /// fair_share.hpp. If all are busy, a new connection gets a 503; with TLS it is only closed. Must be below the
+  /// process's limit of open files.
   std::size_t connections = 30'000;
   /// How many refused connections may stay open until their clients have read the 503. Further ones are closed without
   /// a response.

@@ -57,6 +57,7 @@ void Session::serve_next() {
 }
 
 bool Session::wait(api::LongRequest& request) {
+  if (phase_ != Phase::closed && readable_) ended_ |= has_close_notify();  // it may have arrived with the request
   if (phase_ == Phase::closed || ended_) {
     const SessionPtr self = take_back();
     if (phase_ != Phase::closed) abandon();

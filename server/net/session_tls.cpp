@@ -51,11 +51,12 @@ bool Session::has_close_notify() {
   return connection().secure && static_cast<TlsStream&>(*stream_).at_end();
 }
 
-/// A redirect would hide from the client that it sends its token unencrypted.
+/// A redirect would hide from the client that it sends its token unencrypted. After a 400, it would give up its
+/// registration for good.
 void Session::refuse_plain() {
   server_->report_tls("refused plain HTTP from " + caller().address + "; its URL must begin with https://");
   failed_ = true;
-  send(server_->refuse(400, "this port uses TLS: begin the URL with https://", "/"), false);
+  send(server_->refuse(403, "this port uses TLS: begin the URL with https://", "/"), false);
 }
 
 }  // namespace muster::net

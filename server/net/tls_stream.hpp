@@ -23,7 +23,7 @@ class TlsStream final : public ByteStream {
   TlsStream& operator=(const TlsStream&) = delete;
 
   /// Call it until it is done, before read() and write(). After `failed`, `reason` says why. It is empty if the
-  /// connection has just ended.
+  /// other side closed the connection.
   Progress handshake(std::string& reason);
   /// The DNS names, URIs and common name in the verified certificate of the client. None if it sent no certificate.
   std::optional<std::vector<std::string>> client_names() const;

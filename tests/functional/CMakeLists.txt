@@ -57,6 +57,6 @@ execute_process(
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/thin_clients/languages.py)
 foreach(language ${languages})
   muster_functional_test(thin_clients_${language} SCRIPT thin_clients/run.py ARGUMENTS ${language})
-  # Each runs four scenarios at once. More than two languages at a time overload a machine with two cores.
+  # Each runs four scenarios at once, so run at most one language per core. tests/run allows three jobs per core.
   set_tests_properties(functional.thin_clients_${language} PROPERTIES PROCESSORS 3)
 endforeach()

@@ -3,12 +3,14 @@
 Method: real daemons, and attackers who downgrade, record, replay and relay."""
 import asyncio
 import contextlib
+import os
 import shutil
 import signal
 import socket
 import ssl
 import subprocess
 import threading
+from pathlib import Path
 
 import cluster
 import musterd
@@ -16,6 +18,7 @@ from musterd import eventually
 from secured import INSTANCE, SOON_S, SecuredTest
 from credentials import Authority, replace  # secured has set the path
 
+DAY_S = 86_400
 SECRET = '[cluster]\nsecret = "the secret of this cluster"\n'
 UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
 WELCOME_FRAME = b"\x82\x91\0\0\0\0" b"\x0d\0\0\0" b"\xa1\x63say\x67welcome"  # skips the hello and the proof
@@ -51,7 +54,7 @@ def relay(port, recorded=None, as_server=None, as_client=None):
 class Clients(SecuredTest):
     def test_no_downgrade(self):
         node = self.start()
-        self.assertIn("https://", self.expect(400, "PUT", INSTANCE, tls=None).text)
+        self.assertIn("https://", self.expect(403, "PUT", INSTANCE, tls=None).text)
         self.expect(404, "GET", INSTANCE)
         for options, accepted in (("-tls1_3", True), ("-tls1_2", True), ("-tls1_1 -cipher ALL:@SECLEVEL=0", False),
                                   ("-tls1_2 -cipher ALL:eNULL:!AESGCM:!CHACHA20:@SECLEVEL=0", False), ("-tls1_3 -groups ffdhe8192", False)):
@@ -84,6 +87,13 @@ class Clients(SecuredTest):
             self.read_until(watcher, b"synced")
             watcher.socket.unwrap()
             self.assertEqual(self.metric('muster_watchers{form="stream"}'), 0)
+
+    def test_a_watcher_that_ends_tls_in_the_packet_of_its_request_is_closed(self):
+        with self.start().connect() as watcher:
+            watcher.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+            watcher.send("GET", "/v1/services/orders?wait_ms=60000")
+            watcher.socket.unwrap()
+            self.assertEqual(self.metric('muster_watchers{form="poll"}'), 0)
 
     def test_a_watcher_that_reads_nothing_is_closed(self):
         node = self.start("[http]\nstream_timeout_ms = 1000\n")
@@ -158,6 +168,35 @@ class Clients(SecuredTest):
         self.addCleanup(restarted.__exit__, None)
         restarted.start(wait_ready=False).wait_for_log("error the certificate expired at")
 
+    def test_a_chain_with_an_expired_certificate_does_not_replace_a_valid_one(self):
+        self.start()
+        expired, _ = self.credentials.authority.issue("intermediate", days=1, begins_in_s=-2 * DAY_S)
+        replace(self.credentials.certificate, Path(self.credentials.certificate).read_text() + Path(expired).read_text())
+        self.node.wait_for_log("error tls.certificate_file has a certificate that expired")
+
+    def test_a_new_certificate_is_used_only_once_it_is_valid(self):
+        self.start()
+        self.credentials.authority.issue("node", begins_in_s=10)
+        self.node.wait_for_log("error tls.certificate_file has a certificate that is not valid before")
+        self.expect(200, "GET", "/readyz")
+        self.node.wait_for_log("info read tls.certificate_file")
+        eventually(SOON_S, lambda: self.assertEqual(self.node.get("/v1/node").json()["warnings"], []))
+
+    def test_a_session_cannot_be_resumed_after_its_client_certificate_has_expired(self):
+        authority = self.credentials.authority
+        self.start(f'[tls]\nclient_ca_file = "{authority.file}"\n')
+        context = authority.context(authority.issue("shop", days=1, begins_in_s=10 - DAY_S))
+        with self.node.connect(tls=context) as first:
+            first.exchange("GET", "/healthz")
+            session = first.socket.session
+
+        def resumes():
+            with context.wrap_socket(socket.create_connection(("127.0.0.1", self.node.port)), server_hostname="localhost",
+                                     session=session) as connection:
+                return connection.session_reused
+        self.assertTrue(resumes())
+        eventually(SOON_S, lambda: self.assertFalse(resumes()))
+
     def test_client_certificates(self):
         authority = self.credentials.authority
         self.credentials.lines["shop"] = "shop cert:spiffe://example.org/shop register:orders"
@@ -220,6 +259,13 @@ class Peers(SecuredTest):
         node.wait_for_log("the next start will fail: cluster.secret_file .* cannot be read")
         self.assertNotIn("secret of this cluster", str(node.lines))
 
+    def test_a_reload_does_not_wait_for_a_secret_in_a_named_pipe(self):
+        file = self.folder / "secret"
+        os.mkfifo(file)
+        threading.Thread(target=file.write_text, args=("the secret of this cluster\n",), daemon=True).start()
+        self.start(f'[cluster]\nsecret_file = "{file}"\n').signal(signal.SIGHUP)
+        self.node.wait_for_log("reloaded changed=0 needs_restart=0")
+
     def test_somebody_who_ends_tls_between_two_nodes_gets_no_link(self):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.credentials.certificate, self.credentials.key)
@@ -253,7 +299,7 @@ class Peers(SecuredTest):
                     self.node.write_config(SECRET)
                     self.node.signal(signal.SIGHUP)
                     self.assertTrue(plain.at_end())
-                self.expect(400, "GET", INSTANCE, tls=None)
+                self.expect(403, "GET", INSTANCE, tls=None)
             nodes[0].delete(INSTANCE)
             eventually(SOON_S, lambda: self.assertEqual([node.ids("orders") for node in nodes], [[]] * 3))
 

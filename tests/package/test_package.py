@@ -246,7 +246,7 @@ class WithSystemd(Installed):
     def test_clients_need_tls_and_a_token_and_no_log_shows_a_secret(self):
         self.system.await_ready()
         self.assert_registered()
-        self.assertEqual(self.system.request("GET", "/v1/services", plain=True)[0], 400)
+        self.assertEqual(self.system.request("GET", "/v1/services", plain=True)[0], 403)
         self.assertEqual(self.system.request("GET", "/v1/services", token="wrong")[0], 401)
         eventually(STOP_SECONDS, lambda: self.assertIn("unknown_token", self.system.read(AUDIT)))
         for path in (ADMIN_TOKEN, SECRET):

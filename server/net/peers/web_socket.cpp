@@ -133,7 +133,7 @@ void Socket::request_upgrade(const tcp::endpoint& to) {
                             const unsigned status = self->response_.result_int();
                             self->fail("it responds " + std::to_string(status) + " " +
                                            std::string(api::reason_phrase(status)) + " and accepts no link" +
-                                           (status == 400 ? "; if it uses TLS, this node needs a certificate too" : ""),
+                                           (status == 403 ? "; if it uses TLS, this node needs a certificate too" : ""),
                                        /*reported=*/true);
                           });
 }

@@ -1,6 +1,7 @@
 """Tokens and TLS."""
 import json
 import os
+import signal
 import time
 from pathlib import Path
 
@@ -164,6 +165,16 @@ class SecureNodes(AccessScenario):
         agent.ask("cancel", service="orders", instance="a")
         self.soon_equal(lambda: agent.ids("orders"), [])
         self.assertNotIn(self.token, json.dumps([files, agent.log, agent.ask("stats")]))
+
+    def test_a_node_that_requires_tls_ends_no_registration(self):
+        """The client has a URL with http. It logs the reason, and registers once the operator allows plain HTTP."""
+        node = self.secure_daemon()
+        agent = self.agent(node, token=self.token, ready_timeout_ms=100)
+        self.register(agent)
+        self.soon(lambda: self.assertIn("https://", str(self.denials(agent))))
+        node.write_config("[tls]\nallow_plain = true\n")
+        node.signal(signal.SIGHUP)
+        self.some_renewals(agent)
 
     def test_a_wrong_authority(self):
         """Neither another authority nor those of the system make the client trust the node."""
