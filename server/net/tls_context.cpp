@@ -37,8 +37,7 @@ std::vector<Certificate> read_certificates(std::string_view text) {
 }
 
 /// Returns what is wrong, or an empty text.
-std::string use_files(SSL_CTX* context, const TlsContext::Files& files) {
-  const auto chain = read_certificates(files.certificates);
+std::string use_files(SSL_CTX* context, const std::vector<Certificate>& chain, const TlsContext::Files& files) {
   if (chain.empty()) return "tls.certificate_file must have complete certificates in PEM format";
   bool usable = SSL_CTX_use_certificate(context, chain.front().get()) == 1;
   for (std::size_t i = 1; usable && i < chain.size(); ++i)
@@ -104,10 +103,11 @@ TlsContext::TlsContext(SSL_CTX* context, int version_min) : context_(context, SS
 
 std::variant<TlsContextPtr, std::string> TlsContext::for_server(const Files& files) {
   TlsContext context(SSL_CTX_new(TLS_server_method()), TLS1_2_VERSION);
-  std::string problem = use_files(context.native(), files);
+  const auto chain = read_certificates(files.certificates);
+  std::string problem = use_files(context.native(), chain, files);
   ERR_clear_error();
   if (!problem.empty()) return problem;
-  for (const Certificate& certificate : read_certificates(files.certificates)) {
+  for (const Certificate& certificate : chain) {
     context.not_before_ = std::max(context.not_before_, time_of(X509_get0_notBefore(certificate.get())));
     context.not_after_ = std::min(context.not_after_, time_of(X509_get0_notAfter(certificate.get())));
   }
