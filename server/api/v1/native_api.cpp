@@ -128,9 +128,8 @@ void NativeApi::Impl::handle(const Request& request, Responder& responder) {
     return responder.respond(allowed.empty() ? no_route(request, segments)
                                              : only_allowed(request, allowed, hint_for(segments)));
   auto problem = access_.admit(exchange.request, route->role, traffic_of(*route), core::Api::native);
-  if (problem && std::holds_alternative<decltype(&Watches::open)>(route->handler) &&
-      problem->limit.starts_with("rate_limits."))
-    return ask_to_return(exchange, *problem);
+  const bool is_stream = std::holds_alternative<decltype(&Watches::open)>(route->handler);
+  if (is_stream && problem && problem->limit.starts_with("rate_limits.")) return ask_to_return(exchange, *problem);
   if (!problem) problem = read_key(route->path, segments, settings_.instance, exchange.key);
   if (!problem) problem = access_.check_service(exchange.request, route->role, exchange.key.service);
   if (problem) return responder.respond(problem_response(*problem));

@@ -172,7 +172,7 @@ void WatchStream::on_writable() {
 }
 
 void WatchStream::on_client_gone() {
-  all_.streams_.erase(position_);
+  all_.streams_.erase(in_streams_);
 }
 
 /// Sends the last cursor, and ends the stream. The clients wait for different times, so that they do not all connect to
@@ -185,7 +185,7 @@ void WatchStream::on_drain() {
       std::make_shared<const std::string>("retry: " + std::to_string(milliseconds(all_.random_)) + "\n\n");
   std::ignore = stream_->write({text, *text});  // A client that reads slowly does without it.
   stream_->finish();
-  all_.streams_.erase(position_);
+  all_.streams_.erase(in_streams_);
 }
 
 Watches::Watches(Registry& registry, Background& background, const WatchSettings& settings,
@@ -213,7 +213,7 @@ void Watches::open(const ExchangePtr& exchange) {
   const std::string& identity = exchange->request.caller->identity;
   if (const auto problem = check_limits(identity)) return ask_to_return(*exchange, *problem);
   WatchStream& stream = streams_.emplace_back(*this, identity, std::move(query));
-  stream.position_ = std::prev(streams_.end());
+  stream.in_streams_ = std::prev(streams_.end());
   if (!stream.open(*exchange->responder)) return streams_.pop_back();
   schedule_.wake(stream);
 }

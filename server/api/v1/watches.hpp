@@ -73,7 +73,7 @@ class WatchStream final : public Waiter, public LongRequest {
 
   Watches& all_;
   const WatchPlaces::Place place_;
-  std::list<WatchStream>::iterator position_;
+  std::list<WatchStream>::iterator in_streams_;
   ResponseStream* stream_ = nullptr;
   /// What a client that continues has asked for. Null once it has got an update.
   std::unique_ptr<WatchQuery> start_;
