@@ -89,6 +89,19 @@ TEST_CASE("a client with a filter wakes only for the instances that pass it") {
   CHECK(json_of(client.answer())["instances"].size() == 2);
 }
 
+TEST_CASE("each filter has its own ETag, even if there are more filters than the cache holds") {
+  Fixture fixture;
+  register_instance(fixture, "a", "a");
+  const auto tag_of_zone = [&](const std::string& zone) {
+    return tag_of(fixture.get("/v1/services/orders?wait_ms=0&zone=" + zone));
+  };
+  const std::string first = tag_of_zone("a");
+  for (int zone = 0; zone < 300; ++zone) {
+    REQUIRE(tag_of_zone(std::to_string(zone)) != first);
+    REQUIRE(tag_of_zone("a") == first);
+  }
+}
+
 TEST_CASE("a client that hangs up, and a node that stops, end the wait at once") {
   Fixture fixture;
   Watcher impatient(fixture, long_poll);
