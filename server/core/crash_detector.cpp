@@ -59,7 +59,8 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   if (port.followed) keys.insert(slot.key());
 }
 
-/// A check may wait for half a minute. After a renewal it has no purpose, and would hide the next crash.
+/// Drops the check of this instance if it is waiting for its next probe. An instance has only one check at a time, so
+/// the old one would hide a new crash for up to 30 seconds.
 void CrashDetector::end_waiting(const Slot& slot) {
   const auto place = checks_.find(slot.port.check);
   if (place != checks_.end() && place->second.step == Step::waiting) drop(place);
@@ -355,7 +356,7 @@ void CrashDetector::pass_time() {
 }
 
 /// Instances may be late or unreachable for a day. If they are many, their checks end, so that new crashes are found.
-/// Such an instance is UP again only when it renews or registers.
+/// Without its check, an unreachable instance stays DOWN until it renews or registers again.
 void CrashDetector::make_room() {
   for (auto place = checks_.begin(); place != checks_.end() && checks_.size() > checks_max / 2;)
     if (const auto oldest = place++; oldest->second.step == Step::waiting) drop(oldest);

@@ -45,7 +45,7 @@ class CrashDetector {
   /// Call it before `leases` renews the lease, when the client has renewed at this node. `registered` is true if it has
   /// registered again. This runs at every heartbeat.
   void renewed(Slot& slot, const Caller* caller, bool registered);
-  /// Call it if `leases` has then made this node the home, for example because the earlier home has stopped.
+  /// Call it after a renewal has made this node the home node, for example because the previous one has stopped.
   void became_home(Slot& slot, const Caller* caller);
   /// Call it when an instance is unreachable. If it renews nevertheless, its port is tried once more. If that fails, it
   /// is not accused again.

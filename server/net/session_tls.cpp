@@ -51,8 +51,8 @@ bool Session::has_close_notify() {
   return connection().secure && static_cast<TlsStream&>(*stream_).at_end();
 }
 
-/// A redirect would hide from the client that it sends its token unencrypted. After a 400, it would give up its
-/// registration for good.
+/// Responds with 403. After a 400, a client would stop trying to register. After a redirect, it would not notice that
+/// it sends its token unencrypted.
 void Session::refuse_plain() {
   server_->report_tls("refused plain HTTP from " + caller().address + "; its URL must begin with https://");
   failed_ = true;

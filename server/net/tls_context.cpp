@@ -68,7 +68,8 @@ TlsContext::Time time_of(const ASN1_TIME* time) {
   return TlsContext::Time(std::chrono::seconds(::timegm(&parts)));
 }
 
-/// OpenSSL checks no certificate when a client resumes. So an expired one must cause a full handshake.
+/// Ignores a session ticket if its client certificate has expired, which forces a full handshake. OpenSSL does not
+/// check the certificate when it resumes a session.
 SSL_TICKET_RETURN check_ticket(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t, SSL_TICKET_STATUS status,
                                void*) {
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW) return SSL_TICKET_RETURN_IGNORE_RENEW;

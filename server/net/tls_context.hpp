@@ -34,7 +34,7 @@ class TlsContext {
   static const TlsContext& for_peers();
 
   SSL_CTX* native() const { return context_.get(); }
-  /// When the certificate of the server and all intermediate ones are valid.
+  /// The start and end of the period in which the server's whole certificate chain is valid.
   Time not_before() const { return not_before_; }
   Time not_after() const { return not_after_; }
 

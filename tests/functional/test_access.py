@@ -140,7 +140,7 @@ class Operation(SecuredTest):
         browser = {"Accept": "text/event-stream", "User-Agent": "Mozilla/5.0"}
         with self.start("[rate_limits]\nwrites_per_second = 1\nreads_per_second = 1\n").connect() as client:
             eventually(SOON_S, lambda: self.assertEqual(client.exchange("PUT", INSTANCE, browser).status, 429))
-            # Below the limit, the wrong parameter gets a 400.
+            # alive_ms=0 is invalid, so requests below the rate limit get a 400 and open no stream.
             eventually(SOON_S, lambda: self.assertIn("retry: 1000", client.exchange("GET", "/v1/watch?alive_ms=0", browser).text))
 
     def test_new_tokens_work_without_a_restart(self):

@@ -12,7 +12,7 @@ namespace muster::api::v1 {
 namespace {
 
 constexpr std::string_view json_type = "application/json";
-/// For how many filters the tags are kept. Clients choose the filters.
+/// The cache of ETags is cleared above this size, because clients can send any number of filters.
 constexpr std::size_t tags_max = 256;
 
 /// Refuses all parameters. For resources that have none. Returns true if there was one. Then the error has been sent.

@@ -31,7 +31,7 @@ class WatchPlaces {
     Counts::iterator count_;
   };
 
-  /// Keeps the number of all clients in `total`, which must outlive this object.
+  /// Each Place adds 1 to `total` while it exists. `total` must outlive this object.
   explicit WatchPlaces(std::size_t& total) : total_(total) {}
 
   std::size_t used_by(const std::string& identity) const {
