@@ -6,7 +6,7 @@ import sys
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 CPP = (".hpp", ".cpp")
 SKIPPED_FOLDERS = {".git", "build", "node_modules", "__pycache__", ".cache"}
-# Recorded or generated data. The lints for text and words skip it.
+# Recorded or generated data. The lint for text skips it.
 DATA = ("tests/interop/transcripts/", "tests/unit/proto/golden/")
 WRITTEN = (*CPP, ".py", ".md", ".txt")
 

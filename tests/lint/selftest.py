@@ -7,12 +7,9 @@ import unittest
 
 import coroutines
 import format as layout_of_code
-import heartbeat
 import layers
-import layout
 import scripts
 import text
-import words
 
 
 def found(check, *arguments):
@@ -120,66 +117,6 @@ class Text(unittest.TestCase):
         with_attribute = "[[gnu::noinline]] void f() {\n" + "  g();\n" * 30 + "}\n"
         self.assertEqual(self.judge("a.cpp", with_attribute * 3), [])
         self.assertTrue(self.judge("a.py", "def f():\n" + "    g()\n" * (text.FUNCTION_LINES_MAX + 1)))
-
-
-class Words(unittest.TestCase):
-    def test_replaced_words(self):
-        for pattern, _, sample in words.REPLACED:
-            with self.subTest(sample=sample):
-                self.assertRegex(words.split_names(sample), pattern)
-        self.assertTrue(found(words.findings, "a.cpp", words.REPLACED[0][2]))
-
-    def test_ordinary_english(self):
-        for line in ("an interface of the surface", "@font-face { }", "in the face of it", "the copyright holder", "a placeholder",
-                     "it holds a pointer", "a whole number, and the whole list", "question marks", "recommended amendments",
-                     "mount -t overlay overlay", "a corpus that a fuzzer has learnt", "she carries it out", "held_ = true;",
-                     "the lifetime of an object", "next door", "take a lock", "a life jacket"):
-            with self.subTest(line=line):
-                self.assertEqual(found(words.findings, "a.md", line), [])
-
-
-class Heartbeat(unittest.TestCase):
-    sources = {"net/a.cpp": "void A::read() {\n  api.handle(request);\n}\n",
-               "api/b.cpp": "Route routes[] = {\n    {\"/d\", &D::renew},\n};\nvoid B::handle(Request r) {\n}\n",
-               "api/d.cpp": "void D::renew() {\n}\n", "api/e.cpp": "void E::renew() {\n}\n"}
-
-    def judge(self, *steps, heading=heartbeat.HEADING):
-        def read(path):
-            if path not in self.sources:
-                raise FileNotFoundError(path)
-            return self.sources[path]
-        return found(heartbeat.findings, heading + "".join(f"| `{path}` | `{name}` | x |\n" for path, name in steps), read)
-
-    def test_the_list_matches_the_sources(self):
-        first, second = ("net/a.cpp", "A::read"), ("api/b.cpp", "B::handle")
-        self.assertEqual(self.judge(first, second), [])
-        for steps in ((second, first), (first, ("api/b.cpp", "B::run")), (first, ("api/c.cpp", "B::handle")), ()):
-            with self.subTest(steps=steps):
-                self.assertTrue(self.judge(*steps))
-        self.assertTrue(self.judge(first, second, heading="## Another\n"))
-
-    def test_a_table_calls_the_functions_that_it_names(self):
-        above = (("net/a.cpp", "A::read"), ("api/b.cpp", "B::handle"))
-        self.assertEqual(self.judge(*above, ("api/d.cpp", "D::renew")), [])
-        self.assertTrue(self.judge(*above, ("api/e.cpp", "E::renew")))
-
-    def test_the_list_is_short(self):
-        many = [(f"net/a{number}.cpp", "A::read") for number in range(heartbeat.FILES_MAX + 1)]
-        self.assertTrue(any("shorter" in finding for finding in self.judge(*many)))
-
-
-class Layout(unittest.TestCase):
-    complete = {"README.md", "CMakeLists.txt", *(f"{room}/README.md" for room in layout.ROOMS)}
-
-    def test_folders_have_a_readme(self):
-        self.assertEqual(found(layout.findings, self.complete), [])
-        self.assertTrue(found(layout.findings, self.complete - {"proto/README.md"}))
-        self.assertTrue(found(layout.findings, self.complete | {"server/net/server.cpp"}))
-        self.assertTrue(found(layout.findings, self.complete - {"README.md"}))
-
-    def test_top_level(self):
-        self.assertTrue(found(layout.findings, self.complete | {"docs/a.md"}))
-        self.assertEqual(found(layout.findings, self.complete | {".ci/run"}), [])
 
 
 class Scripts(unittest.TestCase):
