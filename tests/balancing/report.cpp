@@ -1,5 +1,5 @@
 //   balancing            checks the quick goals, with three seeds
-//   balancing SEEDS      checks all goals, and compares all policies; prints MEASURED.md
+//   balancing SEEDS      checks all goals, and compares all policies; prints figures for docs/benchmarks.md
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -119,9 +119,7 @@ int main(int count, char** arguments) {
   using namespace muster::balancing;
   const bool all = count > 1;
   const std::uint64_t seeds = all ? std::strtoull(arguments[1], nullptr, 10) : 3;
-  if (all)
-    std::printf("# Results\n\nFrom the simulator, with %s seeds. [README.md](README.md) explains the rows.\n\n",
-                arguments[1]);
+  if (all) std::printf("From the simulator, with %s seeds. scenarios.hpp explains the rows.\n\n", arguments[1]);
   std::printf("| goal | what | limit | median | all seeds | reached |\n|---|---|---|---|---|---|\n");
   bool reached = true;
   for (const Goal& goal : goals()) {

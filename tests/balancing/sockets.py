@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Measures how many calls fail, and how long they take, while real callees fail one after the other. Prints MEASURED_SOCKETS.md.
+"""Measures how many calls fail, and how long they take, while real callees fail one after the other.
+Prints figures for docs/benchmarks.md.
 MUSTERD has the path of a musterd; the program balancing_calls must be in the same folder."""
 import functools
 import os
@@ -23,7 +24,7 @@ CALL_SECONDS = 3.5  # the longest call has three attempts of a second
 
 HEAD = """# Calls over real sockets
 
-`tests/balancing/sockets.py` prints this file. [README.md](README.md#real-sockets) explains it.
+docs/benchmarks.md explains the method.
 
 {date}, {machine}
 """

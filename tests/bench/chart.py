@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws measured.svg, the picture of the top-level README, from the first table of MEASURED.md.
+"""Draws docs/benchmarks.svg from the first table of docs/benchmarks.md.
 
 The picture shows how many requests musterd serves per CPU second, as a multiple of the Spring Eureka server. `plot.py`
 draws all figures of a run."""
@@ -7,19 +7,18 @@ import html
 import os
 import re
 
-FOLDER = os.path.dirname(os.path.abspath(__file__))
+DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "docs")
 # In pixels: the height of a row, and the widths of the labels, of the ratio 1, and of the picture.
 ROW, LABEL, SCALE, WIDTH = 26, 300, 30, 780
-LABELS = {"heartbeats": "heartbeats", "registrations": "registrations", "read of a service": "read a service, 20 instances",
-          "full read, 1k instances: JSON": "read 1,000 instances, JSON", "full read, 1k: XML": "read 1,000 instances, XML",
-          "full read, 10k: JSON |": "read 10,000 instances, JSON", "full read, 10k: XML": "read 10,000 instances, XML"}
+LABELS = ("heartbeats", "registrations", "read a service, 20 instances", "read 1,000 instances, JSON",
+          "read 1,000 instances, XML", "read 10,000 instances, JSON", "read 10,000 instances, XML")
 
 
 def ratios(measured):
-    """Yields (label, ratio) for each row in LABELS. The fourth column has the ratio of musterd to Spring."""
-    for start, label in LABELS.items():
-        cells = re.search(rf"^\| {re.escape(start)}.*$", measured, re.MULTILINE).group().split("|")
-        yield label, float(cells[4].split()[0])
+    """Yields (label, ratio) for the first row with each label. The third column has the ratio of musterd to Spring."""
+    for label in LABELS:
+        cells = re.search(rf"^\| {re.escape(label)} \|.*$", measured, re.MULTILINE).group().split("|")
+        yield label, float(cells[3].split()[0])
 
 
 def draw(measured):
@@ -38,9 +37,9 @@ def draw(measured):
 
 
 def main():
-    with open(os.path.join(FOLDER, "MEASURED.md"), encoding="utf-8") as file:
+    with open(os.path.join(DOCS, "benchmarks.md"), encoding="utf-8") as file:
         picture = draw(file.read())
-    with open(os.path.join(FOLDER, "measured.svg"), "w", encoding="utf-8") as file:
+    with open(os.path.join(DOCS, "benchmarks.svg"), "w", encoding="utf-8") as file:
         file.write(picture)
 
 
