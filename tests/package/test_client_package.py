@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Goal: after `deploy/package --client` and apt-get, the examples in client/cpp/README.md work as they are.
+"""Goal: after `deploy/package --client` and apt-get, the examples in docs/client-cpp.md work as they are.
 Method: dpkg installs the packages in a copy of this system, which also runs the daemon. The exit code is as in
 test_package.py."""
 import sys
@@ -39,7 +39,8 @@ class ClientPackages(unittest.TestCase):
         system.run("mkdir", "/srv/shop")
         for name, text in languages.cpp_project().items():
             system.write(f"/srv/shop/{name}", text)
-        for command in (f"{languages.cpp_readme()['sh']}./shop", "cmake -B build && cmake --build build && build/shop"):
+        with_pkg_config = languages.example("cpp", "sh", "pkg-config")
+        for command in (f"{with_pkg_config}./shop", "cmake -B build && cmake --build build && build/shop"):
             output = system.run("sh", "-c", f"cd /srv/shop && {command}").stdout
             self.assertTrue(output.endswith("127.0.0.1:9001\n"), output)
 

@@ -58,7 +58,7 @@ def _python_example(file):
 
 
 def _go_example(file):
-    """Creates a module that finds the client as client/go/README.md explains."""
+    """Creates a module that finds the client as docs/client-go.md explains."""
     folder, program = os.path.dirname(file), os.path.join(os.path.dirname(file), "example")
     for command in (["mod", "init", "example"], ["mod", "edit", "-require", "muster.internal/muster@v0.0.0", "-replace",
                                                  "muster.internal/muster=" + os.path.join(CLIENT, "go")], ["build", "-o", program, "."]):
@@ -87,23 +87,28 @@ def cpp_library(folder):
             "LD_LIBRARY_PATH": os.path.dirname(libraries), "CFLAGS": options, "CXXFLAGS": options}
 
 
-def cpp_readme():
-    """The examples in client/cpp/README.md as {language: text}."""
-    with open(os.path.join(CLIENT, "cpp", "README.md"), encoding="utf-8") as file:
-        return dict(re.findall(r"^```(\w+)\n(.*?)^```$", file.read(), re.MULTILINE | re.DOTALL))
+def example(language, fence, containing=""):
+    """The only code block in docs/client-LANGUAGE.md that is marked as `fence` and contains the given text."""
+    page = f"docs/client-{language}.md"
+    with open(os.path.join(ROOT, page), encoding="utf-8") as file:
+        blocks = re.findall(rf"^```{fence}\n(.*?)^```$", file.read(), re.MULTILINE | re.DOTALL)
+    found = [block for block in blocks if containing in block]
+    if len(found) != 1:
+        raise AssertionError(f"{page} has {len(found)} blocks of {fence} that contain {containing!r}; expected one")
+    return found[0]
 
 
-def cpp_project():
-    """A project for CMake that consists of the examples in that README, as {file name: text}."""
+def cpp_project(cmake_command="find_package"):
+    """The CMake project of docs/client-cpp.md that gets the client with this command, as {file name: text}."""
     head = "cmake_minimum_required(VERSION 3.16)\nproject(shop LANGUAGES CXX)\nadd_executable(shop shop.cpp)\n"
-    return {"shop.cpp": cpp_readme()["cpp"], "CMakeLists.txt": head + cpp_readme()["cmake"]}
+    return {"shop.cpp": example("cpp", "cpp"), "CMakeLists.txt": head + example("cpp", "cmake", cmake_command)}
 
 
 def _cpp_example(file):
-    """Compiles the example with the command in client/cpp/README.md."""
+    """Compiles the example with the command in docs/client-cpp.md."""
     folder = os.path.dirname(file)
     environment = cpp_library(os.path.join(folder, "installed"))
-    command = cpp_readme()["sh"].replace("shop.cpp", file)
+    command = example("cpp", "sh", "pkg-config").replace("shop.cpp", file)
     done = subprocess.run(["sh", "-c", command.replace("g++", "g++ $CXXFLAGS")], env={**os.environ, **environment}, cwd=folder,
                           capture_output=True, text=True, timeout=BUILD_SECONDS, check=False)
     if done.returncode:

@@ -1,6 +1,5 @@
-"""Goal: a new user can copy the examples of the clients' READMEs. Method: they run as they are, except for the ports."""
+"""Goal: a new user can copy the examples of docs/client-LANGUAGE.md. Method: they run as they are, except for the ports."""
 import os
-import re
 import subprocess
 
 import languages
@@ -12,17 +11,6 @@ FENCES = {"node": "js"}  # what code blocks of a language begin with, if that is
 
 
 class Readme(Scenario):
-    def examples(self):
-        """The first example in this language of client/README.md and of the client's own README."""
-        for folder in ("", self.language):
-            with open(os.path.join(languages.CLIENT, folder, "README.md"), encoding="utf-8") as file:
-                fence = FENCES.get(self.language, self.language)
-                found = re.search(rf"^```{fence}\n(.*?)^```$", file.read(), re.MULTILINE | re.DOTALL)
-            if found:
-                yield found.group(1)
-            else:
-                self.assertEqual(folder, "", "an example is missing")
-
     def test_the_examples_work(self):
         """Goal: each example registers, finds or calls an instance, and ends without an error. Method: a real daemon, and a server that is
         the instance."""
@@ -31,14 +19,14 @@ class Readme(Scenario):
         daemon.put("/v1/services/demo/instances/demo-1", {"port": server.port, "lease": {"duration_s": 600}})  # compilers take long on a busy machine
         name, prepare = languages.EXAMPLES[self.language]
         path = os.path.join(self.folder, name)
-        for text in self.examples():
-            self.assertIn("127.0.0.1:8761", text)
-            with open(path, "w", encoding="utf-8") as file:
-                file.write(text.replace("127.0.0.1:8761", f"127.0.0.1:{daemon.port}").replace("8080", str(server.port)))
-            command, environment = prepare(path)
-            done = subprocess.run(command, cwd=self.folder, env={**os.environ, **environment}, capture_output=True, text=True,
-                                  timeout=EXAMPLE_SECONDS, check=False)
-            self.assertEqual((done.returncode, done.stderr), (0, ""))
-            self.assertRegex(done.stdout, rf"^(200|127\.0\.0\.1[: ]{server.port})\n$")
-            causes = [event["cause"] for event in daemon.get("/v1/events?service=orders&id=orders-1").json()["events"]]
-            self.assertEqual((causes[0], causes[-1]), ("registered", "cancelled"))
+        text = languages.example(self.language, FENCES.get(self.language, self.language))
+        self.assertIn("127.0.0.1:8761", text)
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(text.replace("127.0.0.1:8761", f"127.0.0.1:{daemon.port}").replace("8080", str(server.port)))
+        command, environment = prepare(path)
+        done = subprocess.run(command, cwd=self.folder, env={**os.environ, **environment}, capture_output=True, text=True,
+                              timeout=EXAMPLE_SECONDS, check=False)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        self.assertRegex(done.stdout, rf"^(200|127\.0\.0\.1[: ]{server.port})\n$")
+        causes = [event["cause"] for event in daemon.get("/v1/events?service=orders&id=orders-1").json()["events"]]
+        self.assertEqual((causes[0], causes[-1]), ("registered", "cancelled"))
