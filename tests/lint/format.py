@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Checks the format of C++ sources with clang-format. With --fix, formats them."""
+import shutil
 import subprocess
 import sys
 
@@ -7,6 +8,7 @@ import project
 
 TOOL = "clang-format-14"  # other versions format differently
 AT_ONCE = 40
+SKIPPED = 77  # the exit code that CTest reports as skipped
 
 
 def run(paths, fix, root=project.ROOT):
@@ -22,6 +24,9 @@ def run(paths, fix, root=project.ROOT):
 
 
 def main(arguments):
+    if not shutil.which(TOOL):
+        print(f"Skipped: {TOOL} is not installed, and other versions format differently.")
+        return SKIPPED
     fix = "--fix" in arguments
     chosen = [name for name in arguments if name != "--fix"]
     paths = chosen or [path for path in project.files() if path.endswith(project.CPP)]

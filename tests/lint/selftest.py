@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Goal: every lint can fail. Method: each lint checks a sample that breaks a rule, and one that does not."""
 import os
+import shutil
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -145,9 +147,17 @@ class Format(unittest.TestCase):
                 file.write(body)
             return layout_of_code.run(["a.cpp"], False, folder)
 
+    @unittest.skipUnless(shutil.which(layout_of_code.TOOL), f"{layout_of_code.TOOL} is not installed")
     def test_format(self):
         self.assertTrue(self.judge("int  f( ){return 1 ;}\n"))
         self.assertEqual(self.judge("int a = 1;\n"), "")
+
+    def test_without_the_tool_the_check_is_skipped(self):
+        with tempfile.TemporaryDirectory() as empty:
+            done = subprocess.run([sys.executable, layout_of_code.__file__], env={**os.environ, "PATH": empty},
+                                  capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 77)
+        self.assertIn("clang-format-14 is not installed", done.stdout)
 
 
 if __name__ == "__main__":
