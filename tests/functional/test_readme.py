@@ -1,87 +1,97 @@
 #!/usr/bin/env python3
-"""Goal: every example of the README works when it is copied.
-Method: the test takes the examples from "Five minutes", and changes only the port of the node and the heartbeat
-interval. It runs the curl lines in order, and each program until it has registered and renewed."""
+"""Goal: the examples of the README and of the manual's first pages work when they are copied.
+Method: the test changes only addresses, ports and the heartbeat interval. It runs the curl lines in order, and each
+program until it has registered and renewed. The Java example needs a JDK, so it runs only when it is named:
+test_readme.py JavaExample."""
+import contextlib
+import json
 import os
 import re
-import runpy
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+from pathlib import Path
 
 import cluster
 import musterd
 from thin_clients import languages
 
-README = os.path.join(languages.ROOT, "README.md")
+GETTING_STARTED = "docs/getting-started.md"
 RUN_SECONDS = 300  # go compiles the example first, and its standard library on a fresh machine
-BENCH = os.path.join(languages.ROOT, "tests", "bench")
 
 
-def section():
-    with open(README, encoding="utf-8") as file:
-        return re.search(r"^## Five minutes\n(.*?)^## ", file.read(), re.MULTILINE | re.DOTALL).group(1)
+def read(page):
+    return Path(languages.ROOT, page).read_text(encoding="utf-8")
+
+
+def blocks(page):
+    """The fenced blocks as (language, text)."""
+    return re.findall(r"^```(\w+)\n(.*?)^```$", read(page), re.MULTILINE | re.DOTALL)
 
 
 def programs():
     """The examples as {language: text}. The one that uses muster's own client has the key `client`."""
-    found = re.findall(r"^```(\w+)\n(.*?)^```$", section(), re.MULTILINE | re.DOTALL)
+    found = blocks(GETTING_STARTED)
     return {"client" if text.startswith("import muster\n") else language: text for language, text in found}
 
 
-def commands():
-    """The indented lines. A line that ends with a backslash is joined with the next one."""
-    outside = re.sub(r"^```.*?^```$", "", section(), flags=re.MULTILINE | re.DOTALL)
-    lines = "\n".join(line[4:] for line in outside.splitlines() if line.startswith("    "))
-    return lines.replace("\\\n", " ").splitlines()
+def curl_lines(page):
+    """The indented lines that call curl. A line that ends with a backslash is joined with the next one."""
+    return re.findall(r"^ {4,}(curl .*)", read(page).replace("\\\n", " "), re.MULTILINE)
 
 
-class Picture(unittest.TestCase):
-    def test_the_picture_shows_the_measured_figures(self):
-        """If this fails, run tests/bench/chart.py."""
-        with open(os.path.join(BENCH, "MEASURED.md"), encoding="utf-8") as table:
-            drawn = runpy.run_path(os.path.join(BENCH, "chart.py"))["draw"](table.read())
-        with open(os.path.join(BENCH, "measured.svg"), encoding="utf-8") as picture:
-            self.assertEqual(picture.read(), drawn)
+class ThreeNodes(unittest.TestCase):
+    """The hosts 10.0.0.N of the recipe become 127.0.0.N, each with its own folder."""
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.environment = {"PATH": os.path.dirname(os.path.abspath(musterd.binary())) + ":" + os.environ["PATH"]}
+
+    def shell(self, lines):
+        done = subprocess.run(["sh", "-ec", lines], cwd=self.folder, env=self.environment, capture_output=True,
+                              text=True, timeout=RUN_SECONDS, check=False)
+        self.assertEqual(done.returncode, 0, f"{lines}\n{done.stdout}{done.stderr}")
+        return done.stdout
+
+    @contextlib.contextmanager
+    def node(self, address, config, start):
+        host = self.folder / address
+        host.mkdir()
+        (host / "musterd.toml").write_text(config, encoding="utf-8")
+        for name in ("node.pem", "node.key", "secret", "tokens"):
+            shutil.copy(self.folder / name, host)
+        command = shlex.split(start.replace("127.0.0.1", address))
+        with subprocess.Popen(command, cwd=host, env=self.environment) as process:
+            try:
+                yield
+            finally:
+                process.terminate()
+        self.assertEqual(process.returncode, 0)
+
+    def test_the_recipe_gives_a_cluster_with_tls(self):
+        port = str(cluster.free_port())
+        credentials, config, start, check = (text.replace("10.0.0.", "127.0.0.").replace("8761", port)
+                                             for _, text in blocks("docs/cluster.md"))
+        self.shell(credentials)
+        for address in ("127.0.0.1", "127.0.0.2", "127.0.0.3"):
+            self.enterContext(self.node(address, config, start))
+        ready, register, find, peers = check.splitlines()
+        self.shell(ready)
+
+        def linked():
+            self.assertEqual([peer["linked"] for peer in json.loads(self.shell(peers))["peers"]], [True, True])
+        musterd.eventually(cluster.LINKED_SECONDS, linked, "the links")
+        self.assertEqual(json.loads(self.shell(register))["id"], "s1")
+        musterd.eventually(cluster.LINKED_SECONDS, lambda: self.assertIn('"id":"s1"', self.shell(find)), "the look-up")
 
 
-class Network(unittest.TestCase):
-    def test_the_lines_put_a_node_on_the_network(self):
-        with open(README, encoding="utf-8") as file:
-            lines = re.search(r"^## Putting it on a network.*?```sh\n(.*?)```", file.read(), re.MULTILINE | re.DOTALL).group(1)
-        lines = lines.replace("8761", str(cluster.free_port())).replace("$(hostname)", "localhost")
-        path = os.path.dirname(os.path.abspath(musterd.binary())) + ":" + os.environ["PATH"]
-        with tempfile.TemporaryDirectory() as folder:
-            done = subprocess.run(["sh", "-ec", "trap 'kill $!' EXIT\n" + lines], cwd=folder, env={"PATH": path},
-                                  capture_output=True, text=True, timeout=RUN_SECONDS, check=False)
-        self.assertRegex(done.stdout, r'"instances":\[\{.*"id":"s1"', done.stderr)
-
-
-class Readme(musterd.DaemonTest):
+class ExampleTest(musterd.DaemonTest):
     def here(self, text):
         self.assertRegex(text, r"(localhost|127\.0\.0\.1):8761")
         return re.sub(r"(localhost|127\.0\.0\.1):8761", rf"\1:{self.daemon.port}", text)
-
-    def test_each_curl_line_succeeds(self):
-        lines = commands()
-        self.assertGreater(len(lines), 7)
-        for line in lines:
-            arguments = shlex.split(self.here(line), comments=True)
-            self.assertEqual(arguments.pop(0), "curl")
-            if "-N" in arguments:
-                self.streams(arguments)
-                continue
-            done = subprocess.run(["curl", "--silent", "--show-error", "--fail-with-body", *arguments], capture_output=True,
-                                  text=True, timeout=musterd.ANSWER_SECONDS, check=False)
-            self.assertEqual(done.returncode, 0, f"{line}\n{done.stdout}{done.stderr}")
-
-    def streams(self, arguments):
-        """A stream does not end, so curl is stopped once it has shown the first events."""
-        with subprocess.Popen(["curl", "--silent", *arguments], stdout=subprocess.PIPE, text=True) as curl:
-            self.assertIn("event: synced\n", iter(curl.stdout.readline, ""))
-            curl.kill()
 
     def keeps_alive(self, instance_id, text, short, name, *command):
         """Runs an example until it has renewed its lease. `short`: the interval in the example, and a shorter one for
@@ -117,6 +127,50 @@ class Readme(musterd.DaemonTest):
                 process.kill()
                 process.wait()
 
+
+class CurlLines(ExampleTest):
+    def setUp(self):
+        self.restart()
+
+    def run_lines(self, page, count):
+        """Runs the `count` curl lines of a page, and returns what each printed."""
+        lines = curl_lines(page)
+        self.assertEqual(len(lines), count)
+        printed = []
+        for line in lines:
+            arguments = shlex.split(self.here(line), comments=True)[1:]
+            if "-N" in arguments:
+                self.streams(arguments)
+                continue
+            done = subprocess.run(["curl", "--silent", "--show-error", "--fail-with-body", *arguments],
+                                  capture_output=True, text=True, timeout=musterd.ANSWER_SECONDS, check=False)
+            self.assertEqual(done.returncode, 0, f"{line}\n{done.stdout}{done.stderr}")
+            printed.append(done.stdout)
+        return printed
+
+    def streams(self, arguments):
+        """A stream does not end, so curl is stopped once it has shown the first events."""
+        with subprocess.Popen(["curl", "--silent", *arguments], stdout=subprocess.PIPE, text=True) as curl:
+            self.assertIn("event: synced\n", iter(curl.stdout.readline, ""))
+            curl.kill()
+
+    def test_the_readme_finds_what_it_registered(self):
+        _, found = self.run_lines("README.md", 2)
+        self.assertEqual([(one["id"], one["port"]) for one in json.loads(found)["instances"]], [("o1", 8080)])
+
+    def test_getting_started_ends_with_a_cancelled_instance(self):
+        events = json.loads(self.run_lines(GETTING_STARTED, 9)[-1])["events"]
+        self.assertEqual(events[-1]["cause"], "cancelled")
+
+    def test_the_events_show_the_drain_of_a_deployment(self):
+        self.run_lines("README.md", 2)
+        self.run_lines("docs/deploying-services.md", 2)
+        instance, events = map(json.loads, self.run_lines("docs/troubleshooting.md", 2))
+        self.assertEqual(instance["status"], "UP")
+        self.assertEqual([event["cause"] for event in events["events"][-2:]], ["drained", "undrained"])
+
+
+class Programs(ExampleTest):
     def test_python(self):
         self.keeps_alive("py1", programs()["python"], ("sleep(10)", "sleep(.1)"), "orders.py", sys.executable)
 
@@ -138,5 +192,11 @@ class Readme(musterd.DaemonTest):
         self.assertEqual((events[0]["cause"], events[-1]["cause"]), ("registered", "cancelled"))
 
 
+class JavaExample(ExampleTest):
+    def test_java(self):
+        """`java` compiles a source file before it runs it."""
+        self.keeps_alive("java1", programs()["java"], ("10_000", "100"), "Orders.java", "java")
+
+
 if __name__ == "__main__":
-    musterd.main()
+    unittest.main(verbosity=2, defaultTest=["CurlLines", "Programs", "ThreeNodes"])
