@@ -18,7 +18,7 @@ import musterd
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests" / "support"))
 
-from credentials import Credentials  # noqa: E402  the path is set above
+from credentials import Credentials
 
 FENCED_BLOCK = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
 
