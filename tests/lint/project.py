@@ -1,5 +1,6 @@
 """Lists and reads the files of the project, for all lints."""
 import os
+import shutil
 import subprocess
 import sys
 
@@ -11,23 +12,25 @@ DATA = ("tests/interop/transcripts/", "tests/unit/proto/golden/")
 WRITTEN = (*CPP, ".py", ".md", ".txt")
 
 
-def files():
-    """Paths of all project files, relative to ROOT, sorted. Untracked files count, ignored ones do not."""
+def files(root=ROOT):
+    """Paths of all project files, relative to root, sorted. Untracked files count, ignored ones do not."""
+    if not os.path.exists(os.path.join(root, ".git")) or not shutil.which("git"):
+        return sorted(_walk(root))
     listing = subprocess.run(
-        ["git", "-c", "safe.directory=*", "-C", ROOT, "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
+        ["git", "-c", "safe.directory=*", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
         capture_output=True, check=False)
     if listing.returncode == 0:
         names = listing.stdout.decode().split("\0")
-        return sorted({name for name in names if name and os.path.isfile(os.path.join(ROOT, name))})
-    return sorted(_walk())
+        return sorted({name for name in names if name and os.path.isfile(os.path.join(root, name))})
+    return sorted(_walk(root))
 
 
-def _walk():
+def _walk(root):
     """Lists the files without git, for a release archive."""
-    for folder, folders, names in os.walk(ROOT):
+    for folder, folders, names in os.walk(root):
         folders[:] = [name for name in folders if name not in SKIPPED_FOLDERS]
         for name in names:
-            yield os.path.relpath(os.path.join(folder, name), ROOT)
+            yield os.path.relpath(os.path.join(folder, name), root)
 
 
 def is_data(path):

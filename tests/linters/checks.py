@@ -1,0 +1,129 @@
+"""The five checks. Each takes paths relative to `root`, and returns what its tool finds in these files only."""
+import json
+import os
+import re
+import shutil
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import NamedTuple
+
+import tools
+
+HEADERS = (".hpp", ".h")
+CLANG_LINE = re.compile(r"^(.+?):(\d+):\d+: (?:error|warning): (.*)$", re.MULTILINE)
+RUFF_LINE = re.compile(r"^(.+?):(\d+):\d+: (.*)$", re.MULTILINE)
+MYPY_LINE = re.compile(r"^(.+?):(\d+): error: (.*)$", re.MULTILINE)
+TSC_LINE = re.compile(r"^(\S.*?)\((\d+),\d+\): error (.*(?:\n .*)*)", re.MULTILINE)
+
+
+class Finding(NamedTuple):
+    path: str
+    line: int
+    message: str
+
+    def __str__(self):
+        return f"{self.path}:{self.line}: {self.message}"
+
+
+def relative(root, path):
+    return os.path.relpath((root / path).resolve(), root)
+
+
+def parse(done, pattern, root):
+    """Returns the findings in a tool's output. A tool that fails without a finding has crashed."""
+    findings = [Finding(relative(root, path), int(line), text) for path, line, text in pattern.findall(done.stdout)]
+    if done.returncode and not findings:
+        raise tools.failure(done)
+    return findings
+
+
+def only_in(paths, findings):
+    return sorted({finding for finding in findings if finding.path in paths})
+
+
+def clang_tidy(root, build, paths):
+    """Each header is compiled on its own. For a file without a compile command, clang-tidy uses a neighbour's."""
+    database = build / "compile_commands.json"
+    try:
+        commands = json.loads(database.read_text(encoding="utf-8"))
+    except (OSError, ValueError) as error:
+        raise tools.ToolError(f"cannot read {database}: {error}") from error
+    if not commands:  # clang-tidy would skip every file, and succeed
+        raise tools.ToolError(f"{database} has no commands")
+    # The commands are for g++, which also judges the compiler warnings. -w turns clang's own off.
+    command = [tools.clang_tidy(), "-p", build, "--quiet", f"--config-file={tools.ROOT / '.clang-tidy'}",
+               "--header-filter=.*", "--extra-arg=-w", "--extra-arg=-Wno-unknown-warning-option"]
+
+    def check(path):
+        # A header's using-declarations are for the files that include it.
+        options = ["--checks=-misc-unused-using-decls,-misc-unused-alias-decls"] if path.endswith(HEADERS) else []
+        done = tools.execute([*command, *options, root / path], root, (0, 1))
+        findings = parse(done, CLANG_LINE, build)
+        if "[clang-diagnostic-error]" in done.stdout:  # in whichever file: the analysis is incomplete
+            raise tools.failure(done)
+        return [finding._replace(path=relative(root, build / finding.path)) for finding in findings]
+
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        return only_in(paths, (finding for findings in pool.map(check, paths) for finding in findings))
+
+
+def ruff(root, _build, paths):
+    command = [tools.python_tool("ruff"), "check", "--config", tools.HERE / "ruff.toml", "--no-cache", "--quiet",
+               "--output-format=concise", "--color=never", "--", *paths]
+    return only_in(paths, parse(tools.execute(command, root, (0, 1)), RUFF_LINE, root))
+
+
+def mypy(root, _build, paths):
+    """One run for each file, because mypy refuses two scripts of the same name."""
+    command = [tools.python_tool("mypy"), "--config-file", tools.HERE / "mypy.ini", "--no-color-output",
+               "--cache-dir", tools.INSTALLED / "python" / "mypy-cache"]
+    runs = (tools.execute([*command, path], root, (0, 1)) for path in paths)
+    return only_in(paths, (finding for done in runs for finding in parse(done, MYPY_LINE, root)))
+
+
+def eslint(root, _build, paths):
+    modules = tools.node_modules()
+    command = ["node", modules / "eslint/bin/eslint.js", "--config", tools.HERE / "eslint.config.cjs",
+               "--format=json", "--", *paths]
+    done = tools.execute(command, root, (0, 1), {**os.environ, "NODE_PATH": str(modules)})
+    try:
+        reports = json.loads(done.stdout)
+    except ValueError as error:
+        raise tools.failure(done) from error
+    return only_in(paths, (
+        Finding(relative(root, report["filePath"]), item.get("line", 1), f"{item['message']} [{item['ruleId']}]")
+        for report in reports for item in report["messages"]))
+
+
+def tsc(root, _build, paths):
+    modules = tools.node_modules()
+    with tempfile.TemporaryDirectory() as name:
+        scratch = Path(name).resolve()
+        originals = {relative(root, with_suffix(root, path, scratch)): path for path in paths}
+        settings = {
+            "extends": str(tools.HERE / "tsconfig.json"),
+            "files": [os.path.normpath(root / path) for path in originals],
+            "compilerOptions": {
+                "typeRoots": [str(modules / "@types")],
+                "rootDirs": [str(root), str(scratch)],  # a copy finds the imports of its original
+                "skipLibCheck": not any(".d." in path for path in paths),  # it would skip our declarations, too
+            },
+        }
+        (scratch / "tsconfig.json").write_text(json.dumps(settings), encoding="utf-8")
+        command = ["node", modules / "typescript/bin/tsc", "--project", scratch, "--pretty", "false"]
+        done = tools.execute(command, root, (0, 1, 2))
+    findings = parse(done, TSC_LINE, root)
+    # After an error in its settings, tsc checks no types.
+    if re.search(r"^error TS", done.stdout, re.MULTILINE) or any(item.path.endswith(".json") for item in findings):
+        raise tools.failure(done)
+    return [finding._replace(path=originals[finding.path]) for finding in only_in(originals, findings)]
+
+
+def with_suffix(root, path, scratch):
+    """Returns the file, or a copy in `scratch` if it is a script without a suffix that tsc accepts."""
+    if re.search(r"\.[cm]?[jt]s$", path):
+        return root / path
+    copy = scratch / f"{path}.mjs"
+    copy.parent.mkdir(parents=True, exist_ok=True)
+    return shutil.copy(root / path, copy)

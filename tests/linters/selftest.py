@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""Shows that each check can fail, and only in new files. It runs the real tools on small sample projects."""
+import contextlib
+import io
+import json
+import os
+import re
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+import new_files
+import run
+import tools
+
+# Each sample has one fault for the linter in line 1, and one for the type checker in line 2.
+PYTHON = 'import os\nCOUNT: int = "one"\n'
+JAVASCRIPT = "debugger;\n/** @type {number} */ export const count = 'one';\n"
+CPP = "inline int* NAME() { return 0; }\n"
+
+
+def lint(new, old=None, moved=None):
+    """Checks a project without git. Each argument maps paths to contents. Returns the exit code and the output."""
+    old, moved = old or {}, moved or {}
+    with tempfile.TemporaryDirectory() as name:
+        root = Path(name).resolve()
+        commands = [{"directory": str(root / "out"), "file": str(root / path),
+                     "command": f"g++ -std=c++20 -Werror -Wno-maybe-uninitialized -I{root} -c {root / path}"}
+                    for path in {**new, **old, **moved} if path.endswith(".cpp")]
+        write(root, {
+            **new, **old, **moved,
+            "out/compile_commands.json": json.dumps(commands),
+            "out/generated.py": PYTHON,
+            new_files.OLD_FILES: "".join(f"{path}\n" for path in ["origin", *old]),
+            new_files.MOVED_FILES: "".join(f"{path} <- origin\n" for path in moved),
+        })
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            return run.run_all(root, root / "out"), output.getvalue()
+
+
+def write(root, files):
+    for path, content in files.items():
+        (root / path).parent.mkdir(parents=True, exist_ok=True)
+        (root / path).write_text(content, encoding="utf-8")
+
+
+def faulty(stem):
+    """One file with faults for each language."""
+    function = CPP.replace("NAME", Path(stem).name)
+    return {f"{stem}.py": PYTHON, f"{stem}.mjs": JAVASCRIPT, f"{stem}.hpp": function, f"{stem}.cpp": function}
+
+
+IMPORTERS = {
+    "app/user.py": "import moved\nimport old\n\nTOTAL: int = old.COUNT + moved.COUNT\n",
+    "app/user.mjs": "export { count } from './old.mjs';\nexport { count as other } from './moved.mjs';\n",
+    "app/user.cpp": '#include "app/moved.hpp"\n#include "app/old.hpp"\n',
+}
+
+
+class Faults(unittest.TestCase):
+    """All tests read the output of one run, because each tool is slow to start."""
+
+    @classmethod
+    def setUpClass(cls):
+        scripts = {"app/python-script": "#!/usr/bin/env python3\n" + PYTHON,
+                   "app/node-script": "#!/usr/bin/env node\n" + JAVASCRIPT + "export * from './old.mjs';\n"}
+        new = {**faulty("app/fresh"), **faulty("tests/sample"), **scripts, **IMPORTERS}
+        old = {**faulty("app/old"), "app/includer.cpp": '#include "app/fresh.hpp"\n'}
+        cls.code, cls.output = lint(new, old, faulty("app/moved"))
+
+    def assert_reported(self, path, line, rule):
+        self.assertRegex(self.output, rf"(?m)^{re.escape(path)}:{line}: .*({rule})")
+
+    def test_each_check_fails_on_a_new_file(self):
+        self.assert_reported("app/fresh.py", 1, "F401|unused-import")
+        self.assert_reported("app/fresh.py", 2, "assignment")
+        self.assert_reported("app/fresh.mjs", 1, "no-debugger")
+        self.assert_reported("app/fresh.mjs", 2, "TS2322")
+        self.assert_reported("app/fresh.cpp", 1, "modernize-use-nullptr")
+        self.assertTrue(self.output.endswith("\n1 passed, 5 failed\n"), self.output)
+        self.assertEqual(self.code, 1)
+
+    def test_a_header_that_only_an_old_source_includes_is_checked(self):
+        self.assert_reported("app/fresh.hpp", 1, "modernize-use-nullptr")
+
+    def test_scripts_without_a_suffix_are_checked(self):
+        self.assert_reported("app/python-script", 2, "F401|unused-import")
+        self.assert_reported("app/python-script", 3, "assignment")
+        self.assert_reported("app/node-script", 2, "no-debugger")
+        self.assert_reported("app/node-script", 3, "TS2322")
+        self.assertNotIn("app/node-script:4", self.output)
+
+    def test_tests_get_linters_but_no_type_check(self):
+        self.assert_reported("tests/sample.py", 1, "F401|unused-import")
+        self.assert_reported("tests/sample.mjs", 1, "no-debugger")
+        self.assert_reported("tests/sample.cpp", 1, "modernize-use-nullptr")
+        self.assertNotRegex(self.output, r"tests/sample\.\w+:2:")
+
+    def test_old_moved_and_generated_files_are_not_reported(self):
+        self.assertNotRegex(self.output, r"app/old|app/moved|app/user|generated")
+
+
+class Verdicts(unittest.TestCase):
+    def test_faults_in_imported_old_files_do_not_fail_a_check(self):
+        code, output = lint(IMPORTERS, faulty("app/old"), faulty("app/moved"))
+        self.assertEqual((code, output.splitlines()[-1]), (0, "6 passed, 0 failed"), output)
+
+    def test_a_check_without_files_says_so_and_is_not_counted(self):
+        code, output = lint({}, faulty("app/old"))
+        self.assertEqual((code, output.count(": no new "), output.splitlines()[-1]), (0, 5, "1 passed, 0 failed"))
+
+    def test_a_missing_or_crashing_tool_fails(self):
+        for ending in (None, "exit 1", "kill -KILL $$"):
+            with self.subTest(ending=ending), tempfile.TemporaryDirectory() as name:
+                folder = Path(name)
+                for program in ("clang-tidy", "node", "ruff", "mypy") if ending else ():
+                    write(folder, {program: f"#!/bin/sh\n{ending}\n"})
+                    (folder / program).chmod(0o755)
+                with (mock.patch.dict(os.environ, PATH=name),
+                      mock.patch.multiple(tools, python_tool=folder.joinpath, node_modules=folder.absolute)):
+                    code, output = lint({"a.py": "", "a.js": "", "a.cpp": ""})
+                self.assertEqual((code, output.count(" could not run: ")), (1, 5), output)
+
+    def test_clang_tidy_fails_if_it_cannot_compile(self):
+        broken_include = lint({"a.cpp": '#include "old.hpp"\n'}, {"old.hpp": "not C++\n"})
+        no_commands = lint({"a.hpp": ""})
+        for code, output in (broken_include, no_commands):
+            self.assertEqual((code, output.count("clang-tidy could not run")), (1, 1), output)
+
+
+class Lists(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        write(self.root, {"a.py": "", "b.py": ""})
+
+    def findings(self, old, moved, committed):
+        write(self.root, {new_files.OLD_FILES: old, new_files.MOVED_FILES: moved})
+        return list(new_files.record_findings(self.root, committed))
+
+    def test_the_old_files_are_those_of_the_commit(self):
+        self.assertEqual(self.findings("a.py\n", "", {"a.py"}), [])
+        self.assertTrue(self.findings("a.py\nb.py\n", "", {"a.py"}))
+        self.assertTrue(self.findings("", "", {"a.py"}))
+
+    def test_a_move_needs_an_old_origin_and_an_existing_file(self):
+        self.assertEqual(self.findings("a.py\n", "# comment\nb.py <- a.py\n", None), [])
+        for line in ("b.py\n", "b.py <- c.py\n", "c.py <- a.py\n"):
+            self.assertTrue(self.findings("a.py\n", line, None), line)
+
+    def test_a_clone_may_lack_the_commit(self):
+        git = ["git", "-C", self.root]
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
+        with mock.patch.dict(os.environ, environment, clear=True):
+            subprocess.run([*git, "init", "--quiet"], check=True)
+            subprocess.run([*git, "add", "a.py"], check=True)
+            tree = subprocess.check_output([*git, "write-tree"], text=True).strip()
+            self.assertEqual(new_files.paths_of_commit(self.root, tree), {"a.py"})
+            self.assertIsNone(new_files.paths_of_commit(self.root, new_files.BASE_COMMIT))
+
+    def test_which_paths_are_tests(self):
+        for path in ("tests/run", "client/node/test/a.js", "client/python/tests/a.py", "client/go/testing/a.py",
+                     "deploy/a_test.py", "deploy/test_a.py", "server/console/a.test.js"):
+            self.assertTrue(new_files.is_test(path), path)
+        for path in ("client/node/lib/latest.js", "deploy/contest/a.py", "client/python/muster/testing.py"):
+            self.assertFalse(new_files.is_test(path), path)
+
+
+if __name__ == "__main__":
+    unittest.main()
