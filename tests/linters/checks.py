@@ -65,7 +65,15 @@ def clang_tidy(root, build, paths):
         return [finding._replace(path=relative(root, build / finding.path)) for finding in findings]
 
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return only_in(paths, (finding for findings in pool.map(check, paths) for finding in findings))
+        found = only_in(paths, (finding for findings in pool.map(check, paths) for finding in findings))
+    return [finding for finding in found if not is_about_three_way_comparison(root, finding)]
+
+
+def is_about_three_way_comparison(root, finding):
+    """clang-tidy 14 takes the 0 that the result of <=> is compared with for a null pointer, even in `= default`."""
+    if "[modernize-use-nullptr" not in finding.message:
+        return False
+    return b"<=>" in (root / finding.path).read_bytes().splitlines()[finding.line - 1]
 
 
 def ruff(root, _build, paths):

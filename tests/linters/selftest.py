@@ -123,6 +123,11 @@ class Verdicts(unittest.TestCase):
                     code, output = lint({"a.py": "", "a.js": "", "a.cpp": ""})
                 self.assertEqual((code, output.count(" could not run: ")), (1, 5), output)
 
+    def test_a_defaulted_three_way_comparison_passes(self):
+        source = "#include <compare>\nstruct A {\n  int a;\n  auto operator<=>(const A&) const = default;\n};\n"
+        code, output = lint({"a.cpp": source + "bool less(A x, A y) { return x < y; }\n"})
+        self.assertEqual((code, output.splitlines()[-1]), (0, "2 passed, 0 failed"), output)
+
     def test_clang_tidy_fails_if_it_cannot_compile(self):
         broken_include = lint({"a.cpp": '#include "old.hpp"\n'}, {"old.hpp": "not C++\n"})
         no_commands = lint({"a.hpp": ""})
