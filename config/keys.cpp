@@ -380,7 +380,7 @@ std::optional<std::string> refusal(const Key& key, const Value& value) {
   } else if (const auto* texts = std::get_if<Texts>(&value)) {
     if (texts->size() > static_cast<std::size_t>(key.max)) return "must be " + range_text(key);
     for (const std::string& entry : *texts)
-      if (auto rule = refuse_text(key, entry)) return "entry " + quoted(entry) + " " + *rule;
+      if (auto rule = refuse_text(key, entry)) return "entry " + config::quoted(entry) + " " + *rule;
   }
   return std::nullopt;
 }

@@ -85,7 +85,7 @@ class Loader {
   void read_flag(const Inputs::Flag& flag) {
     const Key* key = find_key(flag.key);
     if (key == nullptr)
-      problems_.push_back("flag " + flag.flag + ": no key " + quoted(flag.key));
+      problems_.push_back("flag " + flag.flag + ": no key " + config::quoted(flag.key));
     else
       set(*key, flag.value, Source{Source::Kind::flag, flag.flag});
   }

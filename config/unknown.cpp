@@ -69,11 +69,11 @@ bool is_section(std::string_view name) {
 std::string unknown_key(std::string_view name) {
   if (is_section(name)) {
     const std::string section(name);
-    return quoted(name) + " is a section and takes no value of its own: write its keys below a line [" + section +
-           "]; they are " + keys_in(name);
+    return config::quoted(name) + " is a section and takes no value of its own: write its keys below a line [" +
+           section + "]; they are " + keys_in(name);
   }
-  const std::string unknown = "unknown key " + quoted(name) + "; ";
-  if (const auto key = nearest_key(name)) return unknown + "did you mean " + quoted(*key) + "?";
+  const std::string unknown = "unknown key " + config::quoted(name) + "; ";
+  if (const auto key = nearest_key(name)) return unknown + "did you mean " + config::quoted(*key) + "?";
   if (name.find('.') == std::string_view::npos)
     if (const auto section = nearest(name, sections())) return unknown + "did you mean the section [" + *section + "]?";
   const std::string_view section = section_of(name);
@@ -83,10 +83,10 @@ std::string unknown_key(std::string_view name) {
 
 std::string unknown_variable(std::string_view name) {
   const std::string text = key_text(name);
-  if (is_section(text)) return quoted(name) + " names a section; its variables are " + variables_in(text);
-  const std::string unknown = "unknown variable " + quoted(name) + "; ";
+  if (is_section(text)) return config::quoted(name) + " names a section; its variables are " + variables_in(text);
+  const std::string unknown = "unknown variable " + config::quoted(name) + "; ";
   if (const auto key = nearest_key(text))
-    return unknown + "did you mean " + quoted(environment_name(*find_key(*key))) + "?";
+    return unknown + "did you mean " + config::quoted(environment_name(*find_key(*key))) + "?";
   const std::string_view section = section_of(text);
   if (is_section(section)) return unknown + "the variables of its section are " + variables_in(section);
   return unknown + std::string(where_all_are);

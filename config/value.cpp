@@ -15,12 +15,12 @@ struct TypeName {
 struct ToToml {
   std::string operator()(bool value) const { return value ? "true" : "false"; }
   std::string operator()(std::int64_t value) const { return std::to_string(value); }
-  std::string operator()(const std::string& value) const { return quoted(value); }
+  std::string operator()(const std::string& value) const { return config::quoted(value); }
   std::string operator()(const Texts& values) const {
     std::string out = "[";
     for (const std::string& value : values) {
       if (out.size() > 1) out += ", ";
-      out += quoted(value);
+      out += config::quoted(value);
     }
     return out + "]";
   }
