@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "client/cpp/src/registry/membership.hpp"
 #include "client/cpp/src/registry/names.hpp"
 
 namespace muster::registry {
