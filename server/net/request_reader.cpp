@@ -91,6 +91,7 @@ class RequestReader::Message {
     bool expects_continue = false;
     bool chunked_seen = false;
     bool chunk_begun = false;      // After the first chunk, a line end precedes the next chunk line.
+    bool in_trailers = false;      // Beast has consumed the line of the last chunk.
     std::uint64_t chunk_left = 0;  // Bytes of the current chunk.
     unsigned hosts = 0;
 
@@ -141,12 +142,15 @@ class RequestReader::Message {
       return piece.size();
     }
 
+    // Newer versions of Beast pass trailers to this function, older ones to on_field_impl(). So it has no `override`.
+    void on_trailer_field_impl(http::field, string_view, string_view, error_code&) {}
     void on_response_impl(int, string_view, int, error_code&) override {}
     void on_header_impl(error_code&) override {}
     void on_body_init_impl(const boost::optional<std::uint64_t>&, error_code&) override {}
     void on_chunk_header_impl(std::uint64_t size, string_view, error_code&) override {
       chunk_begun = true;
       chunk_left = size;
+      in_trailers = size == 0;
     }
     void on_finish_impl(error_code&) override {}
 
@@ -280,10 +284,12 @@ RequestReader::Progress RequestReader::advance() {
 }
 
 /// Returns how many bytes of a body must have arrived before Beast gets them. A chunked body ends with at least five
-/// bytes. If Beast 1.81 gets fewer, it fails an assertion, although the input is valid.
+/// bytes. If Beast 1.81 gets fewer, it fails an assertion, although the input is valid. Newer versions consume the line
+/// of the last chunk and each trailer at once, so that fewer bytes remain.
 std::size_t RequestReader::least_body_piece() const {
   constexpr std::string_view shortest_end = "0\r\n\r\n";
-  return message_->parser->chunked_seen ? shortest_end.size() : 1;
+  const auto& parser = *message_->parser;
+  return parser.chunked_seen && !parser.in_trailers ? shortest_end.size() : 1;
 }
 
 bool RequestReader::parse_some() {
@@ -328,12 +334,11 @@ bool RequestReader::framing_is_bounded() const {
 }
 
 /// Returns false if an incomplete chunk line is malformed already. Beast checks a line only when it is complete, which
-/// a malformed one may never be. The unparsed bytes are the rest of the current chunk, then this line. The line of the
-/// last chunk stays unparsed until the trailers are complete.
+/// a malformed one may never be. The unparsed bytes are the rest of the current chunk, then this line.
 bool RequestReader::chunk_line_is_possible() const {
   const auto& parser = *message_->parser;
   const std::size_t waiting = end_ - parsed_;
-  if (!parser.chunked_seen || waiting <= parser.chunk_left) return true;
+  if (!parser.chunked_seen || parser.in_trailers || waiting <= parser.chunk_left) return true;
   std::string_view line{buffer_.get() + parsed_ + parser.chunk_left, waiting - parser.chunk_left};
   if (parser.chunk_begun) {
     constexpr std::string_view line_end = "\r\n";
