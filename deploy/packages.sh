@@ -1,18 +1,22 @@
-# Lists the Debian 12 packages that muster needs, and installs missing ones. The scripts in deploy and tests/run source
-# this file.
+# Lists the packages of Debian and Ubuntu that muster needs, and installs missing ones. The scripts in deploy and
+# tests/run source this file.
 #
-# libboost1.81-dev replaces Debian's default libboost-dev, which is 1.74 and too old. The two packages conflict.
+# `a|b` means: either of them, and if neither is installed, the first one that the system offers. `a|` means: `a`, if
+# the system offers it.
+#
+# Debian 12's default libboost-dev is 1.74 and too old. It conflicts with libboost1.81-dev, which replaces it.
 
 # shellcheck shell=bash disable=SC2034
 build_packages=(
   g++ cmake ninja-build ccache pkg-config
-  libboost1.81-dev nlohmann-json3-dev libspdlog-dev libssl-dev libpugixml-dev libtomlplusplus-dev libcli11-dev
+  'libboost1.81-dev|libboost1.83-dev|libboost1.88-dev|libboost1.90-dev'
+  nlohmann-json3-dev libspdlog-dev libssl-dev libpugixml-dev libtomlplusplus-dev libcli11-dev
   prometheus-cpp-dev libsimdjson-dev libdeflate-dev zlib1g-dev libxxhash-dev
 )
 
 # `tests/run` needs these, too.
 test_packages=(
-  catch2 curl openssl python3 prometheus libfaketime clang-format-14 shellcheck
+  'libcatch2-dev|catch2' curl openssl python3 prometheus libfaketime 'clang-format-14|' shellcheck
   golang-go nodejs  # for client/go and client/node
 )
 # For deploy/package. dpkg-shlibdeps finds the libraries that the program needs; it uses `file`.
@@ -24,15 +28,53 @@ demo_packages=(python3 python3-yaml iproute2)
 # For the tests with a browser. chromium installs a hundred packages, so no other list has it.
 demo_test_packages=(chromium nginx-light)
 cluster_packages=(iproute2 util-linux mount)
-fuzz_packages=(clang-14 libclang-rt-14-dev)
-tidy_packages=(clang-tidy-14)
+fuzz_packages=('clang-14|clang' 'libclang-rt-14-dev|libclang-rt-dev')
+tidy_packages=('clang-tidy-14|clang-tidy')
+linter_packages=("${tidy_packages[@]}" python3-venv)
+
+is_installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+is_offered() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | grep 'Candidate: [^(]' >/dev/null; }
+
+# missing_package CHOICES: prints the package to install, or nothing.
+missing_package() {
+  local choices name
+  IFS='|' read -ra choices <<<"$1"
+  for name in "${choices[@]}"; do
+    if is_installed "$name"; then return; fi
+  done
+  if [[ "$1" == *'|'* ]]; then
+    for name in "${choices[@]}"; do
+      if is_offered "$name"; then
+        printf '%s\n' "$name"
+        return
+      fi
+    done
+  fi
+  [[ "$1" == *'|' ]] || printf '%s\n' "${choices[0]}"
+}
 
 # missing_packages PACKAGE...: prints the packages that are not installed.
 missing_packages() {
-  local name
-  for name in "$@"; do
-    [ "$(dpkg-query -W -f='${db:Status-Status}' "$name" 2>/dev/null)" = installed ] || printf '%s\n' "$name"
-  done
+  local choices
+  for choices in "$@"; do missing_package "$choices"; done
+}
+
+# quietly COMMAND...: runs the command, and prints its output only if it fails. Every 30 seconds it shows the last line.
+quietly() {
+  local line output='' next=$((SECONDS + 30))
+  while IFS= read -r line; do
+    if [[ "$line" =~ ^exit\ code\ ([0-9]+)$ ]]; then
+      [ "${BASH_REMATCH[1]}" != 0 ] || return 0
+      break
+    fi
+    output+="$line"$'\n'
+    if [ "$SECONDS" -ge "$next" ] && [ -n "$line" ]; then
+      printf '  %.100s\n' "$line" >&2
+      next=$((SECONDS + 30))
+    fi
+  done < <("$@" </dev/null 2>&1 && printf '\nexit code 0\n' || printf '\nexit code %d\n' "$?")
+  printf '%s' "$output" >&2
+  return 1
 }
 
 # install_packages PACKAGE...: installs those that are missing, as root or with sudo. Prints nothing if all are
@@ -52,7 +94,13 @@ install_packages() {
     fi
     as_root=(sudo)
   fi
-  echo "Installing ${#missing[@]} Debian packages: ${missing[*]}" >&2
-  local apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300)
-  "${apt[@]}" update >&2 && "${apt[@]}" install --no-install-recommends "${missing[@]}" >&2
+  local apt=("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0)
+  echo "Asking apt which packages the system offers." >&2
+  if quietly "${apt[@]}" update; then
+    mapfile -t missing < <(missing_packages "$@")
+    echo "Installing ${#missing[@]} packages: ${missing[*]}" >&2
+    if quietly "${apt[@]}" install --no-install-recommends "${missing[@]}"; then return; fi
+  fi
+  echo "apt-get failed; the lines above say why." >&2
+  return 1
 }
