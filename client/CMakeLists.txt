@@ -1,9 +1,8 @@
-add_subdirectory(cpp)
+# The unit tests of the clients; tests/functional/thin_clients runs the clients with real nodes.
+add_subdirectory(cpp/examples)
+add_subdirectory(cpp/tests/balance)
+add_subdirectory(cpp/tests/registry)
 
-# Runs the unit tests of the clients in Python, Go and Node; tests/functional/thin_clients runs the clients with real nodes.
-if(NOT MUSTER_TESTS)
-  return()
-endif()
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 find_program(MUSTER_GO go REQUIRED)      # golang-go
 find_program(MUSTER_NODE node REQUIRED)  # nodejs
@@ -16,10 +15,10 @@ set_tests_properties(client.python PROPERTIES LABELS unit TIMEOUT 60 ENVIRONMENT
 # Downloads nothing. The first run takes longer, since it compiles the standard library. Without -count=1 Go would reuse old results
 # after a change in testdata/, which is outside its module.
 add_test(NAME client.go
-  COMMAND sh -c "\"$0\" vet ./... && \"$0\" test -count=1 ./..." ${MUSTER_GO}
+  COMMAND sh -c "\"$0\" vet -race ./... && \"$0\" test -race -count=1 ./..." ${MUSTER_GO}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/go)
 set_tests_properties(client.go PROPERTIES LABELS unit TIMEOUT 600
-  ENVIRONMENT "GOPROXY=off;GOTOOLCHAIN=local;GOFLAGS=;GOWORK=off;CGO_ENABLED=0;GOCACHE=${CMAKE_BINARY_DIR}/go-cache")
+  ENVIRONMENT "GOPROXY=off;GOTOOLCHAIN=local;GOFLAGS=;GOWORK=off;CGO_ENABLED=1;GOCACHE=${PROJECT_SOURCE_DIR}/build/go-cache")
 
 # Node 18 needs the names of the files; it does not accept a folder.
 file(GLOB node_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node ${CMAKE_CURRENT_SOURCE_DIR}/node/test/*.test.js)

@@ -10,3 +10,4 @@ target_sources(muster_config PRIVATE
   unknown.cpp
   value.cpp
 )
+muster_batches(muster_config BATCH toml_file.cpp)

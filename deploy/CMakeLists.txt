@@ -16,14 +16,15 @@ muster_compress(musterd.8 musterd.8.gz)
 
 set(doc ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 foreach(library libmuster0 libmuster-dev)
-  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright DESTINATION ${doc}/${library}
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright ../LICENSE DESTINATION ${doc}/${library}
     COMPONENT ${library} EXCLUDE_FROM_ALL)
 endforeach()
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME musterd)
 install(TARGETS musterd RUNTIME DESTINATION ${CMAKE_INSTALL_SBINDIR})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/musterd.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright SECURITY.md DESTINATION ${doc}/musterd)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright ../LICENSE DESTINATION ${doc}/musterd)
+install(DIRECTORY ../docs/ DESTINATION ${doc}/musterd)
 # Only the package has these. Its postinst makes the configuration and the credentials.
 install(FILES ../config/musterd.toml DESTINATION share/muster EXCLUDE_FROM_ALL)
 install(PROGRAMS debian/make-credentials DESTINATION share/muster EXCLUDE_FROM_ALL)

@@ -27,9 +27,8 @@ configure_build() {
     echo "$directory was copied from $made_in and cannot be used here. Building anew."
     find "$directory" -mindepth 1 -maxdepth 1 ! -name .lock -exec rm -rf {} +
   fi
-  # Batches of a dozen sources: larger ones save little more, and leave a core idle at the end.
-  if ! cmake -G Ninja -S "$root" -B "$directory" -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_UNITY_BUILD=ON \
-    -DCMAKE_UNITY_BUILD_BATCH_SIZE=12 "$@" >"$directory/configure.log" 2>&1; then
+  if ! cmake -G Ninja -S "$root" -B "$directory" -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DMUSTER_WERROR=ON "$@" \
+    >"$directory/configure.log" 2>&1; then
     cat "$directory/configure.log" >&2
     echo "CMake failed; the lines above say why." >&2
     return 1
@@ -37,10 +36,11 @@ configure_build() {
 }
 
 # compile ROOT DIRECTORY TARGET...: builds the targets. ccache also finds files that were compiled in another checkout.
+# In its depend mode it does not run the preprocessor a second time.
 compile() {
   local root="$1" directory="$2" status=0
   shift 2
-  CCACHE_NOHASHDIR=1 CCACHE_BASEDIR="$root" NINJA_STATUS='[%f/%t %e] ' \
+  CCACHE_DEPEND=1 CCACHE_NOHASHDIR=1 CCACHE_BASEDIR="$root" NINJA_STATUS='[%f/%t %e] ' \
     cmake --build "$directory" --target "$@" -j "$(nproc)" 2>&1 | show_steps || status=$?
   [ "$status" = 0 ] || echo "The build in $directory failed; the lines above say why." >&2
   return "$status"

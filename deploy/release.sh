@@ -5,12 +5,13 @@
 source "$(dirname "${BASH_SOURCE[0]}")/build.sh"
 
 # build_release ROOT [TARGET]...: builds build/release/bin/musterd or other targets, or brings them up to date.
+# tests/run builds in the same directory, so both share the daemon.
 build_release() {
   local root="$1" directory="$1/build/release"
   shift
   [ $# -gt 0 ] || set -- musterd
   echo "Building $* in build/release. The first time takes some minutes, later ones seconds."
-  configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release -DMUSTER_TESTS=OFF
+  configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release
   compile "$root" "$directory" "$@"
   exec 9>&-
 }

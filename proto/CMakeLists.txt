@@ -18,3 +18,4 @@ target_sources(muster_proto PRIVATE
 add_subdirectory(eureka)
 add_subdirectory(peer)
 add_subdirectory(v1)
+muster_batches(muster_proto BATCH peer/hello.cpp peer/record_writer.cpp)

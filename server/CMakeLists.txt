@@ -1,5 +1,5 @@
+add_subdirectory(app)
+add_subdirectory(net)
 add_subdirectory(core)
 add_subdirectory(api)
-add_subdirectory(net)
 add_subdirectory(store)
-add_subdirectory(app)

@@ -1,3 +1,25 @@
+# What the sets unit, sim and net run.
+add_custom_target(test_programs)
+
+# muster_test_program(PROGRAM [TEST NAME LABELS SET... [TIMEOUT SECONDS]] LIBRARIES TARGET... [DEFINITIONS NAME=VALUE...]
+#                     SOURCES SOURCE... [BATCH SOURCE...]...)
+# declares a program with Catch2 tests. With TEST, CTest runs it under that name. muster_batches() explains BATCH.
+function(muster_test_program program)
+  cmake_parse_arguments(ARG "" "TEST;TIMEOUT" "LABELS;LIBRARIES;DEFINITIONS;SOURCES" ${ARGN})
+  set(sources ${ARG_SOURCES})
+  list(REMOVE_ITEM sources BATCH)
+  add_executable(${program} ${sources})
+  target_link_libraries(${program} PRIVATE muster_catch ${ARG_LIBRARIES})
+  target_compile_definitions(${program} PRIVATE ${ARG_DEFINITIONS})
+  target_precompile_headers(${program} REUSE_FROM muster_catch_header)
+  muster_batches(${program} ${ARG_SOURCES})
+  add_dependencies(test_programs ${program})
+  if(ARG_TEST)
+    add_test(NAME ${ARG_TEST} COMMAND ${program})
+    set_tests_properties(${ARG_TEST} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT "${ARG_TIMEOUT}")
+  endif()
+endfunction()
+
 add_subdirectory(support)
 add_subdirectory(unit)
 add_subdirectory(sim)

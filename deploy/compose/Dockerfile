@@ -12,13 +12,13 @@ WORKDIR /opt/muster
 COPY deploy/packages.sh deploy/
 COPY deploy/compose/build deploy/compose/
 RUN deploy/compose/build tools-for musterd
-COPY CMakeLists.txt ./
-COPY client/CMakeLists.txt client/
+COPY CMakeLists.txt LICENSE ./
 COPY client/cpp client/cpp
 COPY proto proto
 COPY config config
 COPY server server
-COPY deploy/CMakeLists.txt deploy/SECURITY.md deploy/batches.cmake deploy/build.sh deploy/install_by_prefix.cmake deploy/musterd.8 deploy/musterd.service.in deploy/package deploy/release.sh deploy/
+COPY docs docs
+COPY deploy/CMakeLists.txt deploy/build.sh deploy/install_by_prefix.cmake deploy/musterd.8 deploy/musterd.service.in deploy/package deploy/release.sh deploy/
 COPY deploy/debian deploy/debian
 RUN --mount=type=cache,target=/root/.cache/ccache deploy/package && mv build/package/musterd_*.deb build/musterd.deb
 

@@ -24,3 +24,4 @@ target_sources(muster_api PRIVATE
 add_subdirectory(eureka)
 add_subdirectory(v1)
 add_subdirectory(ops)
+muster_batches(muster_api BATCH client_address.cpp problem.cpp v1/writes.cpp)

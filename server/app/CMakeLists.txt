@@ -41,6 +41,7 @@ target_sources(muster_app PRIVATE
   token_command.cpp
   ${PROJECT_BINARY_DIR}/generated/server/app/version.cpp
 )
+muster_batches(muster_app)
 
 add_executable(musterd main.cpp)
 target_link_libraries(musterd PRIVATE muster_app)

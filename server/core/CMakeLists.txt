@@ -1,4 +1,4 @@
-set(sources
+add_library(muster_core STATIC
   anti_entropy.cpp
   catalog.cpp
   change.cpp
@@ -30,6 +30,7 @@ set(sources
   record.cpp
   records.cpp
   replication.cpp
+  rules.cpp
   running_time.cpp
   self_preservation.cpp
   startup.cpp
@@ -37,15 +38,9 @@ set(sources
   tombstones.cpp
   view.cpp
 )
-add_library(muster_core STATIC ${sources})
 target_link_libraries(muster_core PUBLIC muster_proto PRIVATE PkgConfig::xxhash)
-# For the one test that shows that every rule is needed: see rules.hpp.
-add_library(muster_core_breakable STATIC EXCLUDE_FROM_ALL ${sources})
-target_link_libraries(muster_core_breakable PUBLIC muster_proto PRIVATE PkgConfig::xxhash)
-target_compile_definitions(muster_core_breakable PUBLIC MUSTER_RULES_CAN_BREAK)
-target_compile_options(muster_core_breakable PRIVATE -O0)  # its test runs for seconds
+muster_batches(muster_core BATCH overrides.cpp record.cpp BATCH rules.cpp)  # rules.cpp must be alone: see rules.hpp
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # When a variant is copied, g++ 12 reports the alternatives that it does not contain.
   target_compile_options(muster_core PRIVATE -Wno-maybe-uninitialized)
-  target_compile_options(muster_core_breakable PRIVATE -Wno-maybe-uninitialized)
 endif()

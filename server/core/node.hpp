@@ -211,10 +211,8 @@ class Node {
   /// term.
   void restore(const KeyedRecord& item);
   void restored(const VersionVector& known, const VersionVector& floors);
-#ifdef MUSTER_RULES_CAN_BREAK
   /// Damages the record, so that tests can check that anti-entropy repairs it.
   void corrupt(const Key& key);
-#endif
 
   NodeState state() const;
   /// Whether the node needs to know when this connection is closed.

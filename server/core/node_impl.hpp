@@ -84,9 +84,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
 
   void restore(const KeyedRecord& item);
   void restored(const VersionVector& known, const VersionVector& floors);
-#ifdef MUSTER_RULES_CAN_BREAK
   void corrupt(const Key& key);
-#endif
 
   // Replication::Store
   void apply(const KeyedRecord& item, const std::string& by) override;
@@ -96,9 +94,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   void end_full_state(const VersionVector& cover) override;
 
   // AntiEntropy::Store
-  const ContentTree& tree() const override {
-    return records.catalog().tree();
-  }
+  const ContentTree& tree() const override { return records.catalog().tree(); }
   Repaired repair(const KeyedRecord& item) override;
   bool comparable(const model::Origin& peer) const override;
   void compared(const model::Origin& peer, Monotonic since) override;
@@ -110,12 +106,8 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   void on(PeerUp up);
   void on(PeerDown down);
   void on(PeerMessage received);
-  void on(ConnectionClosed closed) {
-    crashes.connection_closed(closed.connection, closed.by_client);
-  }
-  void on(const Probed& probed) {
-    crashes.receive(probed);
-  }
+  void on(ConnectionClosed closed) { crashes.connection_closed(closed.connection, closed.by_client); }
+  void on(const Probed& probed) { crashes.receive(probed); }
   void apply_beacon(const model::Origin& peer, const peer::Beacon& beacon);
   void reply(std::vector<Reply> replies);
   void update_startup();

@@ -226,7 +226,6 @@ void Node::Impl::compared(const model::Origin& peer, Monotonic since) {
   membership.confirm(peer, since);
 }
 
-#ifdef MUSTER_RULES_CAN_BREAK
 void Node::Impl::corrupt(const Key& key) {
   Slot* slot = records.find(key);
   if (!slot || !slot->live) return;
@@ -235,6 +234,5 @@ void Node::Impl::corrupt(const Key& key) {
   overrides.update(*slot);
   slot->unlink();
 }
-#endif
 
 }  // namespace muster::core

@@ -116,10 +116,8 @@ DeltaViewPtr Records::delta_view_of_all(std::vector<EntryPtr> ended) const {
   return catalog_.delta_view(std::move(ended));
 }
 
-#ifdef MUSTER_RULES_CAN_BREAK
 void Records::corrupt(Slot& slot) {
   store(slot, {}, false);
 }
-#endif
 
 }  // namespace muster::core

@@ -83,10 +83,8 @@ class Records {
   /// Returns a delta view if the log has dropped changes early. It lists all live instances after `ended`.
   DeltaViewPtr delta_view_of_all(std::vector<EntryPtr> ended) const;
 
-#ifdef MUSTER_RULES_CAN_BREAK
   /// Loses the record, as a fault would.
   void corrupt(Slot& slot);
-#endif
 
  private:
   void publish(Slot& slot, Record record, Times times, Cause cause, Action action, bool past = false);

@@ -1,11 +1,8 @@
 #pragma once
 
-#include <cstddef>
-
 namespace muster::core {
 
-/// Rules that keep a cluster safe. Each has a scenario that fails without it (tests/sim/cluster/rules_test.cpp), and
-/// one build of the tests can switch them off. In every other build they always apply, at no cost.
+/// Rules that keep a cluster safe. Each has a scenario that fails without it (tests/sim/cluster/rules_test.cpp).
 enum class Rule {
   no_gaps,                 ///< a version vector never advances past a missing write
   deleted_stays,           ///< a write that a node knows but no longer has was deleted, and is not accepted again
@@ -36,15 +33,8 @@ enum class Rule {
   count,
 };
 
-#ifdef MUSTER_RULES_CAN_BREAK
-inline bool broken_rules[static_cast<std::size_t>(Rule::count)] = {};
-inline bool applies(Rule rule) {
-  return !broken_rules[static_cast<std::size_t>(rule)];
-}
-#else
-constexpr bool applies(Rule) {
-  return true;
-}
-#endif
+/// Always true in musterd. A test program that defines this function replaces the one in rules.cpp, since the linker
+/// then takes nothing from that file.
+bool applies(Rule rule);
 
 }  // namespace muster::core

@@ -1,9 +1,11 @@
 add_executable(balancing goals.cpp keys.cpp queues.cpp report.cpp scenarios.cpp speed.cpp world.cpp)
-target_link_libraries(balancing PRIVATE muster_client OpenSSL::Crypto ZLIB::ZLIB Threads::Threads)
+target_link_libraries(balancing PRIVATE muster_options muster_client OpenSSL::Crypto ZLIB::ZLIB Threads::Threads)
+muster_batches(balancing BATCH speed.cpp)
+add_dependencies(test_programs balancing)
 add_test(NAME balancing COMMAND balancing)
 set_tests_properties(balancing PROPERTIES LABELS sim)
 
 # Callers and callees of tests/functional/test_calls.py.
 add_executable(balancing_calls calls.cpp)
-target_link_libraries(balancing_calls PRIVATE muster_client CLI11::CLI11 Threads::Threads)
+target_link_libraries(balancing_calls PRIVATE muster_options muster_client CLI11::CLI11 Threads::Threads)
 set_target_properties(balancing_calls PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Goal: other projects can use the installed C++ library, with CMake, from C, and from other languages.
 Method: the test installs the library in a folder of its own, and compiles and runs programs with a real daemon. The
-scenarios in thin_clients test what the client does, and the README's example with pkg-config."""
+scenarios in thin_clients test what the client does, and the manual's example with pkg-config."""
 import os
 import re
 import subprocess

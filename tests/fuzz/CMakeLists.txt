@@ -3,6 +3,10 @@
 #   otherwise                      replay_json, which reads every file of corpus/json and is a unit test.
 if(MUSTER_FUZZ)
   add_custom_target(fuzzers)
+else()
+  add_compile_options(-O0)  # the corpus is small
+  add_library(replay_main OBJECT replay_main.cpp)
+  target_link_libraries(replay_main PRIVATE muster_options)
 endif()
 
 function(muster_fuzzer name source)
@@ -13,7 +17,8 @@ function(muster_fuzzer name source)
     add_dependencies(fuzzers ${program})
   else()
     set(program replay_${name})
-    add_executable(${program} ${source} replay_main.cpp)
+    add_executable(${program} ${source} $<TARGET_OBJECTS:replay_main>)
+    add_dependencies(test_programs ${program})
     add_test(NAME ${program} COMMAND ${program} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
     set_tests_properties(${program} PROPERTIES LABELS unit TIMEOUT 60)
   endif()

@@ -1,36 +1,33 @@
-if(MUSTER_SANITIZE)
-  add_compile_options(-O0)  # with sanitizers, optimising Asio's templates takes five times as long as compiling them
-endif()
-add_executable(net_tests
-  accept_test.cpp
-  response_test.cpp
-  address_book_test.cpp
-  balanced_addresses_test.cpp
-  client.cpp
-  cluster.cpp
-  coarse_clock_test.cpp
-  drain_test.cpp
-  fair_share_test.cpp
-  handshake_test.cpp
-  http_test.cpp
-  limits_test.cpp
-  long_poll_test.cpp
-  peer_admission_test.cpp
-  peer_balancer_test.cpp
-  peer_messages_test.cpp
-  peer_strangers_test.cpp
-  peers_test.cpp
-  priority_test.cpp
-  prober_test.cpp
-  raw_peer.cpp
-  request_reader_test.cpp
-  stream_test.cpp
-  toy_server.cpp
+muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
+  LIBRARIES muster_net
+  SOURCES
+    accept_test.cpp
+    response_test.cpp
+    address_book_test.cpp
+    client.cpp
+    cluster.cpp
+    coarse_clock_test.cpp
+    drain_test.cpp
+    fair_share_test.cpp
+    handshake_test.cpp
+    http_test.cpp
+    limits_test.cpp
+    long_poll_test.cpp
+    peer_admission_test.cpp
+    peer_balancer_test.cpp
+    peer_messages_test.cpp
+    peer_strangers_test.cpp
+    peers_test.cpp
+    priority_test.cpp
+    prober_test.cpp
+    raw_peer.cpp
+    request_reader_test.cpp
+    stream_test.cpp
+    toy_server.cpp
+  BATCH
+    balanced_addresses_test.cpp
 )
-target_link_libraries(net_tests PRIVATE muster_net muster_test_main)
 set_target_properties(net_tests PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)
-add_test(NAME net_tests COMMAND net_tests)
-set_tests_properties(net_tests PROPERTIES LABELS "net;threads" TIMEOUT 300)
 
 add_executable(net_empty_server empty_server.cpp)
 target_link_libraries(net_empty_server PRIVATE muster_net)

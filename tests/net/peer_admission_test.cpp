@@ -88,7 +88,7 @@ TEST_CASE("nodes that call from other addresses than they are listed by are link
   for (auto& node : nodes) CHECK(node->peers().status().refusals.empty());
   // An unknown node that connects from there is refused.
   RawPeer stranger(loop, nodes[0]->port(), 0, "127.0.0.2");
-  CHECK_THROWS_WITH(stranger.greet(open_identity(9)), Catch::Matchers::Contains("not in cluster.peers"));
+  CHECK_THROWS_WITH(stranger.greet(open_identity(9)), Catch::Contains("not in cluster.peers"));
 }
 
 }  // namespace muster

@@ -1,20 +1,10 @@
-add_executable(sim_tests
+# The simulator and its oracles. They run for most of the time, so they are optimised.
+add_library(muster_sim OBJECT
   client.cpp
-  ledger.cpp
-  network.cpp
-  random_run.cpp
-  cancel_test.cpp
   cluster/chronicle.cpp
   cluster/cluster.cpp
-  cluster/crash_test.cpp
   cluster/disk.cpp
-  cluster/found_test.cpp
-  cluster/evaluation_test.cpp
-  cluster/incarnations_test.cpp
-  cluster/operators_test.cpp
-  cluster/overrides_test.cpp
   cluster/machine.cpp
-  cluster/lease_states_test.cpp
   cluster/oracles/acknowledged_present.cpp
   cluster/oracles/bytes.cpp
   cluster/oracles/delta_reader.cpp
@@ -25,24 +15,9 @@ add_executable(sim_tests
   cluster/oracles/same_everywhere.cpp
   cluster/program.cpp
   cluster/random_cluster.cpp
-  cluster/random_cluster_test.cpp
-  cluster/replication_test.cpp
-  cluster/return_test.cpp
-  cluster/start_test.cpp
   cluster/tenant.cpp
-  drain_test.cpp
-  lease_test.cpp
-  random_test.cpp
-  reference.cpp
-  reference_test.cpp
-  record_merge_test.cpp
-  scale_test.cpp
-  self_preservation_test.cpp
-  seeds.cpp
-  sim_node.cpp
-  snapshot.cpp
-  trace.cpp
-  world.cpp
+  ledger.cpp
+  network.cpp
   oracles/all.cpp
   oracles/bounds.cpp
   oracles/content_hash.cpp
@@ -55,22 +30,53 @@ add_executable(sim_tests
   oracles/versions.cpp
   oracles/view_follower.cpp
   oracles/visible_status.cpp
+  random_run.cpp
+  reference.cpp
+  rule_switches.cpp
+  sim_node.cpp
+  snapshot.cpp
+  trace.cpp
+  world.cpp
 )
-target_link_libraries(sim_tests PRIVATE muster_core muster_test_main)
-# Two tests, so that CTest can run them in parallel.
+target_link_libraries(muster_sim PUBLIC muster_core)
+target_compile_options(muster_sim PRIVATE -O1)
+muster_batches(muster_sim
+  BATCH cluster/random_cluster.cpp oracles/delta_follower.cpp
+  BATCH cluster/oracles/no_false_eviction.cpp oracles/view_follower.cpp
+  BATCH ledger.cpp
+  BATCH oracles/preservations.cpp
+  BATCH oracles/resurrection.cpp
+  BATCH cluster/oracles/roaming_reader.cpp
+  BATCH cluster/oracles/delta_reader.cpp
+)
+
+muster_test_program(sim_tests
+  LIBRARIES muster_sim
+  SOURCES
+    cluster/crash_test.cpp
+    cluster/evaluation_test.cpp
+    cluster/found_test.cpp
+    cluster/incarnations_test.cpp
+    cluster/lease_states_test.cpp
+    cluster/operators_test.cpp
+    cluster/overrides_test.cpp
+    cluster/random_cluster_test.cpp
+    cluster/replication_test.cpp
+    cluster/return_test.cpp
+    cluster/rules_test.cpp
+    lease_test.cpp
+    random_test.cpp
+    record_merge_test.cpp
+    reference_test.cpp
+    scale_test.cpp
+    seeds.cpp
+    self_preservation_test.cpp
+  BATCH
+    cluster/start_test.cpp
+  BATCH
+    cancel_test.cpp
+    drain_test.cpp
+)
 add_test(NAME sim_random COMMAND sim_tests "random*")
 add_test(NAME sim_scenarios COMMAND sim_tests "~random*")
 set_tests_properties(sim_random sim_scenarios PROPERTIES LABELS sim)
-
-add_executable(sim_rules_tests
-  cluster/cluster.cpp
-  cluster/disk.cpp
-  cluster/machine.cpp
-  cluster/oracles/same_everywhere.cpp
-  cluster/program.cpp
-  cluster/rules_test.cpp
-  cluster/tenant.cpp
-)
-target_link_libraries(sim_rules_tests PRIVATE muster_core_breakable muster_test_main)
-add_test(NAME sim_rules_tests COMMAND sim_rules_tests)
-set_tests_properties(sim_rules_tests PROPERTIES LABELS sim)

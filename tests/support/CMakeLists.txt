@@ -1,5 +1,3 @@
-find_package(Catch2 2 REQUIRED)
-
 # A decoder that is as strict as the strictest known client.
 add_library(muster_test_support STATIC
   strict_decoder.cpp
@@ -11,11 +9,29 @@ add_library(muster_test_support STATIC
 target_link_libraries(muster_test_support
   PUBLIC muster_proto
   PRIVATE nlohmann_json::nlohmann_json pugixml::pugixml)
+target_compile_options(muster_test_support PRIVATE -O0)
+muster_batches(muster_test_support BATCH strict_decoder_xml.cpp)
 
-# Catch2's main, compiled once for all test programs.
-add_library(muster_test_main STATIC catch_main.cpp)
-target_link_libraries(muster_test_main PUBLIC muster_options Catch2::Catch2)
-if(MUSTER_SANITIZE MATCHES address)
-  # Catch2 itself is not tested, and takes four times as long to compile with sanitizers.
-  set_source_files_properties(catch_main.cpp PROPERTIES COMPILE_OPTIONS -fno-sanitize=all)
+
+# Catch2 with its main(). The tests include the header of Catch2 2; catch3/ provides it for Catch2 3.
+find_package(Catch2 REQUIRED)
+add_library(muster_catch INTERFACE)
+target_link_libraries(muster_catch INTERFACE muster_options)
+target_compile_options(muster_catch INTERFACE -O0)  # optimising the assertions takes longer than the tests run
+if(Catch2_VERSION VERSION_GREATER_EQUAL 3)
+  target_include_directories(muster_catch SYSTEM INTERFACE catch3)
+  target_link_libraries(muster_catch INTERFACE Catch2::Catch2WithMain)
+else()
+  add_library(muster_catch_main STATIC catch_main.cpp)
+  target_link_libraries(muster_catch_main PUBLIC Catch2::Catch2)
+  target_compile_options(muster_catch_main PRIVATE -O0)
+  target_link_libraries(muster_catch INTERFACE muster_catch_main)
 endif()
+
+# The precompiled header that all test programs share. CMake needs a source to make it.
+file(CONFIGURE OUTPUT empty.cpp CONTENT "")
+add_library(muster_catch_header OBJECT ${CMAKE_CURRENT_BINARY_DIR}/empty.cpp)
+target_link_libraries(muster_catch_header PRIVATE muster_catch)
+target_precompile_headers(muster_catch_header PRIVATE
+  <catch2/catch.hpp> <chrono> <deque> <filesystem> <fstream> <functional> <map> <memory> <optional> <random> <set> <span>
+  <thread> <unordered_map> <variant>)

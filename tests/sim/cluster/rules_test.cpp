@@ -4,12 +4,12 @@
 #include <string>
 
 #include "server/core/hybrid_clock.hpp"
-#include "server/core/rules.hpp"
 #include "tests/sim/cluster/program.hpp"
 #include "tests/sim/cluster/scenario.hpp"
+#include "tests/sim/rule_switches.hpp"
 
 // Goal: every rule of rules.hpp is needed, and each has a test that detects its absence. Method: each rule has a
-// scenario that passes with the rule and fails without it. Only this build can switch rules off.
+// scenario that passes with the rule and fails without it.
 namespace muster::sim {
 namespace {
 
@@ -172,13 +172,13 @@ void a_side_evicts_what_renews_at_the_other() {
 /// The home node lost a record without noticing, and the client died. The other nodes must still evict the instance.
 void a_home_node_forgets_a_lease() {
   const bool repairs = core::applies(core::Rule::anti_entropy_repairs);
-  core::broken_rules[static_cast<std::size_t>(core::Rule::anti_entropy_repairs)] = true;
+  switched_off(core::Rule::anti_entropy_repairs) = true;
   Fleet fleet;
   fleet.cluster.machine(0).ask(registration("a"));
   fleet.cluster.run_for(1s);
   fleet.cluster.node(0).corrupt(key("a"));
   fleet.cluster.run_for(90s);
-  core::broken_rules[static_cast<std::size_t>(core::Rule::anti_entropy_repairs)] = !repairs;
+  switched_off(core::Rule::anti_entropy_repairs) = !repairs;
   demand(fleet.listed_by_none("a"),
          "a dead instance stayed because its home node sends beacons without having its record");
 }
@@ -430,8 +430,8 @@ TEST_CASE("each rule has a scenario that fails without it") {
   for (const Case& each : cases) {
     INFO(each.name);
     CHECK_NOTHROW(each.scenario());
-    bool& anti_entropy = core::broken_rules[static_cast<std::size_t>(core::Rule::anti_entropy_repairs)];
-    bool& broken = core::broken_rules[static_cast<std::size_t>(each.rule)];
+    bool& anti_entropy = switched_off(core::Rule::anti_entropy_repairs);
+    bool& broken = switched_off(each.rule);
     anti_entropy = each.alone;
     broken = true;
     CHECK_THROWS_AS(each.scenario(), Broken);

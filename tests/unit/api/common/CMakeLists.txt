@@ -1,14 +1,15 @@
-add_executable(muster_unit_api_common
-  access_test.cpp
-  browser_check_test.cpp
-  client_address_test.cpp
-  content_test.cpp
-  counted_api_test.cpp
-  router_test.cpp
-  routes_test.cpp
-  tokens_test.cpp
-  uri_test.cpp
+muster_test_program(muster_unit_api_common TEST unit_api_common LABELS unit
+  LIBRARIES muster_api nlohmann_json::nlohmann_json
+  SOURCES
+    access_test.cpp
+    browser_check_test.cpp
+    content_test.cpp
+    router_test.cpp
+    routes_test.cpp
+    tokens_test.cpp
+    uri_test.cpp
+  BATCH
+    client_address_test.cpp
+  BATCH
+    counted_api_test.cpp
 )
-target_link_libraries(muster_unit_api_common PRIVATE muster_api muster_test_main nlohmann_json::nlohmann_json)
-add_test(NAME unit_api_common COMMAND muster_unit_api_common)
-set_tests_properties(unit_api_common PROPERTIES LABELS "unit")
