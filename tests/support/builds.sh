@@ -1,0 +1,43 @@
+# The builds that tests/run uses, each in build/NAME. `root` is the top of the project.
+
+# shellcheck shell=bash
+# shellcheck source=../../deploy/build.sh
+source "${root:?}/deploy/build.sh"
+
+# configure NAME: configures the build and locks its directory.
+configure() {
+  local options sanitized=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG="-O1 -g1")
+  case "$1" in
+    release) options=(-DCMAKE_BUILD_TYPE=Release) ;;  # as in deploy/release.sh
+    asan) options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined") ;;
+    tsan) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-g1 -DMUSTER_SANITIZE=thread) ;;
+    fuzz)
+      options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined" -DMUSTER_FUZZ=ON -DMUSTER_WERROR=OFF
+        -DCMAKE_CXX_COMPILER="$(command -v clang++-14 || echo clang++)")
+      ;;
+    tidy) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON) ;;
+  esac
+  configure_build "$root" "$root/build/$1" -DMUSTER_TESTS=ON "${options[@]}"
+}
+
+# build NAME [TARGET]...: configures the build, and builds the targets.
+build() (
+  configure "$1" || exit 1
+  [ $# -gt 1 ] || exit 0
+  echo "Building ${*:2} in build/$1"
+  compile "$root" "$root/build/$1" "${@:2}"
+)
+
+# targets_of NAME: what the tests of this build need. The build with ASan also compiles the benchmarks.
+targets_of() {
+  case "$1" in
+    release) echo functional test_programs ;;
+    asan) echo all ;;
+    tsan) echo threads ;;
+    fuzz) echo fuzzers ;;
+    *)
+      echo "There is no build '$1'. The builds are release, asan, tsan and fuzz." >&2
+      return 2
+      ;;
+  esac
+}
