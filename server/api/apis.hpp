@@ -21,7 +21,7 @@ namespace muster::api {
 ///
 /// Each API finds the route, and then asks `Access`.
 ///
-/// Runs on the loop of the sessions, with one object per loop.
+/// Runs on the loop of the sessions.
 class Apis {
  public:
   struct Settings {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -10,11 +9,10 @@
 #include "server/core/node.hpp"
 #include "server/core/view.hpp"
 
-// The interface through which the APIs use the registry. The core may run on another thread. Callbacks run on the
-// caller's loop, before or after the call returns.
+// The interface through which the APIs use the registry. The APIs and the core run on one loop: use it only there.
 namespace muster::api {
 
-/// Follows the changes of the registry. Watches do. They run on the loop of the core, and read it directly.
+/// Follows the changes of the registry. Watches do. They read the core directly.
 class Follower {
  public:
   /// Called while the core is being used: only note what changed, and read it in on_time().
@@ -30,7 +28,8 @@ class Registry {
   virtual ~Registry() = default;
 
   /// Executes a command, and calls `done` with the result. With `confirm`, `done` is called only when a peer has
-  /// applied the write too, or after a time limit. Outcome::nodes is the number of nodes that have the write.
+  /// applied the write too, or after a time limit. Outcome::nodes is the number of nodes that have the write. `done`
+  /// runs on the loop, before or after the call returns.
   virtual void execute(core::CallerPtr caller, core::Command command, bool confirm,
                        std::function<void(core::Outcome)> done) = 0;
   void execute(core::CallerPtr caller, core::Command command, std::function<void(core::Outcome)> done) {
@@ -44,17 +43,16 @@ class Registry {
   // Each view includes every write that was completed before the call.
 
   /// Null if the service has no live instance. All other views are never null.
-  virtual void service(std::string name, std::function<void(core::ServiceViewPtr)> done) = 0;
-  virtual void registry(std::function<void(core::RegistryViewPtr)> done) = 0;
-  virtual void services(std::function<void(core::ServicesViewPtr)> done) = 0;
-  virtual void delta(std::function<void(core::DeltaViewPtr)> done) = 0;
+  virtual core::ServiceViewPtr service(std::string_view name) const = 0;
+  virtual core::RegistryViewPtr registry() = 0;
+  virtual core::ServicesViewPtr services() = 0;
+  virtual core::DeltaViewPtr delta() = 0;
   /// The services that have live instances at this VIP address.
-  virtual void services_of_vip(std::string name, bool secure,
-                               std::function<void(std::vector<core::ServiceViewPtr>)> done) = 0;
-  virtual void self_preservation(std::function<void(core::SelfPreservationView)> done) = 0;
-  virtual void orphaned_overrides(std::function<void(std::vector<core::OrphanedOverride>)> done) = 0;
+  virtual std::vector<core::ServiceViewPtr> services_of_vip(std::string_view name, bool secure) = 0;
+  virtual core::SelfPreservationView self_preservation() const = 0;
+  virtual std::vector<core::OrphanedOverride> orphaned_overrides() const = 0;
 
-  // For the follower, on the loop of the core.
+  // For the follower.
 
   /// `follower` must outlive this object, or be replaced by null before.
   virtual void set_follower(Follower* follower) = 0;
@@ -63,7 +61,7 @@ class Registry {
   /// Calls Follower::on_time() at this time or soon after it, in a later turn of the loop. Replaces the earlier time.
   virtual void wake_follower_at(core::Monotonic time) = 0;
 
-  /// The wall clock of this node. Safe on any thread.
+  /// The wall clock of this node.
   virtual core::WallMs wall_ms() const = 0;
 };
 

@@ -129,35 +129,6 @@ void RegistryLoop::reconfigure(const core::Settings& settings) {
   notify(core::Timer{});  // the new settings may need an earlier wake-up
 }
 
-void RegistryLoop::service(std::string name, std::function<void(core::ServiceViewPtr)> done) {
-  done(node_.service(name));
-}
-
-void RegistryLoop::registry(std::function<void(core::RegistryViewPtr)> done) {
-  done(node_.registry());
-}
-
-void RegistryLoop::delta(std::function<void(core::DeltaViewPtr)> done) {
-  done(node_.delta());
-}
-
-void RegistryLoop::services(std::function<void(core::ServicesViewPtr)> done) {
-  done(node_.services());
-}
-
-void RegistryLoop::services_of_vip(std::string name, bool secure,
-                                   std::function<void(std::vector<core::ServiceViewPtr>)> done) {
-  done(node_.services_of_vip(name, secure));
-}
-
-void RegistryLoop::self_preservation(std::function<void(core::SelfPreservationView)> done) {
-  done(self_preservation_now());
-}
-
-void RegistryLoop::orphaned_overrides(std::function<void(std::vector<core::OrphanedOverride>)> done) {
-  done(node_.orphaned_overrides());
-}
-
 core::Monotonic RegistryLoop::monotonic() const {
   return Clock::now().monotonic;
 }
@@ -177,7 +148,7 @@ std::vector<core::PeerView> RegistryLoop::peers_now() const {
   return node_.peers(Clock::now());
 }
 
-core::SelfPreservationView RegistryLoop::self_preservation_now() const {
+core::SelfPreservationView RegistryLoop::self_preservation() const {
   return node_.self_preservation(Clock::now());
 }
 

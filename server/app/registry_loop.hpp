@@ -52,14 +52,15 @@ class RegistryLoop final : public api::Registry {
   void execute(core::CallerPtr caller, core::Command command, bool confirm,
                std::function<void(core::Outcome)> done) override;
   bool ready() const override { return node_.state() == core::NodeState::ready; }
-  void service(std::string name, std::function<void(core::ServiceViewPtr)> done) override;
-  void registry(std::function<void(core::RegistryViewPtr)> done) override;
-  void delta(std::function<void(core::DeltaViewPtr)> done) override;
-  void services(std::function<void(core::ServicesViewPtr)> done) override;
-  void services_of_vip(std::string name, bool secure,
-                       std::function<void(std::vector<core::ServiceViewPtr>)> done) override;
-  void self_preservation(std::function<void(core::SelfPreservationView)> done) override;
-  void orphaned_overrides(std::function<void(std::vector<core::OrphanedOverride>)> done) override;
+  core::ServiceViewPtr service(std::string_view name) const override { return node_.service(name); }
+  core::RegistryViewPtr registry() override { return node_.registry(); }
+  core::DeltaViewPtr delta() override { return node_.delta(); }
+  core::ServicesViewPtr services() override { return node_.services(); }
+  std::vector<core::ServiceViewPtr> services_of_vip(std::string_view name, bool secure) override {
+    return node_.services_of_vip(name, secure);
+  }
+  core::SelfPreservationView self_preservation() const override;
+  std::vector<core::OrphanedOverride> orphaned_overrides() const override { return node_.orphaned_overrides(); }
   void set_follower(api::Follower* follower) override { follower_ = follower; }
   const core::Node& core() const override { return node_; }
   core::Monotonic monotonic() const override;
@@ -76,9 +77,6 @@ class RegistryLoop final : public api::Registry {
   core::NodeState state() const { return node_.state(); }
   core::Counters counters() const { return node_.counters(); }
   core::Gauges gauges() const { return node_.gauges(); }
-  bool has_instances(const std::string& service) { return node_.service(service) != nullptr; }
-  core::ServicesViewPtr services_now() { return node_.services(); }
-  core::SelfPreservationView self_preservation_now() const;
   std::vector<core::PeerView> peers_now() const;
   std::uint64_t content_root() const { return node_.content_root(); }
   std::string address_of(std::uint64_t node) const { return node_.address_of(node); }

@@ -189,7 +189,7 @@ void Server::detect_crashes() {
 
 api::Access::Sources Server::access_sources() {
   return {.now = [] { return Clock::monotonic(); },
-          .has_instances = [this](const std::string& service) { return registry_.has_instances(service); },
+          .has_instances = [this](const std::string& service) { return registry_.service(service) != nullptr; },
           .refused =
               [this](const api::Request& request, api::RefusalReason reason, const api::Problem& problem) {
                 if (audit_) audit_->add(request, reason, problem);

@@ -57,8 +57,8 @@ MetricsSnapshot Server::metrics_now() {
   now.counters = registry_.counters();
   now.gauges = registry_.gauges();
   now.changes = events_.counts();
-  now.services = registry_.services_now();
-  now.self_preservation = registry_.self_preservation_now();
+  now.services = registry_.services();
+  now.self_preservation = registry_.self_preservation();
   now.net = net_.stats();
   now.apis = apis_.counts();
   now.watches = apis_.watches();

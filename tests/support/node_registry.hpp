@@ -5,7 +5,7 @@
 #include <functional>
 #include <iterator>
 #include <memory>
-#include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -79,20 +79,15 @@ class NodeRegistry final : public api::Registry {
     done(std::move(outcome));
   }
 
-  void service(std::string name, std::function<void(core::ServiceViewPtr)> done) override { done(node_.service(name)); }
-  void registry(std::function<void(core::RegistryViewPtr)> done) override { done(node_.registry()); }
-  void delta(std::function<void(core::DeltaViewPtr)> done) override { done(node_.delta()); }
-  void services(std::function<void(core::ServicesViewPtr)> done) override { done(node_.services()); }
-  void services_of_vip(std::string name, bool secure,
-                       std::function<void(std::vector<core::ServiceViewPtr>)> done) override {
-    done(node_.services_of_vip(name, secure));
+  core::ServiceViewPtr service(std::string_view name) const override { return node_.service(name); }
+  core::RegistryViewPtr registry() override { return node_.registry(); }
+  core::DeltaViewPtr delta() override { return node_.delta(); }
+  core::ServicesViewPtr services() override { return node_.services(); }
+  std::vector<core::ServiceViewPtr> services_of_vip(std::string_view name, bool secure) override {
+    return node_.services_of_vip(name, secure);
   }
-  void self_preservation(std::function<void(core::SelfPreservationView)> done) override {
-    done(node_.self_preservation(now_));
-  }
-  void orphaned_overrides(std::function<void(std::vector<core::OrphanedOverride>)> done) override {
-    done(node_.orphaned_overrides());
-  }
+  core::SelfPreservationView self_preservation() const override { return node_.self_preservation(now_); }
+  std::vector<core::OrphanedOverride> orphaned_overrides() const override { return node_.orphaned_overrides(); }
   void set_follower(api::Follower* follower) override { follower_ = follower; }
   const core::Node& core() const override { return node_; }
   core::Monotonic monotonic() const override { return now_.monotonic; }

@@ -153,16 +153,15 @@ bool Reads::drop_idle() {
 
 void Reads::registry(const ExchangePtr& exchange) {
   if (respond_with_last(full_, *exchange)) return;
-  registry_.registry([this, exchange](core::RegistryViewPtr view) {
-    const Form form = list_form(exchange->request);
-    LiveDocument::Source source;
-    source.tag = tag('r', view->revision, view->size, form);
-    source.work = [this, view, form] { return work_for(*view, form, costs_.too_much(form)); };
-    source.encode = [view, form, own_id = settings_.own_id, tag = source.tag] {
-      return encode_registry(*view, form, own_id, tag);
-    };
-    read_live(full_, exchange, form, std::move(source));
-  });
+  const core::RegistryViewPtr view = registry_.registry();
+  const Form form = list_form(exchange->request);
+  LiveDocument::Source source;
+  source.tag = tag('r', view->revision, view->size, form);
+  source.work = [this, view, form] { return work_for(*view, form, costs_.too_much(form)); };
+  source.encode = [view, form, own_id = settings_.own_id, tag = source.tag] {
+    return encode_registry(*view, form, own_id, tag);
+  };
+  read_live(full_, exchange, form, std::move(source));
 }
 
 void Reads::delta(const ExchangePtr& exchange) {
@@ -172,29 +171,24 @@ void Reads::delta(const ExchangePtr& exchange) {
   const Form form = list_form(exchange->request);
   std::chrono::milliseconds age{0};
   if (const DocumentPtr recent = delta_[form.index()]->recent(age)) return respond_document(*exchange, recent, age);
-  registry_.delta([this, exchange, form](core::DeltaViewPtr view) {
-    LiveDocument::Source source;
-    // The delta also changes when old entries leave it, without a new revision. So the tag includes the number of
-    // entries.
-    source.tag = tag('d', view->registry->revision, view->entries.size(), form);
-    source.work = [this, view, form] { return work_for(view->entries, list_costs_.too_much(form)); };
-    source.encode = [view, form, own_id = settings_.own_id, tag = source.tag] {
-      return encode_delta(*view, form, own_id, tag);
-    };
-    read_live(delta_, exchange, form, std::move(source));
-  });
+  const core::DeltaViewPtr view = registry_.delta();
+  LiveDocument::Source source;
+  // The delta also changes when old entries leave it, without a new revision. So the tag includes the number of
+  // entries.
+  source.tag = tag('d', view->registry->revision, view->entries.size(), form);
+  source.work = [this, view, form] { return work_for(view->entries, list_costs_.too_much(form)); };
+  source.encode = [view, form, own_id = settings_.own_id, tag = source.tag] {
+    return encode_delta(*view, form, own_id, tag);
+  };
+  read_live(delta_, exchange, form, std::move(source));
 }
 
 void Reads::service(const ExchangePtr& exchange) {
-  read_service(exchange, 0);
-}
-
-void Reads::read_service(const ExchangePtr& exchange, std::size_t at) {
-  if (at == exchange->names.size()) return respond_empty(*exchange->responder, 404);
-  registry_.service(model::service_key(exchange->names[at]), [this, exchange, at](const core::ServiceViewPtr& view) {
-    if (view) return respond_service(exchange, view);
-    read_service(exchange, at + 1);
-  });
+  for (const std::string& name : exchange->names) {
+    if (const core::ServiceViewPtr view = registry_.service(model::service_key(name)))
+      return respond_service(exchange, view);
+  }
+  respond_empty(*exchange->responder, 404);
 }
 
 void Reads::respond_service(const ExchangePtr& exchange, const core::ServiceViewPtr& view) {
@@ -219,26 +213,24 @@ void Reads::respond_service(const ExchangePtr& exchange, const core::ServiceView
 }
 
 void Reads::vip(const ExchangePtr& exchange) {
-  read_vip(exchange, /*secure=*/false, 0);
+  read_vip(exchange, /*secure=*/false);
 }
 
 void Reads::secure_vip(const ExchangePtr& exchange) {
-  read_vip(exchange, /*secure=*/true, 0);
+  read_vip(exchange, /*secure=*/true);
 }
 
-void Reads::read_vip(const ExchangePtr& exchange, bool secure, std::size_t at) {
-  auto done = [this, exchange, secure, at](std::vector<core::ServiceViewPtr> services) {
-    if (services.empty() && at + 1 < exchange->names.size()) return read_vip(exchange, secure, at + 1);
-    Form form = list_form(exchange->request);
-    const std::size_t work = work_for(services, list_costs_.too_much(form));
-    if (work < gzip_bytes_min) form = form.plain();
-    encode_exactly(
-        exchange, form, work,
-        [services = std::move(services), vip = exchange->names[at], secure, form, own_id = settings_.own_id] {
-          return encode_picked(core::pick_vip(services, vip, secure), form, own_id);
-        });
-  };
-  registry_.services_of_vip(exchange->names[at], secure, std::move(done));
+void Reads::read_vip(const ExchangePtr& exchange, bool secure) {
+  auto name = exchange->names.begin();  // a path without a name was refused
+  std::vector<core::ServiceViewPtr> services = registry_.services_of_vip(*name, secure);
+  while (services.empty() && name + 1 != exchange->names.end()) services = registry_.services_of_vip(*++name, secure);
+  Form form = list_form(exchange->request);
+  const std::size_t work = work_for(services, list_costs_.too_much(form));
+  if (work < gzip_bytes_min) form = form.plain();
+  encode_exactly(exchange, form, work,
+                 [services = std::move(services), vip = *name, secure, form, own_id = settings_.own_id] {
+                   return encode_picked(core::pick_vip(services, vip, secure), form, own_id);
+                 });
 }
 
 /// Always responds with the newest state. If encoding it would block the loop for too long, the client waits for it.
@@ -269,19 +261,18 @@ void Reads::read_instance(const ExchangePtr& exchange, core::Key key) {
 }
 
 void Reads::by_id(const ExchangePtr& exchange) {
-  registry_.registry([this, exchange](core::RegistryViewPtr view) {
-    const auto respond = [this, exchange](const core::EntryPtr& found) {
-      if (!found) return respond_empty(*exchange->responder, 404);
-      read_instance(exchange, core::Key{*found->service, found->id});
-    };
-    if (view->size <= searched_here_max) return respond(find_first(*view, exchange->names));
-    auto found = std::make_shared<core::EntryPtr>();
-    const bool accepted = background_.run([view, exchange, found] { *found = find_first(*view, exchange->names); },
-                                          [found, respond, alive = std::weak_ptr<bool>(alive_)] {
-                                            if (!alive.expired()) respond(*found);
-                                          });
-    if (!accepted) respond_document(*exchange, nullptr, {});
-  });
+  const core::RegistryViewPtr view = registry_.registry();
+  const auto respond = [this, exchange](const core::EntryPtr& found) {
+    if (!found) return respond_empty(*exchange->responder, 404);
+    read_instance(exchange, core::Key{*found->service, found->id});
+  };
+  if (view->size <= searched_here_max) return respond(find_first(*view, exchange->names));
+  auto found = std::make_shared<core::EntryPtr>();
+  const bool accepted = background_.run([view, exchange, found] { *found = find_first(*view, exchange->names); },
+                                        [found, respond, alive = std::weak_ptr<bool>(alive_)] {
+                                          if (!alive.expired()) respond(*found);
+                                        });
+  if (!accepted) respond_document(*exchange, nullptr, {});
 }
 
 }  // namespace muster::api::eureka

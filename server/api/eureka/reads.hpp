@@ -41,10 +41,8 @@ class Reads {
   void read_live(Live& live, const ExchangePtr& exchange, Form form, LiveDocument::Source source);
   void encode_exactly(const ExchangePtr& exchange, Form form, std::size_t work, std::function<DocumentPtr()> encode);
   void read_instance(const ExchangePtr& exchange, core::Key key);
-  /// Reads the first service that exists, beginning with the name at index `at` of Exchange::names.
-  void read_service(const ExchangePtr& exchange, std::size_t at);
   void respond_service(const ExchangePtr& exchange, const core::ServiceViewPtr& view);
-  void read_vip(const ExchangePtr& exchange, bool secure, std::size_t at);
+  void read_vip(const ExchangePtr& exchange, bool secure);
 
   Registry& registry_;
   Background& background_;

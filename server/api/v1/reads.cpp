@@ -76,13 +76,12 @@ bool Reads::refused_until_ready(const Exchange& exchange) const {
 
 void Reads::services(const ExchangePtr& exchange) {
   if (refused_until_ready(*exchange) || refused_parameters(*exchange)) return;
-  registry_.services([exchange, this](core::ServicesViewPtr view) {
-    const std::string etag = '"' + view->registry->hash.hex() + '"';
-    if (is_known(exchange->request, etag)) return exchange->respond(not_modified(etag));
-    if (view->size <= loop_instances_max)
-      return exchange->respond(document_response(exchange->request, etag, encode(*view), json_type));
-    answer_later(exchange, [=] { return document_response(exchange->request, etag, encode(*view), json_type); });
-  });
+  const core::ServicesViewPtr view = registry_.services();
+  const std::string etag = '"' + view->registry->hash.hex() + '"';
+  if (is_known(exchange->request, etag)) return exchange->respond(not_modified(etag));
+  if (view->size <= loop_instances_max)
+    return exchange->respond(document_response(exchange->request, etag, encode(*view), json_type));
+  answer_later(exchange, [=] { return document_response(exchange->request, etag, encode(*view), json_type); });
 }
 
 void Reads::service(const ExchangePtr& exchange) {
@@ -91,11 +90,9 @@ void Reads::service(const ExchangePtr& exchange) {
   if (const auto problem = read_list_query(exchange->target.query, query))
     return exchange->respond(problem_response(*problem));
   if (query.wait) return wait(exchange, std::move(query));
-  registry_.service(exchange->key.service,
-                    [this, exchange, query = std::move(query)](const core::ServiceViewPtr& view) {
-                      if (!view) return exchange->respond(problem_response(unknown_service(exchange->key.service)));
-                      respond(exchange, view, etag_of(*view), query.filter);
-                    });
+  const core::ServiceViewPtr view = registry_.service(exchange->key.service);
+  if (!view) return exchange->respond(problem_response(unknown_service(exchange->key.service)));
+  respond(exchange, view, etag_of(*view), query.filter);
 }
 
 void Reads::wait(const ExchangePtr& exchange, ListQuery query) {
@@ -107,7 +104,7 @@ void Reads::wait(const ExchangePtr& exchange, ListQuery query) {
 
 /// Responds if the client has other instances than this node, and always if `last`. A client without a tag has none.
 bool Reads::respond_if_new(const ExchangePtr& exchange, const Filter& filter, bool last) {
-  const core::ServiceViewPtr view = registry_.core().service(exchange->key.service);
+  const core::ServiceViewPtr view = registry_.service(exchange->key.service);
   const std::string& etag = tag_of(view, filter);
   const bool has_tag = exchange->request.has_header("If-None-Match");
   if (!last && (has_tag ? is_known(exchange->request, etag) : !view)) return false;
@@ -183,27 +180,25 @@ void Reads::instance(const ExchangePtr& exchange) {
 
 void Reads::self_preservation(const ExchangePtr& exchange) {
   if (refused_parameters(*exchange)) return;
-  registry_.self_preservation([exchange](core::SelfPreservationView view) {
-    std::string text;
-    muster::v1::JsonWriter out(text);
-    out.open_object().boolean("enabled", view.enabled).key("scopes").open_array();
-    for (const core::Preservation& preservation : view.preservations) write_preservation(out, preservation);
-    out.close_array().key("missing_nodes").open_array();
-    for (const std::string& address : view.missing) out.text(address);
-    out.close_array().close_object();
-    respond_document(*exchange, std::move(text));
-  });
+  const core::SelfPreservationView view = registry_.self_preservation();
+  std::string text;
+  muster::v1::JsonWriter out(text);
+  out.open_object().boolean("enabled", view.enabled).key("scopes").open_array();
+  for (const core::Preservation& preservation : view.preservations) write_preservation(out, preservation);
+  out.close_array().key("missing_nodes").open_array();
+  for (const std::string& address : view.missing) out.text(address);
+  out.close_array().close_object();
+  respond_document(*exchange, std::move(text));
 }
 
 void Reads::overrides(const ExchangePtr& exchange) {
   if (refused_parameters(*exchange)) return;
-  registry_.orphaned_overrides([this, exchange](std::vector<core::OrphanedOverride> overrides) {
-    if (overrides.size() <= loop_instances_max) return respond_document(*exchange, encode(overrides));
-    answer_later(exchange, [exchange, overrides = std::move(overrides)] {
-      std::string body = encode(overrides);
-      const std::string etag = api::etag_of(body);
-      return document_response(exchange->request, etag, std::move(body), json_type);
-    });
+  std::vector<core::OrphanedOverride> overrides = registry_.orphaned_overrides();
+  if (overrides.size() <= loop_instances_max) return respond_document(*exchange, encode(overrides));
+  answer_later(exchange, [exchange, overrides = std::move(overrides)] {
+    std::string body = encode(overrides);
+    const std::string etag = api::etag_of(body);
+    return document_response(exchange->request, etag, std::move(body), json_type);
   });
 }
 
