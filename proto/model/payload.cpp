@@ -1,7 +1,5 @@
 #include "proto/model/payload.hpp"
 
-#include <cassert>
-
 // Layout: one format byte, then the fields in the order of their tags. Empty fields are left out. A field is a tag
 // byte, the length of the value as a varint, and the value. A number is a varint. A metadata entry is a key and a
 // value, each after its length.
@@ -189,13 +187,6 @@ bool read_field(std::uint8_t tag, std::string_view field, PayloadView& view) {
   }
 }
 
-Metadata to_metadata(const std::vector<std::pair<std::string_view, std::string_view>>& entries) {
-  Metadata out;
-  out.reserve(entries.size());
-  for (const auto& [key, value] : entries) out.emplace_back(key, value);
-  return out;
-}
-
 }  // namespace
 
 Payload pack(const Instance& instance) {
@@ -242,34 +233,6 @@ bool unpack(std::string_view bytes, PayloadView& view) {
     if (!reader.text(field) || !read_field(tag, field, view)) return false;
   }
   return true;
-}
-
-Instance to_instance(std::string_view bytes) {
-  PayloadView view;
-  [[maybe_unused]] const bool good = unpack(bytes, view);
-  assert(good);
-  Instance out;
-  out.id_given = view.id_given;
-  out.coordinating = view.coordinating;
-  out.port = view.port;
-  out.secure_port = view.secure_port;
-  out.country_id = view.country_id;
-  out.host_name = view.host_name;
-  out.address = view.address;
-  out.zone = view.zone;
-  out.vip_address = view.vip_address;
-  out.secure_vip_address = view.secure_vip_address;
-  out.home_page_url = view.home_page_url;
-  out.status_page_url = view.status_page_url;
-  out.health_check_url = view.health_check_url;
-  out.secure_health_check_url = view.secure_health_check_url;
-  out.app_group = view.app_group;
-  out.asg_name = view.asg_name;
-  out.sid = view.sid;
-  out.data_center = view.data_center;
-  out.data_center_metadata = to_metadata(view.data_center_metadata);
-  out.metadata = to_metadata(view.metadata);
-  return out;
 }
 
 std::string_view effective_zone(const PayloadView& view) {

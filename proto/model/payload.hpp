@@ -36,9 +36,6 @@ struct PayloadView {
 /// the memory of `view`.
 bool unpack(std::string_view bytes, PayloadView& view);
 
-/// Unpacks into an owning Instance. Precondition: the bytes come from pack().
-Instance to_instance(std::string_view bytes);
-
 /// Returns the first of these that is not empty: the native zone, `zone` in the metadata, Amazon's availability zone.
 std::string_view effective_zone(const PayloadView& view);
 

@@ -86,8 +86,4 @@ struct SnapshotReading {
 /// not renamed. It is normal if there is no snapshot or no directory.
 SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink);
 
-/// Durably removes all generations, damaged files and temporary files. Call it when a node starts without its snapshot.
-/// Otherwise a later start would load the old one.
-Problem discard_snapshots(const std::string& directory);
-
 }  // namespace muster::store

@@ -109,19 +109,4 @@ bool SnapshotWriter::fail(const std::string& problem) {
   return false;
 }
 
-Problem discard_snapshots(const std::string& directory) {
-  const SnapshotListing listing = list_snapshots(directory);
-  if (listing.problem) return listing.problem;
-  Problem problem = remove_file(temporary_path(directory));
-  const auto remove = [&](const std::string& path) {
-    Problem other = remove_file(path);
-    if (!problem) problem = std::move(other);
-  };
-  for (const std::uint64_t generation : listing.generations) remove(generation_path(directory, generation));
-  for (const std::uint64_t generation : listing.damaged) remove(damaged_path(directory, generation));
-  if (problem) return problem;
-  if (::access(directory.c_str(), F_OK) != 0 && errno == ENOENT) return std::nullopt;
-  return sync_directory(directory);
-}
-
 }  // namespace muster::store

@@ -4,14 +4,15 @@
 #include <cstdlib>
 
 #include "proto/model/payload.hpp"
+#include "tests/support/unpacked_instance.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace muster::model;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   static PayloadView view;  // reused for each input, as in the daemon
   if (!unpack(bytes, view)) return 0;
-  const Instance instance = to_instance(bytes);
+  const Instance instance = muster::test::unpacked_instance(bytes);
   const Payload again = pack(instance);
-  if (!unpack(*again, view) || to_instance(*again) != instance) std::abort();
+  if (!unpack(*again, view) || muster::test::unpacked_instance(*again) != instance) std::abort();
   return 0;
 }

@@ -10,6 +10,7 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/limits.hpp"
 #include "tests/support/strict_decoder.hpp"
+#include "tests/support/unpacked_instance.hpp"
 
 // Checks that the writers turn every accepted instance into documents that all strict readers accept, with the same
 // content.
@@ -92,7 +93,7 @@ inline void check(const eureka::ReadResult& result) {
   const model::Payload payload = model::pack(registration->instance);
   model::PayloadView view;
   if (!model::unpack(*payload, view)) fail("packed bytes cannot be unpacked", "");
-  if (model::to_instance(*payload) != registration->instance) fail("packing changed the instance", "");
+  if (test::unpacked_instance(*payload) != registration->instance) fail("packing changed the instance", "");
   const eureka::InstanceOut instance = as_written(*registration, view);
   check_lists(instance);
   // The APIs refuse registrations without one of these fields, or beyond a limit.

@@ -3,7 +3,10 @@
 #include <catch2/catch.hpp>
 #include <limits>
 
+#include "tests/support/unpacked_instance.hpp"
+
 using namespace muster::model;
+using muster::test::unpacked_instance;
 
 // Goal: packing an instance loses nothing, equal instances have equal bytes, and damaged bytes are refused. Method: the
 // test packs an instance with every field set. Then it truncates and changes the bytes at every place.
@@ -39,15 +42,15 @@ Instance with_every_field() {
 
 TEST_CASE("a packed instance keeps every field") {
   const Instance instance = with_every_field();
-  CHECK(to_instance(*pack(instance)) == instance);
+  CHECK(unpacked_instance(*pack(instance)) == instance);
 }
 
 TEST_CASE("a packed empty instance stays empty") {
   Instance instance;
-  CHECK(to_instance(*pack(instance)) == instance);
+  CHECK(unpacked_instance(*pack(instance)) == instance);
   instance.country_id = std::numeric_limits<std::int32_t>::min();
   instance.data_center.clear();
-  CHECK(to_instance(*pack(instance)) == instance);
+  CHECK(unpacked_instance(*pack(instance)) == instance);
 }
 
 TEST_CASE("equal instances have equal bytes, and different ones do not") {

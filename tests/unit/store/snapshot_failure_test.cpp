@@ -203,18 +203,3 @@ TEST_CASE("wherever the process ends, the old or the new snapshot is there and t
     CHECK(directory.names().size() == 2);
   }
 }
-
-TEST_CASE("a discard that fails is reported, and works the next time") {
-  const TemporaryDirectory directory;
-  const char* call = GENERATE("unlink", "fsync");
-  write_two(directory);
-  Problem problem;
-  {
-    Faults faults;
-    faults.fail(call, call == std::string("unlink") ? 2 : 1, EIO);
-    problem = discard_snapshots(directory.path);
-  }
-  CHECK_THAT(problem.value_or(""), Contains("Input/output error; check the disk"));
-  CHECK(discard_snapshots(directory.path) == std::nullopt);
-  CHECK(directory.names().empty());
-}

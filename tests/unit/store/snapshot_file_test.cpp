@@ -69,7 +69,6 @@ TEST_CASE("a missing snapshot or directory is not an error") {
     CHECK(reading.refused.empty());
     CHECK(reading.problem == std::nullopt);
     CHECK(sink.begun == 0);
-    CHECK(discard_snapshots(path) == std::nullopt);
   }
 }
 
@@ -79,7 +78,6 @@ TEST_CASE("a file in place of the directory is a problem") {
   Collected sink;
   CHECK_THAT(read_snapshot(directory / "file", sink).problem.value_or(""), Contains("cannot be read: Not a directory"));
   CHECK_THAT(write_snapshot(directory / "file", {}).value_or(""), Contains("cannot be written: Not a directory"));
-  CHECK_THAT(discard_snapshots(directory / "file").value_or(""), Contains("Not a directory"));
 }
 
 TEST_CASE("two generations are kept, and files of other programs are not touched") {
@@ -136,18 +134,6 @@ TEST_CASE("a closed writer writes nothing more") {
   CHECK_FALSE(writer.add("two"));
   CHECK_THAT(std::move(writer).commit().value_or(""), Contains("was committed before"));
   CHECK(directory.names() == Names{"snapshot-000000000001"});
-}
-
-TEST_CASE("after all generations were discarded, their numbers begin again") {
-  const TemporaryDirectory directory;
-  for (const char* chunk : {"1", "2", "3"}) REQUIRE(write_snapshot(directory.path, {chunk}) == std::nullopt);
-  put_file(directory / "snapshot-000000000001.damaged", "x");
-  put_file(directory / "snapshot.new", "x");
-  put_file(directory / "node-id", "x");
-  CHECK(discard_snapshots(directory.path) == std::nullopt);
-  CHECK(directory.names() == Names{"node-id"});
-  CHECK(write_snapshot(directory.path, {"new"}) == std::nullopt);
-  CHECK(chunks_in(directory.path) == Chunks{"new"});
 }
 
 TEST_CASE("if no higher file number is left, this is reported, and no old snapshot counts as the newest") {
