@@ -16,7 +16,6 @@ target_sources(muster_app PRIVATE
   command_line.cpp
   credential_files.cpp
   credentials.cpp
-  data_directory.cpp
   event_ring.cpp
   event_log.cpp
   exposure.cpp

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "server/app/data_directory.hpp"
+#include "proto/model/version.hpp"
 #include "server/app/version.hpp"
 
 namespace muster::app {

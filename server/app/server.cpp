@@ -39,7 +39,7 @@ std::chrono::milliseconds time_to_end(const config::Settings& settings) {
   return settings.shutdown.drain_deadline + farewell_deadline + save_deadline;
 }
 
-std::optional<SavedState> saved_state_in(const std::optional<DataDirectory>& directory, const std::string& path,
+std::optional<SavedState> saved_state_in(const std::optional<store::DataDirectory>& directory, const std::string& path,
                                          Log& log) {
   if (!directory) return std::nullopt;
   return read_saved_state(path, Clock::wall_ms(), log);
@@ -50,8 +50,8 @@ std::uint64_t random_seed() {
   return std::uint64_t{device()} << 32 | device();
 }
 
-model::Origin begin_boot(std::optional<DataDirectory>& directory, const std::string& path, Log& log) {
-  if (path.empty()) return passing_identity(Clock::wall_ms());
+model::Origin begin_boot(std::optional<store::DataDirectory>& directory, const std::string& path, Log& log) {
+  if (path.empty()) return store::passing_identity(Clock::wall_ms());
   try {
     directory.emplace(path);
     const model::Origin origin = directory->begin_boot(Clock::wall_ms());

@@ -12,7 +12,6 @@
 #include "server/app/background.hpp"
 #include "server/app/cluster.hpp"
 #include "server/app/command_line.hpp"
-#include "server/app/data_directory.hpp"
 #include "server/app/event_log.hpp"
 #include "server/app/log.hpp"
 #include "server/app/loop_watch.hpp"
@@ -25,6 +24,7 @@
 #include "server/app/start_inputs.hpp"
 #include "server/net/prober.hpp"
 #include "server/net/server.hpp"
+#include "server/store/data_directory.hpp"
 
 namespace muster::app {
 
@@ -81,7 +81,7 @@ class Server {
   ExitCode exit_code_ = exit_good;
 
   boost::asio::io_context loop_;
-  std::optional<DataDirectory> data_directory_;
+  std::optional<store::DataDirectory> data_directory_;
   const model::Origin origin_;
   EventLog events_;
   std::optional<Audit> audit_;

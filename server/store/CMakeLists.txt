@@ -1,5 +1,6 @@
 add_library(muster_store STATIC
   clock_mark.cpp
+  data_directory.cpp
   file.cpp
   snapshot_directory.cpp
   snapshot_format.cpp

@@ -74,28 +74,31 @@ std::ptrdiff_t read_up_to(const FileDescriptor& file, char* into, std::size_t si
   return static_cast<std::ptrdiff_t>(done);
 }
 
-Problem sync_directory(const std::string& directory) {
-  const FileDescriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!opened.is_open()) return failure(directory, "read", errno);
-  if (::fsync(opened.get()) != 0 && errno != EINVAL) return failure(directory, "written", errno);
-  return std::nullopt;
-}
-
-Problem publish(FileDescriptor& file, const std::string& temporary, const std::string& path,
-                const std::string& directory) {
+std::optional<RenameFailure> rename_durably(FileDescriptor& file, const std::string& temporary, const std::string& path,
+                                            const std::string& directory) {
   int error = ::fsync(file.get()) == 0 ? 0 : errno;
   const int close_error = file.close();
   if (error == 0) error = close_error;
   if (error != 0) {
     ::unlink(temporary.c_str());
-    return failure(temporary, "written", error);
+    return RenameFailure{temporary, "written", error};
   }
   if (::rename(temporary.c_str(), path.c_str()) != 0) {
     error = errno;
     ::unlink(temporary.c_str());
-    return failure(path, "written", error);
+    return RenameFailure{path, "written", error};
   }
-  return sync_directory(directory);
+  const FileDescriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (opened.is_open() && (::fsync(opened.get()) == 0 || errno == EINVAL)) return std::nullopt;
+  error = errno;
+  return RenameFailure{directory, opened.is_open() ? "written" : "read", error, /*renamed=*/true};
+}
+
+Problem publish(FileDescriptor& file, const std::string& temporary, const std::string& path,
+                const std::string& directory) {
+  const auto failed = rename_durably(file, temporary, path, directory);
+  if (!failed) return std::nullopt;
+  return failure(failed->path, failed->action, failed->error);
 }
 
 }  // namespace muster::store

@@ -41,11 +41,21 @@ int write_all(const FileDescriptor& file, std::string_view bytes);
 /// Reads `size` bytes, or fewer at the end of the file. Returns -1 on failure and sets errno.
 std::ptrdiff_t read_up_to(const FileDescriptor& file, char* into, std::size_t size);
 
-/// Makes the file names in a directory durable. Succeeds on file systems that cannot sync directories.
-Problem sync_directory(const std::string& directory);
+/// The step of rename_durably() that failed. The first three members are the arguments of failure().
+struct RenameFailure {
+  std::string path;
+  const char* action = "";
+  int error = 0;
+  bool renamed = false;  ///< only the sync of the directory failed
+};
 
 /// Closes `file`, a complete file at `temporary`, and renames it durably to `path` in `directory`. If that fails, the
 /// temporary file is removed. `path` then has the old content, or the new content, which may not survive a crash.
+/// Succeeds on file systems that cannot sync directories.
+std::optional<RenameFailure> rename_durably(FileDescriptor& file, const std::string& temporary, const std::string& path,
+                                            const std::string& directory);
+
+/// Calls rename_durably(), and returns its failure as a sentence.
 Problem publish(FileDescriptor& file, const std::string& temporary, const std::string& path,
                 const std::string& directory);
 

@@ -4,7 +4,6 @@ muster_test_program(app_test TEST app_test LABELS unit threads
     background_test.cpp
     cluster_test.cpp
     command_line_test.cpp
-    data_directory_test.cpp
     event_ring_test.cpp
     memory_keeper_test.cpp
     metrics_test.cpp

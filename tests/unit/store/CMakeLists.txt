@@ -2,6 +2,7 @@ muster_test_program(unit_store TEST unit_store LABELS unit
   LIBRARIES muster_store ${CMAKE_DL_LIBS}
   SOURCES
     clock_mark_test.cpp
+    data_directory_test.cpp
     faults.cpp
     snapshot_damage_test.cpp
     snapshot_failure_test.cpp

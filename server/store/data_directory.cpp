@@ -1,4 +1,4 @@
-#include "server/app/data_directory.hpp"
+#include "server/store/data_directory.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -16,35 +16,22 @@
 #include <string_view>
 #include <utility>
 
-namespace muster::app {
+namespace muster::store {
 namespace {
 
 /// Boot numbers are milliseconds of the wall clock. A larger number is damaged, and could not be increased much
 /// further.
 constexpr std::uint64_t boot_max = std::uint64_t{1} << 62;
 
-[[noreturn]] void fail(const std::string& path, const std::string& what) {
+[[noreturn]] void refuse_directory(const std::string& path, const std::string& what) {
   throw std::runtime_error("data_dir: " + path + ": " + what);
 }
 
-[[noreturn]] void fail_errno(const std::string& path, const char* action) {
-  fail(path, std::string("cannot be ") + action + ": " + std::strerror(errno) +
-                 "; free space there, check the rights of the user that musterd runs as, or give another directory");
+[[noreturn]] void refuse_with_errno(const std::string& path, const char* action, int error) {
+  refuse_directory(
+      path, std::string("cannot be ") + action + ": " + std::strerror(error) +
+                "; free space there, check the rights of the user that musterd runs as, or give another directory");
 }
-
-class FileDescriptor {
- public:
-  explicit FileDescriptor(int descriptor) : descriptor_(descriptor) {}
-  ~FileDescriptor() {
-    if (descriptor_ >= 0) ::close(descriptor_);
-  }
-  FileDescriptor(const FileDescriptor&) = delete;
-  FileDescriptor& operator=(const FileDescriptor&) = delete;
-  int get() const { return descriptor_; }
-
- private:
-  int descriptor_;
-};
 
 struct SmallFile {
   bool exists = false;
@@ -65,19 +52,14 @@ SmallFile read_small(const std::string& path) {
 }
 
 /// After a crash at any moment, the file has either the old or the new content.
-void write_atomically(const std::string& path, const std::string& text) {
+std::optional<RenameFailure> write_atomically(const std::string& directory, const std::string& path,
+                                              const std::string& text) {
   const std::string fresh = path + ".new";
-  {
-    const FileDescriptor file(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-    if (file.get() < 0) fail_errno(fresh, "written");
-    if (::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()))
-      fail_errno(fresh, "written");
-    if (::fsync(file.get()) != 0) fail_errno(fresh, "written");
-  }
-  if (::rename(fresh.c_str(), path.c_str()) != 0) fail_errno(path, "written");
-  const std::string folder = std::filesystem::path(path).parent_path().string();
-  const FileDescriptor directory(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (directory.get() >= 0) ::fsync(directory.get());  // optional: some file systems do not support it
+  // Unlike snapshots, these files are readable by all users.
+  FileDescriptor file(::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+  const int error = file.is_open() ? write_all(file, text) : errno;
+  if (error != 0) return RenameFailure{fresh, "written", error};
+  return rename_durably(file, fresh, path, directory);
 }
 
 /// Overwrites the old text. This works on a full disk if the new text has the same length. Returns false if it fails.
@@ -85,16 +67,15 @@ bool write_in_place(const std::string& path, const std::string& text) {
   std::error_code error;
   if (std::filesystem::file_size(path, error) != text.size() || error) return false;
   const FileDescriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-  return file.get() >= 0 && ::write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-         ::fsync(file.get()) == 0;
+  return file.is_open() && write_all(file, text) == 0 && ::fsync(file.get()) == 0;
 }
 
-void write_durably(const std::string& path, const std::string& text) {
-  try {
-    write_atomically(path, text);
-  } catch (const std::runtime_error&) {
-    if (!write_in_place(path, text)) throw;
-  }
+void write_durably(const std::string& directory, const std::string& name, const std::string& text) {
+  const std::string path = directory + "/" + name;
+  const auto failed = write_atomically(directory, path, text);
+  if (!failed) return;
+  // After the rename, writing in place would reach only the new file, whose name may not survive a crash.
+  if (failed->renamed || !write_in_place(path, text)) refuse_with_errno(failed->path, failed->action, failed->error);
 }
 
 std::optional<std::uint64_t> parse_number(std::string_view text, int base) {
@@ -117,23 +98,21 @@ model::Origin passing_identity(core::WallMs wall_ms) {
   return model::Origin{random_id(), static_cast<std::uint64_t>(std::max<core::WallMs>(wall_ms, 1))};
 }
 
-DataDirectory::DataDirectory(std::string path) : path_(std::move(path)) {
-  std::error_code error;
-  std::filesystem::create_directories(path_, error);
-  if (error) fail(path_, "cannot be created: " + error.message());
-  lock_ = open_lock();
-  if (::flock(lock_, LOCK_EX | LOCK_NB) != 0) {
-    ::close(lock_);
-    fail(path_, "another musterd uses it; give each node its own directory");
-  }
+DataDirectory::DataDirectory(std::string path) : path_(std::move(path)), lock_(open_lock()) {
+  if (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0)
+    refuse_directory(path_, "another musterd uses it; give each node its own directory");
   drop_unfinished();
+  std::error_code error;
   // A rename replaces this file later, and would fail if it were a directory.
   if (std::filesystem::is_directory(path_ + "/clock", error)) set_aside("clock", "it is a directory");
 }
 
-int DataDirectory::open_lock() {
-  const std::string path = path_ + "/lock";
+/// Creates the directory if necessary, and opens its lock file.
+FileDescriptor DataDirectory::open_lock() {
   std::error_code error;
+  std::filesystem::create_directories(path_, error);
+  if (error) refuse_directory(path_, "cannot be created: " + error.message());
+  const std::string path = path_ + "/lock";
   if (std::filesystem::is_directory(path, error)) set_aside("lock", "it is a directory");
   int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
   // The file belongs to another user, whose musterd may still run here. Read access is enough to lock the file.
@@ -141,12 +120,8 @@ int DataDirectory::open_lock() {
     descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
     if (descriptor < 0) errno = EACCES;  // If the file does not exist, the reason is still that it cannot be created.
   }
-  if (descriptor < 0) fail_errno(path, "written");
-  return descriptor;
-}
-
-DataDirectory::~DataDirectory() {
-  ::close(lock_);  // releases the lock
+  if (descriptor < 0) refuse_with_errno(path, "written", errno);
+  return FileDescriptor(descriptor);
 }
 
 /// Removes temporary files of interrupted writes: on a full disk they would take the space that the next write needs.
@@ -161,15 +136,15 @@ void DataDirectory::set_aside(const std::string& name, const std::string& reason
   const std::string kept = path + ".damaged";
   std::error_code ignored;
   std::filesystem::remove_all(kept, ignored);  // it may exist since an earlier start
-  if (::rename(path.c_str(), kept.c_str()) != 0) fail_errno(path, "renamed");
+  if (::rename(path.c_str(), kept.c_str()) != 0) refuse_with_errno(path, "renamed", errno);
   warnings_.push_back("data_dir: " + path + " is damaged (" + reason + ") and was renamed to " + kept);
 }
 
 /// Returns 0 if the file does not exist or is damaged.
-std::uint64_t DataDirectory::read_number(const std::string& name, std::size_t digits, int base) {
+std::uint64_t DataDirectory::read_number(const std::string& name, std::size_t length, int base) {
   const SmallFile file = read_small(path_ + "/" + name);
   if (!file.exists) return 0;
-  const auto number = digits == 0 || file.text.size() == digits ? parse_number(file.text, base) : std::nullopt;
+  const auto number = length == 0 || file.text.size() == length ? parse_number(file.text, base) : std::nullopt;
   if (number.value_or(0) != 0) return *number;
   std::string reason = file.problem;
   if (reason.empty()) reason = file.text.empty() ? "it is empty" : "it does not contain a valid number";
@@ -190,11 +165,11 @@ model::Origin DataDirectory::begin_boot(core::WallMs wall_ms) {
           " has lost the identity of this node: it starts with a new id and keeps the registered instances");
     last_boot = 0;
     node = random_id();
-    write_durably(path_ + "/node-id", model::node_name(node) + "\n");
+    write_durably(path_, "node-id", model::node_name(node) + "\n");
   }
   const std::uint64_t boot = std::max(static_cast<std::uint64_t>(std::max<core::WallMs>(wall_ms, 1)), last_boot + 1);
-  write_durably(path_ + "/boot", std::to_string(boot) + "\n");
+  write_durably(path_, "boot", std::to_string(boot) + "\n");
   return {node, boot};
 }
 
-}  // namespace muster::app
+}  // namespace muster::store

@@ -6,8 +6,9 @@
 
 #include "proto/model/version.hpp"
 #include "server/core/time.hpp"
+#include "server/store/file.hpp"
 
-namespace muster::app {
+namespace muster::store {
 
 /// The data directory, by which a node keeps its identity after a restart. It contains `node-id` (16 random hexadecimal
 /// digits), `boot` (the number of the last boot, greater each time) and `lock`. This object locks the directory while
@@ -20,9 +21,6 @@ class DataDirectory {
  public:
   /// Creates the directory if necessary. Throws std::runtime_error with a sentence that explains what to do.
   explicit DataDirectory(std::string path);
-  ~DataDirectory();
-  DataDirectory(const DataDirectory&) = delete;
-  DataDirectory& operator=(const DataDirectory&) = delete;
 
   /// Returns the identity of this boot after writing it to disk. The boot number is the wall clock in milliseconds, or
   /// the last boot number plus one if the clock was set back. Throws like the constructor.
@@ -32,17 +30,17 @@ class DataDirectory {
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
-  int open_lock();
+  FileDescriptor open_lock();
   void drop_unfinished();
-  std::uint64_t read_number(const std::string& name, std::size_t digits, int base);
+  std::uint64_t read_number(const std::string& name, std::size_t length, int base);
   void set_aside(const std::string& name, const std::string& reason);
 
   std::string path_;
   std::vector<std::string> warnings_;
-  int lock_ = -1;
+  FileDescriptor lock_;  ///< last, since open_lock() uses the other members; closing it releases the lock
 };
 
 /// The identity of a node without a data directory: a new id at every start.
 model::Origin passing_identity(core::WallMs wall_ms);
 
-}  // namespace muster::app
+}  // namespace muster::store

@@ -1,33 +1,21 @@
 // Goal: after a restart a node has the same id and a later boot number. Two processes never run as the same node at
-// once. Method: real directories.
+// once. Method: real directories, and system calls that fail.
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 
 #include <catch2/catch.hpp>
 
-#include "server/app/data_directory.hpp"
+#include "server/store/data_directory.hpp"
+#include "tests/unit/store/faults.hpp"
+#include "tests/unit/store/store_support.hpp"
 
-using namespace muster::app;
+using namespace muster::store;
+using namespace muster::store::testing;
 
 namespace {
-
-class TemporaryDirectory {
- public:
-  TemporaryDirectory() {
-    std::string pattern = (std::filesystem::temp_directory_path() / "muster-test-XXXXXX").string();
-    REQUIRE(::mkdtemp(pattern.data()) != nullptr);
-    path_ = pattern;
-  }
-  ~TemporaryDirectory() { std::filesystem::remove_all(path_); }
-  TemporaryDirectory(const TemporaryDirectory&) = delete;
-  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
-  std::string operator/(const char* name) const { return path_ + "/" + name; }
-
- private:
-  std::string path_;
-};
 
 muster::model::Origin boot(const std::string& path, muster::core::WallMs wall_ms) {
   DataDirectory directory(path);
@@ -93,6 +81,42 @@ TEST_CASE("a full disk does not keep a node from starting again") {
   CHECK(boot(path, 500).boot == 2001);
   // It needs more bytes than the old boot number.
   CHECK_THROWS_WITH(boot(path, 10'000), Catch::Contains("/boot.new: cannot be written"));
+}
+
+TEST_CASE("the boot number is written in place if a step up to the rename fails") {
+  const TemporaryDirectory temporary;
+  const auto first = boot(temporary.path, 1000);
+  const std::string call = GENERATE("write", "fsync", "rename");
+  CAPTURE(call);
+  DataDirectory directory(temporary.path);
+  muster::model::Origin second;
+  {
+    Faults faults;
+    faults.fail(call, 1, ENOSPC);
+    second = directory.begin_boot(2000);
+  }
+  CHECK(second.node == first.node);
+  CHECK(content_of(temporary / "boot") == "2000\n");
+}
+
+TEST_CASE("a node does not start if its directory cannot be synced, unless the file system never can") {
+  const TemporaryDirectory temporary;
+  boot(temporary.path, 1000);
+  DataDirectory directory(temporary.path);
+  const auto problem_with = [&](int error) -> std::string {
+    Faults faults;
+    faults.fail("fsync", 2, error);  // the first is that of the file
+    try {
+      directory.begin_boot(2000);
+    } catch (const std::runtime_error& refusal) {
+      return refusal.what();
+    }
+    return {};
+  };
+  CHECK(problem_with(EIO) == "data_dir: " + temporary.path +
+                                 ": cannot be written: Input/output error; free space there, check the rights of the "
+                                 "user that musterd runs as, or give another directory");
+  CHECK(problem_with(EINVAL).empty());
 }
 
 TEST_CASE("a damaged identity is set aside, and the node starts with a new id") {
