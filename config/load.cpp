@@ -1,11 +1,10 @@
 #include "config/load.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <sstream>
 
+#include "config/bounded_file.hpp"
 #include "config/toml_file.hpp"
 #include "config/unknown.hpp"
 
@@ -194,13 +193,9 @@ std::variant<Loaded, Problems> load(const Inputs& inputs) {
 }
 
 std::variant<File, std::string> read_file(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return path + ": cannot be read: " + std::strerror(errno);
-  std::string text(file_bytes_max + 1, '\0');
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (in.bad() || (in.fail() && !in.eof())) return path + ": cannot be read: " + std::strerror(errno);
-  text.resize(static_cast<std::size_t>(in.gcount()));
-  return File{path, std::move(text)};
+  BoundedFile file = read_bounded_file(path, file_bytes_max + 1);
+  if (file.error != 0) return path + ": cannot be read: " + std::strerror(file.error);
+  return File{path, std::move(file.text)};
 }
 
 std::vector<std::pair<std::string, std::string>> environment(const char* const* environ) {

@@ -1,9 +1,9 @@
 #include "server/app/credential_files.hpp"
 
-#include <cerrno>
-#include <fstream>
 #include <system_error>
 #include <utility>
+
+#include "config/bounded_file.hpp"
 
 namespace muster::app {
 namespace {
@@ -12,13 +12,10 @@ constexpr std::size_t credential_bytes_max = 4 << 20;
 
 void add_file(FileTexts& out, const std::string& setting, const std::string& path) {
   if (path.empty() || !out.problem.empty()) return;
-  std::string& text = out.texts.emplace_back();
-  std::ifstream in(path, std::ios::binary);
-  char part[4096];
-  while (in && text.size() <= credential_bytes_max)
-    text.append(part, static_cast<std::size_t>(in.read(part, sizeof part).gcount()));
-  if (!in.is_open() || in.bad())
-    out.problem = setting + " " + path + " cannot be read: " + std::generic_category().message(errno) +
+  config::BoundedFile file = config::read_bounded_file(path, credential_bytes_max + 1);
+  const std::string& text = out.texts.emplace_back(std::move(file.text));
+  if (file.error != 0)
+    out.problem = setting + " " + path + " cannot be read: " + std::generic_category().message(file.error) +
                   ". Check the path and the rights of the user that musterd runs as";
   else if (text.size() > credential_bytes_max)
     out.problem = setting + " " + path + " must not be longer than 4 MiB";

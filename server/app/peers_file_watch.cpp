@@ -1,10 +1,10 @@
 #include "server/app/peers_file_watch.hpp"
 
 #include <cstddef>
-#include <fstream>
 #include <memory>
 #include <utility>
 
+#include "config/bounded_file.hpp"
 #include "server/app/peers_file.hpp"
 
 namespace muster::app {
@@ -38,12 +38,10 @@ void PeersFileWatch::check() {
 }
 
 PeersFileWatch::Found PeersFileWatch::read(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
+  config::BoundedFile file = config::read_bounded_file(path, file_bytes_max + 1);
   Found found;
-  found.text.resize(file_bytes_max + 1);
-  if (in) in.read(found.text.data(), static_cast<std::streamsize>(found.text.size()));
-  found.text.resize(static_cast<std::size_t>(in.gcount()));
-  if (!in.is_open() || in.bad())
+  found.text = std::move(file.text);
+  if (file.error != 0)
     found.problem = "cannot be read";
   else if (found.text.size() > file_bytes_max)
     found.problem = "is longer than " + std::to_string(file_bytes_max) + " bytes";

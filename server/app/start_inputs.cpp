@@ -1,10 +1,10 @@
 #include "server/app/start_inputs.hpp"
 
 #include <cstddef>
-#include <fstream>
 #include <utility>
 #include <variant>
 
+#include "config/bounded_file.hpp"
 #include "server/app/audit.hpp"
 #include "server/app/exposure.hpp"
 #include "server/app/peers_file_watch.hpp"
@@ -37,14 +37,11 @@ void check_peers_file(const std::string& path) {
 
 std::string read_secret(const config::Cluster& cluster) {
   if (cluster.secret_file.empty()) return cluster.secret;
-  std::ifstream in(cluster.secret_file, std::ios::binary);
-  std::string text(secret_file_bytes_max, '\0');
-  if (in) in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  if (!in.is_open() || in.bad())
+  const config::BoundedFile file = config::read_bounded_file(cluster.secret_file, secret_file_bytes_max);
+  if (file.error != 0)
     throw StartRefused("cluster.secret_file " + cluster.secret_file +
                        " cannot be read; check the path and the rights of the user that musterd runs as");
-  text.resize(static_cast<std::size_t>(in.gcount()));
-  SecretFile read = parse_secret_file(text);
+  SecretFile read = parse_secret_file(file.text);
   if (!read.problem.empty()) throw StartRefused("cluster.secret_file " + cluster.secret_file + ": " + read.problem);
   return std::move(read.secret);
 }

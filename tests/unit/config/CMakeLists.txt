@@ -2,6 +2,7 @@ muster_test_program(config_test TEST config_test LABELS unit
   LIBRARIES muster_config
   DEFINITIONS MUSTER_MANUAL="${PROJECT_SOURCE_DIR}/config/musterd.toml"
   SOURCES
+    bounded_file_test.cpp
     keys_test.cpp
     load_test.cpp
     manual_test.cpp
