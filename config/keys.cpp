@@ -9,6 +9,7 @@
 #include "config/endpoint.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
+#include "proto/model/peer_address.hpp"
 
 namespace muster::config {
 namespace {
@@ -70,17 +71,10 @@ const char* refuse_level(std::string_view text) {
 }
 
 const char* refuse_peer(std::string_view text) {
-  constexpr const char* rule = "must be a URL or HOST[:PORT], such as \"http://10.0.0.2:8761\"";
-  const auto scheme_end = text.find("://");
-  if (scheme_end != std::string_view::npos) {
-    const std::string scheme = model::to_lower(text.substr(0, scheme_end + 3));
-    if (scheme != "http://" && scheme != "https://") return rule;
-    text.remove_prefix(scheme.size());
-  }
-  const std::string host(text.substr(0, text.find('/')));
-  const bool with_port = parse_endpoint(host).has_value();
-  const bool without_port = parse_endpoint(host + ":0").has_value();
-  return (with_port || without_port) && !host.ends_with(":0") ? nullptr : rule;
+  const auto parsed = model::parse_peer_address(text);
+  const auto* error = std::get_if<model::PeerAddressError>(&parsed);
+  if (error == nullptr || error->tolerated) return nullptr;
+  return "must be a URL or HOST[:PORT], such as \"http://10.0.0.2:8761\"";
 }
 
 const char* refuse_network(std::string_view text) {

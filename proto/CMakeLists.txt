@@ -7,6 +7,7 @@ target_sources(muster_proto PRIVATE
   model/ip_address.cpp
   model/status.cpp
   model/payload.cpp
+  model/peer_address.cpp
   model/preservation.cpp
   model/record.cpp
   model/limits.cpp

@@ -4,12 +4,12 @@
 #include <set>
 #include <utility>
 
+#include "proto/model/peer_address.hpp"
 #include "proto/peer/decode.hpp"
 #include "proto/peer/encode.hpp"
 #include "server/app/clock.hpp"
 #include "server/app/settings_map.hpp"
 #include "server/core/hybrid_clock.hpp"
-#include "server/net/peers/peer_address.hpp"
 
 namespace muster::app {
 namespace {
@@ -92,13 +92,13 @@ api::eureka::Replicas replicas_of(const std::vector<net::PeerAddressStatus>& add
     (state == net::PeerState::connected ? out.available : out.unavailable).push_back(url);
   };
   for (const net::PeerAddressStatus& address : addresses) {
-    const auto parsed = net::parse_peer_address(address.address);
-    const auto* place = std::get_if<net::PeerAddress>(&parsed);
+    const auto parsed = model::parse_peer_address(address.address);
+    const auto* place = std::get_if<model::PeerAddress>(&parsed);
     if (!place) continue;
     if (address.endpoints.size() > 1)
       for (const net::PeerEndpointStatus& endpoint : address.endpoints) add(endpoint.endpoint, endpoint.state);
     else
-      add(net::host_in_url(place->host) + ":" + std::to_string(place->port), address.state);
+      add(model::host_in_url(place->host) + ":" + std::to_string(place->port), address.state);
   }
   return out;
 }

@@ -13,6 +13,7 @@
 #include <boost/system/system_error.hpp>
 
 #include "config/reload.hpp"
+#include "proto/model/peer_address.hpp"
 #include "server/api/problem.hpp"
 #include "server/app/clock.hpp"
 #include "server/app/exposure.hpp"
@@ -20,7 +21,6 @@
 #include "server/app/process.hpp"
 #include "server/app/settings_map.hpp"
 #include "server/app/version.hpp"
-#include "server/net/peers/peer_address.hpp"
 
 namespace muster::app {
 namespace {
@@ -137,7 +137,7 @@ void Server::start_listening() {
   const std::chrono::duration<double, std::milli> took = Clock::monotonic() - started_;
   log_->info("listening address={} port={} start_ms={:.1f}", inputs_.listen.address, net_.port(), took.count());
   const std::string here =
-      is_every_address(inputs_.listen.address) ? "127.0.0.1" : net::host_in_url(inputs_.listen.address);
+      is_every_address(inputs_.listen.address) ? "127.0.0.1" : model::host_in_url(inputs_.listen.address);
   log_->info("try: curl {}-X PUT {}://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'",
              credentials_.state().tokens.value ? "-u :$TOKEN " : "", scheme(), here, net_.port());
 }
@@ -267,7 +267,7 @@ std::string Server::events_document(const api::v1::EventQuery& query) const {
 /// one at which they reach it.
 std::string Server::own_address() const {
   if (is_every_address(inputs_.listen.address) || net_.port() == 0) return {};
-  return net::host_in_url(inputs_.listen.address) + ":" + std::to_string(net_.port());
+  return model::host_in_url(inputs_.listen.address) + ":" + std::to_string(net_.port());
 }
 
 void Server::on_stop(int signal) {

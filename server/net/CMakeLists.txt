@@ -14,7 +14,6 @@ add_library(muster_net STATIC
   peers/items.cpp
   peers/link.cpp
   peers/links.cpp
-  peers/peer_address.cpp
   peers/peers.cpp
   peers/refusals.cpp
   peers/status.cpp

@@ -10,8 +10,8 @@
 namespace muster {
 namespace {
 
+using model::PeerAddress;
 using net::AddressBook;
-using net::PeerAddress;
 using net::PeerState;
 using Endpoint = AddressBook::Endpoint;
 using Kind = net::PeerLink::Ending::Kind;
@@ -25,31 +25,7 @@ AddressBook a_book() {
   return AddressBook({}, [] { return 0.5; });
 }
 
-std::string refusal(const char* text) {
-  const auto parsed = net::parse_peer_address(text);
-  const auto* out = std::get_if<std::string>(&parsed);
-  return out ? *out : std::string();
-}
-
 }  // namespace
-
-TEST_CASE("an address of a node may be written in several forms", "[net]") {
-  const auto parsed = [](const char* text) { return std::get<PeerAddress>(net::parse_peer_address(text)); };
-  CHECK(parsed("http://10.0.0.2:8080") == PeerAddress{"10.0.0.2", 8080});
-  CHECK(parsed("HTTP://node-b:8761/eureka/") == PeerAddress{"node-b", 8761});
-  CHECK(parsed("http://node_b/eureka/apps?x") == PeerAddress{"node_b", 8761});
-  CHECK(parsed(" node-b:1 ") == PeerAddress{"node-b", 1});
-  CHECK(parsed("node-b") == PeerAddress{"node-b", 8761});
-  CHECK(parsed("[::1]:80") == PeerAddress{"::1", 80});
-  CHECK(parsed("http://[fe80::1%eth0]/") == PeerAddress{"fe80::1%eth0", 8761});
-  CHECK(parsed("::1") == PeerAddress{"::1", 8761});
-  CHECK(parsed("https://a") == PeerAddress{"a", 8761});
-  for (const char* bad : {"", " ", "http://", "ftp://a", "a:", "a:0", "a:65536", "a:1x", "a b", "[::1", "[::1]x",
-                          "user@a", "http://a\n", ":8761", "[a\"b]:1"}) {
-    INFO(bad);
-    CHECK_FALSE(refusal(bad).empty());
-  }
-}
 
 TEST_CASE("every address is dialed once, even if several names resolve to it", "[net]") {
   AddressBook book = a_book();

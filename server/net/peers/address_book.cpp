@@ -66,13 +66,13 @@ void AddressBook::set(const std::vector<std::string>& list, Time now) {
   entries_.clear();
   decltype(names_) names;
   for (const std::string& text : list) {
-    entries_.push_back({text, parse_peer_address(text)});
-    const auto* address = std::get_if<PeerAddress>(&entries_.back().parsed);
+    entries_.push_back({text, model::parse_peer_address(text)});
+    const auto* address = std::get_if<model::PeerAddress>(&entries_.back().parsed);
     if (!address) continue;
     const auto key = std::pair(address->host, address->port);
     const auto known = names_.find(key);
     Name name = known == names_.end() ? Name{} : known->second;
-    if (const auto endpoint = endpoint_of(host_in_url(address->host) + ":" + std::to_string(address->port))) {
+    if (const auto endpoint = endpoint_of(model::host_in_url(address->host) + ":" + std::to_string(address->port))) {
       name.endpoints = {*endpoint};
       name.next = Time::max();
       name.resolved = true;
@@ -108,8 +108,8 @@ void AddressBook::list_targets(Time now) {
   std::erase_if(targets_, [](const auto& entry) { return !entry.second.listed && !entry.second.under_way; });
 }
 
-std::vector<PeerAddress> AddressBook::take_due_names(Time now) {
-  std::vector<PeerAddress> out;
+std::vector<model::PeerAddress> AddressBook::take_due_names(Time now) {
+  std::vector<model::PeerAddress> out;
   for (auto& [key, name] : names_) {
     if (name.under_way || name.next > now) continue;
     name.under_way = true;
@@ -118,8 +118,8 @@ std::vector<PeerAddress> AddressBook::take_due_names(Time now) {
   return out;
 }
 
-void AddressBook::resolved(const PeerAddress& address, const std::vector<Endpoint>& endpoints, const std::string& error,
-                           Time now) {
+void AddressBook::resolved(const model::PeerAddress& address, const std::vector<Endpoint>& endpoints,
+                           const std::string& error, Time now) {
   const auto found = names_.find({address.host, address.port});
   if (found == names_.end()) return;
   Name& name = found->second;
@@ -327,10 +327,10 @@ std::vector<PeerAddressStatus> AddressBook::status() const {
     PeerAddressStatus one;
     one.address = entry.text;
     one.state = PeerState::unresolved;
-    const auto* address = std::get_if<PeerAddress>(&entry.parsed);
+    const auto* address = std::get_if<model::PeerAddress>(&entry.parsed);
     if (!address) {
       one.state = PeerState::invalid;
-      one.reason = std::get<std::string>(entry.parsed);
+      one.reason = std::get<model::PeerAddressError>(entry.parsed).reason;
       out.push_back(std::move(one));
       continue;
     }

@@ -12,9 +12,9 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
+#include "proto/model/peer_address.hpp"
 #include "proto/peer/hello.hpp"
 #include "server/net/peers/link.hpp"
-#include "server/net/peers/peer_address.hpp"
 #include "server/net/peers/status.hpp"
 
 namespace muster::net {
@@ -71,8 +71,9 @@ class AddressBook {
   void set(const std::vector<std::string>& list, Time now);
 
   /// Returns the names to resolve now. Pass each result to resolved(). Until then, the name is not returned again.
-  std::vector<PeerAddress> take_due_names(Time now);
-  void resolved(const PeerAddress& name, const std::vector<Endpoint>& endpoints, const std::string& error, Time now);
+  std::vector<model::PeerAddress> take_due_names(Time now);
+  void resolved(const model::PeerAddress& name, const std::vector<Endpoint>& endpoints, const std::string& error,
+                Time now);
 
   /// Returns the endpoints to dial now. Call ended() when the connection has ended. Until then, the endpoint is not
   /// returned again, unless it is a balancer's.
@@ -115,7 +116,7 @@ class AddressBook {
  private:
   struct Entry {
     std::string text;
-    std::variant<PeerAddress, std::string> parsed;  ///< the address, or the error in the text
+    std::variant<model::PeerAddress, model::PeerAddressError> parsed;
   };
   struct Name {
     std::vector<Endpoint> endpoints;

@@ -6,7 +6,6 @@
 #include <stdexcept>
 
 #include "server/net/peers/endpoint.hpp"
-#include "server/net/peers/peer_address.hpp"
 
 namespace muster::net {
 

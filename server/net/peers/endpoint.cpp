@@ -8,7 +8,7 @@
 
 #include <boost/asio/ip/address.hpp>
 
-#include "server/net/peers/peer_address.hpp"
+#include "proto/model/peer_address.hpp"
 
 namespace muster::net {
 
@@ -26,12 +26,12 @@ tcp::endpoint plain(const tcp::endpoint& endpoint) {
 }
 
 std::string text_of(const tcp::endpoint& endpoint) {
-  return host_in_url(endpoint.address().to_string()) + ":" + std::to_string(endpoint.port());
+  return model::host_in_url(endpoint.address().to_string()) + ":" + std::to_string(endpoint.port());
 }
 
 std::optional<tcp::endpoint> endpoint_of(std::string_view text) {
-  const auto parsed = parse_peer_address(text);
-  const auto* address = std::get_if<PeerAddress>(&parsed);
+  const auto parsed = model::parse_peer_address(text);
+  const auto* address = std::get_if<model::PeerAddress>(&parsed);
   if (!address) return std::nullopt;
   boost::system::error_code error;
   const auto host = ip::make_address(address->host, error);

@@ -5,8 +5,8 @@
 
 #include <boost/asio/post.hpp>
 
+#include "proto/model/peer_address.hpp"
 #include "server/net/peers/endpoint.hpp"
-#include "server/net/peers/peer_address.hpp"
 
 namespace muster::net {
 namespace {
@@ -227,7 +227,7 @@ void PeerLink::cut() {
 
 std::string PeerLink::address() const {
   const std::string& reported = other().address;
-  return reported.starts_with(':') ? host_in_url(remote_host_) + reported : reported;
+  return reported.starts_with(':') ? model::host_in_url(remote_host_) + reported : reported;
 }
 
 PeerLinkStatus PeerLink::status() const {

@@ -74,7 +74,7 @@ class Peers::Impl final : public PeerLink::Owner, public std::enable_shared_from
  private:
   LinkPtr make_link(Handshake::Role role, const std::optional<tcp::endpoint>& own);
   void dial(const tcp::endpoint& to);
-  void resolve(const PeerAddress& name);
+  void resolve(const model::PeerAddress& name);
   void wait_for_tick();
   void tick();
   void maintain_links();
@@ -161,7 +161,7 @@ void Peers::Impl::dial(const tcp::endpoint& to) {
   link->dial(to, identity_.tls);
 }
 
-void Peers::Impl::resolve(const PeerAddress& name) {
+void Peers::Impl::resolve(const model::PeerAddress& name) {
   resolver_.async_resolve(
       name.host, std::to_string(name.port), tcp::resolver::numeric_service,
       [weak = weak_from_this(), name](const error_code& error, const tcp::resolver::results_type& results) {
@@ -193,7 +193,7 @@ void Peers::Impl::tick() {
 void Peers::Impl::maintain_links() {
   if (leaving_) return;
   drop_unlisted();
-  for (const PeerAddress& name : book_.take_due_names(clock_.now())) resolve(name);
+  for (const model::PeerAddress& name : book_.take_due_names(clock_.now())) resolve(name);
   for (const tcp::endpoint& endpoint : book_.take_due_endpoints(clock_.now())) dial(endpoint);
 }
 

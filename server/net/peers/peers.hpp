@@ -83,8 +83,8 @@ class Peers final : public Upgrades {
   /// Cuts all links without calling the owner.
   ~Peers();
 
-  /// Replaces the list of addresses: see parse_peer_address(). Closes the links to nodes that were removed from the
-  /// list. If there is a secret, links that those nodes have dialed stay.
+  /// Replaces the list of addresses: see model::parse_peer_address(). Closes the links to nodes that were removed from
+  /// the list. If there is a secret, links that those nodes have dialed stay.
   void set_addresses(std::vector<std::string> addresses);
 
   // Connections that arrive at the server.

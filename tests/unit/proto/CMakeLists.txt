@@ -6,6 +6,7 @@ muster_test_program(unit_proto TEST unit_proto LABELS unit
     ip_address_test.cpp
     limits_test.cpp
     payload_test.cpp
+    peer_address_test.cpp
     peer_codec_test.cpp
     read_json_test.cpp
     read_pairs_test.cpp

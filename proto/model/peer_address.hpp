@@ -5,7 +5,7 @@
 #include <string_view>
 #include <variant>
 
-namespace muster::net {
+namespace muster::model {
 
 /// The address of a node, from the configuration.
 struct PeerAddress {
@@ -15,11 +15,19 @@ struct PeerAddress {
   bool operator==(const PeerAddress&) const = default;
 };
 
+/// Why a text is not the address of a node.
+struct PeerAddressError {
+  const char* reason = "";
+  /// The configuration accepts the text nevertheless, since released versions start with it. The node never dials such
+  /// an entry, and reports it as invalid.
+  bool tolerated = false;
+};
+
 /// Accepts `http://host:port`, with or without a path, `host:port` and `host`. An IPv6 address needs brackets if a port
-/// follows. Returns a sentence that describes the error if the text is invalid.
-std::variant<PeerAddress, std::string> parse_peer_address(std::string_view text);
+/// follows.
+std::variant<PeerAddress, PeerAddressError> parse_peer_address(std::string_view text);
 
 /// Returns the host as written in a URL: an IPv6 address gets brackets.
 std::string host_in_url(const std::string& host);
 
-}  // namespace muster::net
+}  // namespace muster::model
