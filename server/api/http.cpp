@@ -76,11 +76,6 @@ std::string_view Request::path() const {
   return target.substr(0, target.find('?'));
 }
 
-std::string_view Request::query() const {
-  const auto mark = target.find('?');
-  return mark == std::string_view::npos ? std::string_view{} : target.substr(mark + 1);
-}
-
 Response& Response::add_header(std::string_view name, std::string_view value) {
   header_lines.append(name).append(": ");
   for (const char c : value)

@@ -53,9 +53,8 @@ struct Request {
   /// none.
   std::string_view header(std::string_view name) const;
   bool has_header(std::string_view name) const;
-  /// Path and query, split at the first '?'.
+  /// The target up to the first '?'.
   std::string_view path() const;
-  std::string_view query() const;
 };
 
 /// Bytes that `owner` keeps alive. They are sent without being copied.

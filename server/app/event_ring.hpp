@@ -30,7 +30,6 @@ class EventRing {
   void resize(std::size_t max);
 
   std::size_t size() const { return slots_.size(); }
-  std::uint64_t last() const { return last_; }
 
   /// Returns the address of a node.
   using AddressOf = std::function<std::string(std::uint64_t node)>;

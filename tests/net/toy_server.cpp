@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t part_size = 64 * 1024;
 
-std::size_t number_after_mark(std::string_view query) {
-  return std::stoul(std::string(query));
+std::size_t number_after_mark(std::string_view target) {
+  return std::stoul(std::string(target.substr(target.find('?') + 1)));
 }
 
 }  // namespace
@@ -112,15 +112,15 @@ void ToyServer::handle(const api::Request& request, api::Responder& responder) {
     response.add_header("X-Headers", std::to_string(request.headers.size()));
     response.add_header("X-Caller", request.caller->address);
   } else if (path == "/status") {
-    response.status = static_cast<unsigned>(number_after_mark(request.query()));
+    response.status = static_cast<unsigned>(number_after_mark(request.target));
     response.text = "text";
   } else if (path == "/close") {
     response.close = true;
   } else if (path == "/own") {
-    response.text.assign(number_after_mark(request.query()), 'o');
+    response.text.assign(number_after_mark(request.target), 'o');
   } else if (path == "/big") {
     const std::shared_ptr<int> alive = cached_body_age_;
-    for (std::size_t left = number_after_mark(request.query()); left > 0;) {
+    for (std::size_t left = number_after_mark(request.target); left > 0;) {
       const std::size_t size = std::min(left, part_size);
       response.shared.push_back({alive, std::string_view(*pattern_).substr(0, size)});
       left -= size;
