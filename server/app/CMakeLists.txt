@@ -30,6 +30,7 @@ target_sources(muster_app PRIVATE
   peers_file_watch.cpp
   process.cpp
   registry_loop.cpp
+  run_daemon.cpp
   secret_file.cpp
   server.cpp
   server_status.cpp
