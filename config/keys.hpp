@@ -31,7 +31,6 @@ struct Key {
   /// An additional check of a string, or of each entry of a list. Returns null if `text` is allowed. Otherwise returns
   /// the end of an error message, such as "must be HOST:PORT".
   const char* (*refuse)(std::string_view text) = nullptr;
-  std::string_view doc;  ///< one sentence
   Value (*read)(const Settings& settings) = nullptr;
   /// Precondition: `value` is of the type of read() and within the range.
   void (*write)(Settings& settings, const Value& value) = nullptr;

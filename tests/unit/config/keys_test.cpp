@@ -9,13 +9,12 @@
 
 using namespace muster::config;
 
-TEST_CASE("every key has its own name, variable and sentence") {
-  std::set<std::string> names, variables, docs;
+TEST_CASE("every key has its own name and variable") {
+  std::set<std::string> names, variables;
   for (const Key& key : keys()) {
     INFO(key.name);
     CHECK(names.insert(std::string(key.name)).second);
     CHECK(variables.insert(environment_name(key)).second);
-    CHECK(docs.insert(std::string(key.doc)).second);
     CHECK(find_key(key.name) == &key);
     CHECK_FALSE(refusal(key, default_value(key)).has_value());
   }
