@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The policy automatic compares how long one more call to an endpoint will probably take. client/CONTRACT.md explains
+// The policy automatic compares how long one more call to an endpoint will probably take. docs/client-contract.md explains
 // the formula.
 const (
 	recentTime    = 200 * time.Millisecond // after this time an earlier call counts e times less

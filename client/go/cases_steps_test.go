@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// numbers are the settings of a case, by their names in client/README.md.
+// numbers are the settings of a case, by their names in docs/clients.md.
 type numbers map[string]int64
 
 func (n numbers) change(c *Config) {

@@ -9,7 +9,7 @@
 #include "proto/model/instance.hpp"
 
 // Reads registrations of Eureka clients. It accepts the many ways in which clients in different languages write a
-// value, and refuses values without a meaning. proto/README.md lists the fields and the rules.
+// value, and refuses values without a meaning. docs/eureka-api.md lists the fields and the rules.
 namespace muster::eureka {
 
 /// A registration as a client sent it.

@@ -37,7 +37,7 @@ using Metadata = std::vector<std::pair<std::string, std::string>>;
 
 /// What a client registers. It has the fields of both APIs, so that each API can show everything that was registered
 /// through the other. Strings are UTF-8. An empty string means that the field is absent, except in metadata values.
-/// `proto/README.md` lists all fields with their defaults and their names in each API.
+/// `docs/native-api.md` lists all fields with their defaults and their names in each API.
 /// Not included are the service, the id, the reported status, the lease and the timestamps: see Registration in
 /// record.hpp.
 struct Instance {

@@ -34,7 +34,7 @@ struct FieldError {
 std::optional<FieldError> check_name(std::string_view field, std::string_view name, std::size_t bytes_max);
 
 // Later requests have these names in their paths. So the next two functions also refuse names that some clients cannot
-// write there. `proto/README.md`, "Names", explains the rules.
+// write there. `docs/native-api.md`, "Names", explains the rules.
 
 /// Checks a service name. It must not have slashes or backslashes, nor be "." or "..". Its case does not matter; see
 /// service_key().

@@ -7,7 +7,7 @@
 #include "server/core/change.hpp"
 #include "server/core/command.hpp"
 
-// The lines of the audit log: one JSON object each. deploy/SECURITY.md describes the fields.
+// The lines of the audit log: one JSON object each. docs/security.md describes the fields.
 namespace muster::app {
 
 /// Whether the audit log records this command. It leaves out reads and heartbeats.

@@ -1,6 +1,6 @@
 /**
  * `fetch` for URLs whose host is the name of a service: `http://orders/path`. Tries another instance if that is safe.
- * client/CONTRACT.md has the rules.
+ * docs/client-contract.md has the rules.
  */
 import { isIPv6 } from 'node:net';
 import { domainToUnicode } from 'node:url';

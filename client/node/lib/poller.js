@@ -1,5 +1,5 @@
 /**
- * Asks the nodes for the instances of a service, and decides which response becomes the new list. client/CONTRACT.md
+ * Asks the nodes for the instances of a service, and decides which response becomes the new list. docs/client-contract.md
  * has the rules for suspicious responses.
  */
 import { MusterError } from './errors.js';

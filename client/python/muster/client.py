@@ -39,7 +39,7 @@ class Client:
         try:
             self.settings = settings or Settings(**options)
         except TypeError as error:
-            raise SettingError(f"{error}; see client/README.md for the settings") from error
+            raise SettingError(f"{error}; see docs/clients.md for the settings") from error
         self.clock = clock or Clock()
         self._rng = rng or random.Random()
         self.nodes = Nodes(self.settings, self.clock, self._rng)

@@ -63,7 +63,7 @@ class Load:
 
 
 def expected_delays(one: Load, other: Load, now: float) -> Tuple[float, float]:
-    """How long one more call to each of two endpoints will probably take. client/CONTRACT.md explains this formula."""
+    """How long one more call to each of two endpoints will probably take. docs/client-contract.md explains this formula."""
     one.fade(now)
     other.fade(now)
     average = (one.usual_ms + other.usual_ms + 1) / (one.usual_successes + other.usual_successes + 0.001)

@@ -1,4 +1,4 @@
-"""Polls a service once, and decides which response becomes the new list. client/CONTRACT.md has the rules for
+"""Polls a service once, and decides which response becomes the new list. docs/client-contract.md has the rules for
 suspicious responses."""
 from __future__ import annotations
 

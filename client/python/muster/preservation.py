@@ -1,4 +1,4 @@
-"""Decides which responses are suspicious, and which events explain a loss. client/CONTRACT.md has the rules."""
+"""Decides which responses are suspicious, and which events explain a loss. docs/client-contract.md has the rules."""
 from __future__ import annotations
 
 from typing import AbstractSet, Any, Dict, List

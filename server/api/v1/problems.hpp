@@ -10,7 +10,7 @@
 #include "server/api/problem.hpp"
 #include "server/core/command.hpp"
 
-// All errors of the native API. proto/v1/README.md has a table of them.
+// All errors of the native API. docs/native-api.md has a table of them.
 namespace muster::api::v1 {
 
 /// A wrong field of a body or name in the path: 400, or 413 if it is too large.

@@ -28,7 +28,7 @@ enum class Outcome {
   cancelled,      ///< The program no longer waits. This says nothing about the endpoint.
 };
 
-/// How to pick an endpoint. client/CONTRACT.md defines the policies that all languages have.
+/// How to pick an endpoint. docs/client-contract.md defines the policies that all languages have.
 enum class Policy {
   automatic,          ///< Of two random endpoints the one with the smaller expected delay.
   round_robin,        ///< One after the other, by weight.

@@ -25,7 +25,7 @@ class Ownership;
 ///
 /// The guard says when an instance may use a value that it has in memory, and when it may write: only if it has owned
 /// the key for the *handover*, which is five times `poll` and 10 seconds. Until then it reads from the database, and
-/// refuses writes. client/CACHING.md explains this and its limits; client/cpp/examples/cached_orders.hpp is an example.
+/// refuses writes. docs/caching.md explains this and its limits; client/cpp/examples/cached_orders.hpp is an example.
 ///
 /// Thread-safe. Uses 512 KiB, and allocates nothing for a key.
 class CacheGuard {

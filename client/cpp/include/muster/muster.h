@@ -21,7 +21,7 @@ typedef struct muster_call muster_call;
 /* Returns the text of the last error on this thread. It is valid until the next error on this thread. */
 const char *muster_error(void);
 
-/* Creates a client. The settings are a JSON object with the names of client/README.md:
+/* Creates a client. The settings are a JSON object with the names of docs/clients.md:
  * {"nodes": ["http://127.0.0.1:8761"], "poll_ms": 5000}. NULL means the defaults. */
 muster_client *muster_client_create(const char *settings);
 
@@ -51,7 +51,7 @@ void muster_service_close(muster_service *service);
 
 /* Returns the instances of a service and how current this list is, as the text of a JSON object:
  * {"instances": [{"id": "orders-1", "status": "UP", "address": "10.0.0.7", "port": 8080, ...}], "source": "registry",
- * "state": "fresh", "age_ms": 120, "preserved": []}. client/README.md explains the last four fields. Later versions may
+ * "state": "fresh", "age_ms": 120, "preserved": []}. docs/clients.md explains the last four fields. Later versions may
  * add fields. Free the text with muster_free(). */
 char *muster_find(const muster_service *service);
 void muster_free(char *text);

@@ -8,7 +8,7 @@
 
 namespace muster {
 
-/// The settings of a client. client/README.md explains those that all languages share.
+/// The settings of a client. docs/clients.md explains those that all languages share.
 struct Settings {
   /// URLs to begin with, at most 64: http://HOST:PORT. If there are none, MUSTER_NODES (separated by commas), and
   /// without that http://127.0.0.1:8761.

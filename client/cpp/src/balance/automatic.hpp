@@ -11,7 +11,7 @@ struct Delays {
   float other;
 };
 
-/// client/CONTRACT.md explains this formula.
+/// docs/client-contract.md explains this formula.
 inline Delays expected_delays(const Instance& one, const Instance& other, Time now) noexcept {
   // Before the histories, which is measurably faster.
   const Activity::Calls one_in_flight = one.calls(now);

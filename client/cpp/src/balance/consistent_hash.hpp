@@ -8,8 +8,8 @@
 
 namespace muster::detail {
 
-/// Weighted rendezvous hashing (Thaler and Ravishankar, 1998) over a fixed number of slots. client/CONTRACT.md defines
-/// each step, since all languages must agree on the owner of a key.
+/// Weighted rendezvous hashing (Thaler and Ravishankar, 1998) over a fixed number of slots. docs/client-contract.md
+/// defines each step, since all languages must agree on the owner of a key.
 constexpr std::uint32_t hash_slots = 1U << 20U;
 
 /// The last step of MurmurHash3. Each bit of the value changes about half of the result.

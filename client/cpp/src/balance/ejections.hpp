@@ -9,7 +9,7 @@
 namespace muster::detail {
 
 /// Decides which instances get no calls for a while, since their calls failed (as Envoy's outlier detection), and how
-/// their weight grows afterwards. client/CONTRACT.md has the rules.
+/// their weight grows afterwards. docs/client-contract.md has the rules.
 class Ejections {
  public:
   Ejections(const BalancerSettings& settings, const Random& random);

@@ -68,7 +68,7 @@ Result<Settings> settings_of(const Json& document) {
         settings.nodes.push_back(node.get<std::string>());
       }
     } else {
-      return Error(ErrorKind::invalid, "there is no setting " + name + "; see client/README.md");
+      return Error(ErrorKind::invalid, "there is no setting " + name + "; see docs/clients.md");
     }
   }
   return settings;

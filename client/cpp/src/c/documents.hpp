@@ -9,7 +9,7 @@
 
 namespace muster::c {
 
-/// Reads settings by their names in client/README.md. An unknown name is an error.
+/// Reads settings by their names in docs/clients.md. An unknown name is an error.
 Result<Settings> settings_of(const nlohmann::json& document);
 
 /// Reads the options of a service: `metadata` and `slow_start_ms`. An unknown name is an error.

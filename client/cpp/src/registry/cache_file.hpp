@@ -9,7 +9,7 @@
 
 namespace muster::registry {
 
-/// Cache files, as client/CONTRACT.md describes them. These functions wait for the disk.
+/// Cache files, as docs/client-contract.md describes them. These functions wait for the disk.
 
 inline constexpr std::string_view nodes_file = "nodes.jsonl";
 

@@ -18,7 +18,7 @@ struct Loss {
 };
 
 /// Which instances are in the list of a service. A node that has lost its data sends an empty list, so each response is
-/// checked before it replaces the list. "Preserving instances" in client/CONTRACT.md has the rules.
+/// checked before it replaces the list. "Preserving instances" in docs/client-contract.md has the rules.
 class Membership {
  public:
   Membership() = default;

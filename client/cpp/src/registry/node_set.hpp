@@ -14,7 +14,7 @@ namespace muster::registry {
 
 inline constexpr std::size_t nodes_max = 64;
 
-/// Selects the node for each request. client/CONTRACT.md has the rules. Runs on the client's thread.
+/// Selects the node for each request. docs/client-contract.md has the rules. Runs on the client's thread.
 class NodeSet {
  public:
   NodeSet(const Settings& settings, const Environment& environment);

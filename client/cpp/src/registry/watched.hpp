@@ -16,7 +16,7 @@ namespace muster::registry {
 std::chrono::milliseconds alive_time(const Settings& settings);
 
 /// What the streams have sent: the list of each service, and the cursor from which the next stream continues.
-/// "Watching" in client/CONTRACT.md has the rules.
+/// "Watching" in docs/client-contract.md has the rules.
 class WatchedLists {
  public:
   /// The services whose lists have changed, with the instances that were removed on purpose.

@@ -12,8 +12,8 @@
 
 namespace muster::registry {
 
-/// Follows the stream of changes of all services, and opens another one when it ends. "Watching" in client/CONTRACT.md
-/// has the rules.
+/// Follows the stream of changes of all services, and opens another one when it ends. "Watching" in
+/// docs/client-contract.md has the rules.
 class Watcher final : public Task {
  public:
   using Finders = std::map<std::string, std::shared_ptr<Finder>>;

@@ -1,5 +1,5 @@
 /**
- * `automatic`: of two random endpoints the one with the smaller expected delay. client/CONTRACT.md explains the formula.
+ * `automatic`: of two random endpoints the one with the smaller expected delay. docs/client-contract.md explains the formula.
  */
 import { loadOf, twoOf } from './least_active.js';
 
