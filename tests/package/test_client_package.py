@@ -21,6 +21,10 @@ class ClientPackages(unittest.TestCase):
         self.assertLessEqual({f"libmuster0 (= {version})", "libssl-dev", "zlib1g-dev"}, set(needs))
         self.assertIn("libssl3", packages.field("Depends", made("libmuster0")))
 
+    def test_each_has_the_license(self):
+        for name in ("libmuster0", "libmuster-dev"):
+            self.assertIn(f"/usr/share/doc/{name}/LICENSE", packages.listing(made(name)))
+
     def test_the_library_for_programs_in_c_has_no_files_for_compilers(self):
         files = [path for path in packages.listing(made("libmuster0")) if not path.endswith("/")]
         self.assertEqual([path for path in files if "/doc/" not in path and "libmuster.so.0" not in path], [])

@@ -36,7 +36,8 @@ class Contents(unittest.TestCase):
     def test_the_package_has_exactly_the_expected_files(self):
         files = {path for path in packages.listing() if not path.endswith("/")}
         self.assertEqual(files, {
-            *PROGRAMS, MANUAL, UNIT, LOGROTATE, "/usr/share/man/man8/musterd.8.gz", "/usr/share/doc/musterd/security.md",
+            *PROGRAMS, MANUAL, UNIT, LOGROTATE, "/usr/share/man/man8/musterd.8.gz", "/usr/share/doc/musterd/LICENSE",
+            *(f"/usr/share/doc/musterd/{page.name}" for page in (packages.ROOT / "docs").iterdir()),
             "/usr/share/doc/musterd/copyright", "/usr/share/doc/musterd/changelog.Debian.gz"})
 
     def test_only_root_owns_and_writes_its_files(self):

@@ -31,7 +31,7 @@ need_release() {
 # Builds the project in directory $1 with Maven into the cache directory $2, unless it is built from the same sources.
 need_maven_build() {
   local source=$1 target=$MUSTER_CACHE/$2 stamp
-  need_command javac openjdk-17-jdk-headless
+  need_command javac default-jdk-headless
   need_command mvn maven
   stamp=$(cd "$source" && find . -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
   [ "$(cat "$target/stamp" 2>/dev/null)" != "$stamp" ] || return 0
