@@ -1,6 +1,7 @@
 // Goal: musterd.toml documents every key with its real default, range and reload behaviour, and no other key. Method:
 // load the file as it is, and again with every commented key enabled.
 #include <regex>
+#include <set>
 
 #include <catch2/catch.hpp>
 
