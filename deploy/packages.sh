@@ -62,17 +62,14 @@ missing_packages() {
 # quietly COMMAND...: runs the command, and prints its output only if it fails. Every 30 seconds it shows the last line.
 quietly() {
   local line output='' next=$((SECONDS + 30))
-  while IFS= read -r line; do
-    if [[ "$line" =~ ^exit\ code\ ([0-9]+)$ ]]; then
-      [ "${BASH_REMATCH[1]}" != 0 ] || return 0
-      break
-    fi
+  while IFS= read -r line || [ -n "$line" ]; do
     output+="$line"$'\n'
     if [ "$SECONDS" -ge "$next" ] && [ -n "$line" ]; then
       printf '  %.100s\n' "$line" >&2
       next=$((SECONDS + 30))
     fi
-  done < <("$@" </dev/null 2>&1 && printf '\nexit code 0\n' || printf '\nexit code %d\n' "$?")
+  done < <("$@" </dev/null 2>&1)
+  if wait $!; then return; fi
   printf '%s' "$output" >&2
   return 1
 }

@@ -2,7 +2,6 @@
 """Goal: the manual lists exactly the settings and metrics of the program, and its links lead somewhere.
 Method: compares the tables with what running nodes report, and follows each relative link in the Markdown files."""
 import json
-import os
 import re
 import runpy
 import subprocess
@@ -16,8 +15,9 @@ import cluster
 import musterd
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests" / "support"))
+sys.path += [str(ROOT / "tests" / "support"), str(ROOT / "tests" / "lint")]
 
+import project
 from credentials import Credentials
 
 FENCED_BLOCK = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
@@ -86,16 +86,7 @@ class Metrics(unittest.TestCase):
 
 
 def markdown_files():
-    """The tracked pages. Without git, as in a source archive: all pages outside of build output."""
-    if (ROOT / ".git").exists():
-        tracked = subprocess.check_output(["git", "-c", f"safe.directory={ROOT}", "ls-files", "*.md"], cwd=ROOT,
-                                          text=True)
-        return [ROOT / name for name in tracked.splitlines()]
-    pages = []
-    for folder, subfolders, names in os.walk(ROOT):
-        subfolders[:] = [name for name in subfolders if name not in ("build", "node_modules")]
-        pages += [Path(folder, name) for name in names if name.endswith(".md")]
-    return pages
+    return [ROOT / name for name in project.files() if name.endswith(".md")]
 
 
 def anchors(page):

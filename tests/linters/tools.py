@@ -56,10 +56,11 @@ def node_modules():
     return folder / "node_modules"
 
 
-def install(folder, manifests, interpreter, commands):
+def install(folder, manifests, interpreter_version, commands):
     """Runs the commands in a fresh folder with the manifests, unless that has already succeeded with the same input."""
     stamp = folder / "installed.txt"
-    wanted = f"{folder}\n{interpreter}\n" + "".join((HERE / name).read_text(encoding="utf-8") for name in manifests)
+    wanted = f"{folder}\n{interpreter_version}\n"
+    wanted += "".join((HERE / name).read_text(encoding="utf-8") for name in manifests)
     if stamp.is_file() and stamp.read_text(encoding="utf-8") == wanted:
         return
     print(f"Installing the tools of {manifests[0]} into {folder}", flush=True)

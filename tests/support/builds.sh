@@ -28,8 +28,8 @@ build() (
   compile "$root" "$root/build/$1" "${@:2}"
 )
 
-# targets_of NAME: what the tests of this build need. The build with ASan also compiles the benchmarks.
-targets_of() {
+# targets_of_build NAME: what the tests of this build need. The build with ASan also compiles the benchmarks.
+targets_of_build() {
   case "$1" in
     release) echo functional test_programs ;;
     asan) echo all ;;

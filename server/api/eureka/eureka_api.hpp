@@ -25,8 +25,8 @@ struct Settings {
   std::string own_id;  ///< the id under which this server itself is registered, or empty: see EntryWriter
 };
 
-/// Eureka's REST API under /eureka/ and /eureka/{any version}/. Runs on the loop of its sessions, with one object per
-/// loop. If encoding and compressing a body would block the loop for too long, `background` does it.
+/// Eureka's REST API under /eureka/ and /eureka/{any version}/. Runs on the loop of its sessions.
+/// If encoding and compressing a body would block the loop for too long, `background` does it.
 class EurekaApi final : public Handler {
  public:
   EurekaApi(Registry& registry, Background& background, Access& access, Settings settings, ReplicasNow replicas);

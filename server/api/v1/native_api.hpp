@@ -25,7 +25,7 @@ struct Settings {
   WatchSettings watch;
 };
 
-/// The native API under /v1/. Runs on the loop of its sessions, with one object per loop.
+/// The native API under /v1/. Runs on the loop of its sessions.
 class NativeApi final : public Handler {
  public:
   NativeApi(Registry& registry, Background& background, Access& access, Settings settings, Documents documents);

@@ -6,7 +6,7 @@
 
 namespace muster::api::v1 {
 
-/// Counts either streams or long polls, by identity. Runs on the loop of the core.
+/// Counts either streams or long polls, by identity.
 class WatchPlaces {
   using Counts = std::map<std::string, std::size_t>;
 

@@ -90,7 +90,7 @@ class WatchStream final : public Waiter, public LongRequest {
   bool blocked_ = false;             ///< the client has yet to read what was sent
 };
 
-/// All clients that wait for changes. Runs on the loop of the core.
+/// All clients that wait for changes.
 class Watches {
  public:
   /// The references must outlive this object.
