@@ -4,7 +4,6 @@
 #include <charconv>
 
 #include "proto/model/ascii.hpp"
-#include "proto/model/ip_address.hpp"
 
 namespace muster::model {
 namespace {
@@ -36,18 +35,15 @@ std::variant<PeerAddress, PeerAddressError> parse_peer_authority(std::string_vie
   std::string_view host = text.substr(0, text.find(':'));
   std::string_view rest = text.substr(host.size());
   const bool bracketed = text.starts_with('[');
-  const std::string_view unscoped = text.substr(0, text.find('%'));
-  const bool bare_ipv6 = unscoped.find(':') != std::string_view::npos && parse_ip_address(unscoped).has_value();
   if (bracketed) {
     const auto end = text.find(']');
     if (end == std::string_view::npos) return PeerAddressError{"the bracket of the IPv6 address is not closed"};
     host = text.substr(1, end - 1);
     rest = text.substr(end + 1);
-  } else if (bare_ipv6) {
-    host = text;
-    rest = {};
+  } else if (std::count(text.begin(), text.end(), ':') > 1) {
+    return PeerAddressError{"an IPv6 address needs brackets"};  // its last group could be meant as the port
   }
-  if (const char* problem = peer_host_problem(host, bracketed || bare_ipv6)) return PeerAddressError{problem};
+  if (const char* problem = peer_host_problem(host, bracketed)) return PeerAddressError{problem};
 
   PeerAddress out;
   out.host = host;

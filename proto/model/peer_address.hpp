@@ -23,8 +23,7 @@ struct PeerAddressError {
   bool tolerated = false;
 };
 
-/// Accepts `http://host:port`, with or without a path, `host:port` and `host`. An IPv6 address needs brackets if a port
-/// follows.
+/// Accepts `http://host:port`, with or without a path, `host:port` and `host`. An IPv6 address needs brackets.
 std::variant<PeerAddress, PeerAddressError> parse_peer_address(std::string_view text);
 
 /// Returns the host as written in a URL: an IPv6 address gets brackets.

@@ -19,16 +19,15 @@ TEST_CASE("an address of a node may be written in several forms") {
   CHECK(parsed("node-b") == PeerAddress{"node-b", 8761});
   CHECK(parsed("[::1]:80") == PeerAddress{"::1", 80});
   CHECK(parsed("http://[fe80::1%eth0]/") == PeerAddress{"fe80::1%eth0", 8761});
-  CHECK(parsed("::1") == PeerAddress{"::1", 8761});
-  CHECK(parsed("fe80::1%eth0") == PeerAddress{"fe80::1%eth0", 8761});
   CHECK(parsed("https://a") == PeerAddress{"a", 8761});
   CHECK(parsed(std::string(253, 'a')).host.size() == 253);
 }
 
 TEST_CASE("a text that is not the address of a node is refused with a reason") {
-  const std::string text = GENERATE(as<std::string>{}, "", " ", "http://", "ftp://a", "a:", "a:0", "a:65536", "a:1x",
-                                    "a b", "[::1", "[::1]x", "user@a", "http://a\n", ":8761", "[a\"b]:1", "[a]",
-                                    "a:1:2", " https://a", "a?x", "http://ftp://a", std::string(254, 'a'));
+  const std::string text =
+      GENERATE(as<std::string>{}, "", " ", "http://", "ftp://a", "a:", "a:0", "a:65536", "a:1x", "a b", "[::1",
+               "[::1]x", "user@a", "http://a\n", ":8761", "[a\"b]:1", "[a]", "a:1:2", "::1", "::1:8762",
+               "http://2001:db8::2:8761", " https://a", "a?x", "http://ftp://a", std::string(254, 'a'));
   CAPTURE(text);
   const auto error = std::get<PeerAddressError>(parse_peer_address(text));
   CHECK_FALSE(std::string(error.reason).empty());
