@@ -16,7 +16,7 @@ muster_compress(musterd.8 musterd.8.gz)
 
 set(doc ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 foreach(library libmuster0 libmuster-dev)
-  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright ../LICENSE DESTINATION ${doc}/${library}
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright DESTINATION ${doc}/${library}
     COMPONENT ${library} EXCLUDE_FROM_ALL)
 endforeach()
 

@@ -36,11 +36,11 @@ configure_build() {
 }
 
 # compile ROOT DIRECTORY TARGET...: builds the targets. ccache also finds files that were compiled in another checkout.
-# In its depend mode it does not run the preprocessor a second time.
+# Without the sloppiness it would keep nothing that uses a precompiled header.
 compile() {
   local root="$1" directory="$2" status=0
   shift 2
-  CCACHE_DEPEND=1 CCACHE_NOHASHDIR=1 CCACHE_BASEDIR="$root" NINJA_STATUS='[%f/%t %e] ' \
+  CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_NOHASHDIR=1 CCACHE_BASEDIR="$root" NINJA_STATUS='[%f/%t %e] ' \
     cmake --build "$directory" --target "$@" -j "$(nproc)" 2>&1 | show_steps || status=$?
   [ "$status" = 0 ] || echo "The build in $directory failed; the lines above say why." >&2
   return "$status"

@@ -28,8 +28,8 @@ demo_packages=(python3 python3-yaml iproute2)
 # For the tests with a browser. chromium installs a hundred packages, so no other list has it.
 demo_test_packages=(chromium nginx-light)
 cluster_packages=(iproute2 util-linux mount)
-fuzz_packages=('clang-14|clang' 'libclang-rt-14-dev|libclang-rt-dev')
-tidy_packages=('clang-tidy-14|clang-tidy')
+fuzz_packages=(clang libclang-rt-dev)
+tidy_packages=(clang-tidy)
 linter_packages=("${tidy_packages[@]}" python3-venv)
 
 is_installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }

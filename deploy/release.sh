@@ -11,7 +11,9 @@ build_release() {
   shift
   [ $# -gt 0 ] || set -- musterd
   echo "Building $* in build/release. The first time takes some minutes, later ones seconds."
-  configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release
+  # If the tests were configured here and their packages are gone, the daemon still builds.
+  configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release 2>/dev/null ||
+    configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release -DMUSTER_TESTS=OFF
   compile "$root" "$directory" "$@"
   exec 9>&-
 }

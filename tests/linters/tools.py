@@ -31,9 +31,9 @@ def failure(done):
 
 
 def clang_tidy():
-    found = shutil.which("clang-tidy-14") or shutil.which("clang-tidy")
+    found = shutil.which("clang-tidy")
     if not found:
-        raise ToolError("neither clang-tidy-14 nor clang-tidy is installed")
+        raise ToolError("clang-tidy is not installed")
     return found
 
 

@@ -13,7 +13,7 @@ configure() {
     tsan) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-g1 -DMUSTER_SANITIZE=thread) ;;
     fuzz)
       options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined" -DMUSTER_FUZZ=ON -DMUSTER_WERROR=OFF
-        -DCMAKE_CXX_COMPILER="$(command -v clang++-14 || echo clang++)")
+        -DCMAKE_CXX_COMPILER=clang++)
       ;;
     tidy) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON) ;;
   esac

@@ -23,3 +23,7 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/muster-config.cmake ${CMAKE_CURRENT_BI
   DESTINATION ${config_folder} EXCLUDE_FROM_ALL)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/muster.pc ${CMAKE_CURRENT_BINARY_DIR}/muster-c.pc
   DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig EXCLUDE_FROM_ALL)
+foreach(component libmuster0 libmuster-dev)
+  install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/${component}
+    COMPONENT ${component} EXCLUDE_FROM_ALL)
+endforeach()
