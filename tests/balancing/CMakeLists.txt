@@ -8,4 +8,7 @@ set_tests_properties(balancing PROPERTIES LABELS sim)
 # Callers and callees of tests/functional/test_calls.py.
 add_executable(balancing_calls calls.cpp)
 target_link_libraries(balancing_calls PRIVATE muster_options muster_client CLI11::CLI11 Threads::Threads)
+if(MUSTER_SANITIZE)
+  target_compile_options(balancing_calls PRIVATE -O0)  # with sanitizers, optimising CLI11 takes a minute
+endif()
 set_target_properties(balancing_calls PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

@@ -11,7 +11,7 @@ from pathlib import Path
 import musterd
 from thin_clients import languages
 
-SERVER_LIBRARIES = ("simdjson", "pugixml", "tomlplusplus", "CLI11", "spdlog", "prometheus-cpp", "PkgConfig")
+SERVER_LIBRARIES = ("simdjson", "pugixml", "tomlplusplus", "CLI11", "spdlog", "prometheus-cpp")
 
 
 def run(test, *command):

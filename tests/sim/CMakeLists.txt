@@ -64,7 +64,6 @@ muster_test_program(sim_tests
     cluster/replication_test.cpp
     cluster/return_test.cpp
     cluster/rules_test.cpp
-    lease_test.cpp
     random_test.cpp
     record_merge_test.cpp
     reference_test.cpp
@@ -76,6 +75,7 @@ muster_test_program(sim_tests
   BATCH
     cancel_test.cpp
     drain_test.cpp
+    lease_test.cpp
 )
 add_test(NAME sim_random COMMAND sim_tests "random*")
 add_test(NAME sim_scenarios COMMAND sim_tests "~random*")

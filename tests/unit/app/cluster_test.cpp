@@ -87,7 +87,7 @@ PeerAddressStatus one(std::string address, PeerState state) {
 
 TEST_CASE("the status page has each address once") {
   const auto page = replicas_of({one("a", PeerState::connected), one("http://a:8761/", PeerState::connected),
-                                 one("::1", PeerState::unavailable), one("b:80", PeerState::ourselves),
+                                 one("[::1]", PeerState::unavailable), one("b:80", PeerState::ourselves),
                                  one("c", PeerState::refused), one("ftp://d", PeerState::invalid)});
   CHECK(page.registered ==
         std::vector<std::string>{"http://a:8761/eureka/", "http://[::1]:8761/eureka/", "http://c:8761/eureka/"});

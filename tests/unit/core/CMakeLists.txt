@@ -5,20 +5,16 @@ muster_test_program(unit_core TEST unit_core LABELS unit
     cluster_preservation_test.cpp
     confirmations_test.cpp
     content_tree_test.cpp
-    crash_detector_test.cpp
     hybrid_clock_test.cpp
     lease_states_test.cpp
     lease_terms_test.cpp
     leases_test.cpp
     membership_test.cpp
     node_names_test.cpp
-    node_test.cpp
     node_watch_test.cpp
-    other_hosts_test.cpp
     overrides_test.cpp
     record_test.cpp
     records_test.cpp
-    registering_test.cpp
     running_time_test.cpp
     startup_test.cpp
     timer_wheel_test.cpp
@@ -30,4 +26,9 @@ muster_test_program(unit_core TEST unit_core LABELS unit
   BATCH
     anti_entropy_test.cpp
     self_preservation_test.cpp
+  BATCH
+    crash_detector_test.cpp
+    node_test.cpp
+    other_hosts_test.cpp
+    registering_test.cpp
 )

@@ -8,6 +8,9 @@ target_link_libraries(muster_c PRIVATE muster_options muster_client nlohmann_jso
 target_link_options(muster_c PRIVATE -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map -Wl,-z,nodelete)
 set_target_properties(muster_c PROPERTIES OUTPUT_NAME muster VERSION ${PROJECT_VERSION} SOVERSION 0
   LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+if(MUSTER_SANITIZE)
+  target_compile_options(muster_c PRIVATE -O0)
+endif()
 if(NOT PROJECT_IS_TOP_LEVEL)
   set_target_properties(muster_c PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()

@@ -1,4 +1,4 @@
-target_sources(muster_client PRIVATE
+add_library(muster_client_registry OBJECT
   address.cpp
   cache.cpp
   cache_file.cpp
@@ -37,13 +37,18 @@ target_sources(muster_client PRIVATE
   watched.cpp
   watcher.cpp
 )
-target_link_libraries(muster_client PRIVATE
-  nlohmann_json::nlohmann_json
-  OpenSSL::Crypto
-  OpenSSL::SSL
-  Threads::Threads
-)
+muster_batches(muster_client_registry BATCH token.cpp watched.cpp)
+target_include_directories(muster_client_registry PRIVATE ../../include)
+target_link_libraries(muster_client_registry PRIVATE muster_options nlohmann_json::nlohmann_json OpenSSL::SSL Threads::Threads)
+set_target_properties(muster_client_registry PROPERTIES POSITION_INDEPENDENT_CODE ON)
+if(MUSTER_SANITIZE)
+  # With sanitizers, optimising Asio's templates takes five times as long as compiling them.
+  target_compile_options(muster_client_registry PRIVATE -O0)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # With -O2, g++ 12 reports coroutines of Asio whose memory Asio allocates and frees itself.
-  target_compile_options(muster_client PRIVATE -Wno-mismatched-new-delete)
+  target_compile_options(muster_client_registry PRIVATE -Wno-mismatched-new-delete)
 endif()
+
+target_sources(muster_client PRIVATE $<TARGET_OBJECTS:muster_client_registry>)
+target_link_libraries(muster_client PRIVATE OpenSSL::SSL Threads::Threads)
