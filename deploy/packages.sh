@@ -16,7 +16,7 @@ build_packages=(
 
 # `tests/run` needs these, too.
 test_packages=(
-  'libcatch2-dev|catch2' curl openssl python3 prometheus libfaketime 'clang-format-14|' shellcheck
+  'libcatch2-dev|catch2' make curl openssl python3 prometheus libfaketime 'clang-format-14|' shellcheck
   golang-go nodejs  # for client/go and client/node
 )
 # For deploy/package. dpkg-shlibdeps finds the libraries that the program needs; it uses `file`.

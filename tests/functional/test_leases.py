@@ -134,15 +134,17 @@ class WallClock(unittest.TestCase):
         return musterd.Daemon(config=NO_PRESERVATION, environment=environment)
 
     def test_a_clock_step_of_an_hour_changes_no_lease(self):
-        with tempfile.NamedTemporaryFile("w", suffix=".faketime") as offsets:
+        with tempfile.TemporaryDirectory() as folder:
+            offsets = os.path.join(folder, "offsets")
+
             def set_clock(text):
-                offsets.seek(0)
-                offsets.truncate()
-                offsets.write(text + "\n")
-                offsets.flush()
+                """Replaces the file, since libfaketime ends a program that finds it empty."""
+                with open(offsets + ".new", "w", encoding="ascii") as file:
+                    file.write(text + "\n")
+                os.replace(offsets + ".new", offsets)
             set_clock("+0")
             names = [f"i{number}" for number in range(10)]
-            with self.start_with_clock(offsets.name) as daemon:
+            with self.start_with_clock(offsets) as daemon:
                 for name in names:
                     register(daemon, "CLOCK", name, leaseInfo=lease(1, 6))
                 with Keeper(daemon, "CLOCK", names) as keeper:

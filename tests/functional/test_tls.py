@@ -16,7 +16,7 @@ import cluster
 import musterd
 from musterd import eventually
 from secured import INSTANCE, SOON_S, SecuredTest
-from credentials import Authority, replace  # secured has set the path
+from credentials import FAKETIME, Authority, replace  # secured has set the path
 
 DAY_S = 86_400
 SECRET = '[cluster]\nsecret = "the secret of this cluster"\n'
@@ -160,7 +160,7 @@ class Clients(SecuredTest):
     def test_an_expired_certificate_does_not_replace_a_valid_one(self):
         self.start()
         expired = subprocess.check_output(["openssl", "x509", "-in", self.credentials.certificate, "-key", self.credentials.key,
-                                           "-days", "-1"], text=True)
+                                           "-days", "1"], text=True, env={**os.environ, "LD_PRELOAD": FAKETIME, "FAKETIME": "-2d"})
         replace(self.credentials.certificate, expired)
         self.node.wait_for_log("error tls.certificate_file has a certificate that expired")
         self.expect(200, "GET", "/readyz")

@@ -10,6 +10,10 @@ target_link_libraries(muster_test_support
   PUBLIC muster_proto
   PRIVATE nlohmann_json::nlohmann_json pugixml::pugixml)
 target_compile_options(muster_test_support PRIVATE -O0)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # g++ 13 and later assume that a function returns a reference into any temporary argument.
+  target_compile_options(muster_test_support PRIVATE -Wno-dangling-reference)
+endif()
 muster_batches(muster_test_support BATCH strict_decoder_xml.cpp)
 
 

@@ -103,7 +103,8 @@ class Runner {
   }
 
   void pick(const json& step) {
-    for (const json& id : step["pick"]) CHECK(balancer_->pick(options(step, "round_robin")).value().id == id);
+    for (const json& id : step["pick"])
+      CHECK(balancer_->pick(options(step, "round_robin")).value().id == id.get<std::string>());
   }
 
   void report(const json& step) {
@@ -118,14 +119,14 @@ class Runner {
     CallOptions with_key = options(step, "automatic");
     with_key.key = key;
     Call call = balancer_->call(with_key);
-    CHECK(call->id == step["call"]);
+    CHECK(call->id == step["call"].get<std::string>());
     calls_.push_back(std::move(call));
   }
 
   void end(const json& step) {
     const Outcome outcome = outcomes.at(step["outcome"]);
-    const auto oldest =
-        std::find_if(calls_.begin(), calls_.end(), [&](const Call& call) { return call->id == step["end"]; });
+    const auto oldest = std::find_if(calls_.begin(), calls_.end(),
+                                     [&](const Call& call) { return call->id == step["end"].get<std::string>(); });
     REQUIRE(oldest != calls_.end());
     oldest->end(outcome, now_);
     calls_.erase(oldest);
@@ -183,7 +184,7 @@ TEST_CASE("the delays that automatic expects agree with the shared cases") {
         state.record(*state.find(step["report"].get<std::string>()), outcomes.at(step["outcome"]), -1, now);
       if (!step.contains("delay_ms")) continue;
       detail::Instance* picked = state.begin({.now = now}, now);
-      CHECK(picked->endpoint.id == step["pick"]);
+      CHECK(picked->endpoint.id == step["pick"].get<std::string>());
       picked->activity.end(now);
       const detail::Delays delays = detail::expected_delays(*state.find("a"), *state.find("b"), now);
       const double unit = 1000 * detail::weight_unit;
@@ -205,7 +206,7 @@ TEST_CASE("the owners of keys agree with the shared cases") {
     Balancer balancer;
     balancer.update(endpoints);
     for (const auto& [key, owner] : one["keys"].items()) {
-      CHECK(balancer.pick({.policy = Policy::consistent_hash, .key = key}).value().id == owner);
+      CHECK(balancer.pick({.policy = Policy::consistent_hash, .key = key}).value().id == owner.get<std::string>());
     }
   }
 }

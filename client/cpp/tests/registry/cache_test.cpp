@@ -14,8 +14,9 @@ namespace muster::registry::testing {
 namespace fs = std::filesystem;
 
 TEST_CASE("cache_names: the file of a service") {
-  each_case("cache_names",
-            [](const Case& one, double) { CHECK(cache_name(one.at("service").get<std::string>()) == one.at("file")); });
+  each_case("cache_names", [](const Case& one, double) {
+    CHECK(cache_name(one.at("service").get<std::string>()) == one.at("file").get<std::string>());
+  });
 }
 
 TEST_CASE("cache_contents: a file is valid or not") {

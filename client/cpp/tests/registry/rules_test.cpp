@@ -86,7 +86,7 @@ TEST_CASE("responses: a response is a success, a problem, or a failure of the no
   each_case("responses", [](const Case& one, double) {
     const auto reply = classify("node", response(one.at("status"), one.at("body")), one.value("if_none_match", false));
     const std::string result = !reply ? "failure" : reply->status >= 400 ? "problem" : "success";
-    CHECK(result == one.at("result"));
+    CHECK(result == one.at("result").get<std::string>());
     CHECK((reply ? reply->problem : "") == one.value("kind", ""));
   });
 }
