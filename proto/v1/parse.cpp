@@ -169,7 +169,8 @@ std::optional<FieldError> Document::parse(std::string_view body, int depth_max) 
     return error ? error : parser->parse(text.data(), text.size()).get(root_);
   };
   simdjson::error_code error = parse_text(body);
-  if (error == simdjson::NUMBER_ERROR) error = parse_text(with_readable_numbers(body));
+  // The code for a number that is too large depends on the version of simdjson.
+  if (error) error = parse_text(with_readable_numbers(body));
   if (error) return diagnose(body, depth_max);
   return std::nullopt;
 }
