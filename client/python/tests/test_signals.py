@@ -56,7 +56,7 @@ end()""")
     def test_the_first_process_of_a_container_ends(self):
         wrapper = ["unshare", *([] if os.geteuid() == 0 else ["--user", "--map-root-user"]), "--pid", "--fork"]
         output, code = self.run_program("""
-print(os.getpid())
+print(os.getpid(), flush=True)
 client("a", drain_ms=0).close_on_sigterm()
 end()""", wrapper)
         self.assertEqual((output, code), (["1", "DELETE a None", "PUT a UP"], 128 + signal.SIGTERM))
