@@ -42,6 +42,8 @@ target_sources(muster_app PRIVATE
   ${PROJECT_BINARY_DIR}/generated/server/app/version.cpp
 )
 muster_batches(muster_app)
+# Little of this code runs for a request, and -O2 takes much longer for CLI11, spdlog and JSON.
+target_compile_options(muster_app PRIVATE $<$<CONFIG:Release>:-O1>)
 
 add_executable(musterd main.cpp)
 target_link_libraries(musterd PRIVATE muster_app)
