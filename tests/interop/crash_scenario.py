@@ -42,8 +42,9 @@ class Client:
 
     def start(self):
         driver = self.driver
+        log = os.path.join(self.node.folder, f"{self.name}.log")  # not the null device: Spring renames an old log
         arguments = [part.format(base=f"http://127.0.0.1:{self.node.port}/eureka", app=driver.app, vip=driver.app.lower(),
-                                 port=driver.port, log=os.devnull) for part in driver.command]
+                                 port=driver.port, log=log) for part in driver.command]
         listener = None if self.name == "spring" else socket.create_server(("127.0.0.1", driver.port))
         self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *arguments], stdin=subprocess.PIPE,
                                         stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True,
