@@ -10,7 +10,7 @@ configure() {
   case "$1" in
     release) options=(-DCMAKE_BUILD_TYPE=Release) ;;  # as in deploy/release.sh
     asan) options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined") ;;
-    tsan) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-g1 -DMUSTER_SANITIZE=thread) ;;
+    tsan) options=("${sanitized[@]}" -DMUSTER_SANITIZE=thread) ;;
     fuzz)
       options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined" -DMUSTER_FUZZ=ON -DMUSTER_WERROR=OFF
         -DCMAKE_CXX_COMPILER=clang++)
