@@ -12,7 +12,7 @@ TOOLS = {
     "dpkg-query": 'case " $INSTALLED " in *" $3 "*) echo installed ;; esac',
     # Like the real one, it knows no package before the first update.
     "apt-cache": 'case " $(cat lists) " in *" $2 "*) echo "  Candidate: 1" ;; *) echo "  Candidate: (none)" ;; esac',
-    "apt-get": 'echo chatter; case "$*" in *update) echo "$OFFERED" >lists ;; *) echo "$*" >asked; exit "$CODE" ;; esac',
+    "apt-get": 'echo chatter; case "$*" in *update) echo $OFFERED >lists ;; *) echo "$*" >asked; exit "$CODE" ;; esac',
     "sudo": '"$@"',
 }
 
