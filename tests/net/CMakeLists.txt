@@ -28,6 +28,10 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
     balanced_addresses_test.cpp
 )
 set_target_properties(net_tests PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)
+if(MUSTER_SANITIZE MATCHES undefined)
+  # The precompiled header contains the checks that this property turns off.
+  set_target_properties(net_tests PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+endif()
 
 add_executable(net_empty_server empty_server.cpp)
 target_link_libraries(net_empty_server PRIVATE muster_net)
