@@ -166,7 +166,7 @@ func (a *agent) find(ctx context.Context, g *arguments) (map[string]any, error) 
 		"instances": instances,
 	}
 	if list.Age >= 0 {
-		response["age_ms"] = list.Age.Milliseconds()
+		response["age_ms"] = list.Age.Seconds() * 1000
 	}
 	return response, nil
 }
