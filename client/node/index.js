@@ -18,4 +18,4 @@ export { Registration } from './lib/registration.js';
 export { HttpTransport } from './lib/transport.js';
 
 /** The version of this package. */
-export const version = '0.1.0';
+export const version = '0.2.0';

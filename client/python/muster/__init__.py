@@ -18,6 +18,6 @@ from .transport import HttpTransport
 from .with_requests import requests_adapter
 from .with_urllib import ServiceHandler
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 __all__ = ["Call", "Client", "Endpoint", "HttpTransport", "LimitReached", "Listing", "MusterError", "NoEndpoint", "Refused",
            "Registration", "ServiceHandler", "SettingError", "Settings", "Unavailable", "__version__", "requests_adapter"]
