@@ -13,6 +13,12 @@ namespace {
 /// many times higher.
 constexpr std::size_t idle_removals_factor = 16;
 
+std::size_t text_bytes_of(const MetadataOverrides& metadata_overrides) {
+  std::size_t bytes = 0;
+  for (const auto& [key, entry] : metadata_overrides) bytes += key.size() + (entry.value ? entry.value->size() : 0);
+  return bytes;
+}
+
 /// Whether the metadata overrides have more entries than allowed.
 bool too_many(const MetadataOverrides& metadata_overrides, const std::string& payload, std::size_t entries_max) {
   if (metadata_overrides.size() <= entries_max) return false;
@@ -145,7 +151,6 @@ Outcome Node::Impl::execute(const PatchMetadata& command) {
   auto metadata_overrides = record.metadata_overrides ? std::make_shared<MetadataOverrides>(*record.metadata_overrides)
                                                       : std::make_shared<MetadataOverrides>();
   bool same = true;
-  std::size_t bytes = 0;
   for (const auto& [key, value] : command.changes) {
     auto& entry = (*metadata_overrides)[key];
     if (!entry.version || entry.value != value) {
@@ -153,10 +158,16 @@ Outcome Node::Impl::execute(const PatchMetadata& command) {
       same = false;
     }
   }
-  for (const auto& [key, entry] : *metadata_overrides) bytes += key.size() + (entry.value ? entry.value->size() : 0);
+  // What is stored may exceed a limit that was lowered since. A patch that adds nothing to it is accepted.
+  static const MetadataOverrides none;
+  const MetadataOverrides& before = record.metadata_overrides ? *record.metadata_overrides : none;
+  const auto exceeds = [&](const MetadataOverrides& entries) {
+    return too_many(entries, *record.registration->payload, settings.limits.metadata_override_entries);
+  };
   const bool entries_full =
-      too_many(*metadata_overrides, *record.registration->payload, settings.limits.metadata_override_entries);
-  if (entries_full || bytes > settings.limits.metadata_override_bytes) {
+      exceeds(*metadata_overrides) && (metadata_overrides->size() > before.size() || !exceeds(before));
+  const std::size_t bytes = text_bytes_of(*metadata_overrides);
+  if (entries_full || (bytes > settings.limits.metadata_override_bytes && bytes > text_bytes_of(before))) {
     Outcome out;
     out.result = Result::limit_reached;
     out.limit = entries_full ? "limits.metadata_override_entries" : "limits.metadata_override_bytes";
