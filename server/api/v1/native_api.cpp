@@ -1,5 +1,6 @@
 #include "server/api/v1/native_api.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -74,9 +75,9 @@ std::optional<Problem> read_key(const PathPattern& path, std::vector<std::string
     key.service = model::service_key(segments[*service]);
     error = model::check_service_name(key.service, limits);
   }
-  if (const auto id = path.find("{id}"); id && !error) {
+  if (const auto id = path.find("{id}")) {
     key.id = std::move(segments[*id]);
-    error = model::check_instance_id(key.id, limits);
+    if (!error) error = model::check_instance_id(key.id, limits);
   }
   if (!error) return std::nullopt;
   error->too_large = false;  // a long name in the path gets 400, not 413
@@ -88,7 +89,8 @@ std::optional<Problem> read_key(const PathPattern& path, std::vector<std::string
 class NativeApi::Impl {
  public:
   Impl(Registry& registry, Background& background, Access& access, Settings settings, Documents documents)
-      : access_(access),
+      : registry_(registry),
+        access_(access),
         settings_(std::move(settings)),
         watches_(registry, background, settings_.watch, settings_.instance),
         reads_(registry, background, watches_, std::move(documents)),
@@ -99,6 +101,7 @@ class NativeApi::Impl {
   Watches& watches() { return watches_; }
 
  private:
+  void run_if_stored(const Route<RouteHandler>& route, Exchange& exchange, const Problem& name_problem);
   void run(void (Writes::*handler)(Exchange&), Exchange& exchange) { (writes_.*handler)(exchange); }
   void run(void (Writes::*handler)(const ExchangePtr&), Exchange& exchange) {
     (writes_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
@@ -111,6 +114,7 @@ class NativeApi::Impl {
     (watches_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
   }
 
+  Registry& registry_;
   Access& access_;
   Settings settings_;
   Watches watches_;  ///< refers to settings_
@@ -130,10 +134,35 @@ void NativeApi::Impl::handle(const Request& request, Responder& responder) {
   auto problem = access_.admit(exchange.request, route->role, traffic_of(*route), core::Api::native);
   const bool is_stream = std::holds_alternative<decltype(&Watches::open)>(route->handler);
   if (is_stream && problem && problem->limit.starts_with("rate_limits.")) return ask_to_return(exchange, *problem);
-  if (!problem) problem = read_key(route->path, segments, settings_.instance, exchange.key);
-  if (!problem) problem = access_.check_service(exchange.request, route->role, exchange.key.service);
+  if (!problem) {
+    if (const auto name_problem = read_key(route->path, segments, settings_.instance, exchange.key))
+      return run_if_stored(*route, exchange, *name_problem);
+    problem = access_.check_service(exchange.request, route->role, exchange.key.service);
+  }
   if (problem) return responder.respond(problem_response(*problem));
   std::visit([&](auto handler) { run(handler, exchange); }, route->handler);
+}
+
+/// Handles a request with a name that could not be registered now. An earlier release, or a node with higher limits,
+/// may have accepted it. Then everything works but a new registration.
+void NativeApi::Impl::run_if_stored(const Route<RouteHandler>& route, Exchange& exchange, const Problem& name_problem) {
+  const bool registers = route.handler == RouteHandler(&Writes::register_instance);
+  if (registers || access_.check_service(exchange.request, route.role, exchange.key.service))
+    return exchange.respond(problem_response(name_problem));
+  const auto kept = std::make_shared<Exchange>(std::move(exchange));
+  const auto finish = [this, &route, kept, name_problem](bool is_stored) {
+    if (!is_stored) return kept->respond(problem_response(name_problem));
+    std::visit([&](auto handler) { run(handler, *kept); }, route.handler);
+  };
+  if (!route.path.find("{id}")) return finish(!registry_.ready() || registry_.service(kept->key.service) != nullptr);
+  registry_.execute(
+      kept->request.caller, core::ReadInstance{kept->key}, [this, &route, kept, finish](core::Outcome outcome) {
+        if (outcome.result != core::Result::unknown_instance) return finish(true);
+        if (route.role != Role::operate) return finish(false);  // only a drain outlives its instance
+        const std::vector<core::OrphanedOverride> overrides = registry_.orphaned_overrides();
+        finish(
+            std::any_of(overrides.begin(), overrides.end(), [&](const auto& each) { return each.key == kept->key; }));
+      });
 }
 
 NativeApi::NativeApi(Registry& registry, Background& background, Access& access, Settings settings, Documents documents)

@@ -30,7 +30,7 @@ void sort(core::FollowedServices& services) {
   services.erase(std::unique(services.begin(), services.end()), services.end());
 }
 
-std::optional<Problem> read_parameter(const std::string& name, const std::string& value,
+std::optional<Problem> read_parameter(const std::string& name, const std::string& value, const Registry& registry,
                                       const model::InstanceLimits& limits, WatchQuery& out) {
   static constexpr std::array<std::string_view, 4> names{"service", "full", "alive_ms", "after"};
   if (name == "alive_ms") return read_ms(name, value, alive_ms_min, alive_ms_max, out.alive);
@@ -42,14 +42,14 @@ std::optional<Problem> read_parameter(const std::string& name, const std::string
   out.services.push_back(model::service_key(value));
   if (name == "full") out.position.new_services.push_back(out.services.back());
   const auto error = model::check_service_name(out.services.back(), limits);
-  if (!error) return std::nullopt;
+  if (!error || registry.service(out.services.back())) return std::nullopt;  // it was accepted under other rules
   return query_problem(name, name + " " + error->message + ".");
 }
 
-std::optional<Problem> read_query(const Exchange& exchange, const model::InstanceLimits& limits,
-                                  std::size_t services_max, WatchQuery& out) {
+std::optional<Problem> read_query(const Exchange& exchange, const Registry& registry,
+                                  const model::InstanceLimits& limits, std::size_t services_max, WatchQuery& out) {
   for (const auto& [name, value] : exchange.target.query)
-    if (auto problem = read_parameter(name, value, limits, out)) return problem;
+    if (auto problem = read_parameter(name, value, registry, limits, out)) return problem;
   sort(out.services);
   sort(out.position.new_services);
   if (out.services.size() > services_max) {
@@ -208,7 +208,7 @@ std::optional<Problem> Watches::check_limits(const std::string& identity) const 
 void Watches::open(const ExchangePtr& exchange) {
   WatchQuery query;
   if (!registry_.ready()) return ask_to_return(*exchange, not_ready_problem());
-  if (const auto problem = read_query(*exchange, limits_, settings_.services_max, query))
+  if (const auto problem = read_query(*exchange, registry_, limits_, settings_.services_max, query))
     return exchange->respond(problem_response(*problem));
   const std::string& identity = exchange->request.caller->identity;
   if (const auto problem = check_limits(identity)) return ask_to_return(*exchange, *problem);
