@@ -32,14 +32,28 @@ FieldError control_character(std::string field) {
   return {std::move(field), "contains a control character; remove it"};
 }
 
+std::optional<FieldError> check_characters(std::string_view field, std::string_view text) {
+  if (!valid_utf8(text)) return not_utf8(std::string(field));
+  if (has_control(text)) return control_character(std::string(field));
+  return std::nullopt;
+}
+
 std::optional<FieldError> check_text(std::string_view field, std::string_view text, std::size_t limit) {
   if (text.size() > limit) return too_long(std::string(field), text.size(), limit);
   if (printable_ascii(text)) return std::nullopt;
-  if (!valid_utf8(text)) return not_utf8(std::string(field));
-  if (has_control(text)) return control_character(std::string(field));
+  if (auto error = check_characters(field, text)) return error;
   if (text.find("\xEF\xBF\xBE") != std::string_view::npos || text.find("\xEF\xBF\xBF") != std::string_view::npos)
     return FieldError{std::string(field), "contains U+FFFE or U+FFFF, which XML cannot represent; remove it"};
   return std::nullopt;
+}
+
+FieldError empty_name(std::string_view field) {
+  return {std::string(field), "is empty; send a name"};
+}
+
+std::optional<FieldError> check_name(std::string_view field, std::string_view name, std::size_t bytes_max) {
+  if (name.empty()) return empty_name(field);
+  return check_text(field, name, bytes_max);
 }
 
 /// Clients and proxies remove "." and ".." from a path before they send it, encoded or not.
@@ -115,9 +129,10 @@ bool valid_utf8(std::string_view text) {
   return simdjson::validate_utf8(text.data(), text.size());
 }
 
-std::optional<FieldError> check_name(std::string_view field, std::string_view name, std::size_t bytes_max) {
-  if (name.empty()) return FieldError{std::string(field), "is empty; send a name"};
-  return check_text(field, name, bytes_max);
+std::optional<FieldError> check_stored_name(std::string_view field, std::string_view name, std::size_t bytes_max) {
+  if (name.empty()) return empty_name(field);
+  if (name.size() > bytes_max) return too_long(std::string(field), name.size(), bytes_max);
+  return printable_ascii(name) ? std::nullopt : check_characters(field, name);
 }
 
 std::optional<FieldError> check_service_name(std::string_view name, const InstanceLimits& limits) {

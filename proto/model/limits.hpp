@@ -30,8 +30,9 @@ struct FieldError {
   bool too_large = false;
 };
 
-/// Checks a name: 1 to `bytes_max` bytes of valid UTF-8 without control characters.
-std::optional<FieldError> check_name(std::string_view field, std::string_view name, std::size_t bytes_max);
+/// Checks a name that is stored or replicated: 1 to `bytes_max` bytes of valid UTF-8 without control characters. Every
+/// release has required this much. Rules for new input belong in the functions below, never here.
+std::optional<FieldError> check_stored_name(std::string_view field, std::string_view name, std::size_t bytes_max);
 
 // Later requests have these names in their paths. So the next two functions also refuse names that some clients cannot
 // write there. `docs/native-api.md`, "Names", explains the rules.

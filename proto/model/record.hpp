@@ -61,6 +61,11 @@ struct MetadataOverride {
 };
 using MetadataOverrides = std::map<std::string, MetadataOverride, std::less<>>;
 
+/// Members of a record that later versions add, by name. A node keeps, merges, compares and forwards them without
+/// reading them. They follow the rules of metadata overrides: the last version of each wins, and they are dropped when
+/// the instance registers again after it was removed.
+using Extensions = MetadataOverrides;
+
 /// The longest lifetime of an override. If a record has a later end, it is damaged or wrong, and the override ends
 /// after this time.
 inline constexpr std::chrono::seconds override_ttl_max{365 * 24 * 3600};
@@ -147,6 +152,7 @@ struct Record {
   std::shared_ptr<const Unreachable> unreachable;
   std::shared_ptr<const Tombstone> tombstone;
   std::shared_ptr<const Superseded> superseded;
+  std::shared_ptr<const Extensions> extensions;
 };
 
 /// The state of a lease, as its home node sees it. It is not part of the content: no hash or shared encoding includes

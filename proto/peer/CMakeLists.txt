@@ -2,6 +2,7 @@ target_sources(muster_proto PRIVATE
   beacon_state.cpp
   cbor_reader.cpp
   decode.cpp
+  dialect.cpp
   encode.cpp
   hello.cpp
   record_reader.cpp

@@ -50,9 +50,12 @@ std::vector<std::pair<Key, Value>> keyed(RecordReader& in, const char* field, Re
   std::vector<std::pair<Key, Value>> out;
   out.reserve(room_for<std::pair<Key, Value>>(items / 3, cbor));
   for (std::size_t at = 0; at < items && cbor.good(); at += 3) {
-    Key key = in.key();
-    out.emplace_back(std::move(key), value());
-    if (!cbor.good()) cbor.within(std::string(field) + "[" + std::to_string(at / 3) + "]");
+    in.entry(3, [&] {
+      Key key = in.key();
+      const Value read = value();
+      if (!cbor.good()) return cbor.within(std::string(field) + "[" + std::to_string(at / 3) + "]");
+      out.emplace_back(std::move(key), read);
+    });
   }
   return out;
 }
@@ -215,9 +218,16 @@ std::size_t read_later(RecordReader& in, std::size_t items, Content& message) {
   if constexpr (has_records)
     if (items > known) in.removed_by(message.records), ++known;
   if constexpr (std::is_same_v<Content, Changes>)
-    if (items > known) message.by = in.operators_text("by"), ++known;
-  if constexpr (has_records)
+    if (items > known) {
+      std::string_view by;
+      if (in.entry(1, [&] { by = in.operators_text("by"); })) message.by = by;
+      ++known;
+    }
+  if constexpr (has_records) {
     if (items > known) in.unreachable(message.records), ++known;
+    if (items > known) in.extensions(message.records), ++known;
+    std::erase_if(message.records, is_unusable);
+  }
   return known;
 }
 
@@ -287,17 +297,30 @@ Decoded read_kind(RecordReader& in, Kind kind, std::size_t items) {
   return finish(in.cbor(), items, UnknownKind{static_cast<std::uint64_t>(kind)});
 }
 
+/// Returns what was unusable in a chunk of a snapshot, after all of it was read.
+Unusable end_chunk(RecordReader& in) {
+  in.cbor().end();
+  Unusable out = in.unusable();
+  if (!in.cbor().good() && out.count++ == 0) out.problem = in.cbor().problem();
+  return out;
+}
+
 template <typename Read>
-std::optional<Refused> decode_addition(std::string_view bytes, Read read) {
+Unusable decode_addition(std::string_view bytes, Read read) {
   const model::InstanceLimits unused;
   RecordReader in(bytes, unused);
   read(in);
-  in.cbor().end();
-  if (!in.cbor().good()) return Refused{in.cbor().problem()};
-  return std::nullopt;
+  return end_chunk(in);
 }
 
 }  // namespace
+
+std::string to_string(const Unusable& unusable) {
+  std::string out = std::to_string(unusable.count);
+  out += unusable.count == 1 ? " unusable record" : " unusable records; the first";
+  if (!unusable.key.id.empty()) out += " (service=" + unusable.key.service + " id=" + unusable.key.id + ")";
+  return out + ": " + unusable.problem;
+}
 
 Decoded decode(std::string_view bytes, const model::InstanceLimits& limits, std::uint64_t clock_limit) {
   RecordReader in(bytes, limits, clock_limit);
@@ -310,23 +333,22 @@ Decoded decode(std::string_view bytes, const model::InstanceLimits& limits, std:
   if (kind == 0 || kind > last) return finish(cbor, items - 1, UnknownKind{kind});
   Decoded decoded = read_kind(in, static_cast<Kind>(kind), items - 1);
   if (auto* refused = std::get_if<Refused>(&decoded)) refused->clock = in.refused_clock();
+  if (auto* message = std::get_if<Message>(&decoded); message && in.unusable().count > 0)
+    return PartlyUsable{std::move(*message), in.unusable()};
   return decoded;
 }
 
-std::variant<std::vector<KeyedRecord>, Refused> decode_records(std::string_view bytes,
-                                                               const model::InstanceLimits& limits) {
+DecodedRecords decode_records(std::string_view bytes, const model::InstanceLimits& limits) {
   RecordReader in(bytes, limits);
   std::vector<KeyedRecord> records = in.records("records");
-  in.cbor().end();
-  if (!in.cbor().good()) return Refused{in.cbor().problem()};
-  return records;
+  return {std::move(records), end_chunk(in)};
 }
 
-std::optional<Refused> decode_removed_by(std::string_view bytes, std::span<KeyedRecord> records) {
+Unusable decode_removed_by(std::string_view bytes, std::span<KeyedRecord> records) {
   return decode_addition(bytes, [&](RecordReader& in) { in.removed_by(records); });
 }
 
-std::optional<Refused> decode_unreachable(std::string_view bytes, std::span<KeyedRecord> records) {
+Unusable decode_unreachable(std::string_view bytes, std::span<KeyedRecord> records) {
   return decode_addition(bytes, [&](RecordReader& in) { in.unreachable(records); });
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -27,22 +27,47 @@ struct Refused {
   std::uint64_t clock = 0;  ///< the clock that is too far ahead, if that is the problem
 };
 
-using Decoded = std::variant<Message, UnknownKind, Refused>;
+/// Records, or other entries of lists, that were left out because this version cannot use them.
+struct Unusable {
+  std::size_t count = 0;
+  std::string problem;  ///< of the first one; a sentence as in Refused
+  Key key;              ///< of the first one, if it is a record with a valid key of moderate length
+};
 
-/// Decodes one message. `limits` apply to names, ids and metadata overrides. If one record exceeds them, or one clock
-/// is above `clock_limit`, the whole message is refused. So the limits must be at least as high as those of every node
-/// that writes.
+/// Describes them for the log: "2 unusable records; the first (service=a id=b): records[7].id is ...".
+std::string to_string(const Unusable& unusable);
+
+/// A message without its unusable entries. Apply it: otherwise all later writes of its sender would wait for it.
+struct PartlyUsable {
+  Message message;
+  Unusable unusable;
+};
+
+using Decoded = std::variant<Message, PartlyUsable, UnknownKind, Refused>;
+
+/// Decodes one message. `limits` apply to names, ids and metadata overrides; a record that exceeds them is unusable. So
+/// they must be at least as high as those of every node that writes. If one clock is above `clock_limit`, the whole
+/// message is refused.
 Decoded decode(std::string_view bytes, const model::InstanceLimits& limits = {},
                std::uint64_t clock_limit = model::clock_max);
 
-std::variant<std::vector<KeyedRecord>, Refused> decode_records(std::string_view bytes,
-                                                               const model::InstanceLimits& limits = {});
+/// Whether this only keeps the place of a record that was unusable.
+inline bool is_unusable(const KeyedRecord& keyed) {
+  return keyed.key.service.empty();
+}
+
+struct DecodedRecords {
+  /// Unusable records keep their places, because the next two functions refer to records by index.
+  std::vector<KeyedRecord> records;
+  Unusable unusable;  ///< bytes that are not well-formed count as one, and end the records
+};
+DecodedRecords decode_records(std::string_view bytes, const model::InstanceLimits& limits = {});
 
 /// Reads the output of encode_removed_by() for these records, and sets the texts of their tombstones.
-std::optional<Refused> decode_removed_by(std::string_view bytes, std::span<KeyedRecord> records);
+Unusable decode_removed_by(std::string_view bytes, std::span<KeyedRecord> records);
 
 /// Reads the output of encode_unreachable() into these records.
-std::optional<Refused> decode_unreachable(std::string_view bytes, std::span<KeyedRecord> records);
+Unusable decode_unreachable(std::string_view bytes, std::span<KeyedRecord> records);
 
 std::variant<VersionVector, Refused> decode_vector(std::string_view bytes);
 

@@ -43,7 +43,7 @@ std::uint64_t age_ms(std::chrono::microseconds age) {
 }
 
 void write(RecordWriter& out, const Changes& message) {
-  CborWriter& cbor = begin(out, Kind::changes, 8);
+  CborWriter& cbor = begin(out, Kind::changes, 9);
   out.origin(message.origin);
   cbor.number(message.from);
   cbor.number(message.to);
@@ -52,6 +52,7 @@ void write(RecordWriter& out, const Changes& message) {
   out.removed_by(message.records);
   cbor.text(message.by);
   out.unreachable(message.records);
+  out.extensions(message.records);
 }
 
 void write(RecordWriter& out, const Applied& message) {
@@ -66,7 +67,7 @@ void write(RecordWriter& out, const Pull& message) {
 }
 
 void write(RecordWriter& out, const StateChunk& message) {
-  CborWriter& cbor = begin(out, Kind::state_chunk, 7);
+  CborWriter& cbor = begin(out, Kind::state_chunk, 8);
   cbor.number(message.pull);
   cbor.number(message.index);
   if (message.head) {
@@ -81,6 +82,7 @@ void write(RecordWriter& out, const StateChunk& message) {
   out.records(message.records);
   out.removed_by(message.records);
   out.unreachable(message.records);
+  out.extensions(message.records);
 }
 
 void write(RecordWriter& out, const ChunkApplied& message) {
@@ -143,12 +145,13 @@ void write(RecordWriter& out, const LeafDigests& message) {
 }
 
 void write(RecordWriter& out, const Repair& message) {
-  CborWriter& cbor = begin(out, Kind::repair, 5);
+  CborWriter& cbor = begin(out, Kind::repair, 6);
   cbor.number(message.run);
   cbor.bytes(packed(message.wanted));
   out.records(message.records);
   out.removed_by(message.records);
   out.unreachable(message.records);
+  out.extensions(message.records);
 }
 
 void write_preservation(RecordWriter& out, const model::Preservation& preservation) {

@@ -5,7 +5,6 @@
 #include <limits>
 #include <utility>
 
-#include "proto/model/service_name.hpp"
 #include "proto/peer/record_writer.hpp"
 
 namespace muster::peer {
@@ -15,6 +14,10 @@ namespace {
 constexpr std::size_t record_bytes_min = 6;
 /// The longest reason of a drain that can be configured.
 constexpr std::size_t operators_text_bytes_max = 65'536;
+/// How many arrays may enclose an origin in a record: the record, a member, a version.
+constexpr unsigned origin_depth_max = 3;
+/// A problem does not repeat a longer key, so that log lines stay short.
+constexpr std::size_t shown_key_bytes_max = 800;
 constexpr std::uint64_t seconds_max = std::numeric_limits<std::uint32_t>::max();
 
 std::uint64_t word_at(std::string_view bytes, std::size_t at) {
@@ -23,7 +26,37 @@ std::uint64_t word_at(std::string_view bytes, std::size_t at) {
   return word;
 }
 
+bool has_ascii_capital(std::string_view text) {
+  return std::any_of(text.begin(), text.end(), [](char c) { return c >= 'A' && c <= 'Z'; });
+}
+
 }  // namespace
+
+void RecordReader::skip_entry(CborReader start, std::size_t items, std::size_t origins_before) {
+  // A clock that is too far ahead is a fault of the sender, not of the entry.
+  if (refused_clock_ != 0 && clock_limit_ < model::clock_max) return;
+  CborReader failed = std::exchange(cbor_, std::move(start));
+  origins_.resize(origins_before);
+  refused_clock_ = 0;
+  for (std::size_t at = 0; at < items; ++at) skip_keeping_origins(0);
+  if (!cbor_.good())
+    cbor_ = std::move(failed);
+  else if (unusable_.count++ == 0)
+    unusable_.problem = failed.problem();
+}
+
+/// Skips one item, but notes the origins that occur first in it: later records refer to them by index. They are the
+/// byte strings in pairs, since versions and homes are pairs.
+void RecordReader::skip_keeping_origins(unsigned depth) {
+  if (depth == origin_depth_max || !cbor_.next_is(CborType::array)) return cbor_.skip("record");
+  const std::size_t items = cbor_.array("record");
+  for (std::size_t at = 0; at < items && cbor_.good(); ++at) {
+    if (items != 2 || !cbor_.next_is(CborType::bytes))
+      skip_keeping_origins(depth + 1);
+    else if (const std::string_view bytes = cbor_.bytes("origin"); bytes.size() == 16)
+      origins_.push_back({word_at(bytes, 0), word_at(bytes, 8)});
+  }
+}
 
 Origin RecordReader::origin(const char* field) {
   if (cbor_.next_is(CborType::bytes)) {
@@ -73,11 +106,11 @@ Key RecordReader::key() {
   const std::string_view service = cbor_.text("service");
   const std::string_view id = cbor_.text("id");
   if (!cbor_.good()) return {};
-  if (const auto error = model::check_name("service", service, limits_.service_name_bytes)) {
+  if (const auto error = model::check_stored_name("service", service, limits_.service_name_bytes)) {
     cbor_.refuse(error->field, error->message);
-  } else if (model::service_key(service) != service) {
+  } else if (has_ascii_capital(service)) {
     cbor_.refuse("service", "has an upper case letter; peers name services in lower case");
-  } else if (const auto bad_id = model::check_name("id", id, limits_.instance_id_bytes)) {
+  } else if (const auto bad_id = model::check_stored_name("id", id, limits_.instance_id_bytes)) {
     cbor_.refuse(bad_id->field, bad_id->message);
   } else {
     return {std::string(service), std::string(id)};
@@ -90,43 +123,64 @@ std::vector<KeyedRecord> RecordReader::records(const char* field) {
   std::vector<KeyedRecord> out;
   out.reserve(room_for<KeyedRecord>(count, cbor_));
   for (std::size_t at = 0; at < count && cbor_.good(); ++at) {
-    record(out.emplace_back());
-    if (!cbor_.good()) cbor_.within(std::string(field) + "[" + std::to_string(at) + "]");
+    KeyedRecord& keyed = out.emplace_back();
+    const bool first_fault = unusable_.count == 0;
+    const bool usable = entry(1, [&] {
+      record(keyed);
+      if (!cbor_.good()) cbor_.within(std::string(field) + "[" + std::to_string(at) + "]");
+    });
+    if (usable) continue;
+    if (first_fault && keyed.key.service.size() + keyed.key.id.size() <= shown_key_bytes_max) unusable_.key = keyed.key;
+    keyed = {};
   }
   return out;
 }
 
-void RecordReader::removed_by(std::span<KeyedRecord> records) {
-  const std::size_t items = cbor_.array("removed_by");
-  if (items % 3 != 0) cbor_.refuse("removed_by", "has an entry that is not complete");
-  for (std::size_t at = 0; at < items && cbor_.good(); at += 3) {
-    const std::uint64_t number = cbor_.number("removed_by");
-    const std::string_view cancelled_by = operators_text("removed_by");
-    const std::string_view evicted_by = operators_text("removed_by");
-    if (!cbor_.good()) return;
-    if (number >= records.size() || !records[number].record.tombstone)
-      return cbor_.refuse("removed_by", "names record " + std::to_string(number) + ", which is not a removal");
-    auto tombstone = std::make_shared<model::Tombstone>(*records[number].record.tombstone);
-    tombstone->cancelled_by = cancelled_by;
-    tombstone->evicted_by = evicted_by;
-    records[number].record.tombstone = std::move(tombstone);
+/// Reads a flat array whose entries begin with the index of a record. `read` reads the rest of one entry, and changes
+/// the record only if that succeeds.
+template <typename Read>
+void RecordReader::additions(const char* field, std::size_t entry_items, std::span<KeyedRecord> records, Read read) {
+  const std::size_t items = cbor_.array(field);
+  if (items % entry_items != 0) cbor_.refuse(field, "has an entry that is not complete");
+  for (std::size_t at = 0; at < items && cbor_.good(); at += entry_items) {
+    entry(entry_items, [&] {
+      const std::uint64_t number = cbor_.number(field);
+      if (number < records.size()) return read(records[number], number);
+      cbor_.refuse(field, "names record " + std::to_string(number) + ", which does not exist");
+    });
   }
 }
 
+void RecordReader::removed_by(std::span<KeyedRecord> records) {
+  additions("removed_by", 3, records, [this](KeyedRecord& keyed, std::uint64_t number) {
+    const std::string_view cancelled_by = operators_text("removed_by");
+    const std::string_view evicted_by = operators_text("removed_by");
+    if (!cbor_.good() || is_unusable(keyed)) return;
+    if (!keyed.record.tombstone)
+      return cbor_.refuse("removed_by", "names record " + std::to_string(number) + ", which is not a removal");
+    auto tombstone = std::make_shared<model::Tombstone>(*keyed.record.tombstone);
+    tombstone->cancelled_by = cancelled_by;
+    tombstone->evicted_by = evicted_by;
+    keyed.record.tombstone = std::move(tombstone);
+  });
+}
+
 void RecordReader::unreachable(std::span<KeyedRecord> records) {
-  const std::size_t items = cbor_.array("unreachable");
-  if (items % 4 != 0) cbor_.refuse("unreachable", "has an entry that is not complete");
-  for (std::size_t at = 0; at < items && cbor_.good(); at += 4) {
-    const std::uint64_t number = cbor_.number("unreachable");
+  additions("unreachable", 4, records, [this](KeyedRecord& keyed, std::uint64_t /*number*/) {
     model::Unreachable out;
     out.version = version("unreachable.version");
     out.home = version("unreachable.home");
     out.reason = operators_text("unreachable.reason");
-    if (!cbor_.good()) return;
-    if (number >= records.size())
-      return cbor_.refuse("unreachable", "names record " + std::to_string(number) + ", which does not exist");
-    records[number].record.unreachable = std::make_shared<const model::Unreachable>(std::move(out));
-  }
+    if (cbor_.good()) keyed.record.unreachable = std::make_shared<const model::Unreachable>(std::move(out));
+  });
+}
+
+void RecordReader::extensions(std::span<KeyedRecord> records) {
+  additions("extensions", 2, records, [this](KeyedRecord& keyed, std::uint64_t /*number*/) {
+    model::Extensions out = metadata_overrides();
+    if (!cbor_.good()) return cbor_.within("extensions");
+    if (!out.empty()) keyed.record.extensions = std::make_shared<const model::Extensions>(std::move(out));
+  });
 }
 
 void RecordReader::record(KeyedRecord& keyed) {

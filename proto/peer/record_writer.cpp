@@ -97,6 +97,16 @@ void RecordWriter::unreachable(std::span<const KeyedRecord> records) {
   }
 }
 
+void RecordWriter::extensions(std::span<const KeyedRecord> records) {
+  const auto extended = [](const KeyedRecord& keyed) { return keyed.record.extensions != nullptr; };
+  cbor_.array(2 * static_cast<std::uint64_t>(std::count_if(records.begin(), records.end(), extended)));
+  for (std::size_t at = 0; at < records.size(); ++at) {
+    if (!extended(records[at])) continue;
+    cbor_.number(at);
+    metadata_overrides(*records[at].record.extensions);
+  }
+}
+
 void RecordWriter::record(const KeyedRecord& keyed) {
   const model::Record& record = keyed.record;
   const unsigned parts = parts_of(record);

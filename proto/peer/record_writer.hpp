@@ -37,6 +37,8 @@ class RecordWriter {
   void removed_by(std::span<const KeyedRecord> records);
   /// Writes which of `records` are unreachable. records() leaves this out, since earlier versions would refuse it.
   void unreachable(std::span<const KeyedRecord> records);
+  /// Writes the extensions of `records`. records() leaves them out for the same reason.
+  void extensions(std::span<const KeyedRecord> records);
 
  private:
   void record(const KeyedRecord& keyed);

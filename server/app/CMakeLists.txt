@@ -31,6 +31,7 @@ target_sources(muster_app PRIVATE
   process.cpp
   registry_loop.cpp
   run_daemon.cpp
+  saved_state.cpp
   secret_file.cpp
   server.cpp
   server_status.cpp

@@ -1,11 +1,11 @@
 #include "server/app/cluster.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
 #include "proto/model/peer_address.hpp"
-#include "proto/peer/decode.hpp"
 #include "proto/peer/encode.hpp"
 #include "server/app/clock.hpp"
 #include "server/app/settings_map.hpp"
@@ -26,8 +26,30 @@ constexpr unsigned isolated_checks_logged_at = 15;        ///< three seconds, so
 
 net::PeerIdentity with_capabilities(net::PeerIdentity identity, bool lasting) {
   if (lasting) identity.capabilities.emplace_back(lasting_capability);
+  identity.capabilities.emplace_back(peer::extensions_capability);
   return identity;
 }
+
+/// The bytes of one message for each dialect. Each is encoded when it is first needed.
+class Encodings {
+ public:
+  explicit Encodings(const peer::Message& message) : message_(message) {}
+
+  /// Null if a node of this dialect can read nothing of the message.
+  const net::Message& in(peer::Dialect dialect) {
+    net::Message& bytes = bytes_.at(static_cast<std::size_t>(dialect));
+    if (bytes) return bytes;
+    if (dialect == peer::Dialect::extensible)
+      bytes = std::make_shared<const std::string>(peer::encode(message_));
+    else if (const auto part = peer::readable_part(dialect, message_))
+      bytes = std::make_shared<const std::string>(peer::encode(*part));
+    return bytes;
+  }
+
+ private:
+  const peer::Message& message_;
+  std::array<net::Message, static_cast<std::size_t>(peer::Dialect::extensible) + 1> bytes_;
+};
 
 /// The addresses of one family (IPv4 or IPv6), in one entry of the list, at which no node has answered.
 struct Unanswered {
@@ -146,6 +168,7 @@ void Cluster::check_peers() {
     const net::PeersStatus status = peers_.status();
     count_expected(status);
     log_isolation();
+    log_withheld();
     log_refusals(status.refusals);
     log_self_reference(status);
     check_peers();
@@ -164,6 +187,23 @@ void Cluster::log_isolation() {
         "responses have Muster-Isolated: true. See GET /v1/peers");
   else
     log_->info("no longer isolated: at least half of the other nodes are reachable again");
+}
+
+void Cluster::log_withheld() {
+  const auto may_need_line = [](const auto& item) {
+    return item.second.dialect != peer::Dialect::extensible && !item.second.withheld_logged;
+  };
+  if (std::none_of(links_.begin(), links_.end(), may_need_line)) return;
+  for (const core::PeerView& peer : registry_.peers_now()) {
+    const auto link = links_.find(peer.origin);
+    if (peer.withheld.records == 0 || link == links_.end() || std::exchange(link->second.withheld_logged, true))
+      continue;
+    const core::Key& example = peer.withheld.examples.front();
+    log_->warn(
+        "records withheld node={} records={} service={} id={}: that node runs an earlier release, which cannot read "
+        "such names, so it does not list these instances until it is upgraded. Logged once per link; see GET /v1/peers",
+        peer.address, peer.withheld.records, example.service, example.id);
+  }
 }
 
 void Cluster::log_refusals(const std::vector<net::PeerRefusalStatus>& refusals) {
@@ -210,17 +250,19 @@ void Cluster::send(std::vector<core::Outgoing> messages) {
     if (links_.empty()) return;
     const bool write = std::holds_alternative<peer::Changes>(outgoing.message) && !outgoing.to;
     if (outgoing.to && !links_.contains(*outgoing.to)) continue;
-    const auto bytes = std::make_shared<const std::string>(peer::encode(outgoing.message));
+    Encodings bytes(outgoing.message);
     if (write) ++writes_;
     if (outgoing.to) {
-      send(*outgoing.to, links_.at(*outgoing.to), bytes, false);
+      Link& link = links_.at(*outgoing.to);
+      send(*outgoing.to, link, bytes.in(link.dialect), false);
     } else {
-      for (auto& [origin, link] : links_) send(origin, link, bytes, write);
+      for (auto& [origin, link] : links_) send(origin, link, bytes.in(link.dialect), write);
     }
   }
 }
 
 void Cluster::send(const model::Origin& to, Link& link, const net::Message& bytes, bool write) {
+  if (!bytes) return;
   const auto number = peers_.send(to, bytes);
   if (number && write) link.unflushed.push_back({*number, writes_});
 }
@@ -273,8 +315,8 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
   const bool lasting = std::find(can.begin(), can.end(), lasting_capability) != can.end();
   log_->debug("link up node={} boot={} address={} remote={} version={} dialed={}", model::node_name(peer.origin.node),
               peer.origin.boot, peer.address, peer.remote, peer.version, peer.dialed);
-  links_[peer.origin] = Link{};
-  registry_.notify(core::PeerUp{peer.origin, lasting, peer.address});
+  links_[peer.origin] = Link{.unflushed = {}, .dialect = peer.dialect};
+  registry_.notify(core::PeerUp{peer.origin, lasting, peer.address, peer.dialect});
 }
 
 void Cluster::peer_down(model::Origin origin, const std::string& reason) {
@@ -289,6 +331,9 @@ void Cluster::on_message(model::Origin origin, std::string_view message) {
   auto decoded = peer::decode(message, widest_limits(), registry_.clock_limit());
   if (auto* received = std::get_if<peer::Message>(&decoded)) {
     registry_.notify(core::PeerMessage{origin, std::move(*received)});
+  } else if (auto* partly = std::get_if<peer::PartlyUsable>(&decoded)) {
+    report_unusable(origin, partly->unusable);
+    registry_.notify(core::PeerMessage{origin, std::move(partly->message)});
   } else if (const auto* refused = std::get_if<peer::Refused>(&decoded); refused && refused->clock) {
     refuse_clock(origin, refused->clock);
   } else if (refused) {
@@ -301,6 +346,16 @@ void Cluster::on_message(model::Origin origin, std::string_view message) {
   } else {
     ++counts_.kinds_unknown;
   }
+}
+
+void Cluster::report_unusable(const model::Origin& origin, const peer::Unusable& unusable) {
+  counts_.records_unusable += unusable.count;
+  const auto link = links_.find(origin);
+  if (link == links_.end() || std::exchange(link->second.unusable_logged, true)) return;
+  log_->error(
+      "node {} sent {}. Its other writes are applied. Logged once per link; muster_unusable_records_total counts "
+      "further ones",
+      registry_.address_of(origin.node), peer::to_string(unusable));
 }
 
 void Cluster::refuse_clock(const model::Origin& origin, std::uint64_t clock) {

@@ -15,6 +15,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "config/settings.hpp"
+#include "proto/peer/decode.hpp"
 #include "server/api/eureka/status_page.hpp"
 #include "server/app/log.hpp"
 #include "server/app/peers_file_watch.hpp"
@@ -26,6 +27,7 @@ namespace muster::app {
 /// Counts since start, for /metrics.
 struct ClusterCounts {
   std::uint64_t messages_refused = 0;  ///< messages of peers that could not be decoded
+  std::uint64_t records_unusable = 0;  ///< records that were left out of messages of peers
   std::uint64_t clocks_refused = 0;    ///< messages of peers whose clock was too far ahead
   std::uint64_t kinds_unknown = 0;     ///< messages of kinds that only later versions know
   std::uint64_t writes_unflushed = 0;  ///< writes answered before the socket of any peer had accepted them
@@ -52,9 +54,9 @@ bool leads_to_ourselves_alone(const std::vector<net::PeerAddressStatus>& address
 api::eureka::Replicas replicas_of(const std::vector<net::PeerAddressStatus>& addresses,
                                   const std::string& scheme = "http");
 
-/// Connects the core to the links with other nodes. Encodes outgoing messages, each once for all links, and decodes
-/// incoming ones. Reports when a write has been flushed to a peer's socket. Updates the list of peers when the
-/// configuration or `cluster.peers_file` changes. Call every member on the registry loop.
+/// Connects the core to the links with other nodes. Encodes outgoing messages, each once for all links of a dialect,
+/// and decodes incoming ones. Reports when a write has been flushed to a peer's socket. Updates the list of peers when
+/// the configuration or `cluster.peers_file` changes. Call every member on the registry loop.
 class Cluster final : public net::Peers::Owner, public PeerTransport {
  public:
   /// The longest time that a client waits for its write to be flushed to a peer's socket.
@@ -99,6 +101,9 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
     std::deque<Sent> unflushed;
     /// A client has waited for this link in vain. No client waits for it again until it accepts data.
     bool slow = false;
+    peer::Dialect dialect = peer::Dialect::extensible;
+    bool withheld_logged = false;
+    bool unusable_logged = false;
   };
   struct Waiting {
     std::uint64_t write;
@@ -113,6 +118,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   void on_flushed(model::Origin origin) override;
   void peer_refused(const std::string& remote, const std::string& reason) override;
 
+  void report_unusable(const model::Origin& origin, const peer::Unusable& unusable);
   void refuse_clock(const model::Origin& origin, std::uint64_t clock);
   /// Logs that a peer refused the clock of this node, once for each peer. Logs nothing if refuse_clock() has already
   /// done so.
@@ -123,6 +129,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   void await_deadline();
   void check_peers();
   void log_isolation();
+  void log_withheld();
   void log_refusals(const std::vector<net::PeerRefusalStatus>& refusals);
   void log_self_reference(const net::PeersStatus& status);
   void apply_list();

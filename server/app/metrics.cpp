@@ -191,6 +191,8 @@ void add_peers(Families& out, const ClusterFacts& cluster) {
        [](const auto& peer) { return peer.leases; });
   each("muster_peer_differing_records", "Records that differed at the last comparison with the peer.",
        [](const auto& peer) { return peer.comparison ? peer.comparison->differing : 0; });
+  each("muster_peer_withheld_records", "Instances that the peer does not get, because its version cannot read them.",
+       [](const auto& peer) { return peer.withheld.records; });
 }
 
 void add_links(Families& out, const ClusterFacts& cluster) {
@@ -249,6 +251,9 @@ void add_cluster(Families& out, const MetricsSnapshot& now) {
               now.counters.defended);
   out.counter("muster_peer_messages_refused_total", "Messages of peers that could not be decoded.",
               now.cluster_counts.messages_refused);
+  out.begin("muster_unusable_records_total", "Records that could not be used and were left out.", MetricType::Counter);
+  out.add({{"source", "snapshot"}}, static_cast<double>(now.unusable_saved_records));
+  out.add({{"source", "peer"}}, static_cast<double>(now.cluster_counts.records_unusable));
   out.counter("muster_peer_clocks_refused_total", "Messages refused because the peer's clock is more than a day ahead.",
               now.cluster_counts.clocks_refused);
   out.counter("muster_peer_messages_unknown_total", "Messages of an unknown kind, from newer versions.",

@@ -84,6 +84,12 @@ const char* comparison_of(const core::PeerView& peer) {
   return peer.lacking > 0 ? "we_lack_writes" : "differs";
 }
 
+Json keys_of(const std::vector<core::Key>& keys) {
+  Json out = Json::array();
+  for (const core::Key& key : keys) out.push_back({{"service", key.service}, {"id", key.id}});
+  return out;
+}
+
 Json peer_of(const ClusterFacts& facts, const core::PeerView& peer) {
   Json out = Json::object();
   out["address"] = peer.address;
@@ -99,6 +105,7 @@ Json peer_of(const ClusterFacts& facts, const core::PeerView& peer) {
   out["ready"] = peer.ready;
   out["leases"] = peer.leases;
   out["registry"] = comparison_of(peer);
+  out["withheld"] = {{"records", peer.withheld.records}, {"examples", keys_of(peer.withheld.examples)}};
   out["link"] = link ? link_of(*link) : Json(nullptr);
   return out;
 }
@@ -166,10 +173,7 @@ std::string diff_document(const ClusterFacts& facts) {
       Json last = Json::object();
       last["ended_ms_ago"] = milliseconds(peer.comparison->at);
       last["differing"] = peer.comparison->differing;
-      Json examples = Json::array();
-      for (const core::Key& key : peer.comparison->examples)
-        examples.push_back({{"service", key.service}, {"id", key.id}});
-      last["examples"] = std::move(examples);
+      last["examples"] = keys_of(peer.comparison->examples);
       one["last_comparison"] = std::move(last);
     } else {
       one["last_comparison"] = nullptr;

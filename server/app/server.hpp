@@ -19,6 +19,7 @@
 #include "server/app/metrics.hpp"
 #include "server/app/peers_document.hpp"
 #include "server/app/registry_loop.hpp"
+#include "server/app/saved_state.hpp"
 #include "server/app/signals.hpp"
 #include "server/app/snapshots.hpp"
 #include "server/app/start_inputs.hpp"
@@ -86,6 +87,7 @@ class Server {
   EventLog events_;
   std::optional<Audit> audit_;
   std::optional<SavedState> saved_;  ///< the state read from disk, until the registry has loaded it
+  const std::uint64_t unusable_saved_records_ = saved_ ? saved_->unusable : 0;
   RegistryLoop registry_;
   net::Prober prober_;
   Background background_;

@@ -74,6 +74,7 @@ MetricsSnapshot Server::metrics_now() {
   now.background_jobs = background_.jobs();
   now.cluster = cluster_facts();
   if (cluster_) now.cluster_counts = cluster_->counts();
+  now.unusable_saved_records = unusable_saved_records_;
   if (snapshots_) now.snapshots = snapshots_->figures();
   now.ready = ready();
   now.started_ms = started_ms_;

@@ -18,20 +18,6 @@
 
 namespace muster::app {
 
-/// The state that was found on disk at the start.
-struct SavedState {
-  std::vector<core::KeyedRecord> records;
-  model::VersionVector known;
-  model::VersionVector floors;
-  bool found = false;          ///< there was a valid snapshot
-  bool served_before = false;  ///< the directory was used before, but its snapshot is lost or damaged
-  std::uint64_t clock_mark = 0;
-  std::chrono::milliseconds away{0};  ///< time since the earlier boot was last known to run
-};
-
-/// Reads the newest valid snapshot, and logs which ones are damaged. Blocks.
-SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log);
-
 /// Figures for /metrics.
 struct SnapshotFigures {
   std::uint64_t written = 0;

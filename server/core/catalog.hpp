@@ -48,6 +48,7 @@ class Catalog {
   std::vector<ServiceViewPtr> services_of_vip(std::string_view name, bool secure) const;
 
   const ContentTree& tree() const { return tree_; }
+  void track(Dialect dialect) { tree_.track(dialect); }  ///< see ContentTree::track()
   std::size_t live() const { return live_; }
   /// The number of services, with or without a live instance. limits.services applies to it.
   std::size_t services() const { return services_.size(); }

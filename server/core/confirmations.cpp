@@ -22,6 +22,7 @@ std::vector<Reply> Confirmations::receive(const model::Origin& peer, const peer:
   has.raise(message.origin, message.to);
   const auto confirmed = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiting& waits) {
     const EntryPtr& entry = waits.reply.outcome.state.entry;
+    if (entry && !peer::reads_key(member->dialect, *entry->service, entry->id)) return true;  // it was withheld
     return waits.clock > message.to || (entry && lacking(entry->record, has));
   });
   for (auto waits = confirmed; waits != waiting_.end(); ++waits) {

@@ -18,13 +18,14 @@ Membership::Member& Membership::member(const model::Origin& origin, Monotonic no
   return member;
 }
 
-void Membership::up(const model::Origin& peer, bool lasting, Monotonic now) {
+void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect) {
   // An older link to the same node is from an earlier boot, which has ended.
   std::erase_if(links_, [&peer](const auto& item) { return item.first.node == peer.node; });
   links_[peer] = Link{};
   Member& up = member(peer, now);
   up.lasting = lasting;
   if (!(up.origin == peer)) return;  // a newer boot of this node is already known
+  up.dialect = dialect;
   up.linked = true;
   up.left = false;
   up.known_complete = false;
@@ -95,8 +96,9 @@ peer::Beacon Membership::beacon(const model::Origin& to, Link& link, const OwnSt
     out.known.raise(origin, clock);
   }
   link.sent.raise(out.known);
-  out.content = own.content;
-  out.leases = own.leases;
+  const OwnState::Sums sums = own.sums(dialect(to));
+  out.content = sums.content;
+  out.leases = sums.leases;
   for (const auto& [node, member] : members_)
     if (node != to.node && member.tick != 0 && now - member.last_message <= silence_max)
       out.relayed.emplace_back(member.origin, member.tick);
@@ -140,6 +142,11 @@ void Membership::send_first_beacon(const model::Origin& peer, const OwnState& ow
 const Membership::Member* Membership::find(const model::Origin& peer) const {
   const auto place = members_.find(peer.node);
   return place != members_.end() && place->second.origin == peer ? &place->second : nullptr;
+}
+
+peer::Dialect Membership::dialect(const model::Origin& peer) const {
+  const Member* member = find(peer);
+  return member ? member->dialect : peer::Dialect::extensible;
 }
 
 void Membership::confirm(const model::Origin& peer, Monotonic since) {

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <vector>
 
+#include "proto/peer/dialect.hpp"
 #include "proto/peer/message.hpp"
 #include "server/core/outbox.hpp"
 #include "server/core/time.hpp"
@@ -12,9 +14,13 @@ namespace muster::core {
 
 /// What a node reports about itself in its beacons.
 struct OwnState {
+  struct Sums {
+    std::uint64_t content = 0;  ///< the root of the digest tree
+    peer::HomeLeases leases;
+  };
+
   const model::VersionVector& known;
-  std::uint64_t content = 0;  ///< the root of the digest tree
-  peer::HomeLeases leases;
+  std::function<Sums(peer::Dialect)> sums;  ///< of the records that a peer of this dialect gets
   bool ready = false;
 };
 
@@ -42,6 +48,7 @@ class Membership {
   struct Member {
     model::Origin origin;  ///< its latest boot
     bool lasting = true;   ///< it has a data directory, so it keeps its id when it restarts
+    peer::Dialect dialect = peer::Dialect::extensible;  ///< what it can read, if it has been linked
     bool linked = false;
     bool left = false;  ///< it announced that it shuts down
     bool ready = false;
@@ -63,7 +70,7 @@ class Membership {
 
   Membership(model::Origin self, Outbox& outbox) : self_(self), outbox_(outbox) {}
 
-  void up(const model::Origin& peer, bool lasting, Monotonic now);
+  void up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect = peer::Dialect::extensible);
   void down(const model::Origin& peer, bool left = false);
   /// Applies what a beacon reports about its sender, and the ticks that it relays. Returns the sender, or null if it
   /// has no link or the beacon is old.
@@ -82,6 +89,8 @@ class Membership {
   std::size_t linked() const { return links_.size(); }
   /// Null if the node is unknown, or if another boot is its latest.
   const Member* find(const model::Origin& peer) const;
+  /// The dialect of a peer. That of this node if the peer is unknown.
+  peer::Dialect dialect(const model::Origin& peer) const;
   const std::map<std::uint64_t, Member>& members() const { return members_; }
   /// When a beacon of this boot last renewed its leases. Zero if none ever did.
   Monotonic confirmed(const model::Origin& home) const;

@@ -45,6 +45,8 @@ struct PeerUp {
   model::Origin peer;
   bool lasting = true;       ///< the peer has a data directory, so it keeps its id when it restarts
   std::string address = {};  ///< the address at which the peer serves
+  /// What the peer can read. Pass each message for it through peer::readable_part().
+  Dialect dialect = Dialect::extensible;
 };
 /// The link to a peer is down. Messages that were on their way are lost.
 struct PeerDown {
@@ -149,6 +151,7 @@ struct PeerView {
   std::uint64_t lacking = 0;  ///< number of origins whose writes are known to it but not all here
   std::uint64_t leases = 0;   ///< number of leases of which it is the home node, as it reports
   Monotonic last_message{0};
+  Withheld withheld;                     ///< `equal` leaves these out
   std::optional<Comparison> comparison;  ///< the last comparison; `at` is the time since then
 };
 

@@ -36,12 +36,15 @@ void Node::Impl::reply(std::vector<Reply> replies) {
 }
 
 OwnState Node::Impl::own_state() const {
-  return {replication.known(), records.catalog().tree().root(), records.catalog().tree().leases_at(settings.origin),
-          startup.ready()};
+  const auto sums = [this](Dialect dialect) {
+    return OwnState::Sums{tree().root(dialect), tree().leases_at(settings.origin, dialect)};
+  };
+  return {replication.known(), sums, startup.ready()};
 }
 
 void Node::Impl::on(PeerUp up) {
-  membership.up(up.peer, up.lasting, time.running());
+  records.track(up.dialect);
+  membership.up(up.peer, up.lasting, time.running(), up.dialect);
   names.set_address(up.peer.node, up.address);
   membership.send_first_beacon(up.peer, own_state(), time.running());
   replication.up(up.peer, time.running());
@@ -96,7 +99,7 @@ void Node::Impl::apply_beacon(const model::Origin& peer, const peer::Beacon& bea
   // all writes of the peer are known here, a third node has just moved a lease, or something is wrong. Renewing them
   // could then keep dead instances for ever.
   const bool complete = replication.known().at(peer) >= member->known.at(peer);
-  const bool matches = records.catalog().tree().leases_at(peer) == member->leases || !applies(Rule::lease_sums_match);
+  const bool matches = tree().leases_at(peer, member->dialect) == member->leases || !applies(Rule::lease_sums_match);
   if (complete && matches) {
     member->confirmed = time.running();
     member->lease_mismatches = 0;
@@ -104,7 +107,7 @@ void Node::Impl::apply_beacon(const model::Origin& peer, const peer::Beacon& bea
     anti_entropy.compare_soon(peer);
   }
   const bool knows_the_same = member->known_complete && beacon.known_digest == replication.known().digest();
-  const bool unlike = knows_the_same && beacon.content != records.catalog().tree().root();
+  const bool unlike = knows_the_same && beacon.content != tree().root(member->dialect);
   member->content_mismatches = unlike ? member->content_mismatches + 1 : 0;
   if (member->content_mismatches >= content_mismatches_max) anti_entropy.compare_soon(peer);
 }

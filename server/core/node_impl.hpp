@@ -158,6 +158,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   void apply_live(Slot& slot, Record record);
   void apply_removed(Slot& slot, Record record);
   std::uint64_t deleted_until() const;
+  Record keep_unreadable(const Slot& slot, Record kept) const;
   bool left_before_start(const Slot& slot, const Record& record) const;
   bool renewed_since_forgotten(const Slot& slot) const;
   void defend(const Slot& slot, Record& record);
@@ -183,7 +184,8 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   struct {
     std::uint32_t number = 0;
     model::Origin sender;
-    std::uint64_t forgotten = 0;  ///< clock of the latest delete that the sender has forgotten
+    Dialect dialect = Dialect::extensible;  ///< of the sender
+    std::uint64_t forgotten = 0;            ///< clock of the latest delete that the sender has forgotten
   } full_state;
 };
 

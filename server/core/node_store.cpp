@@ -33,6 +33,7 @@ void Node::Impl::apply(const KeyedRecord& item, const std::string& by) {
 void Node::Impl::begin_full_state(const model::Origin& peer, const VersionVector& floors) {
   ++full_state.number;
   full_state.sender = peer;
+  full_state.dialect = membership.dialect(peer);
   full_state.forgotten = 0;
   for (const auto& [origin, clock] : floors.clocks()) full_state.forgotten = std::max(full_state.forgotten, clock);
 }
@@ -44,7 +45,8 @@ void Node::Impl::apply_full_state(const KeyedRecord& item, const VersionVector& 
   if (!found && !news) return;
   Slot& slot = found ? *found : records.slot(item.key);
   slot.full_state = full_state.number;
-  const Record kept = still_there(slot.entry->record, item.record, cover, deleted_until()).value_or(Record{});
+  const Record kept =
+      keep_unreadable(slot, still_there(slot.entry->record, item.record, cover, deleted_until()).value_or(Record{}));
   install(slot, news ? merge(kept, *news) : kept);
 }
 
@@ -55,10 +57,22 @@ std::uint64_t Node::Impl::deleted_until() const {
   return applies(Rule::absence_explained) ? full_state.forgotten : model::clock_max;
 }
 
+/// Adds the members that the sender of a full state cannot read to what is left of a record. The sender lacks them
+/// although they were not deleted.
+Record Node::Impl::keep_unreadable(const Slot& slot, Record kept) const {
+  const Record& own = slot.entry->record;
+  if (!kept.registration || !peer::has_later_members(full_state.dialect, own)) return kept;
+  Record later;
+  later.extensions = own.extensions;
+  if (full_state.dialect == Dialect::ascii_services) later.unreachable = own.unreachable;
+  return merge(kept, later);
+}
+
 void Node::Impl::end_full_state(const VersionVector& cover) {
   if (!applies(Rule::full_state_drops)) return;
   const auto missing = [&](const Slot& slot) {
-    return slot.full_state != full_state.number && !written_after(slot.entry->record, cover, deleted_until());
+    return slot.full_state != full_state.number && !written_after(slot.entry->record, cover, deleted_until()) &&
+           peer::reads_key(full_state.dialect, *slot.service->name, slot.entry->id);
   };
   records.set_by("node " + names.name(full_state.sender.node));
   for (Slot* slot : records.catalog().slots_where(missing))
@@ -184,10 +198,8 @@ StateCut Node::Impl::cut() {
 void Node::Impl::restore(const KeyedRecord& item) {
   records.clock().observe(newest(item.record));
   records.clock().own(newest(item.record).clock);
-  Record record = item.record;
-  drop_ended_metadata(record);
   Slot& slot = records.slot(item.key);
-  install(slot, std::move(record));
+  install(slot, merge(slot.entry->record, item.record));  // a snapshot may have a record in two parts
   // The instance renewed at an earlier boot of this node. If others evicted it meanwhile, this node may take the lease
   // back for as long as it would have lasted.
   if (slot.live && slot.entry->record.home.node.node == settings.origin.node)

@@ -109,7 +109,8 @@ std::vector<PeerView> Node::Impl::peers(Now now) const {
     for (const auto& [origin, clock] : member.known.clocks())
       view.lacking += replication.known().at(origin) < clock ? 1 : 0;
     view.equal = member.linked && member.known_complete && view.lacks + view.lacking == 0 &&
-                 member.content == records.catalog().tree().root();
+                 member.content == tree().root(member.dialect);
+    view.withheld = tree().withheld(member.dialect);
     if (const auto last = anti_entropy.last().find(member.origin); last != anti_entropy.last().end()) {
       view.comparison = last->second;
       view.comparison->at = running - last->second.at;

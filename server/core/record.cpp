@@ -88,6 +88,35 @@ Version ended(const Record& record) {
                            : Version{};
 }
 
+// The next functions serve both metadata overrides and extensions.
+using VersionedEntries = std::shared_ptr<const MetadataOverrides>;
+
+void drop_entries_before(VersionedEntries& entries, const Version& end) {
+  const auto before = [&end](const auto& item) { return item.second.version < end; };
+  if (!entries || std::none_of(entries->begin(), entries->end(), before)) return;
+  auto left = std::make_shared<MetadataOverrides>(*entries);
+  std::erase_if(*left, before);
+  entries.reset();
+  if (!left->empty()) entries = std::move(left);
+}
+
+VersionedEntries with_version(const VersionedEntries& entries, const Version& version) {
+  if (!entries) return nullptr;
+  auto out = std::make_shared<MetadataOverrides>(*entries);
+  for (auto& [key, entry] : *out) entry.version = version;
+  return out;
+}
+
+bool same_versions(const VersionedEntries& a, const VersionedEntries& b) {
+  if (a == b) return true;
+  static const MetadataOverrides nothing;
+  const MetadataOverrides& left = a ? *a : nothing;
+  const MetadataOverrides& right = b ? *b : nothing;
+  return std::equal(left.begin(), left.end(), right.begin(), right.end(), [](const auto& one, const auto& other) {
+    return one.first == other.first && one.second.version == other.second.version;
+  });
+}
+
 }  // namespace
 
 bool is_live(const Record& record) {
@@ -132,15 +161,8 @@ void set_home(Record& record, const Home& home) {
 
 void drop_ended_metadata(Record& record) {
   if (!record.superseded) return;
-  const Version end = ended(record);
-  const auto before = [&end](const auto& item) { return item.second.version < end; };
-  if (record.metadata_overrides &&
-      std::any_of(record.metadata_overrides->begin(), record.metadata_overrides->end(), before)) {
-    auto left = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
-    std::erase_if(*left, before);
-    record.metadata_overrides.reset();
-    if (!left->empty()) record.metadata_overrides = std::move(left);
-  }
+  drop_entries_before(record.metadata_overrides, ended(record));
+  drop_entries_before(record.extensions, ended(record));
 }
 
 Record written_anew(const Record& record, const Version& version) {
@@ -152,11 +174,8 @@ Record written_anew(const Record& record, const Version& version) {
     override_->version = version;
     out.override_ = std::move(override_);
   }
-  if (record.metadata_overrides) {
-    auto metadata_overrides = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
-    for (auto& [key, entry] : *metadata_overrides) entry.version = version;
-    out.metadata_overrides = std::move(metadata_overrides);
-  }
+  out.metadata_overrides = with_version(record.metadata_overrides, version);
+  out.extensions = with_version(record.extensions, version);
   return out;
 }
 
@@ -177,6 +196,8 @@ Version newest(const Record& record) {
   if (record.unreachable) out = std::max(out, record.unreachable->version);
   if (record.metadata_overrides)
     for (const auto& [key, entry] : *record.metadata_overrides) out = std::max(out, entry.version);
+  if (record.extensions)
+    for (const auto& [name, entry] : *record.extensions) out = std::max(out, entry.version);
   return out;
 }
 
@@ -190,13 +211,8 @@ bool same_writes(const Record& a, const Record& b) {
                       record.unreachable ? record.unreachable->version : Version{}, superseded.cancel.version,
                       superseded.eviction.version, tombstone.cancelled, tombstone.evicted);
   };
-  static const MetadataOverrides nothing;
-  const MetadataOverrides& left = a.metadata_overrides ? *a.metadata_overrides : nothing;
-  const MetadataOverrides& right = b.metadata_overrides ? *b.metadata_overrides : nothing;
   return versions(a) == versions(b) && (!a.registration || content(*a.registration) == content(*b.registration)) &&
-         std::equal(left.begin(), left.end(), right.begin(), right.end(), [](const auto& one, const auto& other) {
-           return one.first == other.first && one.second.version == other.second.version;
-         });
+         same_versions(a.metadata_overrides, b.metadata_overrides) && same_versions(a.extensions, b.extensions);
 }
 
 bool same_content(const Record& a, const Record& b) {
@@ -249,6 +265,7 @@ Record merge(const Record& a, const Record& b) {
   const bool first = !b.registration || (a.registration && !precedes(*a.registration, *b.registration));
   merged.registration = first ? a.registration : b.registration;
   merged.metadata_overrides = merge_metadata_overrides(a.metadata_overrides, b.metadata_overrides);
+  merged.extensions = merge_metadata_overrides(a.extensions, b.extensions);
   merged.override_ = later(a.override_, b.override_);
   merged.home = a.home.version < b.home.version ? b.home : a.home;
   merged.unreachable = later(a.unreachable, b.unreachable);

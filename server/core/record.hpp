@@ -62,11 +62,11 @@ bool same_writes(const Record& a, const Record& b);
 /// Whether two live copies of a record look the same to readers: everything that the content hash covers is equal.
 bool same_content(const Record& a, const Record& b);
 
-/// Drops metadata overrides that ended with an earlier incarnation. merge() does this too.
+/// Drops metadata overrides and extensions that ended with an earlier incarnation. merge() does this too.
 void drop_ended_metadata(Record& record);
 
-/// Returns a copy of the registration, override and metadata overrides, without a tombstone. All of it has this
-/// version. Precondition: there is a registration.
+/// Returns a copy of the registration, override, metadata overrides and extensions, without a tombstone. All of it has
+/// this version. Precondition: there is a registration.
 Record written_anew(const Record& record, const Version& version);
 
 /// Ends exactly this override, and no later one, with a write of this version. See Override::ends. Precondition: there

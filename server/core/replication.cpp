@@ -26,6 +26,15 @@ constexpr std::size_t waiting_bytes_max = 64 << 20;  ///< the limit for the wait
 /// After this time, all writes that any peer has were pulled. Those still missing were lost with their node.
 constexpr Monotonic gap_patience{30'000'000};
 
+/// Returns the metadata overrides or extensions whose versions `wanted` accepts, or null if it accepts none.
+template <class Wanted>
+std::shared_ptr<const MetadataOverrides> select_entries(const MetadataOverrides& entries, Wanted&& wanted) {
+  MetadataOverrides out;
+  for (const auto& [name, entry] : entries)
+    if (wanted(entry.version)) out.emplace(name, entry);
+  return out.empty() ? nullptr : std::make_shared<const MetadataOverrides>(std::move(out));
+}
+
 /// Returns the parts of a record whose versions `wanted` accepts, or nothing if it accepts none.
 template <class Wanted>
 std::optional<Record> select(const Record& record, Wanted&& wanted) {
@@ -62,13 +71,8 @@ std::optional<Record> select(const Record& record, Wanted&& wanted) {
     }
     if (tombstone.version()) out.tombstone = std::make_shared<const Tombstone>(tombstone);
   }
-  if (record.metadata_overrides) {
-    MetadataOverrides metadata_overrides;
-    for (const auto& [name, entry] : *record.metadata_overrides)
-      if (select_version(entry.version)) metadata_overrides.emplace(name, entry);
-    if (!metadata_overrides.empty())
-      out.metadata_overrides = std::make_shared<const MetadataOverrides>(std::move(metadata_overrides));
-  }
+  if (record.metadata_overrides) out.metadata_overrides = select_entries(*record.metadata_overrides, select_version);
+  if (record.extensions) out.extensions = select_entries(*record.extensions, select_version);
   if (!any) return std::nullopt;
   return out;
 }
@@ -101,9 +105,9 @@ std::size_t bytes_of(const Record& record) {
   if (record.registration) bytes += record.registration->payload->size();
   if (record.override_) bytes += record.override_->reason.size() + record.override_->by.size();
   if (record.unreachable) bytes += record.unreachable->reason.size();
-  if (record.metadata_overrides)
-    for (const auto& [key, entry] : *record.metadata_overrides)
-      bytes += 40 + key.size() + (entry.value ? entry.value->size() : 0);
+  for (const MetadataOverrides* entries : {record.metadata_overrides.get(), record.extensions.get()})
+    if (entries)
+      for (const auto& [key, entry] : *entries) bytes += 40 + key.size() + (entry.value ? entry.value->size() : 0);
   return bytes;
 }
 

@@ -7,7 +7,8 @@
 #include "server/store/file.hpp"
 
 /// The names of snapshot files in a directory: `snapshot-000000000042` is generation 42,
-/// `snapshot-000000000042.damaged` was refused, and `snapshot.new` is being written. Other files are ignored.
+/// `snapshot-000000000042.damaged` was refused or had unusable records, and `snapshot.new` is being written. Other
+/// files are ignored.
 namespace muster::store {
 
 inline constexpr std::uint64_t generation_max = 999'999'999'999;

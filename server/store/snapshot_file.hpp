@@ -86,4 +86,8 @@ struct SnapshotReading {
 /// not renamed. It is normal if there is no snapshot or no directory.
 SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink);
 
+/// Keeps a generation as `*.damaged` too, so that later snapshots do not remove it. Use it if a part of its content
+/// could not be used. Returns what became of the file, as the second half of a sentence.
+std::string keep_as_damaged(const std::string& directory, std::uint64_t generation);
+
 }  // namespace muster::store

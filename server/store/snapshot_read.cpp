@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <filesystem>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -163,6 +164,15 @@ SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink) 
     if (try_generation(directory, generation, sink, reading)) break;
   if (!reading.refused.empty()) keep_newest_damaged(directory);
   return reading;
+}
+
+std::string keep_as_damaged(const std::string& directory, std::uint64_t generation) {
+  const std::string path = generation_path(directory, generation);
+  const std::string copy = damaged_path(directory, generation);
+  std::error_code error;
+  // A link needs no space on the disk, but some file systems have none.
+  if (::link(path.c_str(), copy.c_str()) != 0 && errno != EEXIST) std::filesystem::copy_file(path, copy, error);
+  return error ? failure(copy, "written", error.value()) : "the file is kept as " + copy;
 }
 
 }  // namespace muster::store

@@ -15,7 +15,8 @@ void check_message(std::string_view bytes) {
   if (const auto* refused = std::get_if<Refused>(&first)) {
     if (refused->problem.empty()) std::abort();
   }
-  const auto* message = std::get_if<Message>(&first);
+  const auto* partly = std::get_if<PartlyUsable>(&first);
+  const auto* message = partly != nullptr ? &partly->message : std::get_if<Message>(&first);
   if (message == nullptr) return;
   const std::string written = encode(*message);
   const Decoded second = decode(written);
@@ -24,13 +25,11 @@ void check_message(std::string_view bytes) {
 }
 
 void check_records(std::string_view bytes) {
-  const auto first = decode_records(bytes);
-  const auto* records = std::get_if<std::vector<KeyedRecord>>(&first);
-  if (records == nullptr) return;
-  const std::string written = encode_records(*records);
-  const auto second = decode_records(written);
-  const auto* again = std::get_if<std::vector<KeyedRecord>>(&second);
-  if (again == nullptr || encode_records(*again) != written) std::abort();
+  DecodedRecords first = decode_records(bytes);
+  std::erase_if(first.records, is_unusable);
+  const std::string written = encode_records(first.records);
+  const DecodedRecords second = decode_records(written);
+  if (second.unusable.count > 0 || encode_records(second.records) != written) std::abort();
 }
 
 void check_vector(std::string_view bytes) {

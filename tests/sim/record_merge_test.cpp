@@ -77,6 +77,11 @@ core::Record random_record(Random& random) {
     }
     record.tombstone = tombstone;
   }
+  if (random.permille(300)) {
+    const core::Version version = version_of(random);
+    record.extensions = std::make_shared<const model::Extensions>(
+        model::Extensions{{random.permille(500) ? "x" : "y", {version, std::to_string(version.clock)}}});
+  }
   core::drop_ended_metadata(record);
   return record;
 }
@@ -100,6 +105,8 @@ std::string show(const core::Record& record) {
   if (record.metadata_overrides)
     for (const auto& [key, entry] : *record.metadata_overrides)
       text += " metadata override " + key + '=' + entry.value.value_or("removed") + '@' + show(entry.version);
+  if (record.extensions)
+    for (const auto& [name, entry] : *record.extensions) text += " extension " + name + '@' + show(entry.version);
   if (record.override_)
     text += " override " + show(record.override_->version) + ' ' +
             (record.override_->value ? std::string(to_string(*record.override_->value)) : "removed");

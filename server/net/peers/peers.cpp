@@ -32,7 +32,8 @@ milliseconds tick_for(const PeerOptions& options) {
 
 PeerInfo info_of(const PeerLink& link) {
   const peer::Hello& hello = link.other();
-  return {hello.origin, link.address(), hello.version, hello.capabilities, link.remote(), link.dialed()};
+  return {hello.origin,  link.address(), hello.version,          hello.capabilities,
+          link.remote(), link.dialed(),  peer::dialect_of(hello)};
 }
 
 }  // namespace

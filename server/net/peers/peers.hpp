@@ -13,6 +13,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "proto/model/version.hpp"
+#include "proto/peer/dialect.hpp"
 #include "server/net/peers/address_book.hpp"
 #include "server/net/peers/identity.hpp"
 #include "server/net/peers/items.hpp"
@@ -46,6 +47,7 @@ struct PeerInfo {
   std::vector<std::string> capabilities;
   std::string remote;   ///< its IP address; with the port if this node dialed
   bool dialed = false;  ///< whether this node dialed the link
+  peer::Dialect dialect = peer::Dialect::extensible;
 };
 
 /// The links to the other nodes of the cluster. Dials the nodes of a list, accepts nodes that dial this one, and keeps

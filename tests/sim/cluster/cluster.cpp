@@ -27,7 +27,7 @@ std::optional<peer::Message> read(const std::string& bytes, std::uint64_t clock_
   if (const auto* refused = std::get_if<peer::Refused>(&decoded))
     throw std::runtime_error("a message was refused: " + refused->problem + '\n');
   auto* message = std::get_if<peer::Message>(&decoded);
-  if (!message) throw std::runtime_error("a message is of an unknown kind\n");
+  if (!message) throw std::runtime_error("a message is of an unknown kind, or has unusable records\n");
   if (peer::encode(*message) != bytes) throw std::runtime_error("a message changed when it was encoded and decoded\n");
   return std::move(*message);
 }
@@ -73,6 +73,11 @@ std::vector<std::size_t> Cluster::members() const {
   for (std::size_t i = 0; i < size(); ++i)
     if (!left(i)) out.push_back(i);
   return out;
+}
+
+peer::Dialect Cluster::dialect(std::size_t index) const {
+  const auto place = dialects_.find(index);
+  return place == dialects_.end() ? peer::Dialect::extensible : place->second;
 }
 
 void Cluster::send_forged(std::size_t from, std::size_t to, const peer::Message& message) {
@@ -152,8 +157,8 @@ void Cluster::watch(std::size_t a, std::size_t b) {
     const auto address = [this](std::size_t index) {
       return options_.addresses ? "10.9.0." + std::to_string(index + 1) + ":8761" : std::string();
     };
-    left.deliver(core::PeerUp{right.origin(), options_.lasting, address(b)});
-    right.deliver(core::PeerUp{left.origin(), options_.lasting, address(a)});
+    left.deliver(core::PeerUp{right.origin(), options_.lasting, address(b), dialect(b)});
+    right.deliver(core::PeerUp{left.origin(), options_.lasting, address(a), dialect(a)});
   }
 }
 
@@ -173,13 +178,18 @@ void Cluster::post(Machine& from, const core::Outgoing& message) {
   const auto place = [](const model::Origin& origin) { return static_cast<std::size_t>(origin.node - 1); };
   const std::size_t sender = place(from.origin()), kind = message.message.index();
   const auto bytes = std::make_shared<const std::string>(peer::encode(message.message));
+  const auto send_to = [&](std::size_t receiver) {
+    if (dialect(receiver) == peer::Dialect::extensible) return send(sender, receiver, kind, bytes);
+    if (const auto part = peer::readable_part(dialect(receiver), message.message))
+      send(sender, receiver, kind, std::make_shared<const std::string>(peer::encode(*part)));
+  };
   if (message.to) {
     const std::size_t receiver = place(*message.to);
-    if (machine(receiver).origin() == *message.to) send(sender, receiver, kind, bytes);
+    if (machine(receiver).origin() == *message.to) send_to(receiver);
     return;
   }
   for (std::size_t receiver = 0; receiver < size(); ++receiver)
-    if (receiver != sender) send(sender, receiver, kind, bytes);
+    if (receiver != sender) send_to(receiver);
 }
 
 void Cluster::send(std::size_t from, std::size_t to, std::size_t kind, const Bytes& bytes) {

@@ -81,6 +81,11 @@ class Cluster {
   void set_wire(WireOptions wire) { options_.wire = wire; }
   const WireOptions& wire() const { return options_.wire; }
 
+  /// Makes the others treat a machine as an earlier release, so that it gets only what that release can read. Call it
+  /// while the machine is down.
+  void set_dialect(std::size_t index, peer::Dialect dialect) { dialects_[index] = dialect; }
+  peer::Dialect dialect(std::size_t index) const;
+
   /// Sends a message that the machine's node would not send.
   void send_forged(std::size_t from, std::size_t to, const peer::Message& message);
   /// The number of links that ended because the clock of one side was too far ahead.
@@ -139,6 +144,7 @@ class Cluster {
   Schedule schedule_;
   std::vector<std::unique_ptr<Machine>> machines_;
   std::set<std::size_t> left_;
+  std::map<std::size_t, peer::Dialect> dialects_;
   std::map<Direction, Link> links_;
   std::set<Direction> cut_;
   std::map<Direction, Time> slow_;

@@ -68,12 +68,11 @@ bool Disk::load(core::Node& node, const Generation& generation) {
     return false;
   std::vector<peer::KeyedRecord> all;
   for (std::size_t i = 0; i < generation.runs.size(); ++i) {
-    auto records = peer::decode_records(generation.runs[i]);
-    auto* read = std::get_if<std::vector<peer::KeyedRecord>>(&records);
-    if (!read || peer::decode_removed_by(generation.removed_by[i], *read) ||
-        peer::decode_unreachable(generation.unreachable[i], *read))
+    auto [records, unusable] = peer::decode_records(generation.runs[i]);
+    if (unusable.count > 0 || peer::decode_removed_by(generation.removed_by[i], records).count > 0 ||
+        peer::decode_unreachable(generation.unreachable[i], records).count > 0)
       return false;
-    all.insert(all.end(), read->begin(), read->end());
+    all.insert(all.end(), records.begin(), records.end());
   }
   for (const peer::KeyedRecord& item : all) node.restore(item);
   node.restored(std::get<peer::VersionVector>(known), std::get<peer::VersionVector>(floors));

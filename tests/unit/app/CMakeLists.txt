@@ -9,9 +9,11 @@ muster_test_program(app_test TEST app_test LABELS unit threads
     metrics_test.cpp
     node_document_test.cpp
     peer_clock_test.cpp
+    peer_records_test.cpp
     peers_file_test.cpp
     recent_maximum_test.cpp
     registry_loop_test.cpp
+    saved_state_test.cpp
     settings_map_test.cpp
     signals_test.cpp
     ${PROJECT_SOURCE_DIR}/tests/net/client.cpp

@@ -31,6 +31,7 @@ peer::Message understood(std::string_view bytes) {
 
 std::string problem_of(std::string_view bytes) {
   const peer::Decoded decoded = decode_exactly(bytes);
+  if (const auto* partly = std::get_if<peer::PartlyUsable>(&decoded)) return partly->unusable.problem;
   const auto* refused = std::get_if<peer::Refused>(&decoded);
   return refused == nullptr ? "(none)" : refused->problem;
 }
@@ -89,38 +90,33 @@ TEST_CASE("every kind of message can be empty") {
 
 TEST_CASE("each member of a record can be sent alone") {
   const std::vector<peer::KeyedRecord> records = single_members();
-  auto again = peer::decode_records(peer::encode_records(records));
-  auto* read = std::get_if<std::vector<peer::KeyedRecord>>(&again);
-  REQUIRE(read != nullptr);
-  CHECK_FALSE(peer::decode_removed_by(peer::encode_removed_by(records), *read));
-  CHECK_FALSE(peer::decode_unreachable(peer::encode_unreachable(records), *read));
-  CHECK(same(records, *read));
+  peer::DecodedRecords read = peer::decode_records(peer::encode_records(records));
+  REQUIRE(read.unusable.count == 0);
+  CHECK(peer::decode_removed_by(peer::encode_removed_by(records), read.records).count == 0);
+  CHECK(peer::decode_unreachable(peer::encode_unreachable(records), read.records).count == 0);
+  CHECK(same(records, read.records));
 }
 
 TEST_CASE("only records with a removal may name who removed them") {
   std::vector<peer::KeyedRecord> records = single_members();
   const std::string bytes = peer::encode_removed_by(records);
   std::swap(records[0], records[4]);
-  const auto refused = peer::decode_removed_by(bytes, records);
-  REQUIRE(refused);
-  CHECK(refused->problem == "removed_by names record 4, which is not a removal");
+  CHECK(peer::decode_removed_by(bytes, records).problem == "removed_by names record 4, which is not a removal");
 }
 
 TEST_CASE("only a record that was sent can be unreachable") {
   std::vector<peer::KeyedRecord> records = single_members();
   const std::string bytes = peer::encode_unreachable(records);
   records.pop_back();
-  const auto refused = peer::decode_unreachable(bytes, records);
-  REQUIRE(refused);
-  CHECK(refused->problem == "unreachable names record 6, which does not exist");
+  CHECK(peer::decode_unreachable(bytes, records).problem == "unreachable names record 6, which does not exist");
 }
 
 TEST_CASE("a message of an earlier version does not name who asked for the change") {
-  // Changes as an earlier version sends it: without its last three fields.
+  // Changes as an earlier version sends it: without its last four fields.
   std::string bytes = encode(peer::Changes{node_a, 5, 1000, true, {}});
-  REQUIRE(bytes.ends_with("\x80\x60\x80"));
-  bytes.resize(bytes.size() - 3);
-  bytes[0] = static_cast<char>(bytes[0] - 3);
+  REQUIRE(bytes.ends_with("\x80\x60\x80\x80"));
+  bytes.resize(bytes.size() - 4);
+  bytes[0] = static_cast<char>(bytes[0] - 4);
   CHECK(same(peer::Message(peer::Changes{node_a, 5, 1000, true, {}}), understood(bytes)));
 }
 
@@ -210,7 +206,7 @@ TEST_CASE("changes are encoded as these bytes") {
   peer::KeyedRecord record = registered_record();
   record.record.registration->payload = std::make_shared<const std::string>("\x01\x05\x02w2", 5);
   CHECK(hex(encode(peer::Changes{node_a, 5, 1000, true, {record}})) ==
-        "8901"                                // nine items, the kind
+        "8a01"                                // ten items, the kind
         "500102030405060708000001a1ee565e7b"  // the origin
         "051903e8f5"                          // from, to, confirm
         "8185666f726465727362773209"          // one record of five items: orders, w2, registration and home
@@ -219,7 +215,7 @@ TEST_CASE("changes are encoded as these bytes") {
         "450105027732"                        // payload
         "02051affffffff26"                    // STARTING, lease, dirty_ms
         "8282001b01a1ee5661e8000100"
-        "806080");  // no removal, no caller, nothing unreachable
+        "80608080");  // no removal, no caller, nothing unreachable, no extensions
 }
 
 TEST_CASE("a steady beacon is encoded as these bytes, at most 90") {
@@ -339,9 +335,9 @@ TEST_CASE("the limits in the receiver's configuration apply") {
   model::InstanceLimits limits;
   limits.instance_id_bytes = 1;
   const std::string bytes = peer::encode_records(std::vector{bare_record()});
-  CHECK(std::holds_alternative<peer::Refused>(peer::decode_records(bytes, limits)));
+  CHECK(peer::decode_records(bytes, limits).unusable.count == 1);
   limits.instance_id_bytes = 2;
-  CHECK(std::holds_alternative<std::vector<peer::KeyedRecord>>(peer::decode_records(bytes, limits)));
+  CHECK(peer::decode_records(bytes, limits).unusable.count == 0);
 }
 
 TEST_CASE("numbers out of range are refused, and the error names the field") {
@@ -421,6 +417,68 @@ TEST_CASE("unknown members and records with a wrong number of items are refused"
         "records[0].members does not fit the 3 items of the record");
   const std::string metadata_overrides = peer::encode_records(std::vector{single_members()[1]});
   const auto twice = peer::decode_records(replaced(metadata_overrides, "\x64gone", std::string("\x60")));
-  REQUIRE(std::holds_alternative<peer::Refused>(twice));
-  CHECK(std::get<peer::Refused>(twice).problem == "records[0].metadata_overrides.key occurs twice");
+  CHECK(twice.unusable.problem == "records[0].metadata_overrides.key occurs twice");
+}
+
+TEST_CASE("an unusable record costs only itself, although later records use the origins that it introduced") {
+  peer::KeyedRecord first = full_record();
+  first.key.id = "w0";
+  const auto with = [&](auto change) {
+    peer::KeyedRecord changed = first;
+    change(changed.record, changed.key);
+    return encode(peer::Repair{1, {changed, full_record(), registered_record()}, {}});
+  };
+  const std::string whole = with([](auto&, auto&) {});
+  const std::string messages[] = {
+      with([](auto&, auto& key) { key.id = "a\nb"; }),
+      with([](auto&, auto& key) { key.service = ""; }),
+      with([](auto& r, auto&) { r.registration->reported = model::Status{9}; }),
+      with([](auto& r, auto&) { r.registration->version.clock = model::clock_max + 1; }),
+      // A payload of the size of an origin, with a tag of a later version.
+      with(
+          [](auto& r, auto&) { r.registration->payload = std::make_shared<std::string>("\x01\x63\x0dsome new text"); }),
+      replaced(whole, "\x62w0\x18\x3f", "\x62w0\x18\x7f"),
+      // A member of a later version: one item more.
+      replaced(whole, "\x89\x66orders\x62w0\x18\x3f", "\x8a\x66orders\x62w0\x18\x7f\xa1\x01\x81\x02"),
+  };
+  for (const std::string& bytes : messages) {
+    CAPTURE(hex(bytes));
+    const peer::Decoded decoded = decode_exactly(bytes);
+    const auto* partly = std::get_if<peer::PartlyUsable>(&decoded);
+    REQUIRE(partly != nullptr);
+    CHECK(partly->unusable.count == 1);
+    CHECK(same(partly->message, peer::Message(peer::Repair{1, {full_record(), registered_record()}, {}})));
+  }
+}
+
+TEST_CASE("the report of unusable records names the first") {
+  peer::KeyedRecord first = registered_record(), second = bare_record();
+  first.record.registration->reported = model::Status{9};
+  second.key.id = "\x1b[2J";
+  CHECK(to_string(peer::decode_records(peer::encode_records(std::vector{first, second})).unusable) ==
+        "2 unusable records; the first (service=orders id=w2): records[0].registration.reported is 9; at most 4 is "
+        "allowed");
+  CHECK(to_string(peer::decode_records(peer::encode_records(std::vector{second})).unusable) ==
+        "1 unusable record: records[0].id contains a control character; remove it");
+}
+
+TEST_CASE("an unusable key or text beside the records costs only itself") {
+  using namespace std::chrono_literals;
+  const auto usable_part = [](const peer::Message& message) {
+    return std::get<peer::PartlyUsable>(decode_exactly(encode(message))).message;
+  };
+  CHECK(same(usable_part(peer::Renewals{{{{"orders", ""}, 1ms}, {{"orders", "w2"}, 2ms}}}),
+             peer::Message(peer::Renewals{{{{"orders", "w2"}, 2ms}}})));
+  CHECK(same(usable_part(peer::Changes{node_a, 1, 2, false, {full_record()}, "\xff"}),
+             peer::Message(peer::Changes{node_a, 1, 2, false, {full_record()}, ""})));
+}
+
+TEST_CASE("names that any release accepted are read, whatever the rules for new input are") {
+  const peer::Key keys[] = {
+      {"orders", "a\xef\xbf\xbf"}, {"orders", "a/status"}, {"orders", "/"}, {"..", "a/../b"}, {"a#b ", "x"},
+      {"\xe8\xae\xa2", "x"}};
+  for (const peer::Key& key : keys) {
+    const peer::Message message = peer::Repair{1, {{key, registered_record().record}}, {}};
+    CHECK(same(message, understood(encode(message))));
+  }
 }

@@ -63,6 +63,8 @@ inline peer::KeyedRecord full_record() {
   out.record.superseded = std::make_shared<const model::Superseded>(
       model::Superseded{{model::incarnation_max, {clock_0 + 6, node_a}, {clock_0 + 8, node_a}},
                         {{clock_0 + 5, node_b}, {clock_0 + 7, node_b}, {clock_0 + 9, node_a}}});
+  out.record.extensions =
+      std::make_shared<const model::Extensions>(model::Extensions{{"source", {{clock_0 + 11, node_b}, "later"}}});
   return out;
 }
 
@@ -167,9 +169,10 @@ inline bool same(const model::Record& a, const model::Record& b) {
   };
   if (a.registration.has_value() != b.registration.has_value()) return false;
   if (a.registration && registration(*a.registration) != registration(*b.registration)) return false;
-  return same(
-             a.metadata_overrides, b.metadata_overrides,
-             [&](const auto& x, const auto& y) { return std::equal(x.begin(), x.end(), y.begin(), y.end(), entry); }) &&
+  const auto entries = [&](const auto& x, const auto& y) {
+    return std::equal(x.begin(), x.end(), y.begin(), y.end(), entry);
+  };
+  return same(a.metadata_overrides, b.metadata_overrides, entries) && same(a.extensions, b.extensions, entries) &&
          same(a.override_, b.override_,
               [&](const auto& x, const auto& y) { return override_value(x) == override_value(y); }) &&
          std::tie(a.home.version, a.home.node) == std::tie(b.home.version, b.home.node) &&
