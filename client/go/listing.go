@@ -100,6 +100,9 @@ type List struct {
 	Age       time.Duration // time since a node last confirmed the list; negative if unknown
 	// The sorted ids of listed instances that are missing from the last response for no known reason.
 	Preserved []string
+
+	// Deprecated: Use Preserved.
+	Missing []string `json:"-"`
 }
 
 // weightOf returns the metadata "weight", limited to 1 to 10000. If it is absent or not a whole number, it returns 100.

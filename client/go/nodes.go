@@ -22,6 +22,9 @@ type Nodes struct {
 	Discovered  []string                 // the nodes that other nodes have named, sorted
 	Quarantined map[string]time.Duration // the nodes in quarantine, and how much of it is left
 	Current     string                   // the node that gets the next request; empty if all sent Retry-After
+
+	// Deprecated: Use Discovered.
+	Learnt []string `json:"-"`
 }
 
 type quarantine struct {
@@ -315,5 +318,6 @@ func (n *nodeSet) show() Nodes {
 		}
 	}
 	shown.Current, _ = n.first(nil, false)
+	shown.fillDeprecated()
 	return shown
 }

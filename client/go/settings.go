@@ -70,11 +70,17 @@ type Config struct {
 	WallClock func() time.Time
 	// Logf logs problems that the program can ignore. It must return soon. Default: log.Printf.
 	Logf func(format string, arguments ...any)
+
+	// Deprecated: Use Preserve.
+	Hold time.Duration
 }
 
 // complete returns the settings with all defaults, or an error.
 func (c Config) complete() (Config, error) {
 	if err := c.completeNodes(); err != nil {
+		return c, err
+	}
+	if err := c.completeDeprecated(); err != nil {
 		return c, err
 	}
 	if c.ClientID == "" {

@@ -169,6 +169,7 @@ func (v *view) list(now time.Duration) *List {
 			}
 		}
 		sort.Strings(v.shown.Preserved)
+		v.shown.fillDeprecated()
 	}
 	list := *v.shown
 	list.Source = v.source

@@ -58,6 +58,8 @@ export interface Settings {
    * How long to preserve instances that disappear for no known reason. Default: 0, the lease duration of each instance.
    */
   preserveMs: number;
+  /** @deprecated Use `preserveMs`. */
+  holdMs?: number;
   /** Failed calls in a row that eject an endpoint. Default: 3. */
   ejectAfter: number;
   /** Length of the first ejection. Default: 10000. */
@@ -190,6 +192,8 @@ export class Listing {
   readonly ageMs: number | null;
   /** Ids of listed instances that are missing from the last response for no known reason. */
   readonly preserved: readonly string[];
+  /** @deprecated Use `preserved`. */
+  readonly missing: readonly string[];
   readonly endpoints: readonly Endpoint[];
   /** The endpoints that are UP. */
   get up(): Endpoint[];
@@ -240,6 +244,8 @@ export interface NodesShown {
   nodes: string[];
   configured: string[];
   discovered: string[];
+  /** @deprecated Use `discovered`. */
+  learnt?: string[];
   /** The nodes in quarantine: URL and milliseconds left. */
   quarantined: Record<string, number>;
   /** The node that gets the next request; null if all sent Retry-After. */
@@ -337,7 +343,7 @@ export class Client extends EventEmitter {
   /** Public for tests, which change its wall time. */
   readonly clock: Clock;
   /** All settings, including the defaults. */
-  get settings(): Readonly<Settings>;
+  get settings(): Readonly<Required<Settings>>;
   /**
    * Registers an instance and renews its lease until it is cancelled. Call `up()` on the result when the instance is
    * ready for calls. Resolves when a node accepts the registration. If none does within `readyTimeoutMs`, resolves as
@@ -372,7 +378,7 @@ export class Client extends EventEmitter {
     how?: Omit<PickOptions, 'secure'>,
   ) => ReturnType<typeof globalThis.fetch>;
   /** All nodes in their order, where they come from, and which one gets the next request. */
-  nodes(): Promise<NodesShown>;
+  nodes(): Promise<Required<NodesShown>>;
   /** Counters since the start, and the last errors. */
   stats(): Stats;
   /** Drains and cancels all registrations at the same time, then stops. A second call can only shorten the drain. */

@@ -1,4 +1,5 @@
 /** The endpoints and lists that a program gets. They are immutable. */
+import { addOldListingNames } from './deprecated.js';
 
 const WEIGHT = 100;
 const WEIGHT_MAX = 10_000;
@@ -39,7 +40,7 @@ export class Endpoint {
 /** The endpoints of one service, sorted by id, and how current they are. */
 export class Listing {
   /** @param {Omit<Listing, 'up'>} fields */
-  constructor({ service, source, state, ageMs, preserved, endpoints }) {
+  constructor({ service, source, state, ageMs, missing, preserved = missing, endpoints }) {
     this.service = service;
     this.source = source;
     this.state = state;
@@ -54,6 +55,7 @@ export class Listing {
     return this.endpoints.filter((one) => one.status === 'UP');
   }
 }
+addOldListingNames(Listing.prototype);
 
 /** Returns a map from ids to endpoints. Throws if the document is not a list of instances. */
 export function endpointsOf(document) {

@@ -1,6 +1,7 @@
 /** The settings and their defaults; docs/clients.md explains each. Also checks names and URLs. */
 import { randomBytes } from 'node:crypto';
 import { isIPv6 } from 'node:net';
+import { addOldSettings, preserveOption } from './deprecated.js';
 import { SettingError } from './errors.js';
 
 /** The limit of configured nodes, and also of discovered nodes. */
@@ -62,8 +63,10 @@ export function settle(options = {}, environment = process.env) {
   if (typeof watch !== 'boolean') throw new SettingError(`watch is ${shown(watch)}; give true or false`);
   const found = { nodes: nodesOf(nodes ?? environmentNodes(environment)), clientId, cacheDir, watch, ...credentialsOf(rest, environment) };
   for (const [name, [usual, least]] of Object.entries(NUMBERS)) {
-    found[name] = number(name, rest[name] ?? usual, least);
+    const given = name === 'preserveMs' ? preserveOption({ ...options }, Object.keys({ ...found, ...NUMBERS })) : name;
+    found[name] = number(given, rest[given] ?? usual, least);
   }
+  addOldSettings(found);
   for (const name of Object.keys(rest)) {
     if (Object.hasOwn(found, name)) continue;
     throw new SettingError(`there is no setting ${name}; the settings are ${Object.keys(found).join(', ')}`);

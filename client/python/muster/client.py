@@ -17,6 +17,7 @@ from .caller import Caller
 from .choice import Metadata
 from .clock import Clock
 from .credentials import tls_context
+from .deprecated import adapted_transport, old_keyword
 from .errors import LimitReached, MusterError, SettingError
 from .finder import Finder
 from .listing import Endpoint, Listing
@@ -30,6 +31,7 @@ class Client:
     """A client of one cluster. Safe to use from any thread. Call `close` at the end, or use the client in a `with`
     block. If the program ends without this, the client still cancels its registrations, but does not drain them."""
 
+    @old_keyword("chance", "rng")
     def __init__(self, settings: Optional[Settings] = None, *, transport: Any = None, clock: Optional[Clock] = None,
                  rng: Optional[random.Random] = None, **options: Any):
         """Give the settings as keywords, `Client(nodes=["http://10.0.0.1:8761"], poll_ms=1000)`, or as a `Settings`
@@ -44,6 +46,7 @@ class Client:
         self._rng = rng or random.Random()
         self.nodes = Nodes(self.settings, self.clock, self._rng)
         self.cache = Cache(self.settings.cache_dir, self.settings.nodes)
+        transport = transport and adapted_transport(transport)
         self._caller = Caller(self.settings, self.nodes, transport or HttpTransport(tls_context(self.settings)), self.clock)
         self._finder = Finder(self.settings, self._caller, self.cache, self.clock, self._rng)
         self._lock = threading.RLock()  # guards the fields below

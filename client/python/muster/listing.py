@@ -4,6 +4,8 @@ from __future__ import annotations
 import dataclasses
 from typing import Any, Dict, Mapping, Optional, Tuple
 
+from .deprecated import OldListingNames, old_field
+
 WEIGHT, WEIGHT_MAX = 100, 10_000
 LEASE_S = 90  # the duration of a lease if the document has none
 
@@ -28,8 +30,9 @@ class Endpoint:
         return self.status == "UP" and bool(self.address) and bool(self.secure_port if secure else self.port)
 
 
+@old_field("missing", "preserved")
 @dataclasses.dataclass(frozen=True)
-class Listing:
+class Listing(OldListingNames):
     """The endpoints of one service, sorted by id, and how current they are."""
 
     service: str

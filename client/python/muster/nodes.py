@@ -7,6 +7,7 @@ import threading
 from typing import Collection, Dict, Iterable, List, Optional
 
 from .clock import Clock
+from .deprecated import OldNodesNames, old_keyword
 from .errors import SettingError
 from .settings import NODES_MAX, Settings, node_url
 
@@ -23,7 +24,7 @@ class _Quarantine:
         self.probing = False
 
 
-class Nodes:
+class Nodes(OldNodesNames):
     """Safe to use from any thread."""
 
     def __init__(self, settings: Settings, clock: Clock, rng: random.Random):
@@ -61,6 +62,7 @@ class Nodes:
             self._arrange()
             return True
 
+    @old_keyword("rested", "healthy_only")
     def next(self, tried: Collection[str] = (), healthy_only: bool = False) -> Optional[str]:
         """Returns the node for the next attempt of a request that was already sent to the nodes in `tried`. Returns
         None if all other nodes sent Retry-After. With `healthy_only`, also returns None if all other nodes are in

@@ -8,6 +8,7 @@ import re
 import secrets
 from typing import Iterable, Optional, Tuple
 
+from .deprecated import OldSettingsNames, listed_field, old_field
 from .errors import SettingError
 
 NODES_MAX = 64
@@ -40,8 +41,10 @@ def _nodes_of_environment() -> Tuple[str, ...]:
     return tuple(part.strip() for part in os.environ.get("MUSTER_NODES", "").split(",") if part.strip()) or (DEFAULT_NODE,)
 
 
+@listed_field("hold_ms", "preserve_ms")
+@old_field("hold_ms", "preserve_ms")
 @dataclasses.dataclass(frozen=True)
-class Settings:
+class Settings(OldSettingsNames):
     """Durations are in milliseconds. Wrong values raise SettingError."""
 
     nodes: Iterable[str] = dataclasses.field(default_factory=_nodes_of_environment)
@@ -82,7 +85,7 @@ class Settings:
             if field.type not in ("float", "int"):
                 continue
             value = getattr(self, field.name)
-            least = 0 if field.name in ("preserve_ms", "drain_ms", "ready_timeout_ms") else 1
+            least = 0 if field.name in ("preserve_ms", "hold_ms", "drain_ms", "ready_timeout_ms") else 1
             if isinstance(value, bool) or not isinstance(value, (int, float)) or not least <= value < 1e10:
                 raise SettingError(f"{field.name} is {value!r}; give a number of at least {least}")
 
