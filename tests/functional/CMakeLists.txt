@@ -64,3 +64,6 @@ foreach(language ${languages})
   # Each runs four scenarios at once, so run at most one language per core. tests/run allows three jobs per core.
   set_tests_properties(functional.thin_clients_${language} PROPERTIES PROCESSORS 3)
 endforeach()
+
+# The examples, cache files and public names of each release's clients.
+muster_functional_test(compatibility_clients SCRIPT ../compatibility/clients/test_clients.py)
