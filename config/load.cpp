@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "config/bounded_file.hpp"
+#include "config/deprecated_keys.hpp"
 #include "config/toml_file.hpp"
 #include "config/unknown.hpp"
 
@@ -18,13 +19,19 @@ constexpr std::string_view prefix = "MUSTER_";
 class Loader {
  public:
   explicit Loader(const Inputs& inputs) : inputs_(inputs) {
-    for (const Key& key : keys()) loaded_.sources.emplace(key.name, Source{});
+    for (const Key& key : keys()) {
+      loaded_.sources.emplace(key.name, Source{});
+      accepted_.emplace(key.name, Accepted{&key, &key});
+    }
+    for (const DeprecatedKey& old : deprecated_keys())
+      accepted_.emplace(old.key.name, Accepted{&old.key, old.replacement});
   }
 
   std::variant<Loaded, Problems> run() {
     if (inputs_.file) read_settings(*inputs_.file);
     for (const auto& [name, text] : inputs_.environment) read_variable(name, text);
     for (const Inputs::Flag& flag : inputs_.flags) read_flag(flag);
+    for (const DeprecatedKey& old : deprecated_keys()) check_deprecated(old);
     derive();
     check_together();
     if (problems_.empty()) return std::move(loaded_);
@@ -37,6 +44,14 @@ class Loader {
   }
 
  private:
+  /// A name under which a setting can be given, and the last value that was given under it.
+  struct Accepted {
+    const Key* key;
+    const Key* current;  ///< differs from `key` if the name is deprecated
+    std::optional<Value> value = {};
+    Source source = {};
+  };
+
   void read_settings(const File& file) {
     if (file.text.size() > file_bytes_max) {
       problems_.push_back(file.path + ": has more than " + std::to_string(file_bytes_max) + " bytes");
@@ -52,7 +67,8 @@ class Loader {
 
   void read_entry(const File& file, const FileEntry& entry) {
     const Source source{Source::Kind::file, file.path + ":" + std::to_string(entry.line)};
-    const Key* key = find_key(entry.name);
+    const auto found = accepted_.find(entry.name);
+    const Key* key = found == accepted_.end() ? nullptr : found->second.key;
     const auto* other = std::get_if<OtherType>(&entry.value);
     if (other != nullptr && other->name == table_type && is_section(entry.name)) return;
     if (key == nullptr) {
@@ -67,8 +83,8 @@ class Loader {
 
   void read_variable(const std::string& name, const std::string& text) {
     const Key* key = nullptr;
-    for (const Key& candidate : keys())
-      if (environment_name(candidate) == name) key = &candidate;
+    for (const auto& [key_name, candidate] : accepted_)
+      if (environment_name(*candidate.key) == name) key = candidate.key;
     if (key == nullptr) {
       problems_.push_back("environment: " + unknown_variable(name));
       return;
@@ -98,7 +114,28 @@ class Loader {
       return;
     }
     key.write(loaded_.settings, value);
-    loaded_.sources.find(key.name)->second = source;
+    Accepted& accepted = accepted_.at(key.name);
+    accepted.value = value;
+    accepted.source = source;
+    loaded_.sources.find(accepted.current->name)->second = source;
+  }
+
+  /// The environment replaces the file only under the same name. An operator who uses both names may not know that
+  /// they are one setting, so neither value may win silently.
+  void check_deprecated(const DeprecatedKey& deprecated) {
+    const Accepted& old = accepted_.at(deprecated.key.name);
+    if (!old.value) return;
+    const Accepted& current = accepted_.at(deprecated.replacement->name);
+    const auto given = [](const Accepted& one) {
+      return std::string(one.key->name) + " = " + to_toml(config::shown(*one.key, *one.value)) + " (" +
+             to_string(one.source) + ")";
+    };
+    if (current.value && *current.value != *old.value)
+      problems_.push_back(given(old) + " and " + given(current) +
+                          ": these are two names of one setting; remove the first, which is deprecated");
+    std::string warning = given(old) + " is deprecated; rename it to " + std::string(current.key->name);
+    if (old.source.kind == Source::Kind::environment) warning += " (" + environment_name(*current.key) + ")";
+    loaded_.warnings.push_back(std::move(warning));
   }
 
   /// If only the duration is set, the interval becomes a third of it, as in registrations that give only a duration.
@@ -148,6 +185,7 @@ class Loader {
   std::string pair(std::string_view a, std::string_view b) const { return shown(a) + " and " + shown(b); }
 
   const Inputs& inputs_;
+  std::map<std::string_view, Accepted> accepted_;
   Loaded loaded_;
   Problems problems_;
 };

@@ -54,6 +54,7 @@ std::string to_string(const Source& source);
 struct Loaded {
   Settings settings;
   std::map<std::string, Source, std::less<>> sources;  ///< every key has one
+  std::vector<std::string> warnings = {};              ///< one sentence for each deprecated key that is set
 };
 
 /// One sentence for each problem. It names the place, the key, the value and what is allowed. The list is never empty.

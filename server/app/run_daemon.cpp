@@ -25,6 +25,7 @@ void print_problems(const config::Problems& problems) {
 
 /// Prints the effective settings, one per line, in the order of the manual.
 ExitCode check(const config::Loaded& loaded) {
+  for (const std::string& warning : loaded.warnings) print_problems({"warning: " + warning});
   try {
     for (const std::string& warning : read_start_inputs(loaded.settings).credentials.warnings())
       print_problems({"warning: " + warning});

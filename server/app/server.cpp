@@ -112,6 +112,7 @@ Server::~Server() {
 ExitCode Server::run() {
   log_->info("starting version={} node={} boot={} data_dir={} config={}", version(), model::node_name(origin_.node),
              origin_.boot, config::quoted(configuration_.settings.data_dir), config::quoted(command_line_.config_path));
+  for (const std::string& warning : configuration_.warnings) log_->warn("{}", warning);
   start_listening();
   log_exposure();
   state_ = State::serving;
@@ -305,6 +306,8 @@ void Server::on_reload() {
   if (const std::string problem = exposure_problem(reloaded.effective.settings, inputs_.listen.loopback);
       !problem.empty())
     return log_->error("reload refused, no setting changed: {}", problem);
+  for (const std::string& warning : reloaded.effective.warnings)
+    if (std::ranges::count(configuration_.warnings, warning) == 0) log_->warn("{}", warning);
   configuration_ = std::move(reloaded.effective);
   log_exposure();
   apply(configuration_.settings);
