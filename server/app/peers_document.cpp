@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "proto/v1/json_writer.hpp"
+#include "server/api/v1/deprecated_fields.hpp"
 
 namespace muster::app {
 namespace {
@@ -14,6 +15,13 @@ using Json = nlohmann::ordered_json;
 
 std::int64_t milliseconds(core::Monotonic span) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(span).count();
+}
+
+Json with_deprecated_fields(Json object) {
+  for (const auto& [old_name, new_name] : api::v1::renamed_peer_fields)
+    if (const auto field = object.find(std::string(new_name)); field != object.end())
+      object.emplace(std::string(old_name), Json(*field));
+  return object;
 }
 
 Json endpoint_of(const net::PeerEndpointStatus& endpoint) {
@@ -106,7 +114,7 @@ Json peer_of(const ClusterFacts& facts, const core::PeerView& peer) {
   out["leases"] = peer.leases;
   out["registry"] = comparison_of(peer);
   out["withheld"] = {{"records", peer.withheld.records}, {"examples", keys_of(peer.withheld.examples)}};
-  out["link"] = link ? link_of(*link) : Json(nullptr);
+  out["link"] = link ? with_deprecated_fields(link_of(*link)) : Json(nullptr);
   return out;
 }
 
@@ -140,7 +148,7 @@ std::string peers_document(const ClusterFacts& facts) {
   for (const net::PeerRefusalStatus& one : facts.links.refusals) refused.push_back(refusal_of(one));
   out["refused"] = std::move(refused);
   Json peers = Json::array();
-  for (const core::PeerView& peer : facts.peers) peers.push_back(peer_of(facts, peer));
+  for (const core::PeerView& peer : facts.peers) peers.push_back(with_deprecated_fields(peer_of(facts, peer)));
   out["peers"] = std::move(peers);
   return out.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
 }

@@ -1,5 +1,6 @@
 target_sources(muster_api PRIVATE
   registration.cpp
+  deprecated_fields.cpp
   event_query.cpp
   long_poll.cpp
   native_api.cpp

@@ -4,6 +4,7 @@
 
 #include "server/api/content.hpp"
 #include "server/api/document.hpp"
+#include "server/api/v1/deprecated_fields.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/list_document.hpp"
 #include "server/api/v1/problems.hpp"
@@ -187,7 +188,9 @@ void Reads::self_preservation(const ExchangePtr& exchange) {
   for (const core::Preservation& preservation : view.preservations) write_preservation(out, preservation);
   out.close_array().key("missing_nodes").open_array();
   for (const std::string& address : view.missing) out.text(address);
-  out.close_array().close_object();
+  out.close_array();
+  write_holds(out, view, registry_.core().peers({.monotonic = registry_.monotonic(), .wall_ms = registry_.wall_ms()}));
+  out.close_object();
   respond_document(*exchange, std::move(text));
 }
 

@@ -8,6 +8,7 @@
 #include "proto/v1/read.hpp"
 #include "server/api/conflict.hpp"
 #include "server/api/uri.hpp"
+#include "server/api/v1/deprecated_fields.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/registration.hpp"
@@ -254,7 +255,7 @@ void Writes::patch_metadata(const ExchangePtr& exchange) {
 void Writes::release_preservation(const ExchangePtr& exchange) {
   if (const auto problem = refuse_parameters(exchange->target.query)) return refuse(*exchange, *problem);
   const std::vector<std::string>& segments = exchange->target.segments;
-  const std::string& kind = segments[2];
+  const std::string kind = segments[2] == deprecated_node_kind ? "node" : segments[2];
   std::string name;  // the rest of the path: users often do not encode the slash of a subnet
   for (std::size_t i = 3; i < segments.size(); ++i) name.append(i == 3 ? "" : "/").append(segments[i]);
   for (const core::ScopeKind scope : core::scope_kinds) {
