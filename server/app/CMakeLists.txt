@@ -16,6 +16,7 @@ target_sources(muster_app PRIVATE
   command_line.cpp
   credential_files.cpp
   credentials.cpp
+  deprecated_metrics.cpp
   event_ring.cpp
   event_log.cpp
   exposure.cpp

@@ -6,6 +6,7 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 
+#include "server/app/deprecated_metrics.hpp"
 #include "server/app/version.hpp"
 
 namespace muster::app {
@@ -48,6 +49,8 @@ class Families {
     begin(name, help, MetricType::Gauge);
     add({}, static_cast<double>(value));
   }
+
+  void add_deprecated(const ClusterFacts& cluster) { add_deprecated_metrics(families_, cluster.peers); }
 
   std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
 
@@ -317,6 +320,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_watches(families, snapshot.watches);
   add_security(families, snapshot);
   add_process(families, snapshot);
+  families.add_deprecated(snapshot.cluster);
   return families.text();
 }
 

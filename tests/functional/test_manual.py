@@ -57,7 +57,14 @@ def documented_metrics():
 
 
 def metric_types(text):
-    return dict(re.findall(r"^# TYPE (\w+) (\w+)$", text, re.MULTILINE))
+    """The type of each metric whose name is not deprecated."""
+    types = re.findall(r"^# TYPE (\w+) (\w+)$", text, re.MULTILINE)
+    return {name: kind for name, kind in types if f"# HELP {name} This name is deprecated;" not in text}
+
+
+def current_labels(text, name, pairs):
+    deprecated = re.findall(rf"^# HELP {name} .*The label (\w+) is deprecated;", text, re.MULTILINE)
+    return sorted(set(re.findall(r'(\w+)="[^"]*"', pairs)) - set(deprecated))
 
 
 class Metrics(unittest.TestCase):
@@ -67,7 +74,7 @@ class Metrics(unittest.TestCase):
         node = self.enterContext(cluster.Cluster(2, config=config, credentials=Credentials(folder)))[0]
         self.assertEqual(node.put("/v1/services/orders/instances/o1", {"port": 8080}).status, 201)
         text = node.get("/metrics").text
-        labels = {name: sorted(re.findall(r'(\w+)="[^"]*"', pairs))
+        labels = {name: current_labels(text, name, pairs)
                   for name, pairs in re.findall(r"^(\w+)(\{.*\})? ", text, re.MULTILINE)}
         self.assertCountEqual([(name, names) for _, name, names in documented_metrics()],
                               [(name, labels.get(name)) for name in metric_types(text)])
