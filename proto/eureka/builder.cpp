@@ -54,10 +54,6 @@ model::Status read_status(std::string_view text) {
   return model::parse_status_any_case(trim(text)).value_or(model::Status::unknown);
 }
 
-ReadError no_number(std::string field) {
-  return {std::move(field), "is not a number; send one, or leave it out"};
-}
-
 }  // namespace
 
 std::string* RegistrationBuilder::text_of(Field field) {
@@ -86,10 +82,10 @@ std::string* RegistrationBuilder::text_of(Field field) {
   }
 }
 
-std::optional<ReadError> RegistrationBuilder::set(Field field, std::string_view text) {
+void RegistrationBuilder::set(Field field, std::string_view text) {
   if (std::string* plain = text_of(field)) {
     plain->assign(text);
-    return std::nullopt;
+    return;
   }
   switch (field) {
     case Field::instance_id:
@@ -113,40 +109,29 @@ std::optional<ReadError> RegistrationBuilder::set(Field field, std::string_view 
       registration_.instance.app_group = model::upper_name(text);
       break;
     default:
-      return trim(text).empty() ? std::nullopt : set_value(field, text);
+      set_value(field, text);
   }
-  return std::nullopt;
 }
 
 /// Sets a field that is a number or a boolean.
-std::optional<ReadError> RegistrationBuilder::set_value(Field field, std::string_view text) {
+void RegistrationBuilder::set_value(Field field, std::string_view text) {
   if (field == Field::country_id) {
     using Limits = std::numeric_limits<std::int32_t>;
-    const std::optional<std::int64_t> number = read_number(text);
-    if (!number) return no_number("instance.countryId");
-    registration_.instance.country_id =
-        static_cast<std::int32_t>(std::clamp<std::int64_t>(*number, Limits::min(), Limits::max()));
+    if (const std::optional<std::int64_t> number = read_number(text))
+      registration_.instance.country_id =
+          static_cast<std::int32_t>(std::clamp<std::int64_t>(*number, Limits::min(), Limits::max()));
   } else if (field == Field::last_dirty_timestamp) {
-    registration_.dirty_ms = read_number(text);
-    if (!registration_.dirty_ms) return no_number("instance.lastDirtyTimestamp");
+    if (const std::optional<std::int64_t> number = read_number(text)) registration_.dirty_ms = number;
   } else if (field == Field::coordinating) {
-    const std::optional<bool> value = read_bool(text);
-    if (!value) return ReadError{"instance.isCoordinatingDiscoveryServer", "is neither true nor false"};
-    registration_.instance.coordinating = *value;
+    if (const std::optional<bool> value = read_bool(text)) registration_.instance.coordinating = *value;
   }
-  return std::nullopt;
 }
 
 bool PortParts::add(std::string_view name, std::optional<std::string_view> text) {
-  const bool is_number = name == "$" || name == "port";
-  const bool is_flag = name == "@enabled" || name == "enabled";
-  if (!is_number && !is_flag) {
-    other = true;
-  } else if (!text) {
-    return false;
-  } else if (!trim(*text).empty()) {
-    (is_number ? number : enabled) = *text;
-  }
+  if (!text) return name != "$" && name != "@enabled";
+  if (trim(*text).empty()) return true;
+  if (name == "$" || (name == "port" && read_port_number(*text))) number = *text;
+  if (name == "@enabled" || (name == "enabled" && read_bool(*text).has_value())) enabled = *text;
   return true;
 }
 
@@ -165,9 +150,6 @@ std::optional<ReadError> RegistrationBuilder::set_port(Field field, const PortPa
     const std::optional<std::uint16_t> value = read_port_number(*parts.number);
     if (!value) return ReadError{path("$"), "is not a port; send a whole number from 0 to 65535"};
     port.number = *value;
-  } else if (parts.other || (parts.enabled && port.enabled)) {
-    // Do not use the default here: the client did not send this port, and other clients would try to connect to it.
-    return ReadError{path("$"), R"(is missing; send the number, as in {"$": 8080, "@enabled": "true"})"};
   }
   (secure ? registration_.instance.secure_port : registration_.instance.port) = port;
   return std::nullopt;
@@ -207,15 +189,12 @@ bool RegistrationBuilder::is_lease_key(std::string_view key) {
   return key == "renewalIntervalInSecs" || key == "durationInSecs";
 }
 
-std::optional<ReadError> RegistrationBuilder::set_lease(std::string_view key, std::string_view text) {
+void RegistrationBuilder::set_lease(std::string_view key, std::string_view text) {
   std::optional<std::uint32_t>& seconds =
       key == "durationInSecs" ? registration_.lease.duration_s : registration_.lease.interval_s;
   seconds.reset();
-  if (trim(text).empty()) return std::nullopt;
   const std::optional<std::int64_t> number = read_number(text);
-  if (!number) return no_number("instance.leaseInfo." + std::string(key));
-  if (*number > 0) seconds = static_cast<std::uint32_t>(std::min(*number, seconds_max));
-  return std::nullopt;
+  if (number && *number > 0) seconds = static_cast<std::uint32_t>(std::min(*number, seconds_max));
 }
 
 void RegistrationBuilder::start_metadata() {

@@ -12,24 +12,22 @@ namespace muster::eureka {
 /// The parts of a port as it was sent: in JSON the members of its object, in XML its text, attributes and elements.
 class PortParts {
  public:
-  /// Adds a part of the port. The number is named "$" or "port", the flag "@enabled" or "enabled". Blank texts are
-  /// ignored. Returns false if the number or the flag is not a scalar.
+  /// Adds a part of the port. The number is named "$", and the flag "@enabled". "port" and "enabled" count too, if
+  /// their values can be read. Blank texts are ignored. Returns false if "$" or "@enabled" is not a scalar.
   bool add(std::string_view name, std::optional<std::string_view> text);
 
   std::optional<std::string> number;
   std::optional<std::string> enabled;
-  bool other = false;  ///< whether there was a part with another name
 };
 
 /// Builds a registration field by field. The JSON and the XML reader both use it, so all rules that do not depend on
 /// the format are here. If a field is sent twice, the last one counts.
 class RegistrationBuilder {
  public:
-  /// Sets a field that is a single scalar. Ignores all other fields.
-  std::optional<ReadError> set(Field field, std::string_view text);
+  /// Sets a field that is a single scalar. Ignores all other fields, and a number or boolean that cannot be read.
+  void set(Field field, std::string_view text);
 
-  /// `field` is port or secure_port. If no part was sent, the port keeps its default. An enabled port must have a
-  /// number.
+  /// `field` is port or secure_port. A part that was not sent keeps its default.
   std::optional<ReadError> set_port(Field field, const PortParts& parts);
 
   void start_data_center();
@@ -40,8 +38,8 @@ class RegistrationBuilder {
 
   void start_lease();
   static bool is_lease_key(std::string_view key);
-  /// Precondition: is_lease_key(key). If the number is 0 or less, the default applies.
-  std::optional<ReadError> set_lease(std::string_view key, std::string_view text);
+  /// Precondition: is_lease_key(key). Unless the text is a number above 0, the default applies.
+  void set_lease(std::string_view key, std::string_view text);
 
   void start_metadata();
   void add_metadata(std::string_view key, std::string_view value);
@@ -51,7 +49,7 @@ class RegistrationBuilder {
 
  private:
   std::string* text_of(Field field);
-  std::optional<ReadError> set_value(Field field, std::string_view text);
+  void set_value(Field field, std::string_view text);
   bool amazon() const;
   void complete_id();
 

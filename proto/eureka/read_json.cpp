@@ -106,7 +106,8 @@ class JsonReader {
     }
     const std::optional<std::string_view> text = scalar(value);
     if (!text) return wrong_kind("instance." + std::string(key), value, "send text");
-    return builder_.set(field, *text);
+    builder_.set(field, *text);
+    return std::nullopt;
   }
 
   std::optional<ReadError> read_port(Field field, std::string_view key, dom::element value) {
@@ -158,9 +159,7 @@ class JsonReader {
     builder_.start_lease();
     for (const auto [key, part] : lease) {
       if (is_nothing(part) || !RegistrationBuilder::is_lease_key(key)) continue;
-      const std::optional<std::string_view> text = scalar(part);
-      if (!text) return wrong_kind("instance.leaseInfo." + std::string(key), part, "send a number of seconds");
-      if (auto error = builder_.set_lease(key, *text)) return error;
+      if (const std::optional<std::string_view> text = scalar(part)) builder_.set_lease(key, *text);
     }
     return std::nullopt;
   }

@@ -61,7 +61,6 @@ class XmlReader {
  private:
   std::optional<ReadError> read_field(pugi::xml_node element) {
     const Field field = find_field(element.name());
-    const std::string path = "instance." + std::string(element.name());
     switch (field) {
       case Field::unknown:
         return std::nullopt;
@@ -71,58 +70,56 @@ class XmlReader {
       case Field::data_center_info:
       case Field::lease_info:
       case Field::metadata:
-        if (!trim(text_of(element)).empty()) return ReadError{path, "is text; send elements"};
-        return read_parts(field, element);
+        read_parts(field, element);
+        return std::nullopt;
       default:
         break;
     }
-    if (has_elements(element)) return ReadError{path, "contains elements; send text"};
-    return builder_.set(field, text_of(element));
+    builder_.set(field, text_of(element));
+    return std::nullopt;
   }
 
   std::optional<ReadError> read_port(Field field, pugi::xml_node element) {
     PortParts parts;
     parts.add("$", text_of(element));
-    for (const pugi::xml_attribute attribute : element.attributes()) parts.add(attribute.name(), attribute.value());
+    parts.add("port", element.attribute("port").value());
+    parts.add("@enabled", element.attribute("enabled").value());
     for (const pugi::xml_node part : element.children())
       if (is_element(part)) parts.add(part.name(), text_of(part));
     return builder_.set_port(field, parts);
   }
 
-  std::optional<ReadError> read_parts(Field field, pugi::xml_node element) {
-    if (field == Field::data_center_info) {
-      read_data_center(element);
-      return std::nullopt;
-    }
+  void read_parts(Field field, pugi::xml_node element) {
+    if (field == Field::data_center_info) return read_data_center(element);
     if (field == Field::lease_info) return read_lease(element);
     builder_.start_metadata();
     for (const pugi::xml_node entry : element.children())
       if (is_element(entry)) builder_.add_metadata(decode_xml_name(entry.name()), value_of(entry));
-    return std::nullopt;
   }
 
   void read_data_center(pugi::xml_node element) {
     const pugi::xml_attribute type = element.attribute("class");
     if (!type && !has_elements(element)) return;
+    const std::string name = text_of(element.child("name"));
+    const bool named = !name.empty() || type.value() == amazon_class;
+    if (data_center_named_ && !named) return;
+    data_center_named_ = named;
     builder_.start_data_center();
     builder_.set_data_center_class(type.value());
-    builder_.set_data_center_name(text_of(element.child("name")));
+    builder_.set_data_center_name(name);
     for (const pugi::xml_node entry : element.child("metadata").children())
       if (is_element(entry)) builder_.add_data_center_metadata(decode_xml_name(entry.name()), value_of(entry));
   }
 
-  std::optional<ReadError> read_lease(pugi::xml_node element) {
+  void read_lease(pugi::xml_node element) {
     builder_.start_lease();
-    for (const pugi::xml_node entry : element.children()) {
-      if (!is_element(entry) || !RegistrationBuilder::is_lease_key(entry.name())) continue;
-      if (has_elements(entry))
-        return ReadError{"instance.leaseInfo." + std::string(entry.name()), "contains elements; send seconds"};
-      if (auto error = builder_.set_lease(entry.name(), text_of(entry))) return error;
-    }
-    return std::nullopt;
+    for (const pugi::xml_node entry : element.children())
+      if (is_element(entry) && RegistrationBuilder::is_lease_key(entry.name()))
+        builder_.set_lease(entry.name(), text_of(entry));
   }
 
   RegistrationBuilder builder_;
+  bool data_center_named_ = false;  ///< then a repeated <dataCenterInfo> without a name counts as absent
 };
 
 }  // namespace

@@ -210,12 +210,14 @@ TEST_CASE("an invalid port is refused, and the error names its field") {
   CHECK(error(R"(,"port":true)").field == "instance.port");
 }
 
-TEST_CASE("a port without a number is refused") {
-  for (const char* text : {R"({"@enabled":"true"})", R"({"number":8080})", R"({"$":"","enabled":true})"}) {
+TEST_CASE("a port without a number has the default number") {
+  for (const char* text : {R"({"@enabled":"true"})", R"({"number":8080})", R"({"$":"","enabled":true})",
+                           R"({"port":"http"})", R"({"port":[1]})"}) {
     INFO(text);
-    CHECK(error(std::string(",\"port\":") + text).field == "instance.port.$");
-    CHECK(error(std::string(",\"securePort\":") + text).field == "instance.securePort.$");
+    CHECK(read(std::string(",\"port\":") + text).instance.port == model::Port{7001, true});
+    CHECK(read(std::string(",\"securePort\":") + text).instance.secure_port.number == 7002);
   }
+  CHECK(read(R"(,"port":{"$":80,"port":"http","enabled":"maybe"})").instance.port == model::Port{80, true});
 }
 
 TEST_CASE("a status is read in any case, and an unknown one is UNKNOWN") {
@@ -283,9 +285,7 @@ TEST_CASE("a lease is read from numbers, fractions and numeric text") {
     INFO(none);
     CHECK(lease(none) == both(std::nullopt));
   }
-  for (const char* wrong : {"\"abc\"", "[1]", "true", "\"30s\""})
-    CHECK(error(R"(,"leaseInfo":{"durationInSecs":)" + std::string(wrong) + "}").field ==
-          "instance.leaseInfo.durationInSecs");
+  for (const char* wrong : {"\"abc\"", "[1]", "true", "\"30s\""}) CHECK(lease(wrong) == both(std::nullopt));
   for (const char* huge : {"2147483648", "9223372036854775808", "1e99", "1e400", "\"99999999999999999999999\""}) {
     INFO(huge);
     CHECK(lease(huge) == both(2147483647));
@@ -302,7 +302,7 @@ TEST_CASE("a lease may be empty and may have unknown fields") {
 TEST_CASE("a dirty timestamp is a number or its text") {
   CHECK(read(R"(,"lastDirtyTimestamp":1770000000000)").dirty_ms == 1770000000000);
   CHECK(read(R"(,"lastDirtyTimestamp":"1770000000000")").dirty_ms == 1770000000000);
-  CHECK(error(R"(,"lastDirtyTimestamp":"abc")").field == "instance.lastDirtyTimestamp");
+  CHECK(read(R"(,"lastDirtyTimestamp":"abc")").dirty_ms == std::nullopt);
   CHECK(read(R"(,"lastDirtyTimestamp":-1)").dirty_ms == -1);
   CHECK(read(R"(,"lastDirtyTimestamp":1e30)").dirty_ms == std::numeric_limits<std::int64_t>::max());
   CHECK(read(R"(,"lastUpdatedTimestamp":"5","actionType":"X")").dirty_ms == std::nullopt);
@@ -311,7 +311,7 @@ TEST_CASE("a dirty timestamp is a number or its text") {
 TEST_CASE("a country is a number or its text") {
   CHECK(read(R"(,"countryId":49)").instance.country_id == 49);
   CHECK(read(R"(,"countryId":"49")").instance.country_id == 49);
-  CHECK(error(R"(,"countryId":"x")").field == "instance.countryId");
+  CHECK(read(R"(,"countryId":"x")").instance.country_id == 1);
   CHECK(read(R"(,"countryId":99999999999999999999)").instance.country_id == 2147483647);
   CHECK(read(R"(,"countryId":-3000000000)").instance.country_id == std::numeric_limits<std::int32_t>::min());
 }
@@ -389,5 +389,5 @@ TEST_CASE("the instance id is found wherever the client put it") {
 TEST_CASE("the coordinating server is remembered") {
   CHECK(read(R"(,"isCoordinatingDiscoveryServer":true)").instance.coordinating);
   CHECK(read(R"(,"isCoordinatingDiscoveryServer":"true")").instance.coordinating);
-  CHECK(error(R"(,"isCoordinatingDiscoveryServer":"x")").field == "instance.isCoordinatingDiscoveryServer");
+  CHECK_FALSE(read(R"(,"isCoordinatingDiscoveryServer":"x")").instance.coordinating);
 }

@@ -53,7 +53,6 @@ TEST_CASE("JSON and XML of the same registration have the same result") {
       {R"("dataCenterInfo":{"name":""})", "<dataCenterInfo><name/></dataCenterInfo>"},
       {R"("dataCenterInfo":{"@class":"com.netflix.appinfo.AmazonInfo","metadata":{"ami-id":"a"}})",
        R"(<dataCenterInfo class="com.netflix.appinfo.AmazonInfo"><metadata><ami-id>a</ami-id></metadata></dataCenterInfo>)"},
-      {R"("hostName":{"a":"b"})", "<hostName><a>b</a></hostName>"},
       {R"("unknown":{"a":"b"})", "<unknown><a>b</a></unknown>"},
   };
   for (const char* name : {"MyOwn", "myown", "Netflix", "Amazon", "aMAZON", "Custom"})
@@ -63,10 +62,12 @@ TEST_CASE("JSON and XML of the same registration have the same result") {
     pairs.push_back({R"("leaseInfo":{"durationInSecs":")" + std::string(number) + "\"}",
                      "<leaseInfo><durationInSecs>" + std::string(number) + "</durationInSecs></leaseInfo>"});
   for (const char* name : {"instanceId", "hostName", "app", "ipAddr", "sid", "status", "overriddenstatus", "port",
-                           "securePort", "countryId", "dataCenterInfo", "leaseInfo", "metadata", "appGroupName",
-                           "homePageUrl", "vipAddress", "isCoordinatingDiscoveryServer", "lastDirtyTimestamp"}) {
+                           "securePort", "countryId", "appGroupName", "homePageUrl", "vipAddress",
+                           "isCoordinatingDiscoveryServer", "lastDirtyTimestamp"}) {
     for (const char* value : {"", "x", "5", "true", "UP", "\u7528\u6237"}) pairs.push_back(text_field(name, value));
   }
+  // Other text in place of these is an error in JSON, and is ignored in XML.
+  for (const char* name : {"dataCenterInfo", "leaseInfo", "metadata"}) pairs.push_back(text_field(name, ""));
   for (const Pair& pair : pairs) {
     INFO(pair.json << "  " << pair.xml);
     CHECK(meaning(eureka::read_json(R"({"instance":{"app":"a","hostName":"h",)" + pair.json + "}}")) ==

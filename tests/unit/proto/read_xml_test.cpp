@@ -102,11 +102,29 @@ TEST_CASE("the enabled attribute has a default for each port") {
 }
 
 TEST_CASE("an invalid XML port is refused, and the error names its field") {
-  for (const char* text : {"<port enabled=\"true\"/>", "<port>abc</port>", "<port>-1</port>", "<port>70000</port>"}) {
+  for (const char* text : {"<port>abc</port>", "<port>-1</port>", "<port>70000</port>"}) {
     INFO(text);
     CHECK(error(text).field == "instance.port.$");
   }
   CHECK(error("<securePort enabled=\"maybe\">1</securePort>").field == "instance.securePort.@enabled");
+}
+
+TEST_CASE("XML values that cannot be read count as absent") {
+  for (const char* text : {"<countryId>DE</countryId>", "<countryId><a>49</a></countryId>", "<metadata>a=b</metadata>",
+                           "<asgName><a>b</a></asgName>", "<leaseInfo>30</leaseInfo>",
+                           "<leaseInfo><durationInSecs>30s</durationInSecs></leaseInfo>",
+                           "<lastDirtyTimestamp>now</lastDirtyTimestamp>", "<dataCenterInfo class=\"x.Y\"/>"}) {
+    INFO(text);
+    const eureka::Registration with = read(text);
+    const eureka::Registration without = read("");
+    CHECK(with.instance == without.instance);
+    CHECK(with.lease == without.lease);
+    CHECK(with.dirty_ms == without.dirty_ms);
+    CHECK(with.has_data_center_name == without.has_data_center_name);
+  }
+  CHECK(read("<port enabled=\"true\"/>").instance.port == model::Port{7001, true});
+  CHECK(read("<port port=\"x\">80<enabled>maybe</enabled></port>").instance.port == model::Port{80, true});
+  CHECK(read("<metadata>x<a>1</a></metadata>").instance.metadata == model::Metadata{{"a", "1"}});
 }
 
 TEST_CASE("an XML status is read in any case, and an unknown one is UNKNOWN") {
