@@ -1,0 +1,82 @@
+"""Finds out what the program in MUSTERD offers, and reads what the releases offered.
+
+A fact is a pair of a place and a property, such as ("muster_ready", "gauge")."""
+import collections
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path += [str(HERE.parents[1] / "functional"), str(HERE.parents[1] / "support")]
+
+import cluster
+import musterd
+from credentials import Credentials
+from openapi_facts import openapi_facts
+
+RELEASES = HERE / "releases"
+FREE_LABELS = ("service", "version", "build")  # their values are no part of the interface
+
+
+def run(*arguments, variables=None):
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("MUSTER_")}
+    return subprocess.run([musterd.binary(), *arguments], env={**environment, **(variables or {})}, capture_output=True,
+                          text=True, timeout=musterd.START_SECONDS, check=False)
+
+
+def variable_text(value):
+    if isinstance(value, bool):
+        return str(value).lower()
+    return ",".join(value) if isinstance(value, list) else str(value)
+
+
+def flag_facts(*command):
+    """The flags and subcommands that --help lists, and whether each flag takes a value."""
+    text = run(*command, "--help").stdout
+    place = " ".join(["musterd", *command])
+    facts = {(place, "needs=" + ",".join(re.findall(r"^  (\S+) .*\bREQUIRED\b", text, re.MULTILINE)))}
+    for names, value in re.findall(r"^  (-\S+)( \S)?", text, re.MULTILINE):
+        facts.update((place, name + ("=VALUE" if value else "")) for name in names.split(","))
+    for subcommand in re.findall(r"^  (\w+)  ", text.partition("Subcommands:\n")[2].partition("\n\n")[0], re.MULTILINE):
+        facts |= flag_facts(*command, subcommand)
+    return facts
+
+
+def metric_facts(text):
+    facts = set(re.findall(r"^# TYPE (\w+) (\w+)$", text, re.MULTILINE))
+    for name, pairs in re.findall(r"^(\w+)\{(.*)\} ", text, re.MULTILINE):
+        for label, value in re.findall(r'(\w+)="([^"]*)"', pairs):
+            shape = re.sub(r"^127\.0\.0\.1:\d+$", "ADDRESS", re.sub(r"^[0-9a-f]{16}$", "ID", value))
+            facts.add((name, f"{label}={'ANY' if label in FREE_LABELS else shape}"))
+    return facts
+
+
+def served_documents():
+    """Returns the OpenAPI document and the metrics of a node that has a peer, an instance and, if it can, TLS."""
+    with tempfile.TemporaryDirectory() as folder:
+        credentials = Credentials(Path(folder)) if ("musterd", "--tls-cert=VALUE") in flag_facts() else None
+        config = '[cluster]\nsecret = "the secret of this test"\n'
+        with cluster.Cluster(2, config=config, credentials=credentials) as nodes:
+            if nodes[0].put("/v1/services/orders/instances/a", {}).status != 201:
+                raise AssertionError("the node refuses an instance")
+            return nodes[0].get("/openapi.json").json(), nodes[0].get("/metrics").text
+
+
+def offered_facts(openapi, metrics):
+    """The facts by the name of their fixture."""
+    return {"flags.txt": flag_facts(), "openapi.txt": openapi_facts(openapi), "metrics.txt": metric_facts(metrics)}
+
+
+def write_facts(path, facts):
+    places = collections.defaultdict(list)
+    for place, value in sorted(facts):
+        places[place].append(value)
+    path.write_text("".join(f"{place}: {' '.join(values)}\n" for place, values in places.items()), encoding="utf-8")
+
+
+def read_facts(path):
+    lines = [line for line in path.read_text(encoding="utf-8").splitlines() if line and not line.startswith("#")]
+    return {(place, value) for place, _, values in (line.partition(": ") for line in lines) for value in values.split()}

@@ -1,0 +1,37 @@
+#!/usr/bin/env python3
+"""Records the interface of a release in releases/NAME, from that release's program.
+
+    MUSTERD=path/to/musterd tests/compatibility/interface/record.py NAME
+"""
+import json
+import re
+import sys
+
+import interface
+
+
+def settings():
+    """The output of --check-config when each setting comes from its variable. It is also a valid settings file."""
+    defaults = re.findall(r"^([\w.]+) = (.*?)  # default", interface.run("--check-config").stdout, re.MULTILINE)
+    variables = {"MUSTER_" + key.replace(".", "_").upper(): interface.variable_text(json.loads(value))
+                 for key, value in defaults}
+    checked = interface.run("--check-config", variables=variables)
+    if checked.returncode or not defaults:
+        sys.exit(f"--check-config failed: {checked.stderr}")
+    return checked.stdout
+
+
+def main():
+    if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
+        sys.exit(__doc__)
+    text, offered = settings(), interface.offered_facts(*interface.served_documents())
+    folder = interface.RELEASES / sys.argv[1]
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "settings.toml").write_text(text, encoding="utf-8")
+    for name, facts in offered.items():
+        interface.write_facts(folder / name, facts)
+    print(f"recorded {folder}")
+
+
+if __name__ == "__main__":
+    main()
