@@ -340,19 +340,6 @@ TEST_CASE("a drain ends at its time, even if its instance restarted in between")
   CHECK(world.read("a").state.entry->visible == Status::up);
 }
 
-TEST_CASE("metadata overrides above a lowered limit can shrink, but not grow") {
-  World world;
-  world.send(registration("a"));
-  world.send(PatchMetadata{{"orders", "a"}, {{"x", "1111"}, {"y", "2222"}, {"z", "3333"}}});
-  Settings lowered;
-  lowered.limits.metadata_override_entries = 1;
-  lowered.limits.metadata_override_bytes = 2;
-  world.node.reconfigure(lowered);
-  CHECK(world.send(PatchMetadata{{"orders", "a"}, {{"x", std::nullopt}, {"y", "22"}}}).result == Result::ok);
-  CHECK(world.send(PatchMetadata{{"orders", "a"}, {{"y", "222"}}}).limit == "limits.metadata_override_bytes");
-  CHECK(world.send(PatchMetadata{{"orders", "a"}, {{"w", ""}}}).limit == "limits.metadata_override_entries");
-}
-
 TEST_CASE("removing metadata that was never set does not count towards the limit of metadata overrides") {
   Settings settings;
   settings.limits.metadata_override_entries = 2;

@@ -13,6 +13,7 @@ muster_test_program(unit_proto TEST unit_proto LABELS unit
     read_pairs_test.cpp
     service_name_test.cpp
     status_test.cpp
+    unusable_records_test.cpp
     write_native_test.cpp
     write_test.cpp
     xml_name_test.cpp
