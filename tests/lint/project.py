@@ -8,7 +8,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 CPP = (".hpp", ".cpp")
 SKIPPED_FOLDERS = {".git", "build", "node_modules", "__pycache__", ".cache"}
 # Recorded or generated data. The lint for text skips it.
-DATA = ("tests/interop/transcripts/", "tests/unit/proto/golden/")
+DATA = ("tests/interop/transcripts/", "tests/unit/proto/golden/", "tests/compatibility/stored/releases/")
 WRITTEN = (*CPP, ".py", ".md", ".txt")
 
 

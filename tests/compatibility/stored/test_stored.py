@@ -1,0 +1,226 @@
+#!/usr/bin/env python3
+"""Goal: what a release stored opens whole, whatever today's rules and limits say about new input.
+Method: start the daemon on a copy of each directory in releases/, and compare what it shows with what the release
+showed. The age of the files does not matter: leases and tombstones begin again at a start, and no drain has an end."""
+import json
+import shutil
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional")]
+
+import edge_names
+import eureka
+import musterd
+import snapshot_file
+import strict
+from edge_names import eureka_path, native_instances, native_path, quoted
+from event_stream import Watcher
+
+RELEASES = HERE / "releases"
+# The port of the recorded instance that crashed may now belong to another program.
+NO_PROBES = "[crash_detection]\nenabled = false\n"
+LOWEST_LIMITS = """[instance]
+service_name_bytes = 1
+instance_id_bytes = 1
+field_bytes = 16
+metadata_entries = 0
+metadata_key_bytes = 1
+metadata_value_bytes = 0
+metadata_bytes = 0
+[limits]
+instances = 1
+services = 1
+orphaned_overrides = 0
+metadata_override_entries = 0
+metadata_override_bytes = 0
+[v1]
+reason_bytes = 1
+"""
+RESET_BY_A_START = ("registered_at", "updated_at", "up_since")
+
+
+def within(shown, recorded):
+    """`shown` without the fields that were added after the release. Metadata is compared whole."""
+    if not isinstance(shown, dict) or not isinstance(recorded, dict):
+        return shown
+    return {name: value if name == "metadata" else within(value, recorded[name])
+            for name, value in shown.items() if name in recorded}
+
+
+class Stored:
+    """The tests that hold for every release, and with any limits."""
+
+    release, limits = None, ""
+    maxDiff = None
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()), "copy")
+        shutil.copytree(RELEASES / self.release, self.folder)
+        self.shown = json.loads((self.folder / "shown.json").read_text(encoding="ascii"))
+        self.instances = {(one["service"], one["id"]): {name: one[name] for name in one if name not in RESET_BY_A_START}
+                          for one in self.shown["instances"]}
+
+    def start(self, config=""):
+        daemon = musterd.Daemon(config=NO_PROBES + self.limits + config, data_dir=str(self.folder / "data"))
+        return self.enterContext(daemon)
+
+    def expect(self, reply, status, what=""):
+        self.assertEqual(reply.status, status, f"{what!r}: {reply.raw[:300]!r}")
+        return reply
+
+    def assert_instances(self, found):
+        self.assertCountEqual(found, self.instances)
+        for key, recorded in self.instances.items():
+            self.assertEqual(within(found[key], recorded), recorded)
+
+    def assert_whole(self, daemon):
+        self.assert_instances(native_instances(daemon))
+        self.assertCountEqual(daemon.get("/v1/overrides").json()["overrides"], self.shown["overrides"])
+        self.assertIn(f"\nmuster_tombstones {len(self.shown['cancelled'])}\n", daemon.get("/metrics").text)
+        self.assertEqual(list(self.folder.glob("data/*.damaged")), [])
+
+    def test_all_is_there_also_after_the_next_snapshot(self):
+        daemon = self.start()
+        self.assert_whole(daemon)
+        node = daemon.get("/v1/peers").json()
+        self.assertEqual(node["node"], self.shown["node"])
+        self.assertGreater(node["boot"], self.shown["boot"])
+        recorded = min(self.folder.glob("data/snapshot-*"))
+        daemon.stop()
+        recorded.unlink()
+        self.assert_whole(self.start())
+
+    def test_every_list_can_be_read(self):
+        daemon = self.start()
+        apps = strict.whole_registry(daemon)
+        self.assertCountEqual([(name, strict.id_of(one), one["status"]) for name in apps for one in apps[name]],
+                              [(key[0].upper(), key[1], one["status"]) for key, one in self.instances.items()])
+        for key in self.instances:
+            strict.decode(daemon.get(eureka_path(*key), accept="application/xml"))
+            self.assertEqual(self.expect(daemon.get(native_path(*key)), 200, key).json()["id"], key[1])
+        with Watcher(daemon.port) as watcher:
+            watcher.synced()
+            self.assertCountEqual(watcher.instances, self.instances)
+
+    def test_every_instance_renews(self):
+        daemon = self.start()
+        for key in self.instances:
+            self.expect(daemon.put(native_path(*key) + "/renew"), 204, key)
+            self.expect(daemon.put(eureka_path(*key)), 200, key)
+        batch = {"instances": [{"service": service, "id": instance_id} for service, instance_id in self.instances]}
+        results = self.expect(daemon.post("/v1/renew", batch), 200).json()["results"]
+        self.assertEqual([one["result"] for one in results], ["renewed"] * len(self.instances))
+
+    def cancel_each(self, path_of, status):
+        daemon = self.start()
+        # An id that is taken for another one would cancel that instead. So the longer ones go first.
+        left = sorted(self.instances, key=lambda key: len(key[1]))
+        self.assertCountEqual(native_instances(daemon), left)
+        while left:
+            key = left.pop()
+            self.expect(daemon.delete(path_of(*key)), status, key)
+            reply = daemon.get(f"/v1/services/{quoted(key[0])}")
+            listed = [(key[0], one["id"]) for one in reply.json().get("instances", [])]
+            self.assertCountEqual(listed, [one for one in left if one[0] == key[0]], key)
+        self.assertEqual(strict.whole_registry(daemon), {})  # the delta now lists each removal
+
+    def test_the_native_api_cancels_each_instance_and_no_other(self):
+        self.cancel_each(native_path, 204)
+
+    def test_the_eureka_api_cancels_each_instance_and_no_other(self):
+        self.cancel_each(eureka_path, 200)
+
+
+class StoredWithDefaults(Stored):
+    def test_tombstones_and_orphaned_drains_still_act(self):
+        daemon = self.start()
+        incarnation, = (one[2] for one in self.shown["cancelled"] if one[:2] == ["orders", "cancelled"])
+        self.expect(daemon.put(native_path("orders", "cancelled"), {"incarnation": incarnation}), 410)
+        again = self.expect(daemon.put(native_path("orders", "orphaned"), {}), 201)
+        self.assertEqual(again.json()["status"], "OUT_OF_SERVICE")
+
+    def test_a_record_that_cannot_be_used_costs_only_itself(self):
+        snapshot, = self.folder.glob("data/snapshot-*")
+        snapshot_file.replace(snapshot, b"e-spoilt", b"e-spo\xff\xfft")  # no release accepted invalid UTF-8
+        spoilt = snapshot.read_bytes()
+        del self.instances["billing", "e-spoilt"]
+        daemon = self.start()
+        self.assert_instances(native_instances(daemon))
+        daemon.wait_for_log("unusable")
+        self.assertIn('\nmuster_unusable_records_total{source="snapshot"} 1\n', daemon.get("/metrics").text)
+        daemon.stop()
+        self.assertEqual(Path(f"{snapshot}.damaged").read_bytes(), spoilt)
+        self.assert_instances(native_instances(self.start()))
+
+
+class FirstRelease(StoredWithDefaults, unittest.TestCase):
+    release = "c67efda"
+
+    def test_it_has_the_names_that_only_it_accepted(self):
+        self.assertLessEqual({*edge_names.NOT_FOR_PATHS, *edge_names.NOT_FOR_XML, ("texts", "zone")},
+                             set(self.instances))
+
+    def test_new_instances_cannot_have_these_names(self):
+        daemon = self.start()
+        for service, instance_id in edge_names.NOT_FOR_PATHS + edge_names.NOT_FOR_XML:
+            key = (service, "new") if service in (".", "..") else ("new", instance_id)
+            self.expect(daemon.put(native_path(*key), {}), 400, key)
+            body = eureka.an_instance(*key, ipAddr="127.0.0.1")
+            self.expect(daemon.post(f"/eureka/apps/{quoted(key[0])}", body), 400, key)
+        self.expect(daemon.put(native_path("new", "i"), {"zone": "a\uffff"}), 400)
+        self.assert_whole(daemon)
+
+    def test_eureka_clients_renew_without_encoding_where_the_path_has_no_other_meaning(self):
+        daemon = self.start()
+        for instance_id in ("a/../b", "a/./b", "../a", "a\\..\\b", ".", ".."):
+            self.expect(daemon.put(f"/eureka/apps/ODD/{instance_id}"), 200, instance_id)
+            shown = daemon.get(f"/eureka/apps/ODD/{instance_id}", accept="application/json")
+            self.assertEqual(strict.id_of(strict.decode(shown)), instance_id)
+
+
+class SecondRelease(StoredWithDefaults, unittest.TestCase):
+    release = "a966ca7"
+
+    def test_it_has_the_names_that_it_began_to_accept(self):
+        self.assertLessEqual({(service.upper(), one) for service, one in edge_names.WIDER_SERVICES},
+                             {(service.upper(), one) for service, one in self.instances})
+
+    def test_its_token_works_and_its_audit_log_goes_on(self):
+        log = self.folder / "audit.log"
+        before = log.read_bytes()
+        daemon = self.start(f'[access]\ntokens_file = "{self.folder}/tokens"\n[audit]\nfile = "{log}"\n')
+        path = native_path("orders", "plain")
+        self.expect(daemon.delete(path), 401)
+        self.expect(daemon.delete(path, authorization=f"Bearer {self.shown['token']}"), 204)
+        daemon.stop()
+        self.assertTrue(log.read_bytes().startswith(before))
+        lines = [json.loads(line) for line in log.read_bytes().splitlines()]
+        old, new = (next(one for one in lines if one.get("action") == "cancel" and one["id"] == instance_id)
+                    for instance_id in ("cancelled", "plain"))
+        self.assertEqual(within(new, old), {**old, "id": "plain", "at": new["at"]})
+
+    def test_a_watcher_resumes_with_its_cursor(self):
+        daemon = self.start()
+        with Watcher(daemon.port) as watcher:
+            # The cursor is from just before the cancels.
+            watcher.cursor = self.shown["cursor"]
+            watcher.instances = {**self.instances, **{tuple(one[:2]): {} for one in self.shown["cancelled"]}}
+            watcher.open(daemon.port)
+            self.assertEqual(watcher.synced(), ["change"] * len(self.shown["cancelled"]) + ["synced"])
+            self.assertCountEqual(watcher.instances, self.instances)
+
+
+class FirstReleaseWithLowestLimits(Stored, unittest.TestCase):
+    release, limits = "c67efda", LOWEST_LIMITS
+
+
+class SecondReleaseWithLowestLimits(Stored, unittest.TestCase):
+    release, limits = "a966ca7", LOWEST_LIMITS
+
+
+if __name__ == "__main__":
+    musterd.main()
