@@ -63,6 +63,8 @@ class Stored:
         self.shown = json.loads((self.folder / "shown.json").read_text(encoding="ascii"))
         self.instances = {(one["service"], one["id"]): {name: one[name] for name in one if name not in RESET_BY_A_START}
                           for one in self.shown["instances"]}
+        for one in self.instances.values():
+            one["lease"]["state"] = "ok"  # a start begins a new lease
 
     def start(self, config=""):
         daemon = musterd.Daemon(config=NO_PROBES + self.limits + config, data_dir=str(self.folder / "data"))
