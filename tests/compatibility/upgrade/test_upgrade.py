@@ -15,8 +15,8 @@ sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional")]
 
 import edge_names
 import musterd
-from edge_names import native_instances, native_path
-from fleet import LEASE, PATIENCE_S, Fleet
+from edge_names import native_path
+from fleet import LEASE, PATIENCE_S, Fleet, eureka_list
 from musterd import eventually
 from nodes import Cluster, Program
 
@@ -122,11 +122,13 @@ class Upgrade(unittest.TestCase):
         shutil.copytree(FIRST_RELEASE / "data", nodes[0].data_dir)
         shown = json.loads((FIRST_RELEASE / "shown.json").read_text(encoding="ascii"))["instances"]
         keys = [(one["service"], one["id"]) for one in shown]
-        return self.enterContext(nodes), {key: key if key in edge_names.ALL else None for key in keys}
+        return self.enterContext(nodes), {(key[0].upper(), key[1]): key if key in edge_names.ALL else None
+                                          for key in keys}
 
     def check_lists(self, nodes, edges):
         for node in nodes:
-            self.assertCountEqual(native_instances(node), [key for key in edges if node.program.reads(edges[key])])
+            # The releases refuse some stored service names in a path, so only the whole registry shows them.
+            self.assertCountEqual(eureka_list(node), [key for key in edges if node.program.reads(edges[key])])
 
     def test_earlier_peers_get_what_they_can_read_of_old_data_and_the_rest_after_their_upgrade(self):
         nodes, edges = self.with_data_of_the_first_release(self.today, self.earlier, self.earlier)
@@ -135,25 +137,40 @@ class Upgrade(unittest.TestCase):
                 node.change_to(self.today)
                 nodes.wait_linked()
             self.assertEqual(nodes[0].put(native_path("later", f"i{number}"), {}).status, 201)
-            edges["later", f"i{number}"] = None
+            edges["LATER", f"i{number}"] = None
             eventually(PATIENCE_S, lambda: self.check_lists(nodes, edges), "the arrival of all instances")
-            upper = {(service.upper(), name): edge for (service, name), edge in edges.items()}
-            eventually(PATIENCE_S, lambda upper=upper: self.check_withheld(nodes, upper), "the report")
+            eventually(PATIENCE_S, lambda: self.check_withheld(nodes, edges), "the report")
             if not number:
                 self.check_quiet(nodes)
         nodes.wait_equal(PATIENCE_S)
 
     def test_a_single_node_goes_back_with_all_that_the_earlier_daemon_can_read(self):
-        """It has no peer that could make up for a refused snapshot."""
+        # It has no peer that could make up for a refused snapshot.
         nodes, edges = self.with_data_of_the_first_release(self.today)
         node = nodes[0]
         self.assertEqual(node.put(native_path("later", "i"), {}).status, 201)
-        edges["later", "i"] = None
+        edges["LATER", "i"] = None
         self.assertEqual(node.put(native_path("later", "i") + "/drain", {"reason": "stays"}).status, 200)
         node.change_to(self.earlier)
+        if not self.earlier.tolerant:
+            # Both releases read the same chunks, and a966ca7 refuses a snapshot that has these ids in one of them.
+            edges = {key: edge for key, edge in edges.items() if edge not in edge_names.NOT_FOR_XML}
         self.check_lists(nodes, edges)
         self.assertEqual(node.get(native_path("later", "i")).json()["override"]["reason"], "stays")
         self.assertEqual(list(Path(node.data_dir).glob("*.damaged")), [])
+
+    def test_a_single_node_goes_back_after_it_has_forgotten_the_wider_service_names(self):
+        # These are the steps that docs/upgrading.md gives for c67efda.
+        config = "[retention]\ntombstone_s = 60\n[snapshot]\nperiod_ms = 200\n"
+        nodes = self.enterContext(Cluster(self.today, config=config))
+        node = nodes[0]
+        self.assertEqual(node.put(native_path("orders", "i"), {"lease": {"duration_s": 3600}}).status, 201)
+        for path in (native_path(*key) for key in edge_names.WIDER_SERVICES):
+            replies = node.put(path, {}), node.put(path + "/drain", {}), node.delete(path + "/drain"), node.delete(path)
+            self.assertLess(max(reply.status for reply in replies), 300)
+        eventually(60 + PATIENCE_S, lambda: self.assertEqual(node.metric("muster_tombstones"), 0), "forgetting")
+        node.change_to(self.earlier)
+        self.check_lists(nodes, {("ORDERS", "i"): None})
 
 
 if __name__ == "__main__":
