@@ -48,7 +48,8 @@ std::uint64_t Snapshots::mark_wanted() const {
 }
 
 bool Snapshots::changed_since(const core::Snapshot& snapshot) const {
-  return figures_.written == 0 || !(snapshot.known == known_written_) || registry_.content_root() != content_written_;
+  return figures_.written == 0 || !(snapshot.known == known_written_) || registry_.content_root() != content_written_ ||
+         snapshot.state.dead.size() != dead_written_;
 }
 
 /// Whether the registry has grown by a quarter since the last snapshot. Returns false while the node copies the
@@ -75,6 +76,7 @@ void Snapshots::write() {
     if (changed && !result->problem) {
       known_written_ = snapshot->known;
       content_written_ = content;
+      dead_written_ = snapshot->state.dead.size();
     }
     if (changed || result->problem) finished(*result);
   };

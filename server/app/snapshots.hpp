@@ -61,6 +61,7 @@ class Snapshots {
   store::ClockMark mark_;  ///< the other thread uses it while a snapshot is being written
   SnapshotFigures figures_;
   std::uint64_t content_written_ = 0;
+  std::size_t dead_written_ = 0;    ///< forgetting a tombstone is no write, and changes no content
   std::size_t instances_then_ = 0;  ///< when the last snapshot was started
   core::Monotonic next_{0};         ///< when the next one is due, unless the registry grows before
   model::VersionVector known_written_;
