@@ -19,6 +19,7 @@ add_library(muster_core STATIC
   node_events.cpp
   node_names.cpp
   node_registration.cpp
+  node_status.cpp
   node_store.cpp
   node_updates.cpp
   node_views.cpp
@@ -34,6 +35,7 @@ add_library(muster_core STATIC
   running_time.cpp
   self_preservation.cpp
   startup.cpp
+  status_rules.cpp
   timer_wheel.cpp
   tombstones.cpp
   view.cpp

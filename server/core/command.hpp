@@ -73,7 +73,8 @@ struct SetStatus {
   std::optional<Incarnation> incarnation = {};
 };
 
-/// Sets the status by an operator's decision. Draining sets OUT_OF_SERVICE.
+/// Sets the status by an operator's decision. Draining sets OUT_OF_SERVICE. The Eureka API has its own rules: see
+/// status_rules.hpp.
 struct SetOverride {
   Key key = {};
   Status value = Status::out_of_service;
@@ -88,6 +89,7 @@ struct ClearOverride {
   Key key = {};
   std::optional<std::int64_t> dirty_ms = {};
   Api api = Api::native;
+  std::optional<Status> status = {};  ///< Eureka API: the status afterwards, if the override came through that API
 };
 
 /// Sets metadata keys, or removes those without a value.

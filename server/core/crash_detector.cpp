@@ -4,6 +4,7 @@
 
 #include "server/core/hybrid_clock.hpp"
 #include "server/core/rules.hpp"
+#include "server/core/status_rules.hpp"
 
 namespace muster::core {
 namespace {
@@ -22,10 +23,16 @@ constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 /// Finding a successor compares all instances of a service, so this is not done in larger ones.
 constexpr std::size_t instances_to_compare = 1'000;
 
+/// Whether the port should be open: the instance reports UP, or an override shows it so.
+bool should_listen(const Record& record) {
+  return record.registration->reported == Status::up || status_if_reachable(record) == Status::up;
+}
+
 }  // namespace
 
 CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership,
-                             const NodeNames& names, Outbox& outbox, Records& records, Leases& leases)
+                             const NodeNames& names, Outbox& outbox, Records& records, Leases& leases,
+                             Overrides& overrides)
     : settings_(settings),
       time_(time),
       membership_(membership),
@@ -33,6 +40,7 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
       outbox_(outbox),
       records_(records),
       leases_(leases),
+      overrides_(overrides),
       allowance_(settings.crash_detection.probes_per_second),
       refilled_(time.running()) {}
 
@@ -85,7 +93,7 @@ bool CrashDetector::has_moved_here(const Slot& slot, const Caller& caller) const
 void CrashDetector::learn_port(Slot& slot, const Caller* caller) {
   PortState& port = slot.port;
   const Registration& registration = *slot.entry->record.registration;
-  if (port.failures >= failures_max || port.check != 0 || registration.reported != Status::up || !can_decide()) return;
+  if (port.failures >= failures_max || port.check != 0 || !should_listen(slot.entry->record) || !can_decide()) return;
   // Half of the allowance is for suspicions. If it is used up, the next renewal tries again.
   if (allowance_ < settings_.crash_detection.probes_per_second / 2.0 || checks_.size() >= checks_max) return;
   const auto target = target_of(*registration.payload);
@@ -165,7 +173,7 @@ bool CrashDetector::may_connect(const Slot& slot, const ProbeTarget& target) con
 CrashDetector::Checks::iterator CrashDetector::begin_check(Slot& slot) {
   const Record& record = slot.entry->record;
   if (!slot.live || !leases_.is_home(slot) || !can_accuse(slot) || slot.port.check != 0 || is_unreachable(record) ||
-      record.registration->reported != Status::up || checks_.size() >= checks_max)
+      !should_listen(record) || checks_.size() >= checks_max)
     return checks_.end();
   const auto target = target_of(*record.registration->payload);
   return target && may_connect(slot, *target) ? check_of(slot, *target) : checks_.end();
@@ -311,7 +319,9 @@ void CrashDetector::report_unreachable(Checks::iterator place, Slot& slot, std::
   Record record = slot.entry->record;
   record.unreachable = std::make_shared<const Unreachable>(
       Unreachable{records_.next_version(record), record.home.version, std::move(reason)});
+  if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
   records_.modify(slot, std::move(record), Cause::unreachable);
+  overrides_.update(slot);
   leases_.suspect(slot);
   ++counters_.unreachable;
   Check& check = place->second;

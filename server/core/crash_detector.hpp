@@ -14,6 +14,7 @@
 #include "server/core/membership.hpp"
 #include "server/core/node_names.hpp"
 #include "server/core/outbox.hpp"
+#include "server/core/overrides.hpp"
 #include "server/core/probe.hpp"
 #include "server/core/records.hpp"
 #include "server/core/running_time.hpp"
@@ -40,7 +41,7 @@ class CrashDetector {
  public:
   /// The references must outlive this object. `settings` may change.
   CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership, const NodeNames& names,
-                Outbox& outbox, Records& records, Leases& leases);
+                Outbox& outbox, Records& records, Leases& leases, Overrides& overrides);
 
   /// Call it before `leases` renews the lease, when the client has renewed at this node. `registered` is true if it has
   /// registered again. This runs at every heartbeat.
@@ -121,6 +122,7 @@ class CrashDetector {
   Outbox& outbox_;
   Records& records_;
   Leases& leases_;
+  Overrides& overrides_;
   /// The instances that renew over each connection.
   boost::unordered_flat_map<std::uint64_t, std::set<Key>> followed_;
   std::vector<std::uint64_t> to_learn_;  ///< connections whose instances the new witness does not know yet

@@ -13,7 +13,7 @@ GrantedLease grant(const model::LeaseRequest& asked, Api api, const LeaseSetting
   if (asked.duration_s) {
     duration = std::clamp<std::uint64_t>(*asked.duration_s, 1, longest);
     if (!asked.interval_s) {
-      interval = std::max<std::uint64_t>(duration / 3, 1);
+      if (api == Api::native || duration < 2 * interval) interval = std::max<std::uint64_t>(duration / 3, 1);
     } else if (duration < 2 * interval && !settings.doubled) {
       duration = 2 * interval;
       raised = true;

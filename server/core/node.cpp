@@ -29,7 +29,7 @@ Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
       confirmations(settings.origin, time, membership, replication, outbox),
       anti_entropy(*this, outbox, membership),
       startup(settings.served_before, now.monotonic),
-      crashes(settings, time, membership, names, outbox, records, leases),
+      crashes(settings, time, membership, names, outbox, records, leases, overrides),
       cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects),
       began(now.monotonic) {
   update_startup();

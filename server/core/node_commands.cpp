@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/core/node_impl.hpp"
+#include "server/core/status_rules.hpp"
 
 // Executes all commands except registrations.
 namespace muster::core {
@@ -134,7 +135,9 @@ Outcome Node::Impl::execute(const SetStatus& command) {
   if (!slot || !slot->live) return gone_or_unknown(slot);
   if (command.incarnation && *command.incarnation < slot->incarnation) return answer(Result::ignored_as_late, *slot);
   const bool same = slot->entry->record.registration->reported == command.status;
-  if (!same) {
+  if (same) {
+    confirm_reported_status(*slot);
+  } else {
     Record record = slot->entry->record;
     record.registration->version = records.next_version(record);
     record.registration->reported = command.status;
@@ -184,15 +187,14 @@ Outcome Node::Impl::execute(const SetOverride& command) {
   Slot* slot = records.find(command.key);
   const bool orphaned = slot && !slot->live && override_value(slot->entry->record);
   if (!slot || (!slot->live && (!orphaned || command.api == Api::eureka))) return gone_or_unknown(slot);
-  raise_dirty(*slot, command.dirty_ms);
   auto override_ = std::make_shared<Override>();
   override_->value = command.value;
   override_->reason = command.reason;
   override_->by = command.by.empty() ? records.by() : command.by;
-  override_->ends_with_cancel = command.api == Api::eureka;
   if (command.ttl)
     override_->until_ms =
         time.wall_ms() + std::chrono::milliseconds(std::min(*command.ttl, model::override_ttl_max)).count();
+  if (command.api == Api::eureka) return answer(set_eureka_status(*slot, command, *override_), *slot);
   return answer(overrides.put(*slot, std::move(override_)) ? Result::ok : Result::unchanged, *slot);
 }
 
@@ -200,7 +202,11 @@ Outcome Node::Impl::execute(const ClearOverride& command) {
   Slot* slot = records.find(command.key);
   if (!slot || (!slot->live && (!override_value(slot->entry->record) || command.api == Api::eureka)))
     return gone_or_unknown(slot);
-  raise_dirty(*slot, command.dirty_ms);
+  if (override_value(slot->entry->record)) raise_dirty(*slot, command.dirty_ms);
+  if (slot->live && has_eureka_override(slot->entry->record)) {
+    clear_eureka_status(*slot, command);
+    return answer(Result::ok, *slot);
+  }
   if (!override_value(slot->entry->record) && settings.peers == 0) return answer(Result::unchanged, *slot);
   auto cleared = std::make_shared<Override>();
   cleared->by = records.by();

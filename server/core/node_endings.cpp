@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "server/core/node_impl.hpp"
+#include "server/core/status_rules.hpp"
 
 // Ends instances, and forgets them.
 namespace muster::core {
@@ -56,7 +57,7 @@ void Node::Impl::remove(Slot& slot, const Tombstone& tombstone) {
   Record ended;
   ended.tombstone = std::make_shared<const Tombstone>(std::move(named));
   record = merge(record, ended);
-  const bool ends = override_value(record) && record.override_->ends_with_cancel && cause == Cause::cancelled;
+  const bool ends = has_eureka_override(record);
   const bool full = overrides.orphaned().size() >= settings.limits.orphaned_overrides;  // existing ones are kept
   if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
   end(slot, std::move(record), cause);

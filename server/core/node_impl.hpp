@@ -40,6 +40,7 @@ inline Incarnation incarnation_of(std::int64_t dirty_ms) {
 /// * node.cpp: passes events on
 /// * node_events.cpp: messages from peers, and the passing of time
 /// * node_registration.cpp, node_commands.cpp: commands
+/// * node_status.cpp: statuses that are set through the Eureka API
 /// * node_endings.cpp: evicts instances, and forgets them
 /// * node_store.cpp: installs records of other nodes
 /// * node_views.cpp, node_updates.cpp: what operators and readers see
@@ -141,6 +142,14 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   Result unknown() const;
   Outcome gone_or_unknown(const Slot* slot) const;
   Outcome answer(Result result, const Slot& slot) const;
+
+  // node_status.cpp
+  Result set_eureka_status(Slot& slot, const SetOverride& command, Override override_);
+  void repeat_status(Slot& slot);
+  void clear_eureka_status(Slot& slot, const ClearOverride& command);
+  void write_status(Slot& slot, Override override_, std::optional<Status> reported);
+  void confirm_reported_status(Slot& slot);
+  void correct_override(const Slot& slot, Record& record);
 
   // node_endings.cpp
   void expire();

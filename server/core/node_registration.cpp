@@ -1,10 +1,13 @@
 #include <algorithm>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "server/core/lease_terms.hpp"
 #include "server/core/node_impl.hpp"
 #include "server/core/rules.hpp"
+#include "server/core/status_rules.hpp"
 
 // Executes registrations.
 namespace muster::core {
@@ -21,6 +24,26 @@ bool is_part_of_shutdown(const Register& command, const Slot& slot, Monotonic ru
   return command.api == Api::eureka && command.reported == Status::down && is_cancelled(slot.entry->record) &&
          !slot.answered_unknown && running - slot.fenced_at < shutdown_max && before &&
          *before->payload == *command.payload;
+}
+
+std::optional<std::string> metadata_value(const model::PayloadView& payload, const std::string& key) {
+  for (const auto& [name, value] : payload.metadata)
+    if (name == key) return std::string(value);
+  return std::nullopt;
+}
+
+/// Eureka clients change their metadata both by patches and by registrations. So if the registration of `record` has
+/// given a key another value than the payload `before`, the override of that key takes this value.
+void follow_changed_metadata(Record& record, const std::string& before) {
+  model::PayloadView old_payload, new_payload;
+  model::unpack(before, old_payload);
+  model::unpack(*record.registration->payload, new_payload);
+  auto metadata_overrides = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
+  for (auto& [key, entry] : *metadata_overrides) {
+    auto value = metadata_value(new_payload, key);
+    if (value && value != metadata_value(old_payload, key)) entry = {record.registration->version, std::move(value)};
+  }
+  record.metadata_overrides = std::move(metadata_overrides);
 }
 
 }  // namespace
@@ -93,6 +116,7 @@ Outcome Node::Impl::execute(const Register& command) {
       note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
       if (command.dirty_ms) replicate_dirty(slot, dirty);
     }
+    if (slot.entry->record.override_) confirm_reported_status(slot);
     slot.caller = hash_of_caller(caller);
     slot.renewed_once = false;
     leases.renew(slot);
@@ -147,9 +171,11 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
                           ? before.registration->rank
                           : std::min(std::max(registration.incarnation, outranked + 1), model::incarnation_max);
   set_home(record, {registration.version, settings.origin});
+  // The node that ended the instance may not have known this override, or may run an earlier version.
+  if (!was_live && has_eureka_override(record)) clear_override(record, records.next_version(record));
   if (command.override_ && !override_value(record)) {
     auto override_ = std::make_shared<Override>();
-    override_->version = registration.version;
+    override_->version = records.next_version(record);
     override_->value = *command.override_;
     override_->by = records.by();
     override_->ends_with_cancel = true;
@@ -159,6 +185,8 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
                    same_incarnation ? std::max(slot.incarnation, registration.incarnation) : registration.incarnation,
                    registration.dirty_ms);
   record.registration = std::move(registration);
+  if (was_live && command.api == Api::eureka && record.metadata_overrides)
+    follow_changed_metadata(record, *before.registration->payload);
   // Metadata that was patched before the instance ended is dropped.
   if (before.tombstone && (!was_live || !is_live(record)) && applies(Rule::old_metadata_ends))
     supersede_end(record, record.registration->version);

@@ -3,6 +3,7 @@
 
 #include "server/core/node_impl.hpp"
 #include "server/core/rules.hpp"
+#include "server/core/status_rules.hpp"
 
 // Installs records that other nodes wrote, or that this node kept on disk.
 namespace muster::core {
@@ -89,6 +90,7 @@ void Node::Impl::install(Slot& slot, Record record) {
     slot.answered_unknown = false;
   }
   if (slot.live && !is_live(record)) defend(slot, record);
+  if (record.override_ && is_live(record)) correct_override(slot, record);
   if (!newest(record)) {
     slot.live ? end(slot, std::move(record), Cause::expired) : records.replace_quietly(slot, std::move(record));
     overrides.update(slot);
@@ -114,8 +116,11 @@ bool Node::Impl::renewed_since_forgotten(const Slot& slot) const {
 void Node::Impl::defend(const Slot& slot, Record& record) {
   if (!applies(Rule::home_defends) || !leases.renewed_in_time(slot)) return;
   Record reclaimed = record;
-  if (!record.registration && renewed_since_forgotten(slot))
+  if (!record.registration && renewed_since_forgotten(slot)) {
     reclaimed = merge(record, written_anew(slot.entry->record, records.next_version(slot.entry->record)));
+    if (!is_reported_status_replaced(slot.entry->record))  // with the version of the override, it would count as such
+      reclaimed.registration->version = records.next_version(reclaimed);
+  }
   set_home(reclaimed, {records.next_version(reclaimed), settings.origin});
   if (!is_live(reclaimed)) return;
   record = std::move(reclaimed);
@@ -144,9 +149,12 @@ void Node::Impl::apply_live(Slot& slot, Record record) {
   } else {
     Times times = slot.entry->times;
     if (!was_live) times = Times{time.wall_ms(), time.wall_ms(), 0, 0, 0};
-    const bool registered = !was_live || registration.version != before.registration->version;
+    const bool registered =
+        !was_live || (registration.version != before.registration->version && !is_reported_status_replaced(record));
+    const bool crash_uncovered =
+        override_value(before) == Status::up && !override_value(record) && is_unreachable(record);
     Cause cause = was_live ? Cause::changed : Cause::registered;
-    if (was_live && override_value(before) != override_value(record))
+    if (was_live && override_value(before) != override_value(record) && !crash_uncovered)
       cause = override_value(record) ? Cause::drained : Cause::undrained;
     else if (was_live && is_unreachable(before) != is_unreachable(record) && !registered)
       cause = is_unreachable(record) ? Cause::unreachable : Cause::reachable_again;

@@ -25,9 +25,12 @@ void Records::end(Slot& slot, Record record, Cause cause) {
   times.evicted_ms = times.updated_ms = time_.wall_ms();
   times.renewed_ms = slot.renewed_ms;
   // Readers are shown the last content, even if the record does not keep it.
-  const bool shown = record.registration.has_value();
-  publish(slot, shown ? record : slot.entry->record, times, cause, Action::deleted);
-  if (!shown) store(slot, std::move(record), false);
+  const Record& before = slot.entry->record;
+  const bool override_ends = override_value(before) && !override_value(record);
+  Record shown = record.registration ? record : before;
+  if (override_ends) shown.override_ = before.override_;
+  publish(slot, std::move(shown), times, cause, Action::deleted);
+  if (!record.registration || override_ends) store(slot, std::move(record), false);
   replication_.written(*slot.entry, by_);
 }
 

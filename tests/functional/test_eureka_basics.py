@@ -58,6 +58,7 @@ class Basics(musterd.DaemonTest):
         for status in ("DOWN", "STARTING"):
             register(self.daemon, "REPORTS", status, status=status)
             self.expect(self.daemon.put(f"/eureka/apps/REPORTS/{status}/status?value=UP"), 200)
+            register(self.daemon, "REPORTS", status, status=status)
             self.assertEqual(read(self.daemon, "REPORTS", status)["status"], status)
 
     def test_metadata(self):

@@ -54,6 +54,7 @@ muster_test_program(sim_tests
   LIBRARIES muster_sim
   SOURCES
     cluster/crash_test.cpp
+    cluster/eureka_status_test.cpp
     cluster/evaluation_test.cpp
     cluster/found_test.cpp
     cluster/incarnations_test.cpp

@@ -18,8 +18,10 @@ core::Incarnation as_incarnation(std::int64_t dirty_ms) {
 
 /// The terms of a lease. Supports only what the reference test requests: interval and duration, the duration alone, or
 /// neither.
-model::LeaseTerms granted(const model::LeaseRequest& asked, const model::LeaseTerms& defaults) {
+model::LeaseTerms granted(const model::LeaseRequest& asked, core::Api api, const model::LeaseTerms& defaults) {
   if (!asked.duration_s) return defaults;
+  if (!asked.interval_s && api == core::Api::eureka && *asked.duration_s >= 2 * defaults.interval_s)
+    return {defaults.interval_s, *asked.duration_s};
   if (!asked.interval_s) return {std::max(*asked.duration_s / 3, 1u), *asked.duration_s};
   return {*asked.interval_s, std::max(*asked.duration_s, 2 * *asked.interval_s)};
 }
@@ -80,11 +82,11 @@ void Reference::leave(Row& row, bool by_cancel) {
   row.left_by_cancel = by_cancel;
   row.remembered = true;
   row.metadata_overrides.clear();
+  if (row.override_of_eureka) row.override_value.reset(), row.override_ends.reset();
   if (!by_cancel) return;
   row.fenced = std::max({row.fenced, row.newest, row.incarnation});
   row.cancelled_at = now_.monotonic;
   row.answered_unknown = false;
-  if (row.override_of_eureka) row.override_value.reset(), row.override_ends.reset();
 }
 
 Result Reference::execute(const core::Register& command) {
@@ -102,11 +104,12 @@ Result Reference::execute(const core::Register& command) {
         !row.answered_unknown && now_.monotonic - row.cancelled_at < 3s && row.payload == *command.payload)
       return Result::ignored_as_late;
   }
-  const model::LeaseTerms terms = granted(command.lease, settings_.lease.defaults);
+  const model::LeaseTerms terms = granted(command.lease, command.api, settings_.lease.defaults);
   const bool equal = row.live && (!command.incarnation || *command.incarnation == row.incarnation) &&
                      row.reported == command.reported && row.terms == terms && row.payload == *command.payload &&
                      (!command.override_ || row.override_value);
   row.renewed = now_.monotonic;
+  row.reported_replaced = false;
   if (equal) {
     if (command.api == core::Api::eureka) {
       row.dirty_ms = command.dirty_ms.value_or(now_.wall_ms);
@@ -172,6 +175,7 @@ Result Reference::execute(const core::SetStatus& command) {
   Row* row = find(command.key);
   if (row == nullptr || !row->live) return gone(row);
   if (command.incarnation && *command.incarnation < row->newest) return Result::ignored_as_late;
+  row->reported_replaced = false;
   if (row->reported == command.status) return Result::unchanged;
   row->reported = command.status;
   return Result::ok;
@@ -181,10 +185,14 @@ Result Reference::execute(const core::SetOverride& command) {
   Row* row = find(command.key);
   const bool orphaned = row != nullptr && !row->live && row->override_value && command.api == core::Api::native;
   if (row == nullptr || (!row->live && !orphaned)) return gone(row);
-  receive_newer(*row, command.dirty_ms);
   const bool of_eureka = command.api == core::Api::eureka;
-  const bool same = row->live && !command.ttl && row->override_value == command.value && !row->override_ends &&
-                    row->override_of_eureka == of_eureka && row->override_by == command.by;
+  if (of_eureka && row->visible() == command.value) return Result::unchanged;
+  receive_newer(*row, command.dirty_ms);
+  const bool hidden = row->reported != Status::up && row->reported != Status::out_of_service;
+  row->reported_replaced = of_eureka && (hidden || row->reported_replaced);
+  if (row->reported_replaced) row->reported = command.value;
+  const bool same = !of_eureka && row->live && !command.ttl && row->override_value == command.value &&
+                    !row->override_ends && !row->override_of_eureka && row->override_by == command.by;
   if (same) return Result::unchanged;
   row->override_value = command.value;
   row->override_of_eureka = of_eureka;
@@ -198,8 +206,14 @@ Result Reference::execute(const core::ClearOverride& command) {
   Row* row = find(command.key);
   const bool orphaned = row != nullptr && !row->live && row->override_value && command.api == core::Api::native;
   if (row == nullptr || (!row->live && !orphaned)) return gone(row);
-  receive_newer(*row, command.dirty_ms);
   if (!row->override_value) return Result::unchanged;
+  receive_newer(*row, command.dirty_ms);
+  if (row->override_of_eureka && command.status) {
+    row->reported_replaced = row->reported_replaced || row->reported != *command.status;
+    row->reported = *command.status;
+  } else if (row->reported_replaced && (command.api == core::Api::eureka || row->override_value != Status::up)) {
+    row->reported = Status::unknown;
+  }
   row->override_value.reset();
   row->override_ends.reset();
   return Result::ok;

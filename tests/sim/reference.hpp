@@ -20,6 +20,7 @@ struct Row {
   core::Monotonic dirty_received{0};
   std::string payload;
   model::Status reported = model::Status::up;
+  bool reported_replaced = false;  ///< whether `reported` was set through Eureka's status
   model::LeaseTerms terms;
   core::Monotonic renewed{0};
   std::map<std::string, std::optional<std::string>> metadata_overrides;

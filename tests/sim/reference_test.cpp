@@ -38,7 +38,7 @@ class Commands {
       case 12:
         return set_override();
       case 13:
-        return core::ClearOverride{key(), dirty(), api_};
+        return clear_override();
       case 14:
         return patch();
       default:
@@ -87,6 +87,12 @@ class Commands {
     command.dirty_ms = dirty();
     command.api = api_;
     if (api_ == core::Api::native && random_.permille(500)) command.ttl = std::chrono::seconds(random_.between(1, 90));
+    return command;
+  }
+
+  core::ClearOverride clear_override() {
+    core::ClearOverride command{key(), dirty(), api_};
+    if (api_ == core::Api::eureka && random_.permille(500)) command.status = status();
     return command;
   }
 

@@ -34,7 +34,7 @@ std::string_view charset_of(std::string_view content_type) {
 
 std::optional<Format> choose_format(std::string_view accept, Preference preference) {
   if (accept.empty()) return Format::xml;
-  if (accept == "application/json") return Format::json;
+  if (accept == "application/json" || accept == "*/json") return Format::json;
   const int json = accept_quality(accept, "application/json");
   const int xml = accept_quality(accept, "application/xml");
   if (json == 0 && xml == 0) return std::nullopt;

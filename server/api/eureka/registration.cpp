@@ -80,10 +80,13 @@ void respond_registered(Responder& responder, const core::Outcome& outcome, Form
   }
 }
 
-/// Whether the body is not gzip. Call it if Content-Encoding says gzip. Netflix's server ignores this header, so
-/// clients with this mistake must work here too.
-bool mislabelled(const Request& request) {
-  return !request.body.starts_with("\x1f\x8b");
+/// Whether the body is plain text, although Content-Encoding says gzip or something else, such as UTF-8. Netflix's
+/// server ignores this header, so clients with this mistake must work here too.
+bool mislabelled(const Request& request, BodyError error) {
+  if (error == BodyError::broken) return !request.body.starts_with("\x1f\x8b");
+  const auto begin = request.body.find_first_not_of(" \t\r\n\xef\xbb\xbf");
+  return error == BodyError::unsupported_encoding && begin != std::string_view::npos &&
+         (request.body[begin] == '{' || request.body[begin] == '<');
 }
 
 void refuse_body(const Exchange& exchange, BodyError error) {
@@ -102,7 +105,8 @@ void refuse_body(const Exchange& exchange, BodyError error) {
 void Writes::register_instance(Exchange& exchange) {
   std::string inflated;
   auto body = body_of(exchange.request, settings_.body_bytes_max, inflated);
-  if (body == decltype(body)(BodyError::broken) && mislabelled(exchange.request)) body = exchange.request.body;
+  if (const auto* error = std::get_if<BodyError>(&body); error && mislabelled(exchange.request, *error))
+    body = exchange.request.body;
   if (const auto* error = std::get_if<BodyError>(&body)) return refuse_body(exchange, *error);
   std::string_view text = std::get<std::string_view>(body);
   const Format format = sniff_format(text);

@@ -49,12 +49,13 @@ void respond_limit(Responder& responder, std::string_view limit, Format error_fo
 }
 
 /// Responds to a request with an invalid parameter: with 404 if the instance does not exist, else with 400.
-void Writes::refuse(Exchange& exchange, std::string_view reason) {
+void Writes::refuse(Exchange& exchange, std::string_view reason, std::optional<model::Status> unless) {
   registry_.execute(
       std::move(exchange.request.caller), core::ReadInstance{std::move(exchange.key)},
-      [responder = exchange.responder, format = exchange.error_format, reason](const core::Outcome& outcome) {
+      [responder = exchange.responder, format = exchange.error_format, reason, unless](const core::Outcome& outcome) {
         if (outcome.result == core::Result::not_ready) return respond_not_ready(*responder, format);
         if (!outcome.state.entry) return respond_empty(*responder, 404);
+        if (outcome.state.entry->visible == unless) return respond_empty(*responder, 200);
         respond_error(*responder, 400, reason, format);
       });
 }
@@ -112,7 +113,7 @@ void Writes::set_override(Exchange& exchange) {
   const auto value = model::parse_status(exchange.target.parameter("value").value_or(""));
   const DirtyTimestamp dirty = dirty_timestamp(exchange.target);
   if (!value) return refuse(exchange, bad_status);
-  if (!dirty.readable) return refuse(exchange, bad_timestamp);
+  if (!dirty.readable) return refuse(exchange, bad_timestamp, value);  // only a change needs the timestamp
   core::SetOverride command;
   command.key = std::move(exchange.key);
   command.value = *value;
@@ -125,11 +126,10 @@ void Writes::set_override(Exchange& exchange) {
 void Writes::clear_override(Exchange& exchange) {
   const auto value = exchange.target.parameter("value");
   const DirtyTimestamp dirty = dirty_timestamp(exchange.target);
-  // `value` is the status that the client expects after the removal. It is only checked and not used, since the
-  // registry knows the status that the instance reported last.
-  if (value && !model::parse_status(*value)) return refuse(exchange, bad_status);
+  const auto status = model::parse_status(value.value_or(""));
+  if (value && !status) return refuse(exchange, bad_status);
   if (!dirty.readable) return refuse(exchange, bad_timestamp);
-  run(exchange, core::ClearOverride{std::move(exchange.key), dirty.ms, core::Api::eureka});
+  run(exchange, core::ClearOverride{std::move(exchange.key), dirty.ms, core::Api::eureka, status});
 }
 
 void Writes::patch_metadata(Exchange& exchange) {

@@ -28,8 +28,8 @@ class Writes {
   void set_group_status(Exchange& exchange);
 
  private:
-  /// `reason` is of static lifetime.
-  void refuse(Exchange& exchange, std::string_view reason);
+  /// `reason` is of static lifetime. An instance that has the status `unless` gets 200.
+  void refuse(Exchange& exchange, std::string_view reason, std::optional<model::Status> unless = {});
   void run(Exchange& exchange, core::Command command);
 
   Registry& registry_;

@@ -281,6 +281,7 @@ void RandomCluster::oversee(const core::Key& key, Machine& machine) {
       core::SetOverride drain;
       drain.key = key;
       drain.api = random_.permille(500) ? core::Api::native : core::Api::eureka;
+      if (drain.api == core::Api::eureka) drain.value = static_cast<model::Status>(random_.below(4));
       if (random_.permille(300)) drain.ttl = std::chrono::seconds(random_.between(1, 30));
       machine.ask(drain);
       break;

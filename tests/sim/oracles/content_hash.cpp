@@ -42,7 +42,6 @@ class Copier {
     command.value = *from.value;
     command.reason = from.reason;
     command.by = from.by;
-    command.api = from.ends_with_cancel ? core::Api::eureka : core::Api::native;
     core::WallMs wall_ms = SimClock::epoch_ms;
     if (from.until_ms != 0) {  // the hash covers `until`: set the clock so that the copy gets the same value
       command.ttl = 1h;

@@ -20,6 +20,10 @@ TEST_CASE("a lease has the requested terms, and lasts at least two intervals") {
                            Row{{5u, 9u}, Api::native, 5, 10, true},                                   //
                            Row{{30u, 3u}, Api::eureka, 30, 60, true},                                 //
                            Row{{{}, 3u}, Api::eureka, 1, 3, false},                                   //
+                           Row{{{}, 59u}, Api::eureka, 19, 59, false},                                //
+                           Row{{{}, 60u}, Api::eureka, 30, 60, false},                                //
+                           Row{{{}, 300u}, Api::eureka, 30, 300, false},                              //
+                           Row{{{}, 300u}, Api::native, 100, 300, false},                             //
                            Row{{{}, 1u}, Api::native, 1, 1, false},                                   //
                            Row{{10u, {}}, Api::native, 10, 30, false},                                //
                            Row{{10u, {}}, Api::eureka, 10, 90, false},                                //

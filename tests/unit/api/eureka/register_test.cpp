@@ -80,11 +80,12 @@ TEST_CASE("the first character of a registration determines its format, not the 
   CHECK(server.registry.node().gauges().instances == 2);
 }
 
-TEST_CASE("an unknown encoding is refused") {
+TEST_CASE("an unknown encoding is refused, unless the body is plain text") {
   test::EurekaServer server;
-  CHECK(post(server, test::Body{}.json(), {{"Content-Type", "application/json"}, {"Content-Encoding", "br"}}).status ==
-        415);
+  for (const char* body : {"\x1b\x03", ""}) CHECK(post(server, body, {{"Content-Encoding", "br"}}).status == 415);
   CHECK(server.registry.node().gauges().instances == 0);
+  CHECK(post(server, test::Body{}.json(), {{"Content-Encoding", "UTF-8"}}).status == 204);
+  CHECK(post(server, xml_body(), {{"Content-Encoding", "br"}}).status == 204);
 }
 
 TEST_CASE("missing fields are named in the order and the words of the real server") {
