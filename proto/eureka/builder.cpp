@@ -45,6 +45,33 @@ bool has_duplicates(const model::Metadata& entries) {
   return false;
 }
 
+std::optional<model::OptionalText> optional_text(Field field) {
+  switch (field) {
+    case Field::instance_id:
+      return model::OptionalText::instance_id;
+    case Field::vip_address:
+      return model::OptionalText::vip_address;
+    case Field::secure_vip_address:
+      return model::OptionalText::secure_vip_address;
+    case Field::home_page_url:
+      return model::OptionalText::home_page_url;
+    case Field::status_page_url:
+      return model::OptionalText::status_page_url;
+    case Field::health_check_url:
+      return model::OptionalText::health_check_url;
+    case Field::secure_health_check_url:
+      return model::OptionalText::secure_health_check_url;
+    case Field::app_group_name:
+      return model::OptionalText::app_group;
+    case Field::asg_name:
+      return model::OptionalText::asg_name;
+    case Field::sid:
+      return model::OptionalText::sid;
+    default:
+      return std::nullopt;
+  }
+}
+
 const model::Instance& defaults() {
   static const model::Instance instance;
   return instance;
@@ -83,6 +110,9 @@ std::string* RegistrationBuilder::text_of(Field field) {
 }
 
 void RegistrationBuilder::set(Field field, std::string_view text) {
+  // The last value of a repeated field counts. The first condition only saves time.
+  if (model::EmptyTexts& empty = registration_.instance.empty_texts; text.empty() || empty.bits != 0)
+    if (const auto optional = optional_text(field)) empty.set(*optional, text.empty());
   if (std::string* plain = text_of(field)) {
     plain->assign(text);
     return;

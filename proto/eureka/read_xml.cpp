@@ -75,7 +75,9 @@ class XmlReader {
       default:
         break;
     }
-    builder_.set(field, text_of(element));
+    // An element that has only other elements is absent, not an empty text.
+    const auto text = text_of(element);
+    if (!text.empty() || !element.find_child(is_element)) builder_.set(field, text);
     return std::nullopt;
   }
 

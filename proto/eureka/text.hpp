@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,6 +18,7 @@ using model::append_utf8;
 using model::append_xml_escaped;
 using model::decode_utf8;
 using model::Decoded;
+using model::OptionalText;
 
 void append_number(std::string& out, std::int64_t number);
 
@@ -41,6 +43,18 @@ inline bool is_type_key(std::string_view key) {
 
 inline std::string_view shown_host_name(const model::PayloadView& payload) {
   return payload.host_name.empty() ? payload.address : payload.host_name;
+}
+
+/// Returns `text`, which is the value of `field`, or nothing if the field was not registered.
+inline std::optional<std::string_view> shown_text(const model::PayloadView& payload, OptionalText field,
+                                                  std::string_view text) {
+  if (text.empty() && !payload.empty_texts.has(field)) return std::nullopt;
+  return text;
+}
+
+/// Returns `instanceId` as it was registered.
+inline std::optional<std::string_view> shown_id(const model::PayloadView& payload, std::string_view id) {
+  return payload.id_given ? id : shown_text(payload, OptionalText::instance_id, {});
 }
 
 /// Appends a metadata key as an element name, with escapes that Eureka's readers reverse. `_` becomes `__`, and `$`

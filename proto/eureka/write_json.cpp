@@ -20,6 +20,10 @@ void put_text_if_any(std::string& out, std::string_view prefix, std::string_view
   if (!text.empty()) put_text(out, prefix, text);
 }
 
+void put_optional(std::string& out, std::string_view prefix, std::optional<std::string_view> text) {
+  if (text) put_text(out, prefix, *text);
+}
+
 void put_number(std::string& out, std::string_view prefix, std::int64_t number) {
   out.append(prefix);
   append_number(out, number);
@@ -83,8 +87,9 @@ void put_lease(std::string& out, const InstanceOut& instance) {
 /// Writes `{"instanceId":"…",`, or only `{` if the client sent no id.
 void put_id(std::string& out, const InstanceOut& instance) {
   out.push_back('{');
-  if (!instance.payload->id_given) return;
-  put_text(out, R"("instanceId":")", instance.id);
+  const auto id = shown_id(*instance.payload, instance.id);
+  if (!id) return;
+  put_text(out, R"("instanceId":")", *id);
   out.push_back(',');
 }
 
@@ -94,7 +99,7 @@ void write_full(std::string& out, const InstanceOut& instance) {
   put_text(out, R"("hostName":")", shown_host_name(payload));
   put_text(out, R"(,"app":")", instance.app);
   put_text(out, R"(,"ipAddr":")", payload.address);
-  put_text_if_any(out, R"(,"sid":")", payload.sid);
+  put_optional(out, R"(,"sid":")", shown_text(payload, OptionalText::sid, payload.sid));
   put_text(out, R"(,"status":")", model::to_string(instance.status));
   put_text(out, R"(,"overriddenStatus":")", model::to_string(instance.overridden));
   put_ports(out, payload);
@@ -102,19 +107,23 @@ void write_full(std::string& out, const InstanceOut& instance) {
   put_data_center(out, payload, Shape::full);
   put_lease(out, instance);
   put_metadata(out, instance.metadata);
-  put_text_if_any(out, R"(,"appGroupName":")", payload.app_group);
-  put_text_if_any(out, R"(,"homePageUrl":")", payload.home_page_url);
-  put_text_if_any(out, R"(,"statusPageUrl":")", payload.status_page_url);
-  put_text_if_any(out, R"(,"healthCheckUrl":")", payload.health_check_url);
-  put_text_if_any(out, R"(,"secureHealthCheckUrl":")", payload.secure_health_check_url);
-  put_text_if_any(out, R"(,"vipAddress":")", payload.vip_address);
-  put_text_if_any(out, R"(,"secureVipAddress":")", payload.secure_vip_address);
+  put_optional(out, R"(,"appGroupName":")", shown_text(payload, OptionalText::app_group, payload.app_group));
+  put_optional(out, R"(,"homePageUrl":")", shown_text(payload, OptionalText::home_page_url, payload.home_page_url));
+  put_optional(out, R"(,"statusPageUrl":")",
+               shown_text(payload, OptionalText::status_page_url, payload.status_page_url));
+  put_optional(out, R"(,"healthCheckUrl":")",
+               shown_text(payload, OptionalText::health_check_url, payload.health_check_url));
+  put_optional(out, R"(,"secureHealthCheckUrl":")",
+               shown_text(payload, OptionalText::secure_health_check_url, payload.secure_health_check_url));
+  put_optional(out, R"(,"vipAddress":")", shown_text(payload, OptionalText::vip_address, payload.vip_address));
+  put_optional(out, R"(,"secureVipAddress":")",
+               shown_text(payload, OptionalText::secure_vip_address, payload.secure_vip_address));
   put_text(out, R"(,"isCoordinatingDiscoveryServer":")", instance.coordinating ? "true" : "false");
   put_number(out, R"(,"lastUpdatedTimestamp":")", instance.updated_ms);
   put_number(out, R"(","lastDirtyTimestamp":")", instance.dirty_ms);
   out.push_back('"');
   put_text_if_any(out, R"(,"actionType":")", instance.action);
-  put_text_if_any(out, R"(,"asgName":")", payload.asg_name);
+  put_optional(out, R"(,"asgName":")", shown_text(payload, OptionalText::asg_name, payload.asg_name));
   out.push_back('}');
 }
 
@@ -123,14 +132,15 @@ void write_compact(std::string& out, const InstanceOut& instance) {
   put_id(out, instance);
   put_text(out, R"("app":")", instance.app);
   put_text(out, R"(,"ipAddr":")", payload.address);
-  put_text_if_any(out, R"(,"vipAddress":")", payload.vip_address);
-  put_text_if_any(out, R"(,"secureVipAddress":")", payload.secure_vip_address);
+  put_optional(out, R"(,"vipAddress":")", shown_text(payload, OptionalText::vip_address, payload.vip_address));
+  put_optional(out, R"(,"secureVipAddress":")",
+               shown_text(payload, OptionalText::secure_vip_address, payload.secure_vip_address));
   put_data_center(out, payload, Shape::compact);
   put_text(out, R"(,"hostName":")", shown_host_name(payload));
   put_text(out, R"(,"status":")", model::to_string(instance.status));
   put_number(out, R"(,"lastUpdatedTimestamp":)", instance.updated_ms);  // a number here, but a string in the full shape
   put_text_if_any(out, R"(,"actionType":")", instance.action);
-  put_text_if_any(out, R"(,"asgName":")", payload.asg_name);
+  put_optional(out, R"(,"asgName":")", shown_text(payload, OptionalText::asg_name, payload.asg_name));
   put_ports(out, payload);
   out.push_back('}');
 }

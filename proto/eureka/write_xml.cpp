@@ -21,6 +21,10 @@ void put_if_any(std::string& out, std::string_view name, std::string_view text) 
   if (!text.empty()) put(out, name, text);
 }
 
+void put_optional(std::string& out, std::string_view name, std::optional<std::string_view> text) {
+  if (text) put(out, name, *text);
+}
+
 void put(std::string& out, std::string_view name, std::int64_t number) {
   out.append("<").append(name).append(">");
   append_number(out, number);
@@ -96,11 +100,11 @@ void put_lease(std::string& out, const InstanceOut& instance) {
 void write_full(std::string& out, const InstanceOut& instance) {
   const model::PayloadView& payload = *instance.payload;
   out.append("<instance>");
-  if (payload.id_given) put(out, "instanceId", instance.id);
+  if (const auto id = shown_id(payload, instance.id)) put(out, "instanceId", *id);
   put(out, "hostName", shown_host_name(payload));
   put(out, "app", instance.app);
   put(out, "ipAddr", payload.address);
-  put_if_any(out, "sid", payload.sid);
+  put_optional(out, "sid", shown_text(payload, OptionalText::sid, payload.sid));
   put(out, "status", model::to_string(instance.status));
   put(out, "overriddenstatus", model::to_string(instance.overridden));
   put_ports(out, payload);
@@ -108,35 +112,38 @@ void write_full(std::string& out, const InstanceOut& instance) {
   put_data_center(out, payload, Shape::full);
   put_lease(out, instance);
   put_metadata(out, instance.metadata, [](std::string_view) { return true; });
-  put_if_any(out, "appGroupName", payload.app_group);
-  put_if_any(out, "homePageUrl", payload.home_page_url);
-  put_if_any(out, "statusPageUrl", payload.status_page_url);
-  put_if_any(out, "healthCheckUrl", payload.health_check_url);
-  put_if_any(out, "secureHealthCheckUrl", payload.secure_health_check_url);
-  put_if_any(out, "vipAddress", payload.vip_address);
-  put_if_any(out, "secureVipAddress", payload.secure_vip_address);
+  put_optional(out, "appGroupName", shown_text(payload, OptionalText::app_group, payload.app_group));
+  put_optional(out, "homePageUrl", shown_text(payload, OptionalText::home_page_url, payload.home_page_url));
+  put_optional(out, "statusPageUrl", shown_text(payload, OptionalText::status_page_url, payload.status_page_url));
+  put_optional(out, "healthCheckUrl", shown_text(payload, OptionalText::health_check_url, payload.health_check_url));
+  put_optional(out, "secureHealthCheckUrl",
+               shown_text(payload, OptionalText::secure_health_check_url, payload.secure_health_check_url));
+  put_optional(out, "vipAddress", shown_text(payload, OptionalText::vip_address, payload.vip_address));
+  put_optional(out, "secureVipAddress",
+               shown_text(payload, OptionalText::secure_vip_address, payload.secure_vip_address));
   put(out, "isCoordinatingDiscoveryServer", std::string_view(instance.coordinating ? "true" : "false"));
   put(out, "lastUpdatedTimestamp", instance.updated_ms);
   put(out, "lastDirtyTimestamp", instance.dirty_ms);
   put_if_any(out, "actionType", instance.action);
-  put_if_any(out, "asgName", payload.asg_name);
+  put_optional(out, "asgName", shown_text(payload, OptionalText::asg_name, payload.asg_name));
   out.append("</instance>");
 }
 
 void write_compact(std::string& out, const InstanceOut& instance) {
   const model::PayloadView& payload = *instance.payload;
   out.append("<instance>");
-  if (payload.id_given) put(out, "instanceId", instance.id);
+  if (const auto id = shown_id(payload, instance.id)) put(out, "instanceId", *id);
   put(out, "app", instance.app);
   put(out, "ipAddr", payload.address);
-  put_if_any(out, "vipAddress", payload.vip_address);
-  put_if_any(out, "secureVipAddress", payload.secure_vip_address);
+  put_optional(out, "vipAddress", shown_text(payload, OptionalText::vip_address, payload.vip_address));
+  put_optional(out, "secureVipAddress",
+               shown_text(payload, OptionalText::secure_vip_address, payload.secure_vip_address));
   put_data_center(out, payload, Shape::compact);
   put(out, "hostName", shown_host_name(payload));
   put(out, "status", model::to_string(instance.status));
   put(out, "lastUpdatedTimestamp", instance.updated_ms);
   put_if_any(out, "actionType", instance.action);
-  put_if_any(out, "asgName", payload.asg_name);
+  put_optional(out, "asgName", shown_text(payload, OptionalText::asg_name, payload.asg_name));
   put_ports(out, payload);
   out.append("</instance>");
 }

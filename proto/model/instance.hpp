@@ -35,6 +35,35 @@ struct Port {
 
 using Metadata = std::vector<std::pair<std::string, std::string>>;
 
+/// The optional texts of the Eureka API. The values are bits of the packed format, so they never change.
+enum class OptionalText : std::uint8_t {
+  instance_id,
+  vip_address,
+  secure_vip_address,
+  home_page_url,
+  status_page_url,
+  health_check_url,
+  secure_health_check_url,
+  app_group,
+  asg_name,
+  sid,
+};
+
+/// The optional texts that a Eureka client sent empty. The Eureka API lists them as empty texts, since some readers
+/// need the keys. Everywhere else they count as absent.
+struct EmptyTexts {
+  std::uint16_t bits = 0;
+
+  bool has(OptionalText text) const { return (bits & bit(text)) != 0; }
+  void set(OptionalText text, bool empty) {
+    bits = static_cast<std::uint16_t>(empty ? bits | bit(text) : bits & ~bit(text));
+  }
+  bool operator==(const EmptyTexts&) const = default;
+
+ private:
+  static unsigned bit(OptionalText text) { return 1u << static_cast<unsigned>(text); }
+};
+
 /// What a client registers. It has the fields of both APIs, so that each API can show everything that was registered
 /// through the other. Strings are UTF-8. An empty string means that the field is absent, except in metadata values.
 /// `docs/native-api.md` lists all fields with their defaults and their names in each API.
@@ -61,6 +90,8 @@ struct Instance {
   Metadata data_center_metadata;      ///< only Amazon's data center has metadata
   bool coordinating = false;          ///< the value that the client sent; it is never shown
   Metadata metadata;                  ///< in the order in which it was registered; keys are unique
+  bool native = false;                ///< whether it was registered through the native API
+  EmptyTexts empty_texts;
 
   bool operator==(const Instance&) const = default;
 };

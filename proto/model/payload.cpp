@@ -2,7 +2,7 @@
 
 // Layout: one format byte, then the fields in the order of their tags. Empty fields are left out. A field is a tag
 // byte, the length of the value as a varint, and the value. A number is a varint. A metadata entry is a key and a
-// value, each after its length.
+// value, each after its length. Earlier releases refuse an unknown tag, but ignore unknown flags.
 namespace muster::model {
 namespace {
 
@@ -32,6 +32,25 @@ enum Tag : std::uint8_t {
 
 constexpr std::uint64_t flag_id_given = 1;
 constexpr std::uint64_t flag_coordinating = 2;
+constexpr std::uint64_t flag_other_api = 4;  // looks_native() is wrong about this instance
+constexpr unsigned empty_texts_shift = 3;
+
+/// Tells from the fields which API an instance came through, because earlier releases did not store that. The native
+/// API always sets the id and both VIP addresses, and has no default for the secure port or the URLs. Eureka's clients
+/// send URLs, or a secure port that is disabled. This rule is part of the format, so it never changes. Since only its
+/// exceptions are stored, a usual registration packs to the same bytes in every release, and nodes see it as unchanged.
+template <typename Fields>
+bool looks_native(const Fields& fields) {
+  return fields.id_given && !fields.vip_address.empty() && !fields.secure_vip_address.empty() &&
+         (fields.secure_port.enabled || fields.secure_port.number == 0) &&
+         (fields.home_page_url.empty() || fields.status_page_url.empty());
+}
+
+std::uint64_t flags_of(const Instance& instance) {
+  return (instance.id_given ? flag_id_given : 0) | (instance.coordinating ? flag_coordinating : 0) |
+         (instance.native != looks_native(instance) ? flag_other_api : 0) |
+         std::uint64_t{instance.empty_texts.bits} << empty_texts_shift;
+}
 
 void put_varint(std::string& out, std::uint64_t value) {
   while (value >= 0x80) {
@@ -116,12 +135,12 @@ bool read_entry(std::string_view field, std::vector<std::pair<std::string_view, 
   return true;
 }
 
-bool read_flags(std::string_view field, PayloadView& view) {
-  std::uint64_t flags = 0;
-  if (!read_number(field, flags)) return false;
+/// Call it after all other fields are read.
+void apply_flags(std::uint64_t flags, PayloadView& view) {
   view.id_given = (flags & flag_id_given) != 0;
   view.coordinating = (flags & flag_coordinating) != 0;
-  return true;
+  view.native = looks_native(view) != ((flags & flag_other_api) != 0);
+  view.empty_texts.bits = static_cast<std::uint16_t>(flags >> empty_texts_shift);
 }
 
 bool read_country(std::string_view field, PayloadView& view) {
@@ -164,14 +183,14 @@ std::string_view* text_field(PayloadView& view, std::uint8_t tag) {
   }
 }
 
-bool read_field(std::uint8_t tag, std::string_view field, PayloadView& view) {
+bool read_field(std::uint8_t tag, std::string_view field, PayloadView& view, std::uint64_t& flags) {
   if (std::string_view* text = text_field(view, tag)) {
     *text = field;
     return true;
   }
   switch (tag) {
     case tag_flags:
-      return read_flags(field, view);
+      return read_number(field, flags);
     case tag_port:
       return read_port(field, view.port);
     case tag_secure_port:
@@ -193,7 +212,7 @@ Payload pack(const Instance& instance) {
   std::string out;
   out.reserve(640);
   out.push_back(format);
-  put_number(out, tag_flags, (instance.id_given ? flag_id_given : 0) | (instance.coordinating ? flag_coordinating : 0));
+  put_number(out, tag_flags, flags_of(instance));
   put_number(out, tag_port, port_bits(instance.port));
   put_number(out, tag_secure_port, port_bits(instance.secure_port));
   put_number(out, tag_country, static_cast<std::uint32_t>(instance.country_id));
@@ -226,12 +245,14 @@ bool unpack(std::string_view bytes, PayloadView& view) {
 
   if (bytes.empty() || bytes.front() != format) return false;
   Reader reader{bytes.substr(1)};
+  std::uint64_t flags = flag_id_given;
   while (!reader.rest.empty()) {
     const auto tag = static_cast<std::uint8_t>(reader.rest.front());
     reader.rest.remove_prefix(1);
     std::string_view field;
-    if (!reader.text(field) || !read_field(tag, field, view)) return false;
+    if (!reader.text(field) || !read_field(tag, field, view, flags)) return false;
   }
+  apply_flags(flags, view);
   return true;
 }
 

@@ -23,6 +23,8 @@ Payload pack(const Instance& instance);
 struct PayloadView {
   bool id_given = true;
   bool coordinating = false;
+  bool native = false;
+  EmptyTexts empty_texts;
   Port port;
   Port secure_port;
   std::int32_t country_id = 1;

@@ -44,6 +44,7 @@ bool made_of_texts(Element value) {
 class Reader {
  public:
   explicit Reader(const RegistrationContext& context) : context_(context) {
+    out_.instance.native = true;
     out_.instance.port = {};
     out_.instance.secure_port = {};
   }

@@ -15,6 +15,8 @@ inline model::Instance unpacked_instance(std::string_view bytes) {
   model::Instance out;
   out.id_given = view.id_given;
   out.coordinating = view.coordinating;
+  out.native = view.native;
+  out.empty_texts = view.empty_texts;
   out.port = view.port;
   out.secure_port = view.secure_port;
   out.country_id = view.country_id;

@@ -5,6 +5,7 @@ target_sources(muster_api PRIVATE
   errors.cpp
   eureka_api.cpp
   live_document.cpp
+  native_defaults.cpp
   negotiate.cpp
   path_names.cpp
   reads.cpp

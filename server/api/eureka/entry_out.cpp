@@ -35,7 +35,7 @@ void EntryWriter::write(std::string& out, const core::Entry& entry, Format forma
 void EntryWriter::write_single(std::string& out, const core::InstanceState& state, Format format) {
   muster::eureka::InstanceOut shown = describe(*state.entry);
   shown.renewed_ms = state.renewed_ms;
-  shown.dirty_ms = state.dirty_ms;
+  shown.dirty_ms = payload_.native ? native_dirty_ms(state.dirty_ms, shown) : state.dirty_ms;
   muster::eureka::write_single(out, shown, format);
 }
 
@@ -55,6 +55,7 @@ muster::eureka::InstanceOut EntryWriter::describe(const core::Entry& entry) {
     payload_.host_name = entry.id;
     payload_.data_center = "MyOwn";
   }
+  if (payload_.native) native_defaults_.apply(payload_, entry.id);
   apply_metadata_overrides(entry);
   muster::eureka::InstanceOut shown;
   shown.app = app_of(entry);
@@ -72,6 +73,7 @@ muster::eureka::InstanceOut EntryWriter::describe(const core::Entry& entry) {
   shown.evicted_ms = entry.times.evicted_ms;
   shown.up_since_ms = entry.times.up_since_ms;
   shown.updated_ms = entry.times.updated_ms;
+  if (payload_.native) shown.dirty_ms = native_dirty_ms(shown.dirty_ms, shown);
   shown.action = action_name(entry.action);
   shown.coordinating = !own_id_.empty() && entry.id == own_id_;
   return shown;

@@ -6,12 +6,14 @@
 #include <vector>
 
 #include "server/api/eureka/form.hpp"
+#include "server/api/eureka/native_defaults.hpp"
 #include "server/core/view.hpp"
 
 namespace muster::api::eureka {
 
 /// Writes entries of the registry as Eureka instances. It applies metadata overrides and the status override, and adds
-/// the native zone to the metadata. Reuses its buffers between calls: use one object per thread.
+/// the native zone to the metadata. Native instances get NativeDefaults. Reuses its buffers between calls: use one
+/// object per thread.
 class EntryWriter {
  public:
   /// `own_id` is the instance id of this server. Only this instance is shown as coordinating, and none if it is empty.
@@ -35,6 +37,7 @@ class EntryWriter {
   const std::string* service_ = nullptr;  ///< the service that app_ belongs to
   std::string app_;
   model::PayloadView payload_;
+  NativeDefaults native_defaults_;
   std::vector<std::pair<std::string_view, std::string_view>> metadata_;
 };
 

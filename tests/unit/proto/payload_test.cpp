@@ -53,6 +53,34 @@ TEST_CASE("a packed empty instance stays empty") {
   CHECK(unpacked_instance(*pack(instance)) == instance);
 }
 
+TEST_CASE("a packed instance keeps its API and its empty texts, whatever its other fields suggest") {
+  Instance like_native;
+  like_native.vip_address = like_native.secure_vip_address = "orders";
+  like_native.secure_port = {};
+  for (Instance instance : {Instance{}, like_native, with_every_field()}) {
+    for (const bool native : {false, true}) {
+      for (const OptionalText text : {OptionalText::instance_id, OptionalText::home_page_url, OptionalText::sid}) {
+        instance.native = native;
+        instance.empty_texts.set(text, !native);
+        CHECK(unpacked_instance(*pack(instance)) == instance);
+      }
+    }
+  }
+}
+
+TEST_CASE("usual registrations of both APIs have the bytes that earlier releases wrote") {
+  using namespace std::string_literals;
+  // The format, flags, port 1, a disabled secure port, country 1, both VIP addresses, and the data center.
+  const auto bytes = [](char secure_port) {
+    return "\1\1\1\1\2\1\3\3\1"s + secure_port + "\4\1\1\10\1v\11\1v\21\5MyOwn";
+  };
+  const std::string native = bytes(0), eureka = bytes(2);
+  CHECK(unpacked_instance(native).native);
+  CHECK_FALSE(unpacked_instance(eureka).native);
+  CHECK(*pack(unpacked_instance(native)) == native);
+  CHECK(*pack(unpacked_instance(eureka)) == eureka);
+}
+
 TEST_CASE("equal instances have equal bytes, and different ones do not") {
   CHECK(*pack(with_every_field()) == *pack(with_every_field()));
   Instance other = with_every_field();

@@ -135,7 +135,7 @@ TEST_CASE("an application must be named") {
   CHECK(accepted(read_json(R"({"instance":{"app":""}})")).app.empty());
 }
 
-TEST_CASE("null, [] and {} mean that a field is absent; so does an empty text, except for a status") {
+TEST_CASE("null, [] and {} mean that a field is absent; an empty text is only noted, except for a status") {
   const std::string fields[] = {"hostName",       "port",        "securePort",  "metadata",           "leaseInfo",
                                 "dataCenterInfo", "countryId",   "sid",         "lastDirtyTimestamp", "vipAddress",
                                 "asgName",        "homePageUrl", "appGroupName"};
@@ -143,7 +143,11 @@ TEST_CASE("null, [] and {} mean that a field is absent; so does an empty text, e
   for (const std::string& field : fields) {
     for (const char* nothing : {"null", "[]", "{}", R"("")"}) {
       INFO(field << " " << nothing);
-      const auto with = accepted(read_json(R"({"instance":{"app":"orders",")" + field + "\":" + nothing + "}}"));
+      auto with = accepted(read_json(R"({"instance":{"app":"orders",")" + field + "\":" + nothing + "}}"));
+      const bool optional_text = field == "sid" || field == "vipAddress" || field == "asgName" ||
+                                 field == "homePageUrl" || field == "appGroupName";
+      CHECK((with.instance.empty_texts != model::EmptyTexts{}) == (optional_text && nothing[0] == '"'));
+      with.instance.empty_texts = {};
       CHECK(with.instance == accepted(bare).instance);
       CHECK(with.lease == model::LeaseRequest{});
       CHECK_FALSE(with.dirty_ms);
