@@ -11,11 +11,13 @@ KEPT = 4096  # bytes to keep from one read for the next, which may have the rest
 
 class Tap:
     """Listens on its own port. Forwards each connection to `target`: a port, or several ports, of which it uses the
-    first that accepts. `seen` has (method, path, status) for each response, in order."""
+    first that accepts. `seen` has (method, path, status) for each response, in order. `sent` has (connection, bytes)
+    for all that clients sent."""
 
     def __init__(self, target):
         self.targets = [target] if isinstance(target, int) else list(target)
         self.seen = []
+        self.sent = []
         self.lock = threading.Lock()
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
@@ -50,7 +52,8 @@ class Tap:
             for source, sink, note in ((client, server, lambda match, asked=asked: asked.append(match)),
                                        (server, client, lambda match, asked=asked: self._answered(asked, match))):
                 pattern = REQUEST if source is client else ANSWER
-                threading.Thread(target=relay, args=(source, sink, pattern, note), daemon=True).start()
+                kept = self.sent if source is client else None
+                threading.Thread(target=relay, args=(source, sink, pattern, note, kept), daemon=True).start()
 
     def _connect(self):
         for target in self.targets:
@@ -69,10 +72,12 @@ class Tap:
                               int(match.group(1))))
 
 
-def relay(source, sink, pattern, note):
+def relay(source, sink, pattern, note, kept=None):
     tail = b""
     try:
         while data := source.recv(65536):
+            if kept is not None:
+                kept.append((source, data))
             tail += data
             end = 0
             for match in pattern.finditer(tail):
