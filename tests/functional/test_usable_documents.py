@@ -116,6 +116,14 @@ class NativeInstances(Documents):
         one = self.native("checked", {"port": 81, "secure_port": 82, "health_check_url": "http://a:83/ok"})
         self.assertEqual((one["healthCheckUrl"], one.get("secureHealthCheckUrl")), ("http://a:83/ok", None))
 
+    def test_urls_that_java_refuses_are_completed_or_replaced(self):
+        one = self.native("odd-urls", {"port": 81, "health_check_url": "/health", "home_page_url": "not a url",
+                                       "status_page_url": "a:83/info", "secure_health_check_url": "https://a/{id}"})
+        keys = ("healthCheckUrl", "homePageUrl", "statusPageUrl", "secureHealthCheckUrl")
+        self.assertEqual([one[key] for key in keys],
+                         ["http://127.0.0.1:81/health", "http://127.0.0.1:81/", "http://127.0.0.1:81/actuator/info",
+                          "https://127.0.0.1:443/actuator/health"])
+
     def test_an_incarnation_is_the_dirty_timestamp_only_if_it_is_a_time(self):
         self.assertEqual(self.native("time", {"incarnation": 1760000000000})["lastDirtyTimestamp"], 1760000000000)
         for incarnation in (1, 1760000000, 1760000000000000):

@@ -44,6 +44,14 @@ bool is_usable_host(std::string_view host) {
   return is_host_label(host) && is_host_letter(host.front());
 }
 
+/// Whether Java's readers take the text for a URL with a scheme, or for a path. They refuse blanks and some signs.
+bool is_usable_url(std::string_view url) {
+  if (url.find_first_of(" \"<>\\^`{|}") != std::string_view::npos) return false;
+  const auto scheme_end = url.find("://");
+  return url.starts_with('/') || (scheme_end != std::string_view::npos && scheme_end + 3 < url.size() &&
+                                  is_host_label(url.substr(0, scheme_end)) && is_host_letter(url.front()));
+}
+
 /// Writes a URL of the instance to `buffer`, and returns it.
 std::string_view instance_url(std::string& buffer, const model::PayloadView& instance, bool secure,
                               std::string_view path) {
@@ -97,14 +105,17 @@ void NativeDefaults::apply(model::PayloadView& instance, std::string_view id) {
 void NativeDefaults::add_urls(model::PayloadView& instance) {
   constexpr std::string_view health_path = "/actuator/health";
   const bool secure = instance.secure_port.enabled && !instance.port.enabled;
-  if (instance.home_page_url.empty()) instance.home_page_url = instance_url(home_page_, instance, secure, "/");
-  if (instance.status_page_url.empty())
-    instance.status_page_url = instance_url(status_page_, instance, secure, "/actuator/info");
+  const auto complete = [&](std::string_view& url, std::string& buffer, bool with_tls, std::string_view usual_path) {
+    if (!is_usable_url(url)) url = usual_path;
+    if (url.starts_with('/')) url = instance_url(buffer, instance, with_tls, url);
+  };
   // Spring Boot Admin prefers the secure URL, so a derived one would hide a health check that was registered.
-  if (!instance.health_check_url.empty()) return;
-  instance.health_check_url = instance_url(health_check_, instance, secure, health_path);
-  if (instance.secure_port.enabled && instance.secure_health_check_url.empty())
-    instance.secure_health_check_url = instance_url(secure_health_check_, instance, /*secure=*/true, health_path);
+  const bool has_secure_check =
+      !instance.secure_health_check_url.empty() || (instance.secure_port.enabled && instance.health_check_url.empty());
+  complete(instance.home_page_url, home_page_, secure, "/");
+  complete(instance.status_page_url, status_page_, secure, "/actuator/info");
+  complete(instance.health_check_url, health_check_, secure, health_path);
+  if (has_secure_check) complete(instance.secure_health_check_url, secure_health_check_, true, health_path);
 }
 
 std::int64_t native_dirty_ms(std::int64_t incarnation, const muster::eureka::InstanceOut& shown) {
