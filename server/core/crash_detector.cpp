@@ -78,6 +78,11 @@ void CrashDetector::became_home(Slot& slot, const Caller* caller) {
   if (caller && settings_.crash_detection.enabled && slot.port.open_in != round_) learn_port(slot, caller);
 }
 
+void CrashDetector::status_set(Slot& slot, const Caller* caller) {
+  // Only the address of the instance itself tells whether this node may connect to it.
+  if (leases_.is_home(slot) && slot.caller == hash_of_caller(caller)) became_home(slot, caller);
+}
+
 /// Whether the instance itself has sent its last two renewals to this node. A balancer calls from another address, and
 /// may choose another node each time.
 bool CrashDetector::has_moved_here(const Slot& slot, const Caller& caller) const {

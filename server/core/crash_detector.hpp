@@ -48,6 +48,8 @@ class CrashDetector {
   void renewed(Slot& slot, const Caller* caller, bool registered);
   /// Call it after a renewal has made this node the home node, for example because the previous one has stopped.
   void became_home(Slot& slot, const Caller* caller);
+  /// Call it when a caller has set the status. An instance that says UP may crash before its next renewal.
+  void status_set(Slot& slot, const Caller* caller);
   /// Call it when an instance is unreachable. If it renews nevertheless, its port is tried once more. If that fails, it
   /// is not accused again.
   static void port_refuses(Slot& slot);

@@ -78,7 +78,10 @@ Result Node::Impl::renew(const Renew& command) {
     return later_incarnation ? unknown() : gone_or_unknown(slot).result;
   }
   if (incarnation && *incarnation < slot->incarnation) return Result::ignored_as_late;
-  if (api == Api::eureka && slot->entry->visible == Status::unknown) return Result::unknown_status;
+  if (slot->entry->visible == Status::unknown) {
+    if (api == Api::eureka) return Result::unknown_status;
+    if (is_reported_status_replaced(slot->entry->record)) return unknown();  // a registration tells its own status
+  }
   if (const OtherHosts::Host* other = sender_of(*slot, command, hash_of_caller(caller))) {
     report_conflict(*slot, other->place);
     return slot->lease == LeaseState::ok ? Result::replaced : unknown();
@@ -142,6 +145,7 @@ Outcome Node::Impl::execute(const SetStatus& command) {
     record.registration->version = records.next_version(record);
     record.registration->reported = command.status;
     records.modify(*slot, std::move(record), Cause::changed);
+    crashes.status_set(*slot, caller);
   }
   return answer(same ? Result::unchanged : Result::ok, *slot);
 }
@@ -195,6 +199,7 @@ Outcome Node::Impl::execute(const SetOverride& command) {
     override_->until_ms =
         time.wall_ms() + std::chrono::milliseconds(std::min(*command.ttl, model::override_ttl_max)).count();
   if (command.api == Api::eureka) return answer(set_eureka_status(*slot, command, *override_), *slot);
+  prepare_drain(*slot);
   return answer(overrides.put(*slot, std::move(override_)) ? Result::ok : Result::unchanged, *slot);
 }
 

@@ -148,6 +148,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   void repeat_status(Slot& slot);
   void clear_eureka_status(Slot& slot, const ClearOverride& command);
   void write_status(Slot& slot, Override override_, std::optional<Status> reported);
+  void prepare_drain(Slot& slot);
   void confirm_reported_status(Slot& slot);
   void correct_override(const Slot& slot, Record& record);
 

@@ -33,7 +33,8 @@ std::optional<std::string> metadata_value(const model::PayloadView& payload, con
 }
 
 /// Eureka clients change their metadata both by patches and by registrations. So if the registration of `record` has
-/// given a key another value than the payload `before`, the override of that key takes this value.
+/// given a key another value than the payload `before`, the override of that key takes this value. If it has removed
+/// a key whose override only repeated its value, the key is removed.
 void follow_changed_metadata(Record& record, const std::string& before) {
   model::PayloadView old_payload, new_payload;
   model::unpack(before, old_payload);
@@ -41,7 +42,9 @@ void follow_changed_metadata(Record& record, const std::string& before) {
   auto metadata_overrides = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
   for (auto& [key, entry] : *metadata_overrides) {
     auto value = metadata_value(new_payload, key);
-    if (value && value != metadata_value(old_payload, key)) entry = {record.registration->version, std::move(value)};
+    const auto old_value = metadata_value(old_payload, key);
+    if (value != old_value && (value || entry.value == old_value))
+      entry = {record.registration->version, std::move(value)};
   }
   record.metadata_overrides = std::move(metadata_overrides);
 }

@@ -38,9 +38,12 @@ Result Node::Impl::set_eureka_status(Slot& slot, const SetOverride& command, Ove
     repeat_status(slot);
     return Result::unchanged;
   }
+  // A drain with this value is only hidden by the reported status. It must last longer than a Eureka status would.
+  if (override_value(record) == command.value && !has_eureka_override(record)) return Result::unchanged;
   const bool replaces = !can_be_overridden(record.registration->reported) || is_reported_status_replaced(record);
   raise_dirty(slot, command.dirty_ms);
   write_status(slot, std::move(override_), replaces ? std::optional(command.value) : std::nullopt);
+  crashes.status_set(slot, caller);
   return Result::ok;
 }
 
@@ -74,6 +77,18 @@ void Node::Impl::clear_eureka_status(Slot& slot, const ClearOverride& command) {
   Override cleared;
   cleared.by = records.by();
   write_status(slot, std::move(cleared), reported);
+}
+
+/// A drain is about to replace the override. If that had also set the reported status to OUT_OF_SERVICE, the instance
+/// would stay so after the drain, with no override left to remove.
+void Node::Impl::prepare_drain(Slot& slot) {
+  const Record& before = slot.entry->record;
+  if (!slot.live || !has_eureka_override(before) || replaced_status(before) != Status::out_of_service) return;
+  Record record = before;
+  record.registration->version = records.next_version(record);
+  record.registration->reported = Status::up;
+  record.registration->dirty_ms = slot.dirty_ms;
+  records.modify(slot, std::move(record), Cause::changed);
 }
 
 /// The instance itself has reported the status that is stored. So that no longer counts as replaced.

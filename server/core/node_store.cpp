@@ -140,7 +140,10 @@ void Node::Impl::apply_live(Slot& slot, Record record) {
         slot,
         same_incarnation ? std::max({slot.incarnation, registration.incarnation, dirty}) : registration.incarnation,
         registration.dirty_ms);
-    slot.port = PortState{};  // it may be another port
+    // A write that only sets the status keeps what is known about the port. Otherwise it would hide a crash.
+    const bool same_port = same_incarnation && record.home.version == before.home.version &&
+                           *registration.payload == *before.registration->payload;
+    if (!same_port) slot.port = PortState{};
   }
   if (is_unreachable(record)) CrashDetector::port_refuses(slot);
   if (!was_live) revive(slot);

@@ -61,6 +61,18 @@ class EurekaStatus(musterd.DaemonTest):
             self.put(app, "/status?value=UP")
             self.shows(app, "DOWN", "UNKNOWN")
 
+    def test_a_crash_shows_before_the_first_heartbeat(self):
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            listener.settimeout(SOON_S)
+            port = {"$": listener.getsockname()[1], "@enabled": "true"}
+            register(self.daemon, "EARLY", "a", status="STARTING", ipAddr="127.0.0.1", port=port,
+                     leaseInfo=lease(4, 90))
+            self.put("EARLY", "/status?value=UP")
+            with listener.accept()[0] as probe:
+                probe.settimeout(SOON_S)
+                probe.recv(1)
+        eventually(SOON_S, lambda: self.shows("EARLY", "DOWN", "UNKNOWN"), "DOWN after the crash")
+
     def test_a_value_that_changes_nothing_records_nothing(self):
         register(self.daemon, "SAME", "a")
         before = read(self.daemon, "SAME", "a")
@@ -84,6 +96,34 @@ class EurekaStatus(musterd.DaemonTest):
         register(self.daemon, "PATCHED", "a", metadata={"same": "1", "changed": "3", "added": "3"})
         self.assertEqual(read(self.daemon, "PATCHED", "a")["metadata"],
                          {"same": "2", "changed": "3", "removed": "2", "added": "3", "other": "2"})
+        register(self.daemon, "PATCHED", "a", metadata={"same": "1", "changed": "3"})
+        self.assertNotIn("added", read(self.daemon, "PATCHED", "a")["metadata"])
+
+    def test_a_drain_outlasts_a_status_of_the_same_value(self):
+        register(self.daemon, "DRAINED", "a", status="STARTING")
+        self.expect(self.daemon.put("/v1/services/drained/instances/a/drain", {}), 200)
+        self.put("DRAINED", "/status?value=OUT_OF_SERVICE")
+        self.expect(self.daemon.delete("/eureka/apps/DRAINED/a"), 200)
+        register(self.daemon, "DRAINED", "a")
+        self.shows("DRAINED", "OUT_OF_SERVICE", "OUT_OF_SERVICE")
+
+    def test_the_end_of_a_drain_also_ends_the_status_that_it_replaced(self):
+        register(self.daemon, "BOTH", "a", status="STARTING")
+        self.put("BOTH", "/status?value=UP")
+        self.put("BOTH", "/status?value=OUT_OF_SERVICE")
+        self.expect(self.daemon.put("/v1/services/both/instances/a/drain", {}), 200)
+        self.expect(self.daemon.delete("/v1/services/both/instances/a/drain"), 200)
+        self.shows("BOTH", "UP", "UNKNOWN")
+
+    def test_a_native_instance_is_asked_for_the_status_that_was_replaced(self):
+        path, fields = "/v1/services/native/instances/a", {"port": 80, "status": "STARTING"}
+        self.expect(self.daemon.put(path, fields), 201)
+        self.put("NATIVE", "/status?value=UP")
+        self.expect(self.daemon.delete("/eureka/apps/NATIVE/a/status"), 200)
+        self.expect(self.daemon.put(f"{path}/renew"), 404)
+        self.expect(self.daemon.put(path, fields), 200)
+        self.expect(self.daemon.put(f"{path}/renew"), 204)
+        self.shows("NATIVE", "STARTING", "UNKNOWN")
 
 
 if __name__ == "__main__":

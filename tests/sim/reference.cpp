@@ -148,6 +148,7 @@ Result Reference::execute(const core::Renew& command) {
   if (row != nullptr && !row->live) row->answered_unknown = true;
   if (row == nullptr || !row->live) return gone(row);
   if (command.api == core::Api::eureka && row->visible() == Status::unknown) return Result::unknown_status;
+  if (row->visible() == Status::unknown && row->reported_replaced) return Result::unknown_instance;
   if (command.dirty_ms && row->other_host_dirty_ms && command.dirty_ms == row->other_host_dirty_ms &&
       *command.dirty_ms != row->dirty_ms)
     return Result::replaced;
@@ -187,7 +188,11 @@ Result Reference::execute(const core::SetOverride& command) {
   if (row == nullptr || (!row->live && !orphaned)) return gone(row);
   const bool of_eureka = command.api == core::Api::eureka;
   if (of_eureka && row->visible() == command.value) return Result::unchanged;
+  if (of_eureka && row->override_value == command.value && !row->override_of_eureka) return Result::unchanged;
   receive_newer(*row, command.dirty_ms);
+  if (!of_eureka && row->live && row->reported_replaced && row->override_value &&
+      row->reported == Status::out_of_service)
+    row->reported = Status::up;
   const bool hidden = row->reported != Status::up && row->reported != Status::out_of_service;
   row->reported_replaced = of_eureka && (hidden || row->reported_replaced);
   if (row->reported_replaced) row->reported = command.value;

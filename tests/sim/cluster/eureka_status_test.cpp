@@ -215,6 +215,19 @@ TEST_CASE("no override to UP hides a crash") {
   all.expect(Status::up, {});
 }
 
+TEST_CASE("a status that is set at another node just before a crash does not hide it") {
+  StatusCluster all;
+  Program& program = *all.programs[0];
+  program.start();
+  all.send(0, core::SetStatus{key("0"), Status::starting, {}});
+  all.set(0, Status::up);
+  all.cluster.run_for(12s);
+  all.set(1, Status::up);
+  program.kill();
+  all.cluster.run_for(1s);
+  CHECK(all.all_show("0", Status::down));
+}
+
 TEST_CASE("DOWN that is set while an instance is unreachable lasts when it renews again") {
   StatusCluster all;
   all.programs[0]->start();
