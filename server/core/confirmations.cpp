@@ -5,11 +5,11 @@
 
 namespace muster::core {
 
-void Confirmations::await(RequestId id, Outcome outcome) {
+void Confirmations::await(RequestId id, Outcome outcome, Key key) {
   const std::uint64_t clock = replication_.written_until();
   outcome.asked_a_peer = true;
   outbox_.send_all(Changes{self_, clock, clock, true, {}});
-  waiting_.push_back({{id, std::move(outcome)}, clock, time_.running() + confirmation_patience});
+  waiting_.push_back({{id, std::move(outcome)}, clock, time_.running() + confirmation_patience, std::move(key)});
 }
 
 /// A command that only renewed a record of another node is confirmed once the peer knows the write of that node, too.
@@ -22,7 +22,7 @@ std::vector<Reply> Confirmations::receive(const model::Origin& peer, const peer:
   has.raise(message.origin, message.to);
   const auto confirmed = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiting& waits) {
     const EntryPtr& entry = waits.reply.outcome.state.entry;
-    if (entry && !peer::reads_key(member->dialect, *entry->service, entry->id)) return true;  // it was withheld
+    if (!peer::reads_key(member->dialect, waits.key.service, waits.key.id)) return true;  // it was withheld
     return waits.clock > message.to || (entry && lacking(entry->record, has));
   });
   for (auto waits = confirmed; waits != waiting_.end(); ++waits) {

@@ -9,8 +9,6 @@
 namespace muster::core {
 namespace {
 
-constexpr std::size_t withheld_examples_max = 20;
-
 std::uint64_t entries_digest(const MetadataOverrides& entries) {
   std::uint64_t digest = 0;
   for (const auto& [key, entry] : entries) {
@@ -163,7 +161,7 @@ Withheld ContentTree::withheld(Dialect dialect) const {
   const Surplus* surplus = surplus_over(dialect);
   if (!surplus) return {};
   Withheld out{surplus->withheld, {}};
-  const std::size_t examples = std::min(out.records, withheld_examples_max);
+  const std::size_t examples = std::min(out.records, Withheld::examples_max);
   for (auto item = surplus->items.begin(); out.examples.size() < examples; ++item)
     if (item->second.withheld) out.examples.push_back(item->second.slot->key());
   return out;

@@ -15,8 +15,10 @@ namespace muster::core {
 
 using peer::Dialect;
 
-/// The live instances that a peer does not get, because it cannot read their keys.
+/// The records that a peer does not get, because it cannot read their keys.
 struct Withheld {
+  static constexpr std::size_t examples_max = 20;
+
   std::size_t records = 0;
   std::vector<Key> examples;
 };
@@ -41,6 +43,7 @@ class ContentTree {
 
   /// Call it before an earlier dialect is passed to another function. The first call for a dialect visits all records.
   void track(Dialect dialect);
+  bool tracks_earlier_dialect() const { return !surpluses_.empty(); }
 
   std::uint64_t root(Dialect dialect = Dialect::extensible) const;
   /// Returns the sums of the parts of a place above the leaves. Preconditions: level < levels, place < places(level).

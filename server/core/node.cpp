@@ -12,6 +12,16 @@ bool executed(Result result) {
   return result == Result::ok || result == Result::created || result == Result::unchanged;
 }
 
+struct KeyOfCommand {
+  template <class Any>
+  Key operator()(const Any& command) const {
+    if constexpr (std::is_same_v<Any, RenewMany> || std::is_same_v<Any, ReleasePreservation>)
+      return {};
+    else
+      return command.key;
+  }
+};
+
 }  // namespace
 
 // --- the parts of a node
@@ -66,7 +76,7 @@ void Node::Impl::on(Request request) {
   if (!outcome.unanswered.empty())
     cluster_preservation.await(request.id, std::move(outcome));
   else if (request.confirm && executed(outcome.result) && membership.any_linked())
-    confirmations.await(request.id, std::move(outcome));
+    confirmations.await(request.id, std::move(outcome), std::visit(KeyOfCommand{}, request.command));
   else
     effects.replies.push_back({request.id, std::move(outcome)});
 }

@@ -167,6 +167,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   std::optional<Record> unknown_part(const Record& record) const;
   void apply_live(Slot& slot, Record record);
   void apply_removed(Slot& slot, Record record);
+  void send_withheld_overrides(const model::Origin& peer);
   std::uint64_t deleted_until() const;
   Record keep_unreadable(const Slot& slot, Record kept) const;
   bool left_before_start(const Slot& slot, const Record& record) const;
@@ -175,6 +176,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
 
   // node_views.cpp
   Reach reach_of(const Membership::Member& member, Monotonic running) const;
+  Withheld withheld_from(Dialect dialect) const;
   void watch_nodes();
   std::vector<peer::Report::Address> gone_before() const;
 

@@ -247,6 +247,20 @@ bool Node::Impl::comparable(const model::Origin& peer) const {
 
 void Node::Impl::compared(const model::Origin& peer, Monotonic since) {
   membership.confirm(peer, since);
+  if (tree().tracks_earlier_dialect()) send_withheld_overrides(peer);
+}
+
+/// A comparison covers only live records. But the peer may also lack an orphaned override that was withheld from it or
+/// from its source. Or it has the end of one that this node missed in that way, and sends it back.
+void Node::Impl::send_withheld_overrides(const model::Origin& peer) {
+  for (const auto& [key, slot] : overrides.orphaned()) {
+    const auto reads = [&key = key](Dialect dialect) { return peer::reads_key(dialect, key.service, key.id); };
+    if (!reads(membership.dialect(peer)) || (reads(Dialect::ascii_services) && reads(Dialect::unicode_services)))
+      continue;
+    Record record;
+    record.override_ = slot->entry->record.override_;
+    outbox.send(peer, peer::Repair{0, {{key, std::move(record)}}, {}});
+  }
 }
 
 void Node::Impl::corrupt(const Key& key) {

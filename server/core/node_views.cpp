@@ -65,6 +65,18 @@ Reach Node::Impl::reach_of(const Membership::Member& member, Monotonic running) 
   return membership.is_reachable(member.origin.node, running) ? Reach::relayed : Reach::unreachable;
 }
 
+/// Returns the live instances and orphaned overrides that a peer of this dialect does not get.
+Withheld Node::Impl::withheld_from(Dialect dialect) const {
+  if (dialect == Dialect::extensible) return {};
+  Withheld out = tree().withheld(dialect);
+  for (const auto& [key, slot] : overrides.orphaned()) {
+    if (peer::reads_key(dialect, key.service, key.id)) continue;
+    ++out.records;
+    if (out.examples.size() < Withheld::examples_max) out.examples.push_back(key);
+  }
+  return out;
+}
+
 /// Reports which nodes came and went.
 void Node::Impl::watch_nodes() {
   node_watch.keep(membership.members());
@@ -110,7 +122,7 @@ std::vector<PeerView> Node::Impl::peers(Now now) const {
       view.lacking += replication.known().at(origin) < clock ? 1 : 0;
     view.equal = member.linked && member.known_complete && view.lacks + view.lacking == 0 &&
                  member.content == tree().root(member.dialect);
-    view.withheld = tree().withheld(member.dialect);
+    view.withheld = withheld_from(member.dialect);
     if (const auto last = anti_entropy.last().find(member.origin); last != anti_entropy.last().end()) {
       view.comparison = last->second;
       view.comparison->at = running - last->second.at;

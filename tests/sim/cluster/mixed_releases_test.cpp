@@ -37,6 +37,13 @@ core::Register lasting_registration(const core::Key& of) {
   return command;
 }
 
+/// Leaves a drain whose instance is gone.
+void leave_drain(Machine& machine, const core::Key& of) {
+  machine.ask(lasting_registration(of));
+  machine.ask(core::SetOverride{of, model::Status::out_of_service, "deploy", "", {}, {}, core::Api::native});
+  machine.ask(core::Cancel{of, std::nullopt, core::Api::native});
+}
+
 core::PeerView view_of_old_machine(Cluster& cluster) {
   return cluster.node(0).peers(cluster.machine(0).now()).back();
 }
@@ -117,6 +124,50 @@ TEST_CASE("a peer does not confirm a write that was withheld from it") {
   fleet.cluster.run_for(1s);
   CHECK(withheld_at == 1);
   CHECK(plain_at == 2);
+
+  leave_drain(fleet.cluster.machine(0), withheld_key("gone"));
+  withheld_at = 0;
+  fleet.cluster.machine(0).ask_confirmed(core::ClearOverride{withheld_key("gone"), {}, core::Api::native},
+                                         [&](const core::Outcome& outcome) { withheld_at = outcome.nodes; });
+  fleet.cluster.run_for(1s);
+  CHECK(withheld_at == 1);
+}
+
+TEST_CASE("a node that restarts beside an earlier release is ready only with the withheld writes") {
+  Fleet fleet;
+  Cluster& cluster = fleet.cluster;
+  install_release(cluster, old_machine, Dialect::ascii_services);
+  cluster.machine(0).save();
+  cluster.machine(0).kill();
+  cluster.machine(1).ask(lasting_registration(withheld_key("a")));
+  cluster.run_for(5s);
+  cluster.cut_both(0, 1);  // so that the link to the earlier release comes first
+  cluster.machine(0).start();
+  cluster.run_for(300ms);
+  REQUIRE_FALSE(cluster.machine(0).ready());
+  cluster.heal_all();
+  for (int i = 0; i < 500 && !cluster.machine(0).ready(); ++i) cluster.run_for(10ms);
+  CHECK(lists(cluster.machine(0), withheld_key("a")));
+}
+
+TEST_CASE("a withheld drain without an instance shows, and arrives after the upgrade, as does its end") {
+  Fleet fleet;
+  Cluster& cluster = fleet.cluster;
+  install_release(cluster, old_machine, Dialect::ascii_services);
+  for (const char* id : {"stays", "ends"}) leave_drain(cluster.machine(0), withheld_key(id));
+  cluster.run_for(1s);
+  CHECK(view_of_old_machine(cluster).withheld.records == 2);
+  cluster.cut_both(0, 1);
+  cluster.machine(1).ask(core::ClearOverride{withheld_key("ends"), {}, core::Api::native});
+  cluster.run_for(10s);  // machine 0 now counts that write as known, through the earlier release
+  cluster.heal_all();
+  install_release(cluster, old_machine, Dialect::extensible);
+  cluster.run_for(60s);
+  for (const std::size_t i : cluster.members()) {
+    const auto orphaned = cluster.node(i).orphaned_overrides();
+    REQUIRE(orphaned.size() == 1);
+    CHECK(orphaned.front().key == withheld_key("stays"));
+  }
 }
 
 TEST_CASE("the full state of an earlier release removes nothing that it cannot read") {
