@@ -40,7 +40,16 @@ class Restore(unittest.TestCase):
         self.back_up, self.restore = commands()
 
     def run_at(self, node, lines):
-        subprocess.run(["sh", "-ec", lines], cwd=self.folder, env={**os.environ, "DATA": node.data_dir}, check=True)
+        done = subprocess.run(["sh", "-c", lines], cwd=self.folder, env={**os.environ, "DATA": node.data_dir},
+                              capture_output=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_a_restore_without_a_backup_removes_nothing(self):
+        self.fill_and_back_up()
+        Path(self.folder, "backup/snapshot").unlink()
+        with self.assertRaises(AssertionError):
+            self.run_at(self.nodes[0], self.restore)
+        self.assertTrue(list(Path(self.nodes[0].data_dir).glob("snapshot-*")))
 
     def write(self, node, method, path, body=None):
         reply = node.request(method, f"{INSTANCES}/{path}", body=body)
@@ -66,7 +75,7 @@ class Restore(unittest.TestCase):
 
         def backed_up():
             self.run_at(self.nodes[0], self.back_up)
-            self.assertIn(b"newest", max(Path(self.folder).glob("backup/snapshot-*")).read_bytes())
+            self.assertIn(b"newest", Path(self.folder, "backup/snapshot").read_bytes())
         eventually(SOON_S, backed_up, "a backup with the last write")
         return saved | {"newest": ("UP", "red")}
 
