@@ -191,6 +191,8 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   /// When anti-entropy last corrected a record, in running time. Version vectors do not show such a change, so readers
   /// that come from another node get full lists for a while.
   std::optional<Monotonic> repaired_at;
+  /// A peer has sent an orphaned override that was withheld. It may be outdated, so this node sends such overrides too.
+  bool got_withheld_override = false;
   bool was_restored = false;  ///< this node started from a snapshot
   /// The last full state that a peer sent.
   struct {

@@ -233,6 +233,7 @@ AntiEntropy::Store::Repaired Node::Impl::repair(const KeyedRecord& item) {
   out.here = !same_writes(merged, slot.entry->record);
   const bool more = !same_writes(merged, item.record);
   if (out.here || more) repaired_at = time.running();
+  if (out.here && !item.record.registration && override_value(item.record)) got_withheld_override = true;
   install(slot, std::move(merged));
   const Slot* now = more ? records.find(item.key) : nullptr;
   if (now) out.more = KeyedRecord{item.key, now->entry->record};
@@ -247,7 +248,7 @@ bool Node::Impl::comparable(const model::Origin& peer) const {
 
 void Node::Impl::compared(const model::Origin& peer, Monotonic since) {
   membership.confirm(peer, since);
-  if (tree().tracks_earlier_dialect()) send_withheld_overrides(peer);
+  if (tree().tracks_earlier_dialect() || got_withheld_override) send_withheld_overrides(peer);
 }
 
 /// A comparison covers only live records. But the peer may also lack an orphaned override that was withheld from it or
