@@ -23,6 +23,12 @@ class Program:
         """`edge` is one of edge_names.ALL, or None for an ordinary name."""
         return self.tolerant or edge is None or edge in self.accepted or edge in edge_names.NOT_FOR_PATHS
 
+    def reads_names(self, service, instance_id):
+        """For names that edge_names.ALL lacks: they count as the edge with the same kind of characters."""
+        if not service.isascii():
+            return self.reads(edge_names.WIDER_SERVICES[0])
+        return self.reads(edge_names.NOT_FOR_XML[0] if "\uffff" in instance_id else None)
+
 
 class Node(cluster.Node):
     def __init__(self, program, port, **options):

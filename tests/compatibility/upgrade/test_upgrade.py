@@ -40,6 +40,9 @@ class Upgrade(unittest.TestCase):
             total = 0
             for peer in (peer for peer in nodes if peer is not node):
                 wanted = {key for key, edge in edges.items() if not peer.program.reads(edge)}
+                orphaned = node.get("/v1/overrides").json()["overrides"]
+                wanted |= {(one["service"].upper(), one["id"]) for one in orphaned
+                           if not peer.program.reads_names(one["service"], one["id"])}
                 shown, = (one["withheld"] for one in node.peers()["peers"] if one["address"] == peer.address)
                 self.assertEqual(shown["records"], len(wanted), f"{node.address} about {peer.address}")
                 self.assertEqual(bool(shown["examples"]), bool(wanted))
