@@ -129,7 +129,10 @@ class Run:
             if action.status == "DOWN":  # Table: right after a cancel, it would count as part of a shutdown.
                 found = self.execute(Action("heartbeat"))
         if not self.shown or (action.newer_ms or 0) >= 0:
-            # Table: patched metadata stays, unless the registration has a new value for that key.
+            # Table: patched metadata stays, unless the registration has a new value for that key, or removes the
+            # value that it had itself.
+            self.patched = {key: value for key, value in self.patched.items()
+                            if key in metadata or value != self.registered_metadata.get(key)}
             self.patched.update({key: value for key, value in metadata.items()
                                  if key in self.patched and value != self.registered_metadata.get(key)})
             self.registered_status, self.registered_metadata = action.status, metadata
