@@ -13,7 +13,8 @@ LEASE_S = int(os.environ.get("MUSTER_LEASE_S", "3"))
 
 
 def emit(value):
-    print(json.dumps(value), flush=True)
+    # One write: the library logs to the same stream from another thread.
+    print(json.dumps(value) + "\n", end="", flush=True)
 
 
 def found(client, name):
