@@ -40,7 +40,8 @@ TEST_CASE("what release a966ca7 cannot read is saved in chunks that it skips") {
   const store::testing::TemporaryDirectory directory;
   store::SnapshotWriter file(directory.path);
   write_saved_state(node->snapshot(), file);
-  REQUIRE_FALSE(std::move(file).commit());
+  const store::Problem problem = std::move(file).commit();
+  REQUIRE_FALSE(problem);
 
   Log log("error");
   const SavedState saved = read_saved_state(directory.path, saved_at_ms, log);
