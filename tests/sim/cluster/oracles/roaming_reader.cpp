@@ -75,7 +75,10 @@ void RoamingReader::apply(const core::Update& update) {
     const bool replaced =
         update.complete || std::any_of(update.lists.begin(), update.lists.end(),
                                        [&](const core::ServiceViewPtr& view) { return view->name == key.service; });
-    if (replaced && !listed.contains(key)) known.listed = false;
+    if (!replaced || listed.contains(key)) continue;
+    known.listed = false;
+    // The node has said that its list may be old. It replaces the reader's copies, also those that it lacks.
+    if (may_be_old_) known.record = {};
   }
   for (const core::InstanceChange& change : update.changes)
     apply(change.entry->key(), change.entry->record, !change.removed);
