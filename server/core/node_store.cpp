@@ -13,6 +13,15 @@ Version written(const std::optional<Registration>& registration) {
   return registration ? registration->version : Version{};
 }
 
+/// Whether `news` registers the instance anew at the node that cancelled it, and that node has forgotten the cancel.
+/// Otherwise it would have superseded the cancel, which ends the earlier metadata overrides.
+bool follows_forgotten_cancel(const Record& ended, const Record& news) {
+  if (!ended.metadata_overrides || !is_cancelled(ended) || !news.registration || news.superseded) return false;
+  const Version& version = news.registration->version;
+  const Version& cancelled = ended.tombstone->cancelled;
+  return version == news.home.version && version.origin == cancelled.origin && version > cancelled;
+}
+
 }  // namespace
 
 /// Returns the part of the record that is new here. If this node knows a write but no longer has it, the write was
@@ -25,7 +34,12 @@ void Node::Impl::apply(const KeyedRecord& item, const std::string& by) {
   records.clock().observe(newest(item.record));
   const auto news = unknown_part(item.record);
   if (!news) return;
-  Slot& slot = records.slot(item.key);
+  Slot* found = &records.slot(item.key);
+  if (!found->live && follows_forgotten_cancel(found->entry->record, *news)) {
+    forget(*found);  // this may remove the slot
+    found = &records.slot(item.key);
+  }
+  Slot& slot = *found;
   records.set_by(by);
   install(slot, merge(slot.entry->record, *news));
   records.set_by({});

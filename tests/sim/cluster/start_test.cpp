@@ -231,4 +231,27 @@ TEST_CASE("a rolling restart under load loses no instance, evicts none and short
   }
 }
 
+TEST_CASE("patched metadata does not return if the node that cancelled the instance has forgotten that") {
+  ClusterOptions options;
+  options.settings.limits.tombstones = 1;
+  Fleet fleet(options);
+  Machine& first = fleet.cluster.machine(0);
+  first.ask(registration("a", 1, 600, 3000));
+  first.ask(core::PatchMetadata{key("a"), {{"color", "old"}}, core::Api::native});
+  first.ask(cancel("a"));
+  fleet.cluster.run_for(1s);
+  fleet.cut_off(0);
+  first.ask(registration("b"));
+  first.ask(cancel("b"));
+  first.ask(registration("a", 2, 600, 3000));
+  fleet.cluster.run_for(5s);
+  fleet.cluster.heal_all();
+  fleet.cluster.run_for(15s);
+  for (const std::size_t i : fleet.cluster.members()) {
+    const core::EntryPtr entry = fleet.cluster.machine(i).ask(core::ReadInstance{key("a")})->state.entry;
+    REQUIRE(entry);
+    CHECK_FALSE(entry->record.metadata_overrides);
+  }
+}
+
 }  // namespace muster::sim
