@@ -38,9 +38,13 @@ def idle_of_musterd(options, work, say):
 
 
 def renewing(writer, wires, options):
-    """Returns the KB/s through the wires while all instances renew at one node, once per interval."""
+    """Returns the KB/s through the wires while all instances renew at one node, once per interval. The first interval
+    does not count: at an instance's first heartbeat, nodes exchange whether it can be probed."""
+    warm_up_s = INTERVAL_S + QUIET_S
+    renewer = load.start_background("probe", writer.port, RENEWED, RENEWED / INTERVAL_S, warm_up_s + options.idle_s)
+    time.sleep(warm_up_s)
     before, began = sum(wire.bytes for wire in wires), time.monotonic()
-    output, _ = load.start_background("probe", writer.port, RENEWED, RENEWED / INTERVAL_S, options.idle_s).communicate()
+    output, _ = renewer.communicate()
     report = json.loads(output)
     if report["refused"]:
         raise load.LoadFailed(f"{report['refused']} heartbeats were refused")
