@@ -33,6 +33,8 @@ demo_test_packages=(chromium nginx-light)
 console_test_packages=(fonts-inter)
 # For the part `proxies` of tests/interop.
 proxy_packages=(haproxy nginx-light apache2-bin)
+# For tests/support/zookeeper_servers.py, and a client for tests. The system service is in another package, zookeeperd.
+zookeeper_packages=(zookeeper python3-kazoo)
 instruction_packages=(valgrind util-linux)
 cluster_packages=(iproute2 util-linux mount)
 # For the builds with sanitizers. llvm has the program that finds the names in their reports.
