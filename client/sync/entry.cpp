@@ -1,0 +1,53 @@
+#include "client/sync/entry.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+namespace muster::sync {
+namespace {
+
+constexpr std::string_view copy_prefix = "muster-sync.";
+
+bool is_host_character(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-' ||
+         c == '_' || c == ':';
+}
+
+}  // namespace
+
+std::string address_of(const Entry& entry) {
+  const bool ipv6 = entry.host.find(':') != std::string::npos;
+  return (ipv6 ? "[" + entry.host + "]" : entry.host) + ":" + std::to_string(entry.port);
+}
+
+bool read_address(std::string_view text, Entry& entry) {
+  const auto colon = text.rfind(':');
+  if (colon == std::string_view::npos) return false;
+  auto host = text.substr(0, colon);
+  if (host.starts_with('[') && host.ends_with(']')) {
+    host = host.substr(1, host.size() - 2);
+  } else if (host.find(':') != std::string_view::npos) {
+    return false;
+  }
+  std::uint16_t port = 0;
+  const char* end = text.data() + text.size();
+  const auto read = std::from_chars(text.data() + colon + 1, end, port);
+  if (read.ec != std::errc() || read.ptr != end || port == 0) return false;
+  if (host.empty() || !std::all_of(host.begin(), host.end(), is_host_character)) return false;
+  entry.host = host;
+  entry.port = port;
+  return true;
+}
+
+std::string copy_id(std::string_view link, const Entry& entry) {
+  return std::string(copy_prefix).append(link) + "." + entry.host + ":" + std::to_string(entry.port);
+}
+
+std::string origin_of_id(std::string_view id) {
+  if (!id.starts_with(copy_prefix)) return {};
+  id.remove_prefix(copy_prefix.size());
+  const auto dot = id.find('.');
+  return dot == std::string_view::npos ? std::string() : std::string(id.substr(0, dot));
+}
+
+}  // namespace muster::sync

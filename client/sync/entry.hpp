@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+namespace muster::sync {
+
+/// An instance, in the form that muster and every layout share.
+struct Entry {
+  std::string service = {};  ///< As it is spelled. Names that differ only in case are one service.
+  std::string id = {};       ///< Of a copy: `copy_id`.
+  std::string host = {};     ///< A name or an address. IPv6 has no brackets.
+  std::uint16_t port = 0;
+  bool secure = false;  ///< The port speaks TLS.
+  bool up = true;       ///< False is OUT_OF_SERVICE in muster. Only entries that are up are exported.
+  std::map<std::string, std::string> metadata = {};
+  std::string origin = {};  ///< The name of the link that wrote this copy. Empty for an original.
+
+  bool operator==(const Entry&) const = default;
+};
+
+/// The metadata that marks a copy. Its value is the name of the link: 1 to 48 of a-z, 0-9 and `-`.
+inline constexpr const char* origin_key = "muster-origin";
+
+/// Returns `HOST:PORT`, or `[HOST]:PORT` for IPv6.
+std::string address_of(const Entry& entry);
+/// Sets the host and the port from what `address_of` returns. Returns false if the text is something else.
+bool read_address(std::string_view text, Entry& entry);
+
+/// Returns `muster-sync.LINK.HOST:PORT`. It has no slash, so it can be the last part of a key.
+std::string copy_id(std::string_view link, const Entry& entry);
+/// Returns the link that `copy_id` put into an id, or nothing if the id is not that of a copy.
+std::string origin_of_id(std::string_view id);
+
+}  // namespace muster::sync

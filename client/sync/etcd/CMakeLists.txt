@@ -1,0 +1,1 @@
+# The registry etcd, and its layouts.

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/sync/entry.hpp"
+#include "muster/error.hpp"
+
+namespace muster::sync {
+
+/// A key of the other registry, with its value.
+struct Record {
+  std::string key = {};
+  std::string value = {};
+  /// The key is not the link's own. It holds a list with commas, which must contain `value` and is never shortened.
+  bool shared_list = false;
+
+  bool operator==(const Record&) const = default;
+};
+
+/// How a framework stores instances in keys and values. All functions are pure, and any thread may call them.
+class Layout {
+ public:
+  virtual ~Layout() = default;
+
+  /// The prefixes (etcd) or nodes (ZooKeeper) below which all keys are, shared lists too.
+  virtual std::vector<std::string> roots() const = 0;
+  /// False if neither this key nor one below it matters. A registry may use it to read less.
+  virtual bool follows(const std::string& /*key*/) const { return true; }
+
+  /// Returns nothing for a key that is not meant as an instance, such as a parent node. An error is reported with the
+  /// key, which is then skipped. Set `origin` if the mark is in the key; the caller looks for it in id and metadata.
+  virtual Result<std::optional<Entry>> read(const std::string& key, const std::string& value) const = 0;
+
+  /// Returns the records of a copy, whose id, origin and metadata are marked already. They may depend on nothing but
+  /// the entry, not even on the time, since two processes must write the same. Except for shared lists, `read` must
+  /// find the same service, address and mark in each. No records: the instance is not for this layout.
+  virtual Result<std::vector<Record>> write(const Entry& copy) const = 0;
+};
+
+}  // namespace muster::sync

@@ -1,0 +1,106 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/sync/layout.hpp"
+#include "muster/error.hpp"
+
+namespace muster::sync {
+
+/// Where the other registry is, and how to log in: the URL `SCHEME://HOST:PORT,HOST:PORT/PATH` and the options.
+struct Target {
+  struct Server {
+    std::string host = {};  ///< IPv6 has no brackets.
+    std::uint16_t port = 0;
+  };
+
+  std::string scheme = {};
+  std::vector<Server> servers = {};  ///< At least one.
+  std::string path = {};             ///< Decoded. Empty, or with a slash at its start and none at its end.
+  std::string user = {};             ///< Empty: no login.
+  std::string password = {};
+  bool tls = false;  ///< `--tls`, or one of the three files.
+  std::string ca_file = {};
+  std::string certificate_file = {};
+  std::string key_file = {};
+  /// The lease or session of the keys that this process writes.
+  std::chrono::seconds lease{30};
+};
+
+/// Hears what a registry holds. Any thread may call it, one call after the other. Its functions only queue.
+class Observer {
+ public:
+  virtual ~Observer() = default;
+
+  /// All keys below the roots, after a complete read. It comes first, and again after each `unreachable`.
+  virtual void listed(std::map<std::string, std::string> records) = 0;
+  /// A change after `listed`, also one that this process made. No value: the key is gone.
+  virtual void changed(std::string key, std::optional<std::string> value) = 0;
+  /// Changes may be missed from now on. Call it after each failed attempt, with the server and the cause: the log
+  /// leaves out repetitions.
+  virtual void unreachable(std::string why) = 0;
+};
+
+struct Write {
+  enum class Kind {
+    /// Makes a key that ends with this process's lease or session, and its parents. Leaves an existing key alone.
+    create,
+    /// Gives one of the link's keys another value, in one step. The key may be of another process.
+    replace,
+    /// Deletes one of the link's keys. The key may be of another process.
+    remove,
+    /// Adds the value to the list with commas in a lasting key, unless it is there. Loses nobody else's addition.
+    add_to_list,
+  };
+
+  Kind kind = Kind::create;
+  std::string key = {};
+  std::string value = {};
+  /// For `replace` and `remove`: the value that was last seen. If the key has another one or is gone, do nothing.
+  std::string seen = {};
+};
+
+/// Another registry, as a watched map from key to value. It has its own threads, which follow changes, keep the lease
+/// or session, and try all servers, with `Backoff` between attempts. One thread calls the functions below.
+///
+/// The destructor stops the threads promptly, and calls the observer no more. It leaves the keys to their lease or
+/// session: it neither revokes nor closes that.
+class Registry {
+ public:
+  virtual ~Registry() = default;
+
+  /// Is called once, and returns at once. Both arguments outlive the registry. Writes nothing, not even a missing root.
+  virtual void watch(const Layout& layout, Observer& observer) = 0;
+
+  /// Makes at most 100 writes to different keys, in any order, and blocks for a few seconds at most. Doing nothing as
+  /// `Write` describes is a success, since the watch brings the news. After an error, the caller compares again later;
+  /// so one refused write should not keep the others from being made.
+  virtual Result<void> write(const std::vector<Write>& writes) = 0;
+};
+
+/// A layout, as `--layout` names it. `make` gets the path of the URL, and may refuse it.
+struct LayoutKind {
+  std::string name;
+  Result<std::unique_ptr<Layout>> (*make)(const std::string& path);
+};
+
+/// A kind of registry, as the scheme of a URL names it.
+struct RegistryKind {
+  std::string scheme;
+  std::uint16_t default_port;
+  /// Sends nothing. Refuses what it cannot do, such as TLS, and files that it cannot read.
+  Result<std::unique_ptr<Registry>> (*open)(const Target& target);
+  std::vector<LayoutKind> layouts;  ///< The first is the default.
+};
+
+// Each is defined in the folder of its name.
+RegistryKind etcd_kind();
+RegistryKind zookeeper_kind();
+
+}  // namespace muster::sync

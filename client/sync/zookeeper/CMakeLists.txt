@@ -1,0 +1,1 @@
+# The registry ZooKeeper, and its layouts.
