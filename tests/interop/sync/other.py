@@ -1,0 +1,44 @@
+"""What the tests and the benchmark need of the registry at the other end of muster-sync."""
+from typing import NamedTuple
+
+
+class Entry(NamedTuple):
+    endpoint: str  # HOST:PORT; None if the entry cannot be read
+    version: object  # differs after every write of the entry, also of equal content
+
+
+class Other:
+    """A real registry with one layout. A `with` block starts it and ends it. An endpoint is `HOST:PORT`."""
+
+    layout = None  # for --layout
+    ports = ()  # of its servers, on 127.0.0.1
+    fields = {}  # of a registration in muster, if the layout exports only instances that have them
+
+    def __enter__(self):
+        raise NotImplementedError
+
+    def __exit__(self, *_):
+        raise NotImplementedError
+
+    def url(self, ports):
+        """The URL for muster-sync, with these ports in the place of `self.ports`."""
+        raise NotImplementedError
+
+    def put(self, instances):
+        """Writes an original for each pair of service and endpoint. Must be quick for one and for 10,000."""
+        raise NotImplementedError
+
+    def delete(self, service, endpoint):
+        """Deletes an original of `put`."""
+        raise NotImplementedError
+
+    def put_unreadable(self, service):
+        """Writes an entry that the layout cannot read, and returns its key."""
+        raise NotImplementedError
+
+    def entries(self, service):
+        """All entries of the service, originals and copies: an Entry for each key."""
+        raise NotImplementedError
+
+    def endpoints(self, service):
+        return sorted(entry.endpoint for entry in self.entries(service).values() if entry.endpoint)
