@@ -25,4 +25,17 @@
       <version>1.7.36</version>
     </dependency>
   </dependencies>
+  <profiles>
+    <!-- For tests/interop/sync. The program can then use either registry. -->
+    <profile>
+      <id>zookeeper</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.curator</groupId>
+          <artifactId>curator-x-discovery</artifactId>
+          <version>5.9.0</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -1,0 +1,163 @@
+// Dubbo registers a provider twice. In muster, both have the form that Dubbo itself uses with the Nacos API.
+//
+//   /dubbo/INTERFACE/providers/URL   the service providers:INTERFACE:VERSION:GROUP; the URL's parameters are metadata
+//   /services/APPLICATION/ID         the service APPLICATION
+//   /dubbo/mapping/INTERFACE         the applications that have the interface
+#include <strings.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "client/cpp/src/registry/names.hpp"
+#include "client/sync/zookeeper/instance_json.hpp"
+#include "client/sync/zookeeper/layouts.hpp"
+#include "client/sync/zookeeper/node_path.hpp"
+
+namespace muster::sync::zookeeper {
+namespace {
+
+std::string form_decoded(std::string_view text) {
+  std::string decoded;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    unsigned char byte = 0;
+    const char* digits = text.data() + at + 1;
+    if (text[at] == '%' && at + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
+      decoded += static_cast<char>(byte);
+      at += 2;
+    } else {
+      decoded += text[at] == '+' ? ' ' : text[at];
+    }
+  }
+  return decoded;
+}
+
+/// Removes the text up to the separator, or all of it, and returns that.
+std::string_view take_until(std::string_view& text, std::string_view separator) {
+  const auto taken = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(text.size(), taken.size() + separator.size()));
+  return taken;
+}
+
+std::string parameter(const Entry& entry, const char* name) {
+  const auto found = entry.metadata.find(name);
+  return found == entry.metadata.end() ? std::string() : found->second;
+}
+
+std::string interface_of(const Entry& entry) {
+  return parameter(entry, entry.metadata.contains("interface") ? "interface" : "path");
+}
+
+/// Has the escapes of muster's Nacos API.
+std::string service_of(const Entry& entry) {
+  std::string name = "providers:";
+  for (const char c : interface_of(entry) + ":" + parameter(entry, "version") + ":" + parameter(entry, "group")) {
+    name += c == '/' || c == '\\' || c == '%' ? registry::escaped({&c, 1}) : std::string(1, c);
+  }
+  return name;
+}
+
+Result<std::optional<Entry>> read_provider(const std::string& name) {
+  const auto url = form_decoded(name);
+  std::string_view query = url;
+  auto path = take_until(query, "?");
+  const auto protocol = take_until(path, "://");
+  auto address = take_until(path, "/");
+  address.remove_prefix(address.rfind('@') + 1);  // A user and a password stay behind.
+  Entry entry;
+  if (!read_address(address, entry)) return Error(ErrorKind::invalid, "the name is not a URL with a host and a port");
+  while (!query.empty()) {
+    auto value = take_until(query, "&");
+    if (const auto key = take_until(value, "="); !key.empty()) entry.metadata[std::string(key)] = value;
+  }
+  entry.metadata["protocol"] = protocol;
+  entry.metadata["path"] = path;
+  entry.metadata["category"] = "providers";
+  if (interface_of(entry).empty()) return Error(ErrorKind::invalid, "the URL names no interface");
+  entry.service = service_of(entry);
+  entry.id = address_of(entry);
+  entry.up = parameter(entry, "enabled") != "false" && parameter(entry, "disabled") != "true";
+  return std::optional(std::move(entry));
+}
+
+std::string url_of(const Entry& copy) {
+  auto url = parameter(copy, "protocol") + "://" + address_of(copy) + "/" + parameter(copy, "path");
+  char separator = '?';
+  for (const auto& [key, value] : copy.metadata) {
+    if (key == "protocol" || key == "path" || key == "category" || key.starts_with("nacos-")) continue;
+    // Dubbo's URLs have no escapes of their own, so this would become other parameters.
+    if (key.find_first_of("&=") != std::string::npos || value.find('&') != std::string::npos) continue;
+    url.append(1, separator).append(key).append("=").append(value);
+    separator = '&';
+  }
+  return url;
+}
+
+class Dubbo final : public Layout {
+ public:
+  Dubbo(std::string interfaces, std::string applications)
+      : interfaces_(std::move(interfaces)), applications_(std::move(applications)) {}
+
+  std::vector<std::string> roots() const override {
+    if (interfaces_ == applications_) return {interfaces_};
+    return {interfaces_, applications_};
+  }
+
+  bool follows(const std::string& key) const override {
+    const auto names = names_below(interfaces_, key);
+    if (names.empty()) return names_below(applications_, key).size() <= 2;
+    if (names[0] == "config" || names[0] == "metadata") return false;
+    if (names.size() == 1) return true;
+    if (names[1] == "providers") return names.size() <= 3;
+    return names.size() == 2 && (names[0] == "mapping" || is_application(key));
+  }
+
+  Result<std::optional<Entry>> read(const std::string& key, const std::string& value) const override {
+    if (const auto names = names_below(interfaces_, key); names.size() == 3 && names[1] == "providers") {
+      return read_provider(names[2]);
+    }
+    if (!is_application(key)) return std::optional<Entry>();
+    const auto names = names_below(applications_, key);
+    return read_instance(Framework::dubbo, names[0], names[1], value);
+  }
+
+  Result<std::vector<Record>> write(const Entry& copy) const override {
+    std::vector<Record> records;
+    if (copy.service.find("@@") != std::string::npos) return records;  // It is in another namespace or group of Nacos.
+    if (is_dubbo_provider(copy)) {
+      // Dubbo can register the same provider under a second, shorter name.
+      if (strcasecmp(service_of(copy).c_str(), copy.service.c_str()) != 0) return records;
+      const auto name = interface_of(copy);
+      if (const auto checked = check_node_name(name); !checked) return checked.error();
+      const auto folder = interfaces_ + "/" + registry::escaped(name) + "/providers/";
+      records.push_back({.key = folder + registry::escaped(url_of(copy)), .value = copy.host});
+      if (const auto owner = parameter(copy, "application"); !owner.empty() && owner.find(',') == std::string::npos) {
+        records.push_back({.key = interfaces_ + "/mapping/" + name, .value = owner, .shared_list = true});
+      }
+    } else if (is_dubbo_application(copy)) {
+      auto record = write_instance(Framework::dubbo, applications_, copy);
+      if (!record) return record.error();
+      records.push_back(std::move(*record));
+    }
+    return records;
+  }
+
+ private:
+  /// With a group, applications and interfaces have one root. The id of an application's instance has a port.
+  bool is_application(const std::string& key) const {
+    const auto names = names_below(applications_, key);
+    return names.size() == 2 && (interfaces_ != applications_ || names[1].find(':') != std::string::npos);
+  }
+
+  std::string interfaces_;
+  std::string applications_;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Layout>> make_dubbo(const std::string& path) {
+  if (const auto checked = check_node_path(path); !checked) return checked.error();
+  const bool usual = path.empty() || path == "/dubbo";
+  return std::unique_ptr<Layout>(std::make_unique<Dubbo>(usual ? "/dubbo" : path, usual ? "/services" : path));
+}
+
+}  // namespace muster::sync::zookeeper

@@ -1,0 +1,127 @@
+#include "client/sync/zookeeper/reader.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/sync/log.hpp"
+
+namespace muster::sync::zookeeper {
+namespace {
+
+// The library gives up on a silent server after two thirds of it.
+constexpr std::chrono::seconds reader_timeout{6};
+constexpr std::chrono::seconds denied_interval{5};
+constexpr std::chrono::milliseconds stop_interval{100};
+
+}  // namespace
+
+std::string Reader::follow(const std::string& address, const Target& target, const std::stop_token& stop) {
+  auto opened = Session::open({address}, reader_timeout, target,
+                              [this](int event, int state, const std::string& path) { on_event(event, state, path); });
+  if (!opened) return opened.error().message;
+  session_ = std::move(*opened);
+  // A new session may be with a server that is behind the last one.
+  session_->catch_up([this](const Reply& reply) {
+    if (reply.code != ZOK) {
+      failure_ = describe(reply.code);
+      return;
+    }
+    for (const auto& root : layout_.roots()) fetch(root);
+  });
+  auto retry_at = Session::Clock::now() + denied_interval;
+  while (failure_.empty() && !stop.stop_requested()) {
+    if (first_ && session_->idle()) {
+      observer_.listed(std::move(*first_));
+      first_.reset();
+      for (const auto& [event, path] : std::exchange(postponed_, {})) on_event(event, ZOO_CONNECTED_STATE, path);
+    }
+    const auto now = Session::Clock::now();
+    if (now >= retry_at) {
+      for (const auto& path : denied_) fetch(path);
+      retry_at = now + denied_interval;
+    }
+    session_->poll(now + stop_interval);
+  }
+  return address + ": " + failure_;
+}
+
+void Reader::on_event(int event, int state, const std::string& path) {
+  if (first_ && event != ZOO_SESSION_EVENT) {
+    // Otherwise the first read of a tree that changes all the time would never be complete.
+    postponed_.emplace_back(event, path);
+  } else if (event == ZOO_CHILD_EVENT) {
+    list(path);
+  } else if (event != ZOO_SESSION_EVENT) {
+    fetch(path);  // Also if it was deleted: another process may have created it again.
+  } else if (state == ZOO_AUTH_FAILED_STATE) {
+    failure_ = describe(ZAUTHFAILED);
+  } else if (state != ZOO_CONNECTED_STATE) {
+    failure_ = "the connection was lost";
+  }
+}
+
+void Reader::fetch(const std::string& path) {
+  session_->get(path, [this, path](const Reply& reply) {
+    if (reply.code == ZNONODE) return on_absent(path);
+    if (reply.code != ZOK) return on_error(path, reply.code);
+    known_.insert(path);
+    denied_.erase(path);
+    report(path, reply.value);
+    if (!reply.ephemeral) list(path);
+  });
+}
+
+// A child that has gone is reported by its own watch.
+void Reader::list(const std::string& path) {
+  session_->children(path, [this, path](const Reply& reply) {
+    if (reply.code != ZOK && reply.code != ZNONODE) return on_error(path, reply.code);
+    for (const auto& name : reply.children) {
+      const auto child = std::string(path).append("/").append(name);
+      if (!known_.contains(child) && layout_.follows(child)) {
+        known_.insert(child);
+        fetch(child);
+      }
+    }
+  });
+}
+
+void Reader::on_absent(const std::string& path) {
+  known_.erase(path);
+  denied_.erase(path);
+  report(path, std::nullopt);
+  if (!is_root(path)) return;
+  // Only this request can watch a node that does not exist.
+  session_->exists(path, [this, path](const Reply& reply) {
+    if (reply.code == ZOK) return fetch(path);
+    if (reply.code != ZNONODE) on_error(path, reply.code);
+  });
+}
+
+void Reader::on_error(const std::string& path, int code) {
+  if (code != ZNOAUTH) {
+    failure_ = describe(code);
+  } else if (is_root(path)) {
+    failure_ = "cannot read " + path + ": " + describe(code);
+  } else if (denied_.insert(path).second) {
+    log_warning("skipped " + path + ": " + describe(code));
+    report(path, std::nullopt);
+  }
+}
+
+void Reader::report(const std::string& path, std::optional<std::string> value) {
+  if (is_root(path)) return;
+  if (!first_) {
+    observer_.changed(path, std::move(value));
+  } else if (value) {
+    (*first_)[path] = std::move(*value);
+  } else {
+    first_->erase(path);
+  }
+}
+
+bool Reader::is_root(const std::string& path) const {
+  const auto roots = layout_.roots();
+  return std::find(roots.begin(), roots.end(), path) != roots.end();
+}
+
+}  // namespace muster::sync::zookeeper

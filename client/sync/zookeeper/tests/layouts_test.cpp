@@ -1,0 +1,116 @@
+// Goal: the layouts read what Spring and Dubbo write, and find their own copies again. Method: keys and values only.
+#include "client/sync/zookeeper/layouts.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace muster::sync::zookeeper {
+namespace {
+
+constexpr const char* provider_key =
+    "/dubbo/a.Greeter/providers/dubbo%3A%2F%2Fme%3Asecret%4010.0.0.5%3A20880%2Fa.Greeter%3Fapplication%3DShop"
+    "%26group%3Dx%2Fy%26interface%3Da.Greeter%26methods%3Da%2Cb%26note%3Done+two%26version%3D1.0";
+constexpr const char* dubbo_application = R"({"address":"10.0.0.5","port":20880,"payload":{"@class":
+  "org.apache.dubbo.registry.zookeeper.ZookeeperInstance","metadata":{"dubbo.metadata.revision":"7"}}})";
+
+std::optional<Entry> read_from(const Layout& layout, const std::string& key, const std::string& value) {
+  auto found = layout.read(key, value);
+  REQUIRE(found);
+  return *found;
+}
+
+std::vector<Record> records_of(const Layout& layout, Entry entry) {
+  entry.id = copy_id("test", entry);
+  entry.metadata[origin_key] = "test";
+  auto records = layout.write(entry);
+  REQUIRE(records);
+  return *records;
+}
+
+TEST_CASE("curator reads the secure port, the status and the metadata") {
+  const auto layout = *make_curator("");
+  const auto entry = read_from(*layout, "/services/Shop/1", R"({"address":"::1","port":80,"sslPort":443,
+    "payload":{"metadata":{"instance_status":"OUT_OF_SERVICE","a":"b","n":1,"none":null}}})");
+  CHECK(entry == Entry{"Shop", "1", "::1", 443, true, false, {{"a", "b"}, {"n", "1"}}, ""});
+  CHECK(read_from(*layout, "/services/Shop/1", R"({"address":"h","port":80,"payload":null})").value().up);
+  CHECK(!read_from(*layout, "/services/Shop/1", R"({"address":"h","port":80,"enabled":false})").value().up);
+  CHECK(!read_from(*layout, "/services/Shop", ""));
+  CHECK(!read_from(*layout, "/services2/Shop", ""));
+}
+
+TEST_CASE("curator refuses values without a usable address") {
+  const auto layout = *make_curator("");
+  for (const char* value : {"", "[]", "{", R"({"port":80})", R"({"address":"h"})", R"({"address":"","port":80})",
+                            R"({"address":"h","port":65536})", R"({"address":"h","port":-1})",
+                            R"({"address":"h/x","port":80})", R"({"address":"h","port":"80"})"}) {
+    CAPTURE(value);
+    CHECK(!layout->read("/services/Shop/1", value));
+  }
+}
+
+TEST_CASE("curator finds its copy again") {
+  const auto layout = *make_curator("/a/b");
+  const auto records = records_of(*layout, {.service = "订单", .host = "::1", .port = 443, .secure = true});
+  REQUIRE(records.size() == 1);
+  CHECK(records[0].key == "/a/b/订单/muster-sync.test.::1:443");
+  CHECK(read_from(*layout, records[0].key, records[0].value) ==
+        Entry{"订单", "muster-sync.test.::1:443", "::1", 443, true, true, {{origin_key, "test"}}, ""});
+}
+
+TEST_CASE("names that ZooKeeper does not allow are refused") {
+  for (const char* name : {"a/b", ".", "..", "a\tb", "😀", "\xff"}) {
+    CAPTURE(name);
+    CHECK(!(*make_curator(""))->write({.service = name, .id = "1", .host = "h", .port = 80}));
+  }
+  CHECK(!make_curator("/a//b"));
+  CHECK(!make_dubbo("/.."));
+}
+
+TEST_CASE("dubbo gives a provider the form that it has in Nacos, and writes it back with its mapping") {
+  const auto layout = *make_dubbo("");
+  auto entry = read_from(*layout, provider_key, "").value();
+  CHECK(entry.service == "providers:a.Greeter:1.0:x%2Fy");
+  CHECK(address_of(entry) == "10.0.0.5:20880");
+  CHECK(entry.metadata.at("protocol") == "dubbo");
+  CHECK(entry.metadata.at("path") == "a.Greeter");
+  CHECK(entry.metadata.at("note") == "one two");
+
+  auto expected = entry;
+  expected.metadata[origin_key] = "test";
+  entry.metadata["text"] = "a&version=2";
+  entry.service = "providers:a.greeter:1.0:x%2fy";
+  const auto records = records_of(*layout, entry);
+  REQUIRE(records.size() == 2);
+  CHECK(records[0].key.starts_with("/dubbo/a.Greeter/providers/dubbo%3A%2F%2F10.0.0.5%3A20880%2Fa.Greeter%3F"));
+  CHECK(read_from(*layout, records[0].key, records[0].value) == expected);
+  CHECK(records[1] == Record{"/dubbo/mapping/a.Greeter", "Shop", true});
+  CHECK(layout->follows(records[0].key));
+  CHECK(layout->follows(records[1].key));
+  CHECK(!read_from(*layout, records[1].key, records[1].value));
+}
+
+TEST_CASE("dubbo reports a name that is no URL, and does not follow consumers or configuration") {
+  for (const std::string root : {"/dubbo", "/group"}) {
+    const auto layout = *make_dubbo(root);
+    for (const char* name : {"x", "%", "dubbo%3A%2F%2Fh%2Fa", "dubbo%3A%2F%2Fh%3A1"}) {
+      CHECK(!layout->read(root + "/a/providers/" + name, ""));
+    }
+    for (const char* key : {"/a/consumers", "/config", "/metadata"}) CHECK(!layout->follows(root + key));
+    CHECK(!read_from(*layout, root + "/a/providers", ""));
+  }
+}
+
+TEST_CASE("each layout leaves the instances of the other framework alone") {
+  const auto curator = *make_curator("");
+  const auto dubbo = *make_dubbo("");
+  CHECK(!read_from(*curator, "/services/Shop/10.0.0.5:20880", dubbo_application));
+  CHECK(!read_from(*dubbo, "/services/Shop/1", R"({"address":"h","port":80})"));
+  const auto application = read_from(*dubbo, "/services/Shop/10.0.0.5:20880", dubbo_application).value();
+  CHECK(records_of(*curator, application).empty());
+  CHECK(records_of(*curator, read_from(*dubbo, provider_key, "").value()).empty());
+  CHECK(records_of(*dubbo, {.service = "Shop", .host = "h", .port = 80}).empty());
+  CHECK(records_of(*dubbo, application).at(0).key == "/services/Shop/muster-sync.test.10.0.0.5:20880");
+  CHECK(records_of(**make_dubbo("/group"), application).at(0).key == "/group/Shop/muster-sync.test.10.0.0.5:20880");
+}
+
+}  // namespace
+}  // namespace muster::sync::zookeeper

@@ -1,0 +1,169 @@
+#include "client/sync/zookeeper/writer.hpp"
+
+#include <algorithm>
+#include <sstream>
+#include <tuple>
+#include <utility>
+
+#include "client/sync/log.hpp"
+#include "client/sync/zookeeper/node_path.hpp"
+
+namespace muster::sync::zookeeper {
+namespace {
+
+constexpr std::chrono::seconds connect_time{2};
+constexpr std::chrono::seconds write_time{5};
+// A server closes the connection for a request above its jute.maxbuffer, which is just under 1 MiB by default.
+constexpr std::size_t node_bytes_max = 1'000'000;
+
+bool list_has(const std::string& list, const std::string& wanted) {
+  std::istringstream items(list);
+  for (std::string item; std::getline(items >> std::ws, item, ',');) {
+    if (item.substr(0, item.find_last_not_of(' ') + 1) == wanted) return true;
+  }
+  return false;
+}
+
+/// A server shows a digest only to those who have the permission `admin`.
+bool is_masked(const Permission& entry) {
+  return entry.scheme == "digest" && entry.id.ends_with(":x");
+}
+
+bool lets_anyone_create(const Permission& entry) {
+  return entry.scheme == "world" && (entry.allowed & ZOO_PERM_CREATE) != 0 && (entry.allowed & ZOO_PERM_READ) != 0;
+}
+
+}  // namespace
+
+Writer::~Writer() {
+  // The library cannot stop without ending the session, which would delete the copies. So the handle stays until the
+  // process ends. Its threads only queue callbacks, which nobody runs.
+  if (session_ && !session_->ended()) std::ignore = session_.release();
+}
+
+Result<void> Writer::write(const std::vector<Write>& writes) {
+  if (auto connected = connect(); !connected) return connected;
+  for (const auto& one : writes) {
+    if (one.key.size() + one.value.size() > node_bytes_max) {
+      fail(parent_of(one.key), "a node would have more than " + std::to_string(node_bytes_max) + " bytes");
+      continue;
+    }
+    switch (one.kind) {
+      case Write::Kind::create:
+        create(one);
+        break;
+      case Write::Kind::replace:
+      case Write::Kind::remove:
+        change(one);
+        break;
+      case Write::Kind::add_to_list:
+        add_to_list(one);
+        break;
+    }
+  }
+  const auto deadline = Session::Clock::now() + write_time;
+  while (!session_->idle() && Session::Clock::now() < deadline) session_->poll(deadline);
+  if (!session_->idle() && failure_.empty()) failure_ = "cannot write: " + describe(ZOPERATIONTIMEOUT);
+  session_->forget();
+  awaited_.clear();
+  if (failure_.empty()) return {};
+  return Error(ErrorKind::unavailable, std::exchange(failure_, {}));
+}
+
+Result<void> Writer::connect() {
+  const auto now = Session::Clock::now();
+  while (session_ && session_->poll(now)) failing_since_.reset();  // It has had a connection in between.
+  // Servers that have lost their data, or have moved to other addresses, never say that the session has expired.
+  const bool hopeless = failing_since_ && now - *failing_since_ > target_.lease;
+  while (!session_ || !session_->connected()) {
+    if (session_ && (session_->ended() || (hopeless && failing_since_))) {
+      log_warning("the session with ZooKeeper has ended; opening a new one");
+      session_.reset();
+      failing_since_.reset();
+    }
+    if (!session_) {
+      auto addresses = resolve(target_.servers);
+      if (!addresses) return addresses.error();
+      auto opened = Session::open(std::move(*addresses), target_.lease, target_, nullptr);
+      if (!opened) return opened.error();
+      session_ = std::move(*opened);
+    }
+    if (!session_->poll(now + connect_time) || Session::Clock::now() > now + connect_time) {
+      if (!failing_since_) failing_since_ = now;
+      return Error(ErrorKind::unavailable, "cannot write: no server accepts the session");
+    }
+  }
+  failing_since_.reset();
+  if (!std::exchange(timeout_checked_, true) && session_->timeout() != target_.lease) {
+    log_warning("ZooKeeper grants sessions of " + std::to_string(session_->timeout().count()) +
+                " ms, so the copies there have that lease");
+  }
+  return {};
+}
+
+void Writer::create(const Write& write) {
+  std::vector<Permission> acl{{target_.user.empty() ? ZOO_PERM_ALL : ZOO_PERM_READ, "world", "anyone"}};
+  if (!target_.user.empty()) acl.push_back({ZOO_PERM_ALL, "auth", ""});
+  session_->create(write.key, write.value, std::move(acl), ZOO_EPHEMERAL, [this, &write](const Reply& reply) {
+    if (reply.code == ZNONODE) return create_lasting(parent_of(write.key), "", [this, &write] { create(write); });
+    if (reply.code != ZOK && reply.code != ZNODEEXISTS) fail(write.key, describe(reply.code));
+  });
+}
+
+void Writer::change(const Write& write) {
+  session_->get(write.key, [this, &write](const Reply& found) {
+    const auto check = [this, &write](const Reply& reply) {
+      if (reply.code != ZOK && reply.code != ZNONODE && reply.code != ZBADVERSION) {
+        fail(write.key, describe(reply.code));
+      }
+    };
+    if (found.code != ZOK) return check(found);
+    if (found.value != write.seen) return;
+    if (write.kind == Write::Kind::remove) return session_->remove(write.key, found.version, check);
+    session_->set(write.key, write.value, found.version, check);
+  });
+}
+
+void Writer::add_to_list(const Write& write) {
+  session_->get(write.key, [this, &write](const Reply& found) {
+    if (found.code == ZNONODE) return create_lasting(write.key, write.value, [this, &write] { add_to_list(write); });
+    if (found.code != ZOK) return fail(write.key, describe(found.code));
+    if (list_has(found.value, write.value)) return;
+    const auto longer = found.value + (found.value.empty() ? "" : ",") + write.value;
+    session_->set(write.key, longer, found.version, [this, &write](const Reply& reply) {
+      if (reply.code == ZBADVERSION || reply.code == ZNONODE) return add_to_list(write);
+      if (reply.code != ZOK) fail(write.key, describe(reply.code));
+    });
+  });
+}
+
+void Writer::create_lasting(const std::string& path, const std::string& value, Next next) {
+  auto& waiting = awaited_[path];
+  waiting.push_back(std::move(next));
+  if (waiting.size() == 1) create_with_acl_of_parent(path, value);
+}
+
+// Other programs register in these nodes later. So they are neither more nor less open than the tree around them.
+void Writer::create_with_acl_of_parent(const std::string& path, const std::string& value) {
+  session_->acl(parent_of(path), [this, path, value](const Reply& parent) {
+    const auto again = [this, path, value] { create_with_acl_of_parent(path, value); };
+    if (parent.code == ZNONODE) return create_lasting(parent_of(path), "", again);
+    if (parent.code != ZOK) return fail(path, describe(parent.code));
+    auto acl = parent.acl;
+    if (std::erase_if(acl, is_masked) > 0 && std::none_of(acl.begin(), acl.end(), lets_anyone_create)) {
+      return fail(path, "it needs the ACL of its parent; create it, or give --user the permission admin on the parent");
+    }
+    session_->create(path, value, std::move(acl), ZOO_PERSISTENT, [this, path, again](const Reply& reply) {
+      if (reply.code == ZNONODE) return again();
+      if (reply.code != ZOK && reply.code != ZNODEEXISTS) return fail(path, describe(reply.code));
+      const auto waiting = awaited_.extract(path);
+      for (const auto& next : waiting.mapped()) next();
+    });
+  });
+}
+
+void Writer::fail(const std::string& path, const std::string& why) {
+  if (failure_.empty()) failure_ = "cannot write " + path + ": " + why;
+}
+
+}  // namespace muster::sync::zookeeper

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/sync/registry.hpp"
+#include "client/sync/zookeeper/session.hpp"
+
+namespace muster::sync::zookeeper {
+
+/// Makes the writes, in a session that owns the copies and has no watches. The library keeps it alive, and moves it to
+/// another server if needed. The first write opens it, and so does the first after it has expired. One thread uses
+/// this.
+class Writer {
+ public:
+  /// The target outlives this.
+  explicit Writer(const Target& target) : target_(target) {}
+  Writer(const Writer&) = delete;
+  Writer& operator=(const Writer&) = delete;
+  ~Writer();
+
+  Result<void> write(const std::vector<Write>& writes);
+
+ private:
+  using Next = std::function<void()>;
+
+  Result<void> connect();
+  void create(const Write& write);
+  void change(const Write& write);
+  void add_to_list(const Write& write);
+  /// Calls `next` when the node exists, whoever has made it.
+  void create_lasting(const std::string& path, const std::string& value, Next next);
+  void create_with_acl_of_parent(const std::string& path, const std::string& value);
+  void fail(const std::string& path, const std::string& why);
+
+  const Target& target_;
+  std::unique_ptr<Session> session_;
+  std::optional<Session::Clock::time_point> failing_since_;
+  bool timeout_checked_ = false;
+  // Of the running call of `write`:
+  std::map<std::string, std::vector<Next>> awaited_;  // What follows each lasting node that is being made.
+  std::string failure_;
+};
+
+}  // namespace muster::sync::zookeeper

@@ -1,0 +1,70 @@
+#include <thread>
+
+#include "client/sync/backoff.hpp"
+#include "client/sync/registry.hpp"
+#include "client/sync/zookeeper/layouts.hpp"
+#include "client/sync/zookeeper/reader.hpp"
+#include "client/sync/zookeeper/writer.hpp"
+
+namespace muster::sync {
+namespace zookeeper {
+namespace {
+
+// A connection that fails sooner does not shorten the next pause.
+constexpr std::chrono::seconds steady_time{10};
+
+class ZooKeeper final : public Registry {
+ public:
+  explicit ZooKeeper(Target target) : target_(std::move(target)) {}
+
+  void watch(const Layout& layout, Observer& observer) override {
+    thread_ = std::jthread([this, &layout, &observer](const std::stop_token& stop) { follow(layout, observer, stop); });
+  }
+
+  Result<void> write(const std::vector<Write>& writes) override { return writer_.write(writes); }
+
+ private:
+  /// Tries one address after the other, and pauses after each round.
+  void follow(const Layout& layout, Observer& observer, const std::stop_token& stop) const {
+    Backoff backoff;
+    std::mutex mutex;
+    std::condition_variable_any stopped;
+    while (!stop.stop_requested()) {
+      const auto addresses = resolve(target_.servers);
+      if (!addresses) observer.unreachable(addresses.error().message);
+      for (const auto& address : addresses ? *addresses : std::vector<std::string>()) {
+        const auto began = Session::Clock::now();
+        Reader reader(layout, observer);
+        auto why = reader.follow(address, target_, stop);
+        if (stop.stop_requested()) return;
+        observer.unreachable(std::move(why));
+        if (Session::Clock::now() - began > steady_time) backoff.reset();
+      }
+      std::unique_lock lock(mutex);
+      stopped.wait_for(lock, stop, backoff.next(), [] { return false; });
+    }
+  }
+
+  const Target target_;
+  Writer writer_{target_};
+  std::jthread thread_;
+};
+
+Result<std::unique_ptr<Registry>> open_registry(const Target& target) {
+  if (target.tls) {
+    return Error(ErrorKind::invalid, "ZooKeeper's C library has no TLS in this build; use a TLS tunnel on this host");
+  }
+  return std::unique_ptr<Registry>(std::make_unique<ZooKeeper>(target));
+}
+
+}  // namespace
+}  // namespace zookeeper
+
+RegistryKind zookeeper_kind() {
+  return {.scheme = "zookeeper",
+          .default_port = 2181,
+          .open = zookeeper::open_registry,
+          .layouts = {{"curator", zookeeper::make_curator}, {"dubbo", zookeeper::make_dubbo}}};
+}
+
+}  // namespace muster::sync
