@@ -18,6 +18,12 @@ Monotonic seconds(std::uint64_t s) {
   return std::chrono::seconds(s);
 }
 
+/// Whether muster-sync has copied the instance from another registry.
+bool is_copy(const model::PayloadView& view) {
+  return std::any_of(view.metadata.begin(), view.metadata.end(),
+                     [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
+}
+
 }  // namespace
 
 Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wheel, const Membership& membership,
@@ -246,13 +252,17 @@ void Leases::update_scopes(Slot& slot, const Record* before) {
   thread_local model::PayloadView view;  // reuses its memory, because this runs at every new payload
   model::unpack(*record.registration->payload, view);
   const std::string_view zone = zone_of(record, view);
-  if (before && slot.scopes.all && slot.scopes.native == view.native &&
+  const bool copy = is_copy(view);
+  if (before && slot.scopes.all && slot.scopes.native == view.native && copy == (slot.scopes.service == nullptr) &&
       zone == (slot.scopes.zone ? std::string_view(slot.scopes.zone->name) : std::string_view()) &&
       model::addresses_in(*before->registration->payload).address == view.address)
     return;
   const bool home_silent = slot.scopes.failing && slot.scopes.home_silent;
   if (slot.scopes.all) self_preservation_.leave(slot);
-  self_preservation_.join(slot, view.address, zone, view.native);
+  if (copy)
+    self_preservation_.join_as_copy(slot, view.native);
+  else
+    self_preservation_.join(slot, view.address, zone, view.native);
   self_preservation_.set_home(slot, home_name(slot));
   if (slot.lease != LeaseState::ok) self_preservation_.set_failing(slot, true, home_silent);
 }

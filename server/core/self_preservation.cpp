@@ -73,6 +73,14 @@ void SelfPreservation::join(Slot& slot, std::string_view address, std::string_vi
   }
 }
 
+void SelfPreservation::join_as_copy(Slot& slot, bool native) {
+  assert(!slot.scopes.all);
+  slot.scopes.native = native;
+  slot.scopes.all = &scope(ScopeKind::all, "copies");  // apart from the others, and never preserved
+  ++slot.scopes.all->members;
+  slot.scopes.all->addresses.add(slot.scopes.address, 1, 0);
+}
+
 void SelfPreservation::leave(Slot& slot) {
   set_failing(slot, false);
   count_out(slot.scopes.service, slot.scopes.address);
@@ -194,6 +202,7 @@ Scope* SelfPreservation::failing_scope_of(const Slot& slot) const {
   // The home node comes first. Its leases may only seem to fail because it is silent, so they say nothing about other
   // scopes.
   if (scopes.home && too_many_fail(*scopes.home)) return scopes.home;
+  if (!scopes.service) return nullptr;
   for (Scope* each : {scopes.subnet, scopes.zone})
     if (each && too_many_fail(*each) && several_services_fail(*each)) return each;
   if (too_many_fail(*scopes.all) && several_services_fail(*scopes.all)) return scopes.all;

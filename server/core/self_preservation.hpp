@@ -73,7 +73,7 @@ struct Scope {
 
 /// The scopes that an instance belongs to, or null if it has none of that kind.
 struct Scopes {
-  Scope* service = nullptr;
+  Scope* service = nullptr;  ///< null for a copy
   Scope* subnet = nullptr;
   Scope* zone = nullptr;
   Scope* home = nullptr;  ///< only if another node is the home, or this one preserves the lease as it is isolated
@@ -115,6 +115,9 @@ class SelfPreservation {
 
   /// Starts to count a lease; `zone` may be empty.
   void join(Slot& slot, std::string_view address, std::string_view zone, bool native = false);
+  /// Starts to count the lease of a copy from another registry. One program renews all copies, so their end says
+  /// nothing about the network. They count, and are preserved, only in the scope of their home node.
+  void join_as_copy(Slot& slot, bool native);
   /// Sets the home node of the lease. It is empty for this node. Precondition: join() was called.
   void set_home(Slot& slot, std::string_view home);
   /// Updates which home nodes are silent. `explained` returns true if a node is reachable or is known to have stopped.

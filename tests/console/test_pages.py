@@ -66,6 +66,15 @@ class Reading(ConsoleTest):
         tab.go(target, "Services / Namespace dev, group shop a%2fb", "n1")
         tab.go(f"{target}/n1", "Namespace dev Group shop", "through Nacos")
 
+    def test_a_copy_names_its_link_which_leads_to_all_its_copies(self):
+        register(self.node, "orders", "o1")
+        for service in ("orders", "mail"):
+            register(self.node, service, "c1", metadata={"muster-origin": "old-etcd"})
+        tab = self.open("#/services/orders", "c1 Copy from old-etcd")
+        target = tab.run("document.querySelector('td.subject .why a').getAttribute('href')")
+        tab.go(target, "mail / c1", "orders / c1", absent=["o1"])
+        tab.go("#/services/mail/c1", "Registration Copy from old-etcd")
+
     def test_a_star_in_a_role_stays_within_one_part_of_a_name_where_the_node_says_so(self):
         tab = self.open("#/events", "Events")
         patterns = ["*", "dev@@*", "*@@*@@orders", "dev*", "*orders", "orders", "test@@*"]

@@ -10,7 +10,7 @@ import { instanceText, partsOf, serviceText } from '../lib/names.js';
 import { hostHref, href, serviceHref } from '../lib/place.js';
 import { ago, duration, moment, sentence } from '../lib/text.js';
 import { CAUSES, eventPager, timeline } from '../parts/events.js';
-import { endpointOf, orphanItem, weightText } from '../parts/instance_list.js';
+import { endpointOf, originOf, orphanItem, weightText } from '../parts/instance_list.js';
 import { badge, card, facts, heading, items, link, note, outsideLink } from '../parts/layout.js';
 import { causesOf, LOOKS, lookOf, whySentence } from '../parts/states.js';
 
@@ -19,6 +19,7 @@ function registrationCard(instance) {
   const { host_name: name, zone, lease, status, reported_status: reported, not_probed: unprobed } = instance;
   const url = (/** @type {string | undefined} */ text) => (text ? outsideLink(text) : null);
   return card('Registration', null, facts([
+    ['Copy from', originOf(instance)],
     ['Namespace', partsOf(instance.service).namespace],
     ['Group', partsOf(instance.service).group],
     ['Address', endpointOf(instance)],

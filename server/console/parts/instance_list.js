@@ -90,6 +90,11 @@ export function endpointOf({ address, host_name: name, port, secure_port: secure
   return host && [link(hostHref(host), host), (port ?? securePort) && h('span.port', null, `:${port ?? securePort}`)];
 }
 
+/** The link of muster-sync that has copied the instance, which leads to all its copies. @param {Instance} instance */
+export function originOf({ metadata: { 'muster-origin': origin } }) {
+  return origin && link(href(['instances'], { q: `muster-origin=${origin}` }), origin);
+}
+
 /** @param {Instance} instance */
 export function weightText({ metadata, metadata_overrides: overrides }) {
   const weight = number(weightOf(metadata.weight));
@@ -101,6 +106,7 @@ export function weightText({ metadata, metadata_overrides: overrides }) {
 function row(list, instance) {
   const { service, id, zone } = instance;
   const look = lookOf(instance);
+  const origin = originOf(instance);
   return h(`tr.${look.tone}`, { key: keyOf(instance) },
     may('operate') && h('td.picker', null, checkbox(list, [instance], `Select ${serviceText(service)} ${id}`)),
     h('td.state', null, badge(look)),
@@ -108,6 +114,7 @@ function row(list, instance) {
       h('p.lead', null,
         !list.query.service && [h('a.owner', { href: serviceHref(service) }, serviceText(service)), ' / '],
         link(instanceHref(instance), id)),
+      origin && h('p.why', null, 'Copy from ', origin),
       instance.why.length > 0 && h('p.why', null, whySentences(instance))),
     cell('Host', endpointOf(instance)),
     cell('Zone', zone && link(href(['instances'], { zone }), zone)),

@@ -175,6 +175,33 @@ TEST_CASE("an instance that registers again at another node no longer counts for
   CHECK_FALSE(slot.scopes.home);
 }
 
+TEST_CASE("copies from another registry that end together are not preserved, nor is an instance that ends with them") {
+  LeasesWorld world;
+  const bool copies = GENERATE(false, true);
+  for (int i = 0; i < 20; ++i) {
+    const std::string address = "10.0.0." + std::to_string(i + 2);
+    Slot& slot = world.add(address, address);
+    world.leases.update_scopes(slot, nullptr);
+    const Record before = slot.entry->record;
+    world.add(address, address, here, {{copies ? "muster-origin" : "origin", "etcd"}});
+    world.leases.update_scopes(slot, &before);
+    world.leases.follow_home(slot);
+  }
+  world.live("original");
+  CHECK(world.expire(91s).size() == (copies ? 21 : 0));
+}
+
+TEST_CASE("a copy is preserved while its home node is silent") {
+  LeasesWorld world;
+  world.membership.up(there, true, world.time.running());
+  Slot& slot = world.add("a", "10.0.0.1", there, {{"muster-origin", "etcd"}});
+  world.leases.update_scopes(slot, nullptr);
+  world.leases.follow_home(slot);
+  world.leases.self_preservation().update_homes([](const std::string&) { return false; }, world.time.running());
+  CHECK(world.expire(160s).empty());
+  CHECK(slot.lease == LeaseState::preserved);
+}
+
 TEST_CASE("a lease of no duration, which only a faulty node grants, expires at once") {
   LeasesWorld world;
   Slot& slot = world.add("a", "10.0.0.1", there);

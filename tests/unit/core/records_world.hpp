@@ -47,10 +47,12 @@ struct RecordsWorld {
   }
 
   /// Registers an instance of the service "orders".
-  Slot& add(const std::string& id, const std::string& address = "10.0.0.1", model::Origin home = here) {
+  Slot& add(const std::string& id, const std::string& address = "10.0.0.1", model::Origin home = here,
+            model::Metadata metadata = {}) {
     Slot& slot = records.slot({"orders", id});
     model::Instance instance;
     instance.address = instance.host_name = address;
+    instance.metadata = std::move(metadata);
     Record record = slot.entry->record;
     Registration registration;
     registration.version = records.next_version(record);
