@@ -94,7 +94,7 @@ class SyncTest(unittest.TestCase):
     """Each test has a new `self.muster` and a new `self.other`, which a subclass makes in `make_other`."""
 
     maxDiff = 4000
-    muster_config = None
+    muster_config = "[crash_detection]\nenabled = false\n"  # nothing listens at the invented endpoints
 
     def make_other(self):
         raise NotImplementedError

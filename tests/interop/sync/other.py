@@ -13,6 +13,7 @@ class Other:
     layout = None  # for --layout
     ports = ()  # of its servers, on 127.0.0.1
     fields = {}  # of a registration in muster, if the layout exports only instances that have them
+    takes_over_without_a_gap = False  # when one of two muster-syncs dies, its copies are not deleted and made again
 
     def __enter__(self):
         raise NotImplementedError

@@ -15,6 +15,7 @@ class Etcd(Other):
 
     layout = "endpoints"
     prefix = "/services/"
+    takes_over_without_a_gap = True
 
     def __init__(self, count=1, options=etcd_servers.QUICK_ELECTIONS, tls=None):
         self.servers = etcd_servers.cluster(count, options=options, tls=tls)
@@ -64,3 +65,16 @@ class Etcd(Other):
     def entries(self, service):
         return {decoded(pair["key"]): Entry(self.endpoint(decoded(pair.get("value", ""))), pair["mod_revision"])
                 for pair in self.pairs(service)}
+
+
+class GoZero(Etcd):
+    """As go-zero is usually set up: without a prefix."""
+
+    layout = "go-zero"
+    prefix = ""
+
+    def value(self, endpoint):
+        return endpoint
+
+    def endpoint(self, value):
+        return None if value.startswith("{") else value

@@ -1,0 +1,265 @@
+"""Goal: muster-sync works with etcd through all faults. Method: real servers, which the tests freeze and kill."""
+import socket
+
+import faults
+import harness
+from credentials import Authority
+from etcd_servers import QUICK_ELECTIONS, encoded, under
+from faults import A, B, C, D, many
+from other_etcd import Etcd, GoZero
+from servers import free_port
+
+REACHABLE = 'muster_sync_reachable{side="other"}'
+
+
+class EtcdTest(faults.Helpers, harness.SyncTest):
+    def make_other(self):
+        return Etcd()
+
+
+class Quick(faults.Crossing, harness.SyncTest):
+    def make_other(self):
+        return GoZero()
+
+
+class Faults(faults.Faults, EtcdTest):
+    pass
+
+
+class OneServer(EtcdTest):
+    def test_a_list_of_several_pages_is_read_completely(self):
+        self.other.put([("orders", each) for each in many(2100)])
+        plan = self.new_sync("import", "--dry-run").run().stdout
+        self.assertEqual([each for each in many(2100) if each not in plan], [])
+
+    def test_a_broken_watch_resumes_without_reading_again(self):
+        self.fill()
+        cables = [self.cable(self.other.ports[0]) for _ in range(2)]
+        sync = self.start_sync("both", ports=[cable.port for cable in cables], lease_s=60)
+        self.settle()
+        reads = self.reads()
+        sync.pause()
+        cables[0].cut()
+        self.other.put([("orders", C)])
+        self.other.delete("orders", A)
+        sync.resume()
+        self.expect(self.muster, "orders", B, C)
+        self.assertEqual(self.reads(), reads)
+
+    def reads(self):
+        with harness.http_exchange.Connection(self.other.member.port) as connection:
+            lines = connection.exchange("GET", "/metrics").text.splitlines()
+        (count,) = [line for line in lines if line.startswith('grpc_server_started_total{grpc_method="Range"')]
+        return count
+
+    def test_after_a_compacted_watch_everything_is_read_again(self):
+        self.fill()
+        cable = self.cable(self.other.ports[0])
+        sync = self.start_sync("both", ports=[cable.port], lease_s=60)
+        self.settle()
+        sync.pause()
+        cable.cut()
+        self.other.delete("orders", A)
+        self.other.put([("orders", C)])
+        revision = self.other.member.call("kv/put", key=encoded("else"))["header"]["revision"]
+        self.other.member.call("kv/compaction", revision=revision, physical=True)
+        cable.heal()
+        sync.resume()
+        self.expect_both(B, C)
+        self.assertIn("compacted", sync.output())
+
+    def test_copies_return_after_their_lease_is_revoked(self):
+        self.fill()
+        self.start_sync("both")
+        self.expect_both(A, B)
+        (lease,) = [pair["lease"] for pair in self.other.pairs("orders") if "lease" in pair]
+        self.other.member.call("lease/revoke", ID=lease)
+        self.expect_both(A, B)
+
+    def test_a_restart_leaves_no_gap(self):
+        self.fill()
+        first = self.start_sync("both")
+        self.expect_both(A, B)
+        before = self.traces()
+        first.stop()
+        self.start_sync("both")
+        self.outlast_a_lease()
+        self.assertEqual(self.traces(), before)
+
+    def test_copies_that_a_new_process_does_not_keep_end(self):
+        self.fill()
+        for arguments in (["import"], ["export", "--service", "else"]):
+            first = self.start_sync("export")
+            self.expect(self.other, "orders", A, B)
+            first.stop()
+            self.start_sync(*arguments)
+            self.expect(self.other, "orders", A)
+
+    def test_a_prefix_without_a_slash_is_pointed_out_and_can_be_used(self):
+        self.other.write("services/orders/1", self.other.value(A))
+        self.expect_output(self.start_sync("import"), "end the URL with /./services")
+        self.other.prefix = "/./services/"
+        self.start_sync("import", "--link", "second")
+        self.expect(self.muster, "orders", A)
+
+    def test_a_dead_or_silent_first_server_is_passed_over(self):
+        self.fill()
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        self.start_sync("both", ports=[free_port(), silent.getsockname()[1], *self.other.ports])
+        self.expect_both(A, B)
+
+    def test_a_server_that_is_not_etcd_is_named(self):
+        done = self.new_sync("import", "--dry-run", ports=[self.muster.port]).run()
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(f"127.0.0.1:{self.muster.port}: there is no JSON gateway", done.stderr)
+
+
+class SmallTransactions(EtcdTest):
+    def make_other(self):
+        return Etcd(options=[*QUICK_ELECTIONS, "--max-txn-ops", "8"])
+
+    def test_writes_are_split(self):
+        for each in many(50):
+            self.register("orders", each)
+        self.start_sync("export")
+        self.expect(self.other, "orders", *many(50))
+
+
+class ThreeServers(EtcdTest):
+    def make_other(self):
+        return Etcd(3)
+
+    def start_at(self, member):
+        """Starts a muster-sync that uses this member. The test itself asks another one."""
+        others = [each for each in self.other.members if each is not member]
+        self.other.member = others[0]
+        self.fill()
+        sync = self.start_sync("both", ports=[each.port for each in [member, *others]], lease_s=10)
+        self.expect_both(A, B)
+        return sync, others
+
+    def goes_on(self, before):
+        self.wait(lambda: self.assertTrue(self.other.member.ready()))
+        self.settle()
+        self.assertEqual(self.traces(), before)
+
+    def test_the_leader_is_killed(self):
+        leader = next(each for each in self.other.members if each.is_leader())
+        self.start_at(leader)
+        before = self.traces()
+        leader.stop(at_once=True)
+        self.goes_on(before)
+
+    def test_its_server_freezes(self):
+        follower = next(each for each in self.other.members if not each.is_leader())
+        self.start_at(follower)
+        before = self.traces()
+        follower.pause()
+        self.goes_on(before)
+
+    def test_a_server_without_a_leader_counts_as_unreachable(self):
+        sync, others = self.start_at(self.other.members[0])
+        before = self.traces()
+        for member in others:
+            member.stop(at_once=True)
+        self.expect_metric(sync, REACHABLE, 0)
+        self.assertEqual(self.muster.endpoints("orders"), [A, B])
+        for member in others:
+            member.launch()
+        self.expect_metric(sync, REACHABLE, 1)
+        self.goes_on(before)
+
+
+def require_login(member, *writable):
+    """The user `sync` may read /services/ and write these prefixes. The test itself becomes root."""
+    for name in ("root", "sync"):
+        member.call("auth/user/add", name=name, password=f'{name} "pässword"')
+        member.call("auth/role/add", name=name)
+        member.call("auth/user/grant", user=name, role=name)
+    for kind, prefix in [("READ", "/services/"), *(("READWRITE", each) for each in writable)]:
+        member.call("auth/role/grant", name="sync", perm={"permType": kind, **under(prefix)})
+    member.call("auth/enable")
+    log_in(member)
+
+
+def log_in(member):
+    member.token = None
+    member.token = member.call("auth/authenticate", name="root", password='root "pässword"')["token"]
+
+
+PASSWORD = {"SYNC_PASSWORD": 'sync "pässword"'}
+
+
+class Login(EtcdTest):
+    def make_other(self):
+        return Etcd(options=[*QUICK_ELECTIONS, "--bcrypt-cost", "4"])
+
+    def test_it_logs_in_again_when_its_token_is_void(self):
+        require_login(self.other.member, "/services/")
+        self.fill()
+        (self.folder / "password").write_text(PASSWORD["SYNC_PASSWORD"] + "\n", encoding="utf-8")
+        sync = self.start_sync("both", "--user", "sync", "--password-file", str(self.folder / "password"))
+        self.expect_both(A, B)
+        self.other.member.call("auth/user/changepw", name="sync", password=PASSWORD["SYNC_PASSWORD"])
+        self.settle()
+        self.other.member.stop(at_once=True)
+        self.other.member.token = None
+        self.other.member.start()
+        log_in(self.other.member)
+        self.settle()
+        self.assertNotIn("pässword", sync.output())
+
+    def test_a_missing_or_wrong_password_is_named(self):
+        require_login(self.other.member)
+        for options, text in (([], "give --user"), (["--user", "sync"], "invalid user ID or password")):
+            done = self.new_sync("import", "--dry-run", *options,
+                                 variables={"SYNC_PASSWORD": "wrong"} if options else {}).run()
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(text, done.stderr)
+
+    def test_a_forbidden_key_does_not_hold_up_the_others(self):
+        require_login(self.other.member, "/services/orders/")
+        for service in ("forbidden", "orders", "refused"):
+            self.register(service, D)
+        sync = self.new_sync("export", "--user", "sync", variables=PASSWORD)
+        sync.launch()
+        self.expect(self.other, "orders", D)
+        self.expect_output(sync, "permission denied (key /services/")
+
+
+class Tls(EtcdTest):
+    def make_other(self):
+        self.authority = Authority(self.folder / "tls")
+        # The gateway is a client of its own server, with the server's certificate.
+        certificate, key = self.authority.issue("etcd")
+        return Etcd(options=[*QUICK_ELECTIONS, "--cert-file", certificate, "--key-file", key, "--client-cert-auth",
+                             "--trusted-ca-file", self.authority.file, "--bcrypt-cost", "4"],
+                    tls=self.authority.context(self.authority.issue("test", subject="/O=test")))
+
+    def files(self, **named):
+        certificate, key = self.authority.issue("sync", **named)
+        return ["--ca-file", self.authority.file, "--cert-file", certificate, "--key-file", key]
+
+    def refused(self, options, text, **named):
+        done = self.new_sync("import", "--dry-run", *options, **named).run()
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(text, done.stderr)
+
+    def test_with_a_client_certificate(self):
+        self.fill()
+        self.start_sync("both", *self.files())
+        self.expect_both(A, B)
+
+    def test_with_a_client_certificate_and_a_password(self):
+        require_login(self.other.member, "/services/")
+        self.fill()
+        self.refused([*self.files(), "--user", "sync"], "with a common name", variables=PASSWORD)
+        self.start_sync("both", *self.files(subject="/O=sync"), "--user", "sync", variables=PASSWORD)
+        self.expect_both(A, B)
+
+    def test_what_is_missing_is_named(self):
+        stranger = Authority(self.folder / "stranger", "stranger")
+        self.refused([], "give --tls or --ca-file")
+        self.refused(["--ca-file", self.authority.file], "--cert-file")
+        self.refused(["--ca-file", stranger.file, *self.files()[2:]], "the TLS handshake failed")
+        self.refused(["--ca-file", str(self.folder / "absent.pem")], "absent.pem")
