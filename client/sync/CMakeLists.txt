@@ -1,4 +1,5 @@
 # The program muster-sync. Only `--target muster_sync` builds it, and only `--component muster-sync` installs it.
+find_package(CLI11 REQUIRED)
 # It waits for the network, and -O2 takes much longer for Beast, CLI11 and JSON.
 add_compile_options($<$<CONFIG:Release>:-O1>)
 if(MUSTER_SANITIZE)
@@ -33,3 +34,44 @@ endfunction()
 # Each defines the library muster_sync_NAME, unless what it needs is not installed.
 add_subdirectory(etcd)
 add_subdirectory(zookeeper)
+
+# All that is the same for every registry.
+add_library(muster_sync_core STATIC
+  compare/compare.cpp
+  compare/mirror.cpp
+  compare/pacer.cpp
+  compare/reading.cpp
+  muster_side/events.cpp
+  muster_side/renewer.cpp
+  muster_side/watcher.cpp
+  program/host_names.cpp
+  program/keeper.cpp
+  program/news.cpp
+  program/once.cpp
+  program/status.cpp
+  program/target.cpp
+  program/writer.cpp
+  ${PROJECT_SOURCE_DIR}/client/cli/duration.cpp
+  # Not from muster_proto, which needs the libraries of the server.
+  ${PROJECT_SOURCE_DIR}/proto/model/ip_address.cpp
+  ${PROJECT_SOURCE_DIR}/proto/model/service_name.cpp
+  ${PROJECT_SOURCE_DIR}/proto/v1/json_writer.cpp
+)
+muster_batches(muster_sync_core)
+target_link_libraries(muster_sync_core PUBLIC muster_sync_base)
+muster_sync_test(sync_core_test muster_sync_core
+  tests/compare_test.cpp tests/events_test.cpp tests/target_test.cpp tests/two_processes_test.cpp)
+
+add_executable(muster_sync main.cpp program/options.cpp program/status_server.cpp)
+muster_batches(muster_sync BATCH program/options.cpp BATCH program/status_server.cpp)
+target_link_libraries(muster_sync PRIVATE muster_sync_core CLI11::CLI11)
+target_link_options(muster_sync PRIVATE -Wl,-z,relro,-z,now)
+set_target_properties(muster_sync PROPERTIES OUTPUT_NAME muster-sync RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+target_compile_definitions(muster_sync PRIVATE MUSTER_SYNC_VERSION="${PROJECT_VERSION}")
+foreach(registry etcd zookeeper)
+  if(TARGET muster_sync_${registry})
+    string(TOUPPER ${registry} name)
+    target_link_libraries(muster_sync PRIVATE muster_sync_${registry})
+    target_compile_definitions(muster_sync PRIVATE MUSTER_SYNC_${name})
+  endif()
+endforeach()

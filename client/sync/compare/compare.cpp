@@ -1,0 +1,204 @@
+#include "client/sync/compare/compare.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "proto/model/ip_address.hpp"
+#include "proto/v1/json_writer.hpp"
+
+namespace muster::sync {
+namespace {
+
+std::string registration_of(const Entry& entry, const std::string& ip, unsigned lease_s) {
+  std::string text;
+  v1::JsonWriter out(text);
+  out.open_object().text("address", ip).text("host_name", entry.host);
+  if (entry.secure) out.key("port").null();
+  out.count(entry.secure ? "secure_port" : "port", entry.port).text("status", entry.up ? "UP" : "OUT_OF_SERVICE");
+  // The name of the service loses its case. These keep it.
+  out.text("vip_address", entry.service).text("secure_vip_address", entry.service);
+  out.key("lease").open_object().count("duration_s", lease_s).count("interval_s", lease_s / 3).close_object();
+  out.key("metadata").open_object();
+  for (const auto& [key, value] : entry.metadata) out.text(key, value);
+  out.close_object().close_object();
+  return text;
+}
+
+bool list_has(const std::string& list, const std::string& member) {
+  return ("," + list + ",").find("," + member + ",") != std::string::npos;
+}
+
+class Comparison {
+ public:
+  Comparison(Side side, const std::string& service, const ServiceState& state, const Surroundings& around)
+      : side_(side), service_(service), state_(state), around_(around), here_(state.items[side]) {}
+
+  Plan plan() && {
+    switch (around_.sources[opposite(side_)]) {
+      case Source::unreachable:
+        keep_all();
+        break;
+      case Source::given_up:
+        end_outdated();
+        break;
+      case Source::complete:
+        copy_originals();
+        [[fallthrough]];
+      case Source::ignored:
+        remove_unwanted();
+        break;
+    }
+    return std::move(plan_);
+  }
+
+ private:
+  void keep_all() {
+    for (const auto& [key, item] : here_)
+      if (item.own) plan_.kept.push_back(key);
+    for (const auto& [key, item] : state_.lost[side_]) {
+      auto value = side_ == Side::muster ? registration_of(item.entry, item.ip, around_.link.lease_s) : item.value;
+      plan_.steps.push_back({{Write::Kind::create, key, std::move(value)}, address_of(item.entry), key, true});
+    }
+  }
+
+  /// Another process may still reach the source. In muster it is enough not to renew, which leaves the copies to it.
+  void end_outdated() {
+    if (side_ == Side::muster) return;
+    for (const auto& [key, item] : here_)
+      if (item.own && state_.outdated[side_].contains(key)) remove(key, item);
+  }
+
+  void remove_unwanted() {
+    for (const auto& [key, item] : here_) {
+      if (!item.own) continue;
+      if (wanted_.contains(key)) {
+        plan_.kept.push_back(key);
+      } else {
+        remove(key, item);
+      }
+    }
+  }
+
+  void remove(const std::string& key, const Item& item) {
+    plan_.steps.push_back({{Write::Kind::remove, key, {}, item.value}, address_of(item.entry)});
+  }
+
+  void copy_originals() {
+    for (const auto& [key, item] : here_) {
+      if (!item.entry.origin.empty()) continue;
+      for (auto& address : addresses_of(item)) taken_.insert(std::move(address));
+      spelled_by_originals_.insert(item.entry.service);
+    }
+    for (const auto& [key, item] : here_)
+      if (item.own) spelled_by_copies_.insert(item.entry.service);
+    // Of several originals at one address, one that is up counts.
+    for (const bool up : {true, false}) {
+      if (!up && side_ == Side::other) break;
+      for (const auto& [key, item] : state_.items[opposite(side_)])
+        if (item.entry.origin.empty() && item.entry.up == up) copy(key, item);
+    }
+  }
+
+  void copy(const std::string& source, const Item& original) {
+    if (original.entry.port == 0 || original.entry.host.empty()) {
+      plan_.skipped[source] = "it has no address with a port";
+      return;
+    }
+    const auto addresses = addresses_of(original);
+    if (std::any_of(addresses.begin(), addresses.end(), [&](const auto& one) { return taken_.contains(one); })) return;
+    Entry entry = original.entry;
+    entry.id = copy_id(around_.link.name, entry);
+    if (!copied_.insert(entry.id).second) return;
+    entry.origin = entry.metadata[origin_key] = around_.link.name;
+    if (side_ == Side::muster) return import_entry(source, entry);
+    entry.service = spelling(entry.service);
+    export_entry(source, entry);
+  }
+
+  void import_entry(const std::string& source, const Entry& entry) {
+    const auto there = here_.find(entry.id);
+    const bool exists = there != here_.end();
+    std::string ip = ip_of(entry.host);
+    if (ip.empty() && exists) ip = there->second.ip;  // a failure of DNS removes nothing
+    if (ip.empty()) {
+      if (around_.addresses.contains(entry.host)) plan_.skipped[source] = "the host " + entry.host + " has no address";
+      return;
+    }
+    wanted_.insert(entry.id);
+    if (exists && there->second.entry == entry && there->second.ip == ip) return;
+    const auto kind = exists ? Write::Kind::replace : Write::Kind::create;
+    plan_.steps.push_back(
+        {{kind, entry.id, registration_of(entry, ip, around_.link.lease_s)}, address_of(entry), source});
+  }
+
+  void export_entry(const std::string& source, const Entry& entry) {
+    const auto records = around_.layout.write(entry);
+    if (!records) {
+      plan_.skipped[source] = records.error().message;
+      return;
+    }
+    for (const Record& record : *records) {
+      if (!wanted_.insert(record.key).second) continue;
+      Write write{Write::Kind::create, record.key, record.value};
+      if (record.shared_list) {
+        plan_.lists.push_back(record.key);
+        const auto list = around_.lists.find(record.key);
+        if (list != around_.lists.end() && list_has(list->second, record.value)) continue;
+        write.kind = Write::Kind::add_to_list;
+      } else if (const auto there = here_.find(record.key); there != here_.end()) {
+        if (!there->second.own || there->second.value == record.value) continue;
+        write.kind = Write::Kind::replace;
+        write.seen = there->second.value;
+      }
+      plan_.steps.push_back({std::move(write), address_of(entry), source});
+    }
+  }
+
+  /// muster ignores the case of names, but callers in the other registry do not.
+  const std::string& spelling(const std::string& registered) const {
+    const auto chosen = around_.link.spellings.find(service_);
+    if (chosen != around_.link.spellings.end()) return chosen->second;
+    if (spelled_by_originals_.contains(registered)) return registered;
+    if (!spelled_by_originals_.empty()) return *spelled_by_originals_.begin();
+    return registered != service_ || spelled_by_copies_.empty() ? registered : *spelled_by_copies_.begin();
+  }
+
+  std::string ip_of(const std::string& host) const {
+    if (is_ip_address(host)) return host;
+    const auto known = around_.addresses.find(host);
+    return known == around_.addresses.end() ? std::string() : known->second;
+  }
+
+  std::vector<std::string> addresses_of(const Item& item) const {
+    std::vector<std::string> all = item.aliases;
+    all.push_back(address_of(item.entry));
+    if (const auto known = around_.addresses.find(item.entry.host); known != around_.addresses.end())
+      all.push_back(address_of({.host = known->second, .port = item.entry.port}));
+    return all;
+  }
+
+  Side side_;
+  const std::string& service_;
+  const ServiceState& state_;
+  const Surroundings& around_;
+  const Items& here_;
+  std::set<std::string> taken_;   ///< addresses of the originals here
+  std::set<std::string> copied_;  ///< ids of copies
+  std::set<std::string> wanted_;  ///< their keys
+  std::set<std::string> spelled_by_originals_;
+  std::set<std::string> spelled_by_copies_;
+  Plan plan_;
+};
+
+}  // namespace
+
+Plan compare(Side side, const std::string& service, const ServiceState& state, const Surroundings& around) {
+  return Comparison(side, service, state, around).plan();
+}
+
+bool is_ip_address(const std::string& host) {
+  return model::parse_ip_address(host).has_value();
+}
+
+}  // namespace muster::sync

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/sync/compare/state.hpp"
+#include "client/sync/registry.hpp"
+
+namespace muster::sync {
+
+struct Step {
+  Write write = {};          ///< For muster, the key is the id and the value is the registration.
+  std::string address = {};  ///< For people: `HOST:PORT`,
+  std::string source = {};   ///< and the key or id of the original.
+  bool restores = false;     ///< It brings back a lost copy, whose original may be gone.
+};
+
+/// What one side needs for one service.
+struct Plan {
+  std::vector<Step> steps = {};                     ///< Removals come last. No key occurs twice.
+  std::vector<std::string> kept = {};               ///< The copies that are there and should stay.
+  std::vector<std::string> lists = {};              ///< The shared lists that the copies need.
+  std::map<std::string, std::string> skipped = {};  ///< Why originals cannot be copied, by their key or id.
+};
+
+/// What a comparison needs beside the state of its service.
+struct Surroundings {
+  const Link& link;
+  const Layout& layout;
+  BySide<Source> sources;
+  /// Values of the other registry that are not instances.
+  const std::map<std::string, std::string>& lists;
+  /// The IP address of each host name. Empty if it has none, and absent until that is known.
+  const std::map<std::string, std::string>& addresses;
+};
+
+/// Returns what makes the copies at `side` agree with the originals at the opposite side. It is pure, and its cost
+/// depends only on this service. `service` is in lower case. The steps are valid only if `side` was read completely.
+Plan compare(Side side, const std::string& service, const ServiceState& state, const Surroundings& around);
+
+bool is_ip_address(const std::string& host);
+
+}  // namespace muster::sync

@@ -1,0 +1,247 @@
+#include "client/sync/compare/mirror.hpp"
+
+#include <algorithm>
+
+#include "client/sync/compare/reading.hpp"
+#include "proto/model/service_name.hpp"
+
+namespace muster::sync {
+namespace {
+
+constexpr std::size_t steps_of_a_turn = 2000;  // then other services are served
+
+template <class Map>
+std::vector<std::string> keys_of(const Map& map) {
+  std::vector<std::string> keys;
+  keys.reserve(map.size());
+  for (const auto& one : map) keys.push_back(one.first);
+  return keys;
+}
+
+}  // namespace
+
+Mirror::Mirror(const Link& link, const Layout& layout, std::function<void(const std::string&)> warn)
+    : link_(link), layout_(layout), warn_(std::move(warn)) {}
+
+void Mirror::set_source(Side side, Source source) {
+  if (std::exchange(sources_[side], source) == source) return;
+  const Side copies = opposite(side);
+  for (auto& [name, service] : services_) {
+    service.pacers = {};
+    service.state.lost[copies].clear();
+    service.state.outdated[copies].clear();
+    if (source == Source::given_up) {
+      for (const auto& [key, item] : service.state.items[copies])
+        if (item.own) service.state.outdated[copies].insert(key);
+    }
+    queue(name);
+  }
+}
+
+void Mirror::set(Side side, const std::string& service, const std::string& key, std::optional<Item> item,
+                 std::optional<Time> now) {
+  Service& known = services_[service];
+  Items& items = known.state.items[side];
+  const auto place = items.find(key);
+  const bool existed = place != items.end();
+  if (existed ? item == place->second : !item) return;
+  const bool was_own = existed && place->second.own;
+  const bool is_own = item && item->own;
+  copies_[side] = copies_[side] + (is_own ? 1 : 0) - (was_own ? 1 : 0);
+  if (now && (was_own || is_own)) known.pacers[side].changed(key, is_own, *now);
+  if (side == Side::other && item) count_host(service, *item, 1);
+  if (side == Side::other && existed) count_host(service, place->second, -1);
+  if (item) {
+    known.state.lost[side].erase(key);
+    items.insert_or_assign(key, *std::move(item));
+  } else {
+    if (was_own && sources_[opposite(side)] == Source::unreachable) known.state.lost[side][key] = place->second;
+    known.state.outdated[side].erase(key);
+    items.erase(place);
+  }
+  queue(service);
+}
+
+// --- the other registry
+
+void Mirror::other_listed(std::map<std::string, std::string> records) {
+  for (const auto& keys : {keys_of(service_of_key_), keys_of(unreadable_), keys_of(lists_)}) {
+    for (const std::string& key : keys)
+      if (!records.contains(key)) set_other(key, std::nullopt, std::nullopt);
+  }
+  while (!records.empty()) {
+    auto record = records.extract(records.begin());
+    set_other(record.key(), std::move(record.mapped()), std::nullopt);
+  }
+}
+
+void Mirror::other_changed(const std::string& key, const std::optional<std::string>& value, Time now) {
+  set_other(key, value, now);
+}
+
+void Mirror::set_other(const std::string& key, const std::optional<std::string>& value, std::optional<Time> now) {
+  if (!value) unreadable_.erase(key);
+  std::optional<Item> item = value ? read(key, *value) : std::nullopt;
+  set_list(key, value && !item && !unreadable_.contains(key) ? *value : std::string(), now);
+  const std::string service = item ? model::service_key(item->entry.service) : std::string();
+  if (const auto before = service_of_key_.find(key); before != service_of_key_.end() && before->second != service) {
+    set(Side::other, before->second, key, std::nullopt, now);
+    service_of_key_.erase(before);
+  }
+  if (!item || !covers(link_, service)) return;
+  service_of_key_[key] = service;
+  set(Side::other, service, key, std::move(item), now);
+}
+
+std::optional<Item> Mirror::read(const std::string& key, const std::string& value) {
+  auto item = read_item(link_, layout_, key, value);
+  if (item) {
+    unreadable_.erase(key);
+    return *std::move(item);
+  }
+  const std::string& why = item.error().message;
+  if (std::exchange(unreadable_[key], why) != why) warn_("skipped " + key + ": " + why);
+  // A damaged copy is repaired if its key shows whose it is.
+  const auto service = service_of_key_.find(key);
+  if (service == service_of_key_.end() || origin_of_id(key.substr(key.rfind('/') + 1)) != link_.name) return {};
+  Item damaged = services_.at(service->second).state.items.other.at(key);
+  damaged.value = value;
+  return damaged;
+}
+
+void Mirror::set_list(const std::string& key, const std::string& value, std::optional<Time> now) {
+  if (value.empty()) {
+    lists_.erase(key);
+  } else {
+    lists_[key] = value;
+  }
+  const auto users = list_users_.find(key);
+  if (users == list_users_.end()) return;
+  for (const std::string& service : users->second) {
+    if (now) services_[service].pacers.other.changed(key, !value.empty(), *now);
+    queue(service);
+  }
+  list_users_.erase(users);  // the next comparison says who still needs it
+}
+
+// --- muster
+
+void Mirror::muster_listed(const std::string& service, Items items) {
+  if (!covers(link_, service)) return;
+  for (const std::string& id : keys_of(services_[service].state.items.muster))
+    if (!items.contains(id)) set(Side::muster, service, id, std::nullopt, std::nullopt);
+  while (!items.empty()) {
+    auto item = items.extract(items.begin());
+    set(Side::muster, service, item.key(), std::move(item.mapped()), std::nullopt);
+  }
+}
+
+void Mirror::muster_changed(const std::string& service, const std::string& id, std::optional<Item> item, bool cancelled,
+                            Time now) {
+  if (!covers(link_, service)) return;
+  set(Side::muster, service, id, std::move(item), now);
+  if (cancelled) services_[service].state.lost.muster.erase(id);
+}
+
+void Mirror::muster_has_only(const std::set<std::string>& services) {
+  for (const std::string& service : keys_of(services_))
+    if (!services.contains(service)) muster_listed(service, {});
+}
+
+// --- host names
+
+void Mirror::count_host(const std::string& service, const Item& item, int change) {
+  const std::string& host = item.entry.host;
+  if (!item.entry.origin.empty() || is_ip_address(host)) return;
+  auto& users = hosts_[host];
+  if (users.empty()) new_hosts_.push_back(host);
+  if ((users[service] += change) == 0) users.erase(service);
+  if (!users.empty()) return;
+  addresses_.erase(host);
+  hosts_.erase(host);
+}
+
+std::vector<std::string> Mirror::hosts() const {
+  return keys_of(hosts_);
+}
+
+void Mirror::resolved(const std::string& host, const std::string& ip) {
+  const auto users = hosts_.find(host);
+  if (users == hosts_.end()) return;
+  const auto [known, is_new] = addresses_.try_emplace(host, ip);
+  if (!is_new && (ip.empty() || std::exchange(known->second, ip) == ip)) return;
+  for (const auto& [service, count] : users->second) queue(service);
+}
+
+// --- comparisons
+
+void Mirror::queue(const std::string& service) {
+  if (!std::exchange(services_[service].queued, true)) queue_.push_back(service);
+}
+
+std::optional<std::string> Mirror::next_service(Time now) {
+  for (; !timers_.empty() && timers_.begin()->first <= now; timers_.erase(timers_.begin()))
+    queue(timers_.begin()->second);
+  if (queue_.empty()) return std::nullopt;
+  std::string name = std::move(queue_.front());
+  queue_.pop_front();
+  Service& service = services_.at(name);
+  service.queued = false;
+  timers_.erase({std::exchange(service.again, Time::max()), name});
+  return name;
+}
+
+Time Mirror::next_time() const {
+  if (!queue_.empty()) return {};
+  return timers_.empty() ? Time::max() : timers_.begin()->first;
+}
+
+std::vector<std::string> Mirror::services() const {
+  return keys_of(services_);
+}
+
+Plan Mirror::plan(Side side, const std::string& service) {
+  Service& known = services_.at(service);
+  Plan plan = compare(side, service, known.state, {link_, layout_, sources_, lists_, addresses_});
+  for (const std::string& key : plan.lists) list_users_[key].insert(service);
+  auto& reported = known.skipped[side];
+  for (const auto& [key, why] : plan.skipped) {
+    if (reported.contains(key)) continue;
+    std::string line = side == Side::other ? "skipped " + service + "/" : std::string("skipped ");
+    warn_(line.append(key).append(": ").append(why));
+  }
+  skipped_[opposite(side)] = skipped_[opposite(side)] + plan.skipped.size() - reported.size();
+  reported = plan.skipped;
+  return plan;
+}
+
+std::vector<Step> Mirror::pace(Side side, const std::string& service, std::vector<Step> steps, Time now) {
+  Service& known = services_.at(service);
+  Pacer::Due due = known.pacers[side].take(std::move(steps), now, steps_of_a_turn);
+  for (const std::string& key : due.contested) {
+    warn_(std::string("another process keeps writing ")
+              .append(key)
+              .append(" of ")
+              .append(service)
+              .append(", so it is left alone. If that process has another source, give it another --link"));
+  }
+  if (due.again && *due.again < known.again) {
+    timers_.erase({std::exchange(known.again, *due.again), service});
+    timers_.emplace(known.again, service);
+  }
+  return std::move(due.steps);
+}
+
+void Mirror::tidy(Time now) {
+  for (auto place = services_.begin(); place != services_.end();) {
+    Service& service = place->second;
+    bool unused = !service.queued && service.again == Time::max();
+    for (const Side side : sides) {
+      const bool quiet = service.pacers[side].tidy(now);
+      unused = unused && quiet && service.state.items[side].empty() && service.state.lost[side].empty();
+    }
+    place = unused ? services_.erase(place) : std::next(place);
+  }
+}
+
+}  // namespace muster::sync

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "client/sync/entry.hpp"
+
+namespace muster::sync {
+
+enum class Side { muster, other };
+inline constexpr std::array sides{Side::muster, Side::other};
+
+inline Side opposite(Side side) {
+  return side == Side::muster ? Side::other : Side::muster;
+}
+
+template <class T>
+struct BySide {
+  T muster = {};
+  T other = {};
+
+  T& operator[](Side side) { return side == Side::muster ? muster : other; }
+  const T& operator[](Side side) const { return side == Side::muster ? muster : other; }
+};
+
+/// An instance as one side lists it.
+struct Item {
+  Entry entry = {};
+  bool own = false;        ///< It is a copy of this link.
+  std::string value = {};  ///< Of such a copy in the other registry: the value of its key.
+  std::string ip = {};     ///< In muster: the IP address. The host of a copy may be a name.
+  /// In muster: further `HOST:PORT` that lead to it.
+  std::vector<std::string> aliases = {};
+
+  bool operator==(const Item&) const = default;
+};
+
+/// By key, or in muster by id.
+using Items = std::map<std::string, Item>;
+
+/// All that is known about one service.
+struct ServiceState {
+  BySide<Items> items = {};
+  /// Copies that have vanished while their source was unreachable, as after an expired session.
+  BySide<Items> lost = {};
+  /// Copies that were there when their source had been unreachable for too long. Later ones are of another process.
+  BySide<std::set<std::string>> outdated = {};
+};
+
+/// What the items of a side are worth as a source.
+enum class Source {
+  unreachable,  ///< They are missing or old, so its copies stay as they are.
+  given_up,     ///< The same, for longer than the operator allows.
+  complete,
+  ignored,  ///< `--remove`: as if it were empty.
+};
+
+/// What the operator has chosen.
+struct Link {
+  std::string name = {};
+  BySide<bool> writes = {};                           ///< Which sides get copies.
+  std::vector<std::string> patterns = {};             ///< Of services, in lower case. None: all.
+  std::map<std::string, std::string> spellings = {};  ///< For exports, by the name in lower case.
+  unsigned lease_s = 30;
+};
+
+}  // namespace muster::sync

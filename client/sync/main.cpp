@@ -1,0 +1,112 @@
+#include <csignal>
+#include <cstdio>
+#include <exception>
+#include <thread>
+#include <utility>
+
+#include "client/cli/terminal_text.hpp"
+#include "client/sync/log.hpp"
+#include "client/sync/program/keeper.hpp"
+#include "client/sync/program/once.hpp"
+#include "client/sync/program/options.hpp"
+#include "client/sync/program/status_server.hpp"
+
+namespace muster::sync {
+namespace {
+
+std::vector<RegistryKind> registry_kinds() {
+  std::vector<RegistryKind> kinds;
+#ifdef MUSTER_SYNC_ETCD
+  kinds.push_back(etcd_kind());
+#endif
+#ifdef MUSTER_SYNC_ZOOKEEPER
+  kinds.push_back(zookeeper_kind());
+#endif
+  return kinds;
+}
+
+int refuse_start(const Error& error) {
+  std::fprintf(stderr, "muster-sync: %s\n", cli::escaped(error.message).c_str());
+  return exit_usage;
+}
+
+sigset_t stop_signals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  sigaddset(&signals, SIGINT);
+  sigaddset(&signals, SIGTERM);
+  return signals;
+}
+
+/// Runs until SIGINT or SIGTERM, which all threads must block.
+void keep_until_signal(Keeper& keeper, News& news) {
+  bool stopping = false;
+  const std::jthread waiter([&](const std::stop_token& stop) {
+    const sigset_t signals = stop_signals();
+    const timespec second{1, 0};
+    while (sigtimedwait(&signals, nullptr, &second) < 0)
+      if (stop.stop_requested()) return;
+    news.post([&] { stopping = true; });
+  });
+  while (!stopping) keeper.turn();
+  log_info("stopping; the copies stay until their leases end");
+}
+
+int run_link(const Options& options) {
+  const bool once = options.dry_run || options.remove;
+  const sigset_t signals = stop_signals();
+  if (!once) pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  constexpr std::size_t connections = 6;  // for the watch, for renewals, and four for writes
+  std::vector<Admin> admins;
+  while (admins.size() < connections) {
+    auto admin = Admin::create();
+    if (!admin) return refuse_start(admin.error());
+    admins.push_back(*std::move(admin));
+  }
+  Admin for_watch = std::move(admins.back());
+  admins.pop_back();
+  Admin for_renewals = std::move(admins.back());
+  admins.pop_back();
+
+  const auto layout = options.layout->make(options.target.path);
+  if (!layout) return refuse_start(layout.error());
+  News news(options.link, **layout, {"muster", options.target.scheme});
+  const auto other = options.registry->open(options.target);
+  if (!other) return refuse_start(other.error());
+  Writer writer(std::move(admins), **other);
+  log_info("link " + options.link.name + ", layout " + options.layout->name);
+
+  // A removal needs only the side that has the copies.
+  if (!options.remove || options.link.writes.other) (*other)->watch(**layout, news);
+  std::optional<MusterWatcher> watcher;
+  if (!options.remove || options.link.writes.muster) watcher.emplace(std::move(for_watch), options.link.name, news);
+  if (once) return run_once(options, news, writer) ? 0 : exit_failure;
+
+  Keeper keeper(options.link, options.unreachable_limit, news, writer, std::move(for_renewals));
+  std::unique_ptr<StatusServer> server;
+  if (options.listen) {
+    auto started = serve_status(options.listen->host, options.listen->port, [&] { return keeper.status(); });
+    if (!started) return refuse_start(started.error());
+    server = *std::move(started);
+    log_info("listening on http://" + address_of({.host = options.listen->host, .port = server->port()}));
+  }
+  keep_until_signal(keeper, news);
+  return 0;
+}
+
+}  // namespace
+}  // namespace muster::sync
+
+int main(int count, char** words) {
+  using namespace muster::sync;
+  std::signal(SIGPIPE, SIG_IGN);
+  try {
+    const auto kinds = registry_kinds();
+    const auto options = read_options(count, words, kinds);
+    if (const int* code = std::get_if<int>(&options)) return *code;
+    return run_link(std::get<Options>(options));
+  } catch (const std::exception& error) {
+    log_warning(std::string("stopping after an error: ") + error.what());
+    return exit_failure;
+  }
+}

@@ -1,0 +1,98 @@
+#include "client/sync/muster_side/events.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "client/cpp/src/registry/json.hpp"
+#include "proto/model/service_name.hpp"
+
+namespace muster::sync {
+namespace {
+
+using registry::Json;
+using registry::member;
+using registry::number_of;
+using registry::text_of;
+
+/// Returns the name of the service as the instance has spelled it, if a field still shows that.
+std::string spelled_service(const Json& instance) {
+  const std::string service = text_of(member(instance, "service"));
+  for (const Json* field : {&member(member(instance, "metadata"), "nacos-name"), &member(instance, "vip_address")}) {
+    std::string name = text_of(*field);
+    if (name != service && model::service_key(name) == service) return name;
+  }
+  return service;
+}
+
+/// A copy is compared as it was registered, so that drains and overrides of an operator stay.
+void read_as_registered(const Json& instance, Entry& entry) {
+  entry.service = text_of(member(instance, "vip_address"));
+  entry.host = text_of(member(instance, "host_name"));
+  entry.up = text_of(member(instance, "reported_status")) == "UP";
+  for (const auto& one : member(instance, "metadata_overrides").items()) {
+    const Json& registered = member(one.value(), "registered");
+    if (registered.is_string()) {
+      entry.metadata[one.key()] = text_of(registered);
+    } else {
+      entry.metadata.erase(one.key());
+    }
+  }
+}
+
+Item item_of(const Json& instance, const std::string& link) {
+  Item item;
+  Entry& entry = item.entry;
+  entry.id = text_of(member(instance, "id"));
+  item.ip = text_of(member(instance, "address"));
+  const auto plain = static_cast<std::uint16_t>(number_of(member(instance, "port")));
+  const auto secure = static_cast<std::uint16_t>(number_of(member(instance, "secure_port")));
+  entry.secure = plain == 0 && secure != 0;
+  entry.port = entry.secure ? secure : plain;
+  for (const auto& one : member(instance, "metadata").items()) entry.metadata[one.key()] = text_of(one.value());
+  entry.origin = origin_of_id(entry.id);
+  item.own = entry.origin == link;
+  if (item.own) {
+    read_as_registered(instance, entry);
+    return item;
+  }
+  if (entry.origin.empty()) entry.origin = text_of(member(member(instance, "metadata"), origin_key));
+  const std::string name = text_of(member(instance, "host_name"));
+  entry.service = spelled_service(instance);
+  entry.host = item.ip.empty() ? name : item.ip;
+  entry.up = text_of(member(instance, "status")) == "UP";
+  if (name != entry.host) item.aliases.push_back(address_of({.host = name, .port = entry.port}));
+  if (plain != 0 && secure != 0) item.aliases.push_back(address_of({.host = entry.host, .port = secure}));
+  return item;
+}
+
+}  // namespace
+
+std::optional<MusterEvent> read_event(const std::string& data, const std::string& link) {
+  MusterEvent event;
+  const auto add = [&](const Json& instance) {
+    Item item = item_of(instance, link);
+    const auto interval = static_cast<unsigned>(number_of(member(member(instance, "lease"), "interval_s")));
+    if (item.own && (event.interval_s == 0 || interval < event.interval_s)) event.interval_s = interval;
+    const std::string id = item.entry.id;
+    event.items.emplace(id, std::move(item));
+  };
+  // The instances of a list are taken one by one: as a document, 10,000 of them would need 60 MB.
+  bool in_list = false;
+  const auto take = [&](int depth, Json::parse_event_t kind, const Json& value) {
+    if (depth == 1 && kind == Json::parse_event_t::key) in_list = value == "instances";
+    if (!in_list || depth != 2 || kind != Json::parse_event_t::object_end) return true;
+    add(value);
+    return false;
+  };
+  const Json document = Json::parse(data, take, /*allow_exceptions=*/false);
+  if (!document.is_object()) return std::nullopt;
+  event.service = text_of(member(document, "service"));
+  event.id = text_of(member(document, "id"));
+  event.cancelled = text_of(member(document, "cause")) == "cancelled";
+  event.complete = member(document, "complete") == Json(true);
+  if (const Json& instance = member(document, "instance"); instance.is_object()) add(instance);
+  return event;
+}
+
+}  // namespace muster::sync

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <span>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "muster/admin.hpp"
+
+namespace muster::sync {
+
+/// Renews copies in batches. It has its own thread, so that no other work delays it. Any thread may call it.
+class Renewer {
+ public:
+  Renewer(Admin admin, std::chrono::seconds interval);
+
+  /// Replaces the ids that are renewed in a service.
+  void keep(const std::string& service, std::vector<std::string> ids);
+  /// For copies that were registered with a shorter lease.
+  void shorten_interval(std::chrono::seconds interval);
+  /// For copies of an earlier process, whose leases may be about to end.
+  void renew_now();
+  std::uint64_t errors() const { return errors_; }
+
+ private:
+  using Key = std::pair<std::string, std::string>;
+
+  void run(const std::stop_token& stop);
+  /// Returns false if muster is unavailable.
+  bool renew(std::span<const Key> keys, const std::stop_token& stop);
+
+  Admin admin_;
+  std::size_t batch_max_ = 1000;
+  std::string last_error_;
+  std::atomic<std::uint64_t> errors_ = 0;
+  std::mutex mutex_;  ///< for the next four
+  std::condition_variable_any wake_;
+  std::chrono::seconds interval_;
+  bool due_ = false;
+  std::map<std::string, std::vector<std::string>> ids_;
+  std::jthread thread_;
+};
+
+}  // namespace muster::sync

@@ -1,0 +1,62 @@
+#include "client/sync/muster_side/watcher.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace muster::sync {
+
+MusterWatcher::MusterWatcher(Admin admin, std::string link, Listener& listener)
+    : admin_(std::move(admin)),
+      link_(std::move(link)),
+      listener_(listener),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+void MusterWatcher::run(const std::stop_token& stop) {
+  constexpr std::chrono::milliseconds stop_check(200);
+  Admin::Watch watch = admin_.watch();
+  while (!stop.stop_requested()) {
+    const auto events = watch.next(stop_check);
+    if (!events) {
+      node_.clear();
+      listener_.muster_unreachable(events.error().message);
+      continue;
+    }
+    for (const Admin::Event& event : *events) {
+      if (take(event)) continue;
+      node_.clear();
+      std::this_thread::sleep_for(stop_check);
+      watch = admin_.watch();
+      break;
+    }
+  }
+}
+
+bool MusterWatcher::take(const Admin::Event& event) {
+  if (event.name != "service" && event.name != "change" && event.name != "synced") return true;
+  if (std::exchange(node_, event.node) != event.node) {
+    beginning_ = true;
+    listed_.clear();
+  }
+  auto read = read_event(event.data, link_);
+  if (!read) {
+    listener_.muster_unreachable(event.node + " has sent an event that is not JSON");
+    return false;
+  }
+  if (event.name == "synced") {
+    // In the middle of a stream it is not clear with which event the complete lists began.
+    if (read->complete && !beginning_) return false;
+    listener_.muster_synced(read->complete ? std::optional(std::move(listed_)) : std::nullopt);
+    listed_ = {};
+    beginning_ = false;
+    return true;
+  }
+  if (beginning_) listed_.insert(read->service);
+  if (event.name == "service") {
+    listener_.muster_listed(*std::move(read));
+  } else {
+    listener_.muster_changed(*std::move(read));
+  }
+  return true;
+}
+
+}  // namespace muster::sync

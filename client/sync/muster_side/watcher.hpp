@@ -1,0 +1,42 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <thread>
+
+#include "client/sync/muster_side/events.hpp"
+#include "muster/admin.hpp"
+
+namespace muster::sync {
+
+/// Follows all services of muster with one watch, on its own thread.
+class MusterWatcher {
+ public:
+  /// Is called on that thread.
+  class Listener {
+   public:
+    virtual ~Listener() = default;
+    virtual void muster_listed(MusterEvent event) = 0;
+    virtual void muster_changed(MusterEvent event) = 0;
+    /// All is known now. If there are `services`, no others exist.
+    virtual void muster_synced(std::optional<std::set<std::string>> services) = 0;
+    virtual void muster_unreachable(std::string why) = 0;
+  };
+
+  MusterWatcher(Admin admin, std::string link, Listener& listener);
+
+ private:
+  void run(const std::stop_token& stop);
+  /// Returns false if the watch must begin again without a cursor.
+  bool take(const Admin::Event& event);
+
+  Admin admin_;
+  std::string link_;
+  Listener& listener_;
+  std::string node_;
+  bool beginning_ = true;         ///< this stream has had no `synced` yet
+  std::set<std::string> listed_;  ///< the services that it has named until then
+  std::jthread thread_;
+};
+
+}  // namespace muster::sync

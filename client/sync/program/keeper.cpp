@@ -1,0 +1,128 @@
+#include "client/sync/program/keeper.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/sync/log.hpp"
+
+namespace muster::sync {
+namespace {
+
+constexpr std::size_t tasks_of_a_turn = 400;  // then the news is read again
+constexpr std::chrono::minutes error_repeats_after(10);
+
+Time clock_now() {
+  return std::chrono::steady_clock::now();
+}
+
+}  // namespace
+
+Keeper::Keeper(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer,
+               Admin admin)
+    : link_(link),
+      limit_(limit),
+      news_(news),
+      writer_(writer),
+      renewer_(std::move(admin), std::chrono::seconds(link.lease_s / 3)) {
+  report(clock_now());
+}
+
+void Keeper::turn() {
+  const Time limit = apply_limit(clock_now());
+  news_.receive(std::min(limit, news_.mirror().next_time()));
+  const Time now = clock_now();
+  BySide<std::vector<Task>> tasks;
+  compare_next(tasks, now);
+  renewer_.shorten_interval(news_.interval());
+  if (!news_.reachable(Side::muster)) renewed_ = false;
+  const bool idle = news_.mirror().next_time() > now;
+  if (idle && news_.reachable(Side::muster) && !std::exchange(renewed_, true)) renewer_.renew_now();
+  for (const Side side : sides) write(side, tasks[side]);
+  report(now);
+}
+
+Time Keeper::apply_limit(Time now) {
+  Time next = Time::max();
+  for (const Side side : sides) {
+    if (!limit_ || !link_.writes[opposite(side)] || news_.mirror().source(side) != Source::unreachable) continue;
+    const Time end = news_.reach(side).lost + *limit_;
+    next = std::min(next, end);
+    if (now < end) continue;
+    log_warning(news_.name(side) + " has been unreachable for longer than --unreachable-limit, so its copies end");
+    news_.mirror().set_source(side, Source::given_up);
+  }
+  return next;
+}
+
+void Keeper::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
+  Mirror& mirror = news_.mirror();
+  while (tasks.muster.size() + tasks.other.size() < tasks_of_a_turn) {
+    const auto service = mirror.next_service(now);
+    if (!service) return;
+    for (const Side side : sides) {
+      if (!link_.writes[side]) continue;
+      Plan plan = mirror.plan(side, *service);
+      if (side == Side::muster) renewer_.keep(*service, std::move(plan.kept));
+      if (!news_.reachable(side)) continue;
+      for (Step& step : mirror.pace(side, *service, std::move(plan.steps), now))
+        tasks[side].push_back({*service, std::move(step)});
+    }
+  }
+}
+
+void Keeper::write(Side side, const std::vector<Task>& tasks) {
+  // During a pause the tasks are dropped. They are due again later, as if they had failed.
+  if (tasks.empty() || clock_now() < paused_until_[side]) return;
+  const Outcome outcome = writer_.write(side, tasks);
+  const Time now = clock_now();
+  Status::OfSide& status = status_.of[side];
+  status.writes += outcome.made;
+  status.write_errors += outcome.failed;
+  status.writable = !outcome.unavailable;
+  if (outcome.unavailable) {
+    paused_until_[side] = now + backoff_[side].next();
+  } else {
+    backoff_[side].reset();
+  }
+  if (!outcome.errors.empty()) std::erase_if(logged_, [&](const auto& one) { return one.second < now; });
+  for (const std::string& error : outcome.errors)
+    if (logged_.emplace(error, now + error_repeats_after).second) log_warning(error);
+}
+
+void Keeper::report(Time now) {
+  const Mirror& mirror = news_.mirror();
+  bool usable = true;
+  for (const Side side : sides) {
+    Status::OfSide& status = status_.of[side];
+    status.reachable = news_.reachable(side);
+    status.unreachable_since = news_.reach(side).lost;
+    status.copies = mirror.copies(side);
+    status.skipped = mirror.skipped(side);
+    if (mirror.next_time() == Time::max()) status.writable = true;  // nothing is left to write
+    usable = usable && status.reachable && status.writable;
+  }
+  if (!status_.copied && usable) {
+    status_.copied = mirror.next_time() > now && !(link_.writes.muster && mirror.resolves());
+    const auto failed = status_.of.muster.write_errors + status_.of.other.write_errors;
+    const std::string counts = std::to_string(status_.of.muster.writes) + " writes to muster, " +
+                               std::to_string(status_.of.other.writes) + " to " + news_.name(Side::other) +
+                               (failed == 0 ? "" : ", " + std::to_string(failed) + " failed");
+    if (status_.copied) {
+      log_info("in sync after " + counts);
+    } else if (now >= next_progress_) {
+      log_info("copying: " + counts);
+      next_progress_ = now + std::chrono::seconds(1);
+    }
+  }
+  const std::lock_guard lock(mutex_);
+  published_ = status_;
+}
+
+Status Keeper::status() const {
+  const std::lock_guard lock(mutex_);
+  Status status = published_;
+  status.of.muster.write_errors += renewer_.errors();
+  return status;
+}
+
+}  // namespace muster::sync

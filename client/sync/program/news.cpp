@@ -1,0 +1,104 @@
+#include "client/sync/program/news.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/cli/duration.hpp"
+#include "client/sync/log.hpp"
+
+namespace muster::sync {
+namespace {
+
+constexpr std::chrono::seconds between_chores(30);
+constexpr std::chrono::seconds between_reminders(60);
+
+}  // namespace
+
+News::News(const Link& link, const Layout& layout, BySide<std::string> names)
+    : names_(std::move(names)),
+      mirror_(link, layout, log_warning),
+      next_chores_(std::chrono::steady_clock::now() + between_chores),
+      host_names_([this](const std::string& host, const std::string& ip) {
+        post([this, host, ip] { mirror_.resolved(host, ip); });
+      }) {}
+
+void News::receive(Time limit) {
+  inbox_.run(std::min(limit, next_chores_));
+  host_names_.resolve(mirror_.take_new_hosts(), /*urgent=*/true);
+  const Time now = std::chrono::steady_clock::now();
+  if (now < next_chores_) return;
+  next_chores_ = now + between_chores;
+  mirror_.tidy(now);
+  host_names_.resolve(mirror_.hosts(), /*urgent=*/false);
+}
+
+void News::found(Side side) {
+  if (!reachable(side)) log_info("has read " + names_[side]);
+  mirror_.set_source(side, Source::complete);
+  reach_[side] = {};
+}
+
+void News::lost(Side side, const std::string& why) {
+  const Time now = std::chrono::steady_clock::now();
+  Reach& reach = reach_[side];
+  if (reachable(side)) {
+    mirror_.set_source(side, Source::unreachable);
+    reach.lost = now;
+  }
+  const bool first = std::exchange(reach.why, why).empty();
+  if (!first && now - reach.logged < between_reminders) return;
+  reach.logged = now;
+  const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now - reach.lost);
+  log_warning(names_[side] + " is unreachable" + (first ? "" : " for " + cli::duration_text(age)) + ": " + why);
+}
+
+void News::note_interval(const MusterEvent& event) {
+  if (event.interval_s != 0) interval_ = std::min(interval_, std::chrono::seconds(event.interval_s));
+}
+
+void News::listed(std::map<std::string, std::string> records) {
+  post([this, all = std::move(records)]() mutable {
+    mirror_.other_listed(std::move(all));
+    found(Side::other);
+  });
+}
+
+void News::changed(std::string key, std::optional<std::string> value) {
+  post([this, name = std::move(key), content = std::move(value)] {
+    mirror_.other_changed(name, content, std::chrono::steady_clock::now());
+  });
+}
+
+void News::unreachable(std::string why) {
+  post([this, text = std::move(why)] { lost(Side::other, text); });
+}
+
+void News::muster_listed(MusterEvent event) {
+  post([this, list = std::move(event)]() mutable {
+    note_interval(list);
+    mirror_.muster_listed(list.service, std::move(list.items));
+  });
+}
+
+void News::muster_changed(MusterEvent event) {
+  post([this, change = std::move(event)]() mutable {
+    note_interval(change);
+    std::optional<Item> item;
+    if (!change.items.empty()) item = std::move(change.items.begin()->second);
+    mirror_.muster_changed(change.service, change.id, std::move(item), change.cancelled,
+                           std::chrono::steady_clock::now());
+  });
+}
+
+void News::muster_synced(std::optional<std::set<std::string>> services) {
+  post([this, only = std::move(services)] {
+    if (only) mirror_.muster_has_only(*only);
+    found(Side::muster);
+  });
+}
+
+void News::muster_unreachable(std::string why) {
+  post([this, text = std::move(why)] { lost(Side::muster, text); });
+}
+
+}  // namespace muster::sync

@@ -1,0 +1,61 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "client/sync/compare/mirror.hpp"
+#include "client/sync/muster_side/watcher.hpp"
+#include "client/sync/program/host_names.hpp"
+#include "client/sync/program/inbox.hpp"
+
+namespace muster::sync {
+
+/// Keeps a mirror up to date with what both sides and DNS report. The observers' functions are for any thread, and all
+/// else is for the main one.
+class News final : public Observer, public MusterWatcher::Listener {
+ public:
+  struct Reach {
+    Time lost = std::chrono::steady_clock::now();  ///< Since when the side is unreachable, if it is.
+    std::string why = {};                          ///< The last failure since then.
+    Time logged = {};
+  };
+
+  News(const Link& link, const Layout& layout, BySide<std::string> names);
+
+  /// Waits for news, but not beyond `limit`, and applies it.
+  void receive(Time limit);
+  void post(std::function<void()> work) { inbox_.post(std::move(work)); }
+
+  Mirror& mirror() { return mirror_; }
+  bool reachable(Side side) const { return mirror_.source(side) == Source::complete; }
+  const Reach& reach(Side side) const { return reach_[side]; }
+  const std::string& name(Side side) const { return names_[side]; }
+  /// The shortest renewal interval of all copies that muster has shown.
+  std::chrono::seconds interval() const { return interval_; }
+
+  void listed(std::map<std::string, std::string> records) override;
+  void changed(std::string key, std::optional<std::string> value) override;
+  void unreachable(std::string why) override;
+  void muster_listed(MusterEvent event) override;
+  void muster_changed(MusterEvent event) override;
+  void muster_synced(std::optional<std::set<std::string>> services) override;
+  void muster_unreachable(std::string why) override;
+
+ private:
+  void found(Side side);
+  void lost(Side side, const std::string& why);
+  void note_interval(const MusterEvent& event);
+
+  BySide<std::string> names_;
+  Inbox inbox_;
+  Mirror mirror_;
+  BySide<Reach> reach_;
+  std::chrono::seconds interval_ = std::chrono::seconds::max();
+  Time next_chores_;
+  HostNames host_names_;
+};
+
+}  // namespace muster::sync

@@ -1,0 +1,88 @@
+#include "client/sync/program/once.hpp"
+
+#include <array>
+#include <cstdio>
+#include <utility>
+
+#include "client/cli/terminal_text.hpp"
+#include "client/sync/log.hpp"
+
+namespace muster::sync {
+namespace {
+
+/// How long a side may fail. A read that is only slow may take longer.
+constexpr std::chrono::seconds patience(5);
+
+void print_line(const std::string& line) {
+  std::puts(cli::escaped(line).c_str());
+}
+
+/// Returns false if the side is unreachable.
+bool await_side(News& news, Side side) {
+  while (!news.reachable(side)) {
+    const Time now = std::chrono::steady_clock::now();
+    const News::Reach& reach = news.reach(side);
+    if (!reach.why.empty() && now > reach.lost + patience) {
+      log_warning("cannot read " + news.name(side) + ": " + reach.why);
+      return false;
+    }
+    news.receive(now + std::chrono::milliseconds(100));
+  }
+  return true;
+}
+
+void print_plan(Side side, const std::string& name, const std::vector<Task>& tasks, std::size_t kept) {
+  constexpr std::array verbs{"  create   ", "  replace  ", "  remove   ", "  add      "};  // as in Write::Kind
+  std::array<std::size_t, verbs.size()> counts{};
+  print_line("In " + name + ":");
+  for (const auto& [service, step] : tasks) {
+    const auto kind = static_cast<std::size_t>(step.write.kind);
+    ++counts.at(kind);
+    std::string line = verbs.at(kind);
+    if (step.write.kind == Write::Kind::add_to_list) {
+      line.append(step.write.value).append("  to ").append(step.write.key);
+    } else {
+      line.append(service).append("  ").append(step.address);
+      if (side == Side::other) line.append("  at ").append(step.write.key);
+      if (side == Side::muster && !step.source.empty()) line.append("  from ").append(step.source);
+    }
+    print_line(line);
+  }
+  print_line("  " + std::to_string(counts[0]) + " to create, " + std::to_string(counts[1]) + " to replace, " +
+             std::to_string(counts[2]) + " to remove, " + std::to_string(kept - counts[1]) + " unchanged");
+}
+
+bool run_side(Side side, const Options& options, News& news, Writer& writer) {
+  if (!await_side(news, side) || (!options.remove && !await_side(news, opposite(side)))) return false;
+  Mirror& mirror = news.mirror();
+  while (!options.remove && mirror.resolves()) news.receive(Time::max());
+  const Source before = mirror.source(opposite(side));
+  if (options.remove) mirror.set_source(opposite(side), Source::ignored);
+  std::vector<Task> tasks;
+  std::size_t kept = 0;
+  for (const std::string& service : mirror.services()) {
+    Plan plan = mirror.plan(side, service);
+    kept += plan.kept.size();
+    for (Step& step : plan.steps) tasks.push_back({service, std::move(step)});
+  }
+  mirror.set_source(opposite(side), before);
+  print_plan(side, news.name(side), tasks, kept);
+  std::fflush(stdout);
+  if (options.dry_run) return true;
+  const Outcome outcome = writer.write(side, tasks);
+  for (const std::string& error : outcome.errors) log_warning(error);
+  print_line("  " + std::to_string(outcome.made) + " removed");
+  return outcome.failed == 0;
+}
+
+}  // namespace
+
+bool run_once(const Options& options, News& news, Writer& writer) {
+  bool done = true;
+  for (const Side side : sides)
+    if (options.link.writes[side]) done = run_side(side, options, news, writer) && done;
+  if (options.dry_run) print_line("This was a dry run: nothing was written.");
+  return done;
+}
+
+}  // namespace muster::sync

@@ -1,0 +1,187 @@
+#include "client/sync/program/options.hpp"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <set>
+#include <string>
+
+#include "client/cli/duration.hpp"
+#include "client/cli/terminal_text.hpp"
+#include "client/sync/program/target.hpp"
+#include "proto/model/service_name.hpp"
+
+namespace muster::sync {
+namespace {
+
+/// The command line, as it was typed.
+struct Typed {
+  std::string direction, url, layout, lease = "30";
+  std::optional<std::string> link, limit, listen;
+  std::vector<std::string> patterns, spellings;
+  std::string user, password_file, ca_file, certificate_file, key_file;
+  bool tls = false, dry_run = false, remove = false;
+};
+
+Error wrong_option(std::string why) {
+  return {ErrorKind::invalid, std::move(why)};
+}
+
+std::string layouts_of(const RegistryKind& kind) {
+  std::string names;
+  for (const LayoutKind& layout : kind.layouts) names.append(names.empty() ? "" : ", ").append(layout.name);
+  return names;
+}
+
+void describe(CLI::App& app, Typed& typed, const std::vector<RegistryKind>& kinds) {
+  std::string layouts = "How instances are stored; the first is the default";
+  for (const RegistryKind& kind : kinds) layouts.append("\n").append(kind.scheme).append(": ").append(layouts_of(kind));
+  const auto add = [&](const char* name, auto& value, const char* type, const std::string& help) {
+    return app.add_option(name, value, help)->type_name(type);
+  };
+  add("direction", typed.direction, "", "import (into muster), export or both")->required();
+  add("URL", typed.url, "", "Such as etcd://10.0.0.1:2379,10.0.0.2:2379/services")->required();
+  add("--layout", typed.layout, "NAME", layouts);
+  add("--service", typed.patterns, "PATTERN", "Only these services; * stands for any text")->allow_extra_args(false);
+  app.add_flag("--dry-run", typed.dry_run, "Print what would be written, and exit");
+  app.add_flag("--remove", typed.remove, "Remove the link's copies, and exit");
+  add("--link", typed.link, "NAME", "The mark of the copies; by default made from URL and layout");
+  add("--spell", typed.spellings, "NAME", "Export a service with this upper and lower case")->allow_extra_args(false);
+  add("--lease", typed.lease, "TIME", "How long copies outlast this program (30s)");
+  add("--unreachable-limit", typed.limit, "TIME", "End copies whose source is unreachable for so long (never)");
+  add("--listen", typed.listen, "[IP:]PORT", "Serve /metrics and /readyz; the default IP is 127.0.0.1");
+  add("--user", typed.user, "NAME", "Log in at the other registry");
+  add("--password-file", typed.password_file, "FILE", "Its password, unless the variable SYNC_PASSWORD has it");
+  app.add_flag("--tls", typed.tls, "Use TLS with the other registry; the next three imply it");
+  add("--ca-file", typed.ca_file, "FILE", "The authorities to trust, instead of the system's");
+  add("--cert-file", typed.certificate_file, "FILE", "A client certificate");
+  add("--key-file", typed.key_file, "FILE", "Its key");
+  app.set_version_flag("--version", "muster-sync " MUSTER_SYNC_VERSION);
+  app.footer(
+      "--service and --spell can be repeated. A TIME is a number of seconds, or such as 5m.\n"
+      "MUSTER_NODES, MUSTER_TOKEN_FILE and MUSTER_CA_FILE say how to reach muster.");
+}
+
+std::optional<std::chrono::milliseconds> read_time(const std::string& text) {
+  const auto time = cli::parse_duration(text);
+  return time ? time : cli::parse_duration(text + "s");
+}
+
+Result<void> read_login(const Typed& typed, Target& target) {
+  target.user = typed.user;
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet
+  if (const char* variable = std::getenv("SYNC_PASSWORD")) target.password = variable;
+  if (!typed.password_file.empty()) {
+    auto password = read_password(typed.password_file);
+    if (!password) return password.error();
+    target.password = *std::move(password);
+  }
+  if (target.user.empty() != target.password.empty())
+    return wrong_option("a login needs both --user and a password, from --password-file or SYNC_PASSWORD");
+  if (typed.certificate_file.empty() != typed.key_file.empty())
+    return wrong_option("--cert-file and --key-file need each other");
+  target.ca_file = typed.ca_file;
+  target.certificate_file = typed.certificate_file;
+  target.key_file = typed.key_file;
+  target.tls = typed.tls || !typed.ca_file.empty() || !typed.key_file.empty();
+  return {};
+}
+
+Result<void> read_link(const Typed& typed, Options& options) {
+  Link& link = options.link;
+  link.writes = {typed.direction == "import" || typed.direction == "both",
+                 typed.direction == "export" || typed.direction == "both"};
+  if (!link.writes.muster && !link.writes.other) return wrong_option("the first word must be import, export or both");
+  link.name = typed.link.value_or(default_link_name(options.target, options.layout->name));
+  if (!is_link_name(link.name)) return wrong_option("--link takes 1 to 48 of a-z, 0-9 and -");
+  for (const std::string& pattern : typed.patterns) {
+    if (pattern.empty()) return wrong_option("--service takes a name or a pattern, not an empty text");
+    link.patterns.push_back(model::service_key(pattern));
+  }
+  for (const std::string& name : typed.spellings) {
+    if (link.spellings.emplace(model::service_key(name), name).first->second != name)
+      return wrong_option("--spell has two spellings of " + name);
+  }
+  const auto lease = read_time(typed.lease);
+  if (!lease || *lease < std::chrono::seconds(3) || *lease > std::chrono::hours(1))
+    return wrong_option("--lease takes a time from 3s to 1h, not '" + typed.lease + "'");
+  options.target.lease = std::chrono::ceil<std::chrono::seconds>(*lease);
+  link.lease_s = static_cast<unsigned>(options.target.lease.count());
+  if (!typed.limit) return {};
+  options.unreachable_limit = read_time(*typed.limit);
+  if (options.unreachable_limit.value_or(std::chrono::milliseconds(0)) < std::chrono::seconds(1))
+    return wrong_option("--unreachable-limit takes a time of at least 1s, not '" + *typed.limit + "'");
+  return {};
+}
+
+Result<Target::Server> read_listen(const std::string& text) {
+  std::string address = text.find(':') == std::string::npos ? ":" + text : text;
+  if (address.starts_with(':') || address.starts_with("localhost:")) address.replace(0, address.find(':'), "127.0.0.1");
+  const bool any_port = address.ends_with(":0");
+  if (any_port) address.back() = '1';
+  Entry read;
+  if (!read_address(address, read)) return wrong_option("--listen takes PORT or IP:PORT, not '" + text + "'");
+  return Target::Server{read.host, any_port ? std::uint16_t{0} : read.port};
+}
+
+/// Processes with equal results keep the same copies in the other registry.
+std::string identity_of(const Options& options) {
+  const Link& link = options.link;
+  if (!link.writes.other || options.dry_run || options.remove) return {};
+  std::string text = link.name + "\n" + options.target.path + "\n" + options.layout->name;
+  for (const std::string& pattern : std::set(link.patterns.begin(), link.patterns.end()))
+    text.append("\nservice ").append(pattern);
+  for (const auto& [service, spelling] : link.spellings) text.append("\nspell ").append(spelling);
+  return text;
+}
+
+Result<Options> check(const Typed& typed, const std::vector<RegistryKind>& kinds) {
+  auto target = read_url(typed.url, kinds);
+  if (!target) return target.error();
+  Options options{.target = *std::move(target), .dry_run = typed.dry_run, .remove = typed.remove};
+  const RegistryKind& kind =
+      *std::find_if(kinds.begin(), kinds.end(), [&](const auto& one) { return one.scheme == options.target.scheme; });
+  const auto layout = std::find_if(kind.layouts.begin(), kind.layouts.end(),
+                                   [&](const auto& one) { return typed.layout.empty() || one.name == typed.layout; });
+  if (layout == kind.layouts.end())
+    return wrong_option(kind.scheme + " has no layout '" + typed.layout + "'; its layouts are " + layouts_of(kind));
+  options.registry = &kind;
+  options.layout = &*layout;
+  if (const auto link = read_link(typed, options); !link) return link.error();
+  if (const auto login = read_login(typed, options.target); !login) return login.error();
+  options.target.identity = identity_of(options);
+  if (!typed.listen) return options;
+  const auto listen = read_listen(*typed.listen);
+  if (!listen) return listen.error();
+  options.listen = *listen;
+  return options;
+}
+
+int refuse_usage(const std::string& why) {
+  std::fprintf(stderr, "muster-sync: %s\nSee muster-sync --help.\n", cli::escaped(why).c_str());
+  return exit_usage;
+}
+
+}  // namespace
+
+std::variant<Options, int> read_options(int count, char** words, const std::vector<RegistryKind>& kinds) {
+  for (int i = 1; i < count; ++i) {
+    const std::string_view word = words[i];
+    if (word == "--password" || word.starts_with("--password="))
+      return refuse_usage("others can read the command line; use --password-file or the variable SYNC_PASSWORD");
+  }
+  CLI::App app("Copies instances between muster and ZooKeeper or etcd.", "muster-sync");
+  Typed typed;
+  describe(app, typed, kinds);
+  try {
+    app.parse(count, words);
+  } catch (const CLI::ParseError& error) {
+    return error.get_exit_code() == 0 ? app.exit(error) : refuse_usage(error.what());
+  }
+  auto options = check(typed, kinds);
+  if (!options) return refuse_usage(options.error().message);
+  return *std::move(options);
+}
+
+}  // namespace muster::sync

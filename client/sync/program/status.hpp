@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "client/sync/compare/pacer.hpp"
+#include "client/sync/compare/state.hpp"
+
+namespace muster::sync {
+
+/// What /metrics and /readyz show.
+struct Status {
+  struct OfSide {
+    bool reachable = false;
+    Time unreachable_since = {};
+    bool writable = true;
+    std::uint64_t copies = 0;
+    std::uint64_t skipped = 0;
+    std::uint64_t writes = 0;
+    std::uint64_t write_errors = 0;
+  };
+
+  BySide<OfSide> of = {};
+  bool copied = false;  ///< The first copy is done.
+};
+
+/// Returns why the process is not ready, or nothing.
+std::string why_not_ready(const Status& status);
+/// In the text format of Prometheus.
+std::string metrics_of(const Status& status, Time now);
+
+}  // namespace muster::sync

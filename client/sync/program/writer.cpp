@@ -1,0 +1,86 @@
+#include "client/sync/program/writer.hpp"
+
+#include <algorithm>
+#include <future>
+#include <set>
+#include <utility>
+
+namespace muster::sync {
+namespace {
+
+Outcome send_to_muster(Admin& admin, std::span<const Task> tasks) {
+  Outcome outcome;
+  std::string forbidden;  // muster slows down a client that is refused often
+  for (const auto& [service, step] : tasks) {
+    if (service == forbidden) {
+      ++outcome.failed;
+      continue;
+    }
+    const bool removes = step.write.kind == Write::Kind::remove;
+    Admin::Request request{.method = removes ? "DELETE" : "PUT", .path = Admin::instance_path(service, step.write.key)};
+    if (!removes) request.body = step.write.value;
+    const auto response = admin.request(request);
+    const int refusal = response ? 0 : response.error().status;
+    if (response || (removes && (refusal == 404 || refusal == 410))) {
+      ++outcome.made;
+      continue;
+    }
+    ++outcome.failed;
+    const Error& error = response.error();
+    outcome.unavailable = error.kind == ErrorKind::unavailable || refusal == 401;
+    if (outcome.unavailable) {
+      outcome.errors.push_back("cannot write to muster: " + error.message);
+      break;
+    }
+    if (refusal == 403) forbidden = service;
+    const std::string what = removes ? "cannot remove " + step.write.key : "skipped " + step.source;
+    outcome.errors.push_back(what + ": muster says " + error.message);
+  }
+  return outcome;
+}
+
+}  // namespace
+
+Outcome Writer::write(Side side, std::span<const Task> tasks) {
+  return side == Side::muster ? write_muster(tasks) : write_other(tasks);
+}
+
+Outcome Writer::write_muster(std::span<const Task> tasks) {
+  constexpr std::size_t share_min = 16;  // fewer are not worth a thread
+  const std::size_t share = std::max(share_min, tasks.size() / admins_.size() + 1);
+  std::vector<std::future<Outcome>> others;
+  for (std::size_t at = share; at < tasks.size(); at += share) {
+    others.push_back(std::async(std::launch::async, send_to_muster, std::ref(admins_[at / share]),
+                                tasks.subspan(at, std::min(share, tasks.size() - at))));
+  }
+  Outcome all = send_to_muster(admins_[0], tasks.first(std::min(share, tasks.size())));
+  for (auto& other : others) {
+    const Outcome one = other.get();
+    all.made += one.made;
+    all.failed += one.failed;
+    all.unavailable = all.unavailable || one.unavailable;
+    all.errors.insert(all.errors.end(), one.errors.begin(), one.errors.end());
+  }
+  return all;
+}
+
+Outcome Writer::write_other(std::span<const Task> tasks) {
+  constexpr std::size_t writes_max = 100;
+  Outcome outcome;
+  while (!tasks.empty() && !outcome.unavailable) {
+    std::vector<Write> writes;
+    std::set<std::string_view> keys;  // two services may add to the same list
+    for (; !tasks.empty() && writes.size() < writes_max; tasks = tasks.subspan(1)) {
+      if (!keys.insert(tasks[0].step.write.key).second) break;
+      writes.push_back(tasks[0].step.write);
+    }
+    const auto result = other_.write(writes);
+    (result ? outcome.made : outcome.failed) += writes.size();
+    if (result) continue;
+    outcome.errors.push_back("cannot write to the other registry: " + result.error().message);
+    outcome.unavailable = result.error().kind == ErrorKind::unavailable;
+  }
+  return outcome;
+}
+
+}  // namespace muster::sync

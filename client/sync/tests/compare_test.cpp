@@ -1,0 +1,142 @@
+// Goal: a plan follows the rules of copying. Method: the test tells a mirror what both sides hold, and reads its plans.
+#include <catch2/catch.hpp>
+
+#include "client/sync/compare/reading.hpp"
+#include "client/sync/tests/world.hpp"
+
+namespace muster::sync::test {
+namespace {
+
+using Texts = std::vector<std::string>;
+const std::string copy_1 = "muster-sync.test.10.0.0.1:80";
+
+struct Compared : Process {
+  void other(const std::string& key, const std::optional<std::string>& value) { mirror.other_changed(key, value, {}); }
+  void muster(const Item& item) { mirror.muster_changed("shop", item.entry.id, item, false, {}); }
+  void import_all() {
+    for (const Step& step : mirror.plan(Side::muster, "shop").steps) muster(registered(step.write));
+  }
+  /// Such as "+KEY": + creates, ~ replaces, - removes, and & adds to a list.
+  Texts steps(Side side, const std::string& service = "shop") {
+    Texts all;
+    for (const Step& step : mirror.plan(side, service).steps)
+      all.push_back("+~-&"[static_cast<int>(step.write.kind)] + step.write.key);
+    return all;
+  }
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(Compared, "an import follows its original, and is not exported") {
+  other("/Shop/1", "10.0.0.1:80");
+  CHECK(steps(Side::muster) == Texts{"+" + copy_1});
+  import_all();
+  CHECK(steps(Side::muster).empty());
+  CHECK(steps(Side::other).empty());
+  other("/Shop/1", "10.0.0.1:80 down");
+  CHECK(steps(Side::muster) == Texts{"~" + copy_1});
+  other("/Shop/1", std::nullopt);
+  CHECK(steps(Side::muster) == Texts{"-" + copy_1});
+  CHECK(mirror.plan(Side::muster, "shop").kept.empty());
+}
+
+TEST_CASE_METHOD(Compared, "only instances that are up are exported, and an original at the same address wins") {
+  muster(in_muster("shop", "10.0.0.1:80"));
+  muster(in_muster("shop", "10.0.0.2:80", false));
+  CHECK(steps(Side::other) == Texts{"+/shop/" + copy_1});
+  other("/shop/" + copy_1, "10.0.0.1:80");
+  CHECK(steps(Side::other).empty());
+  other("/shop/1", "10.0.0.1:80 down");
+  CHECK(steps(Side::other) == Texts{"-/shop/" + copy_1});
+  CHECK(steps(Side::muster).empty());
+}
+
+TEST_CASE_METHOD(Compared, "copies of another link are neither copied nor removed") {
+  other("/shop/muster-sync.test-2.10.0.0.1:80", "10.0.0.1:80");
+  CHECK(steps(Side::muster).empty());
+  mirror.set_source(Side::muster, Source::ignored);
+  CHECK(steps(Side::other).empty());
+}
+
+TEST_CASE_METHOD(Compared, "copies stay while their source is unreachable, and lost ones come back") {
+  other("/shop/" + copy_1, "10.0.0.1:80");
+  mirror.set_source(Side::muster, Source::unreachable);
+  CHECK(steps(Side::other).empty());
+  mirror.other_listed({});
+  CHECK(steps(Side::other) == Texts{"+/shop/" + copy_1});
+  other("/shop/" + copy_1, "10.0.0.1:80");
+
+  mirror.set_source(Side::muster, Source::given_up);
+  CHECK(steps(Side::other) == Texts{"-/shop/" + copy_1});
+  other("/shop/" + copy_1, std::nullopt);
+  other("/shop/" + copy_1, "10.0.0.1:80");  // by a process that still reaches muster
+  CHECK(steps(Side::other).empty());
+}
+
+TEST_CASE_METHOD(Compared, "an export is spelled as the operator says, or else as the originals there") {
+  muster(in_muster("shop", "10.0.0.1:80"));
+  other("/Shop/1", "10.0.0.2:80");
+  CHECK(steps(Side::other) == Texts{"+/Shop/" + copy_1});
+  other("/Shop/" + copy_1, "10.0.0.1:80");
+  other("/Shop/1", std::nullopt);
+  CHECK(steps(Side::other).empty());
+  link.spellings["shop"] = "SHOP";
+  CHECK(steps(Side::other) == Texts{"+/SHOP/" + copy_1, "-/Shop/" + copy_1});
+}
+
+TEST_CASE_METHOD(Compared, "a host name is imported with its address, and outlasts a failure of DNS") {
+  other("/shop/1", "shop.example:80");
+  CHECK(mirror.take_new_hosts() == Texts{"shop.example"});
+  CHECK(steps(Side::muster).empty());
+  mirror.resolved("shop.example", "");
+  CHECK(steps(Side::muster).empty());
+  CHECK(warnings == Texts{"skipped /shop/1: the host shop.example has no address"});
+  mirror.resolved("shop.example", "10.0.0.1");
+  import_all();
+  mirror.resolved("shop.example", "");
+  CHECK(steps(Side::muster).empty());
+  mirror.resolved("shop.example", "10.0.0.2");
+  CHECK(steps(Side::muster) == Texts{"~muster-sync.test.shop.example:80"});
+  muster(in_muster("shop", "10.0.0.2:80"));
+  CHECK(steps(Side::muster) == Texts{"-muster-sync.test.shop.example:80"});
+}
+
+TEST_CASE_METHOD(Compared, "an unreadable entry is reported once, and repaired only if it is a copy") {
+  muster(in_muster("shop", "10.0.0.1:80"));
+  other("/shop/" + copy_1, "10.0.0.1:80");
+  mirror.other_listed({{"/shop/" + copy_1, "?"}, {"/shop/1", "?"}, {"/\xff/1", "10.0.0.2:80"}});
+  other("/shop/1", "??");
+  CHECK(warnings.size() == 3);
+  CHECK(warnings[0] == "skipped /shop/1: no address");
+  CHECK(mirror.skipped(Side::other) == 3);
+  CHECK(steps(Side::other) == Texts{"~/shop/" + copy_1});
+  mirror.other_listed({});
+  CHECK(mirror.skipped(Side::other) == 0);
+}
+
+TEST_CASE_METHOD(Compared, "a shared list gets the member that it lacks") {
+  mirror.muster_listed("listed", {{"a", in_muster("listed", "10.0.0.1:80")}});
+  other("/listed/" + copy_1, "10.0.0.1:80");
+  other("/list", "unlisted,b");
+  CHECK(steps(Side::other, "listed") == Texts{"&/list"});
+  while (mirror.next_service({})) continue;
+  other("/list", "unlisted,listed");
+  CHECK(mirror.next_service({}) == "listed");
+  CHECK(steps(Side::other, "listed").empty());
+}
+
+TEST_CASE_METHOD(Compared, "a change leads to a comparison of its own service only") {
+  for (int i = 0; i < 100; ++i) other("/s" + std::to_string(i) + "/1", "10.0.0.1:80");
+  while (mirror.next_service({})) continue;
+  other("/S7/2", "10.0.0.2:80");
+  CHECK(mirror.next_service({}) == "s7");
+  CHECK_FALSE(mirror.next_service({}));
+}
+
+TEST_CASE("a star in a pattern stands for any text") {
+  const Link link{.patterns = {"shop-*", "a*b*b", "mail"}};
+  for (const char* name : {"shop-", "shop-eu", "abb", "axbxb", "mail"}) CHECK(covers(link, name));
+  for (const char* name : {"shop", "ab", "mails", "gmail"}) CHECK_FALSE(covers(link, name));
+}
+
+}  // namespace muster::sync::test

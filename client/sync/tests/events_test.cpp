@@ -1,0 +1,30 @@
+// Goal: the instances in muster's events are read as a comparison needs them. Method: the test has the documents.
+#include "client/sync/muster_side/events.hpp"
+
+#include <catch2/catch.hpp>
+
+namespace muster::sync::test {
+
+TEST_CASE("a copy is read as it was registered, and an original as callers see it") {
+  const MusterEvent event = read_event(R"({"service": "shop", "statuses": {"UP": 1}, "instances": [
+    {"service": "shop", "id": "muster-sync.test.h:80", "address": "10.0.0.1", "host_name": "h", "port": 80,
+     "status": "OUT_OF_SERVICE", "reported_status": "UP", "vip_address": "Shop", "lease": {"interval_s": 2},
+     "metadata": {"weight": "5"},
+     "metadata_overrides": {"weight": {"registered": null}, "muster-origin": {"registered": "test"}}},
+    {"service": "shop", "id": "o", "address": "::1", "host_name": "h", "port": null, "secure_port": 443,
+     "status": "OUT_OF_SERVICE", "reported_status": "UP", "vip_address": "SHOP", "lease": {"interval_s": 1}},
+    {"service": "shop", "id": "marked", "metadata": {"muster-origin": "test"}}]})",
+                                       "test")
+                                .value_or(MusterEvent());
+  REQUIRE(event.items.size() == 3);
+  CHECK(event.interval_s == 2);
+  const Item& copy = event.items.at("muster-sync.test.h:80");
+  CHECK(copy.own);
+  CHECK(copy.entry == Entry{"Shop", "muster-sync.test.h:80", "h", 80, false, true, {{origin_key, "test"}}, "test"});
+  CHECK(event.items.at("o").entry == Entry{"SHOP", "o", "::1", 443, true, false});
+  CHECK(event.items.at("marked").entry.origin == "test");
+  CHECK_FALSE(event.items.at("marked").own);
+  CHECK_FALSE(read_event("{", "test"));
+}
+
+}  // namespace muster::sync::test
