@@ -81,4 +81,13 @@ set(CPACK_DEBIAN_LIBMUSTER-DEV_PACKAGE_DEPENDS libssl-dev zlib1g-dev)
 set(CPACK_DEBIAN_LIBMUSTER-DEV_DESCRIPTION "client for the service registry muster, for C++20
 Registers instances, finds services, and picks an instance for each call. The
 package has the library for C++, and what is needed to compile with that for C.")
+
+set(CPACK_DEBIAN_MUSTER-SYNC_PACKAGE_NAME muster-sync)
+set(CPACK_DEBIAN_MUSTER-SYNC_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_MUSTER-SYNC_DESCRIPTION "bridge between the service registry muster and ZooKeeper or etcd
+Copies instances in both directions, so that services and their callers can
+move one by one. It knows the layouts of Spring Cloud Zookeeper, Dubbo, go-zero
+and etcd's resolver for gRPC.")
+set(sync ${CMAKE_CURRENT_SOURCE_DIR}/sync)
+set(CPACK_DEBIAN_MUSTER-SYNC_PACKAGE_CONTROL_EXTRA ${sync}/postinst ${sync}/prerm ${sync}/postrm)
 include(CPack)
