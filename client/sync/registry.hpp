@@ -31,6 +31,8 @@ struct Target {
   std::string key_file = {};
   /// The lease or session of the keys that this process writes.
   std::chrono::seconds lease{30};
+  /// Equal in processes that keep the same copies in this registry. Empty in one that keeps none.
+  std::string identity = {};
 };
 
 /// Hears what a registry holds. Any thread may call it, one call after the other. Its functions only queue.

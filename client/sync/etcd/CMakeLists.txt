@@ -1,1 +1,18 @@
 # The registry etcd, and its layouts.
+add_library(muster_sync_etcd STATIC
+  endpoints.cpp
+  follower.cpp
+  gateway.cpp
+  go_zero.cpp
+  layouts.cpp
+  messages.cpp
+  registry.cpp
+)
+muster_batches(muster_sync_etcd)
+target_link_libraries(muster_sync_etcd PUBLIC muster_sync_base PRIVATE OpenSSL::SSL)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # g++ 12 reports coroutines of Asio whose memory Asio allocates and frees itself.
+  target_compile_options(muster_sync_etcd PRIVATE -Wno-mismatched-new-delete)
+endif()
+
+muster_sync_test(sync_etcd_test muster_sync_etcd ../tests/etcd_test.cpp)

@@ -1,0 +1,149 @@
+#include "client/sync/etcd/follower.hpp"
+
+#include <algorithm>
+#include <boost/beast/core/error.hpp>
+#include <map>
+#include <utility>
+
+#include "client/sync/backoff.hpp"
+#include "client/sync/log.hpp"
+
+namespace muster::sync::etcd {
+namespace {
+
+constexpr int page_keys_max = 2000;
+constexpr std::size_t list_bytes_max = 256 << 20;
+/// etcd sends nothing on an idle watch, so a connection that a firewall has dropped looks the same.
+constexpr std::chrono::seconds silence_max(60);
+/// After a watch that lasted this long, the pauses begin anew.
+constexpr std::chrono::seconds steady_watch(5);
+
+}  // namespace
+
+Follower::Follower(Gateway& gateway, const Layout& layout, Observer& observer, http::Stop& stop)
+    : gateway_(gateway),
+      layout_(layout),
+      observer_(observer),
+      stop_(stop),
+      roots_(layout.roots()),
+      range_(range_of(roots_)) {}
+
+boost::asio::awaitable<void> Follower::run() {
+  Backoff backoff;
+  while (!stop_.requested()) {
+    Result<void> result;
+    if (revision_ == 0) result = co_await list();
+    const auto began = std::chrono::steady_clock::now();
+    if (result && !stop_.requested()) result = co_await watch();
+    if (stop_.requested()) break;
+    if (std::chrono::steady_clock::now() - began > steady_watch) backoff.reset();
+    if (!result) {
+      // The end of a working watch is the first failure, and its server gets another try after the others.
+      if (++failures_ <= gateway_.server_count() && result.error().kind == ErrorKind::unavailable) {
+        if (failures_ > 1) continue;
+      } else {
+        revision_ = 0;
+        observer_.unreachable(result.error().message);
+      }
+    }
+    co_await pause(backoff.next(), stop_);
+  }
+}
+
+/// All pages are of one revision.
+boost::asio::awaitable<Result<void>> Follower::list() {
+  std::map<std::string, std::string> records;
+  KeyRange rest = range_;
+  std::int64_t revision = 0;
+  std::size_t bytes = 0;
+  int page_keys = page_keys_max;
+  for (bool more = true; more;) {
+    auto page = co_await gateway_.call("kv/range", range_request(rest, revision, page_keys), request_time_max, stop_);
+    if (!page && page.error().kind == ErrorKind::limit && page_keys > 1) {
+      page_keys = std::max(1, page_keys / 8);
+      continue;
+    }
+    if (!page) co_return page.error();
+    if (revision == 0) revision = page->revision;
+    more = page->more && !page->pairs.empty();
+    if (more) rest.begin = page->pairs.back().key + '\0';
+    for (Reply::Pair& pair : page->pairs) {
+      if (!pair.value || !follows(pair.key)) continue;
+      bytes += pair.key.size() + pair.value->size();
+      records.emplace_hint(records.end(), std::move(pair.key), std::move(*pair.value));
+    }
+    if (bytes > list_bytes_max)
+      co_return Error(ErrorKind::limit, "etcd has more than 256 MiB below the prefix; give a longer one in the URL");
+  }
+  if (std::exchange(first_list_, false) && records.empty()) co_await warn_of_other_spelling();
+  revision_ = revision;
+  if (!stop_.requested()) observer_.listed(std::move(records));
+  co_return Result<void>();
+}
+
+/// Prefixes with and without a slash at their start are both usual, and the wrong one would fail silently.
+boost::asio::awaitable<void> Follower::warn_of_other_spelling() {
+  for (const std::string& root : roots_) {
+    if (root.empty()) continue;
+    const bool slash = root.starts_with('/');
+    const std::vector<std::string> other(1, slash ? root.substr(1) : "/" + root);
+    const auto page = co_await gateway_.call("kv/range", range_request(range_of(other), 0, 1), request_time_max, stop_);
+    if (!page || page->pairs.empty()) continue;
+    log_warning("no key begins with " + root + ", but some begin with " + other[0] + "; for those, end the URL with " +
+                (slash ? "/./" : "") + other[0].substr(0, other[0].size() - 1));
+  }
+}
+
+/// A success means that everything must be read again.
+boost::asio::awaitable<Result<void>> Follower::watch() {
+  const std::size_t turn = gateway_.turn();
+  const auto opened = co_await gateway_.watch(watch_request(range_, revision_ + 1), stop_);
+  if (!opened) co_return opened.error();
+  http::Stream& stream = **opened;
+  const http::Stop::Waiting ends(stop_, [&stream] { stream.close(); });
+  std::string line;
+  std::string piece;
+  while (revision_ != 0 && !stop_.requested()) {
+    const boost::system::error_code error = co_await stream.read(piece, silence_max);
+    if (error == boost::beast::error::timeout || line.size() > reply_bytes_max) break;
+    if (error || piece.empty()) co_return gateway_.leave(turn, "the watch has ended");
+    std::string_view rest = piece;
+    for (auto end = rest.find('\n'); end != std::string_view::npos && revision_ != 0; end = rest.find('\n')) {
+      line.append(rest.substr(0, end));
+      rest.remove_prefix(end + 1);
+      if (auto taken = take(std::exchange(line, std::string()), turn); !taken) co_return taken;
+    }
+    line.append(rest);
+  }
+  revision_ = 0;
+  co_return Result<void>();
+}
+
+Result<void> Follower::take(std::string_view line, std::size_t turn) {
+  std::optional<Reply> reply = read_reply(line);
+  if (!reply) return gateway_.leave(turn, "the watch has sent a line that is not etcd's");
+  if (reply->code != 0) return gateway_.leave(turn, reply->error);
+  if (reply->compacted) {
+    log_info("etcd has compacted revisions that the watch needs; reading everything again");
+    revision_ = 0;
+  } else if (reply->canceled) {
+    revision_ = 0;  // the token may have expired, and reading logs in again
+    return gateway_.leave(turn, "etcd has cancelled the watch: " + reply->cancel_reason);
+  } else if (reply->revision < revision_) {
+    revision_ = 0;  // the server lags, or was restored from a backup
+  } else {
+    failures_ = 0;
+    for (Reply::Pair& pair : reply->pairs) {
+      revision_ = pair.revision;
+      if (follows(pair.key)) observer_.changed(std::move(pair.key), std::move(pair.value));
+    }
+  }
+  return {};
+}
+
+bool Follower::follows(const std::string& key) const {
+  const auto is_above = [&key](const std::string& root) { return key.starts_with(root); };
+  return std::any_of(roots_.begin(), roots_.end(), is_above) && layout_.follows(key);
+}
+
+}  // namespace muster::sync::etcd

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "client/sync/etcd/gateway.hpp"
+
+namespace muster::sync::etcd {
+
+/// Reads the keys of a layout, then watches them, and tells the observer. A watch that breaks goes on at the next
+/// server, from the last revision seen. Runs on the registry's loop. All arguments outlive it.
+class Follower {
+ public:
+  Follower(Gateway& gateway, const Layout& layout, Observer& observer, http::Stop& stop);
+
+  /// Ends only with the stop.
+  boost::asio::awaitable<void> run();
+
+ private:
+  boost::asio::awaitable<Result<void>> list();
+  boost::asio::awaitable<void> warn_of_other_spelling();
+  boost::asio::awaitable<Result<void>> watch();
+  Result<void> take(std::string_view line, std::size_t turn);
+  bool follows(const std::string& key) const;
+
+  Gateway& gateway_;
+  const Layout& layout_;
+  Observer& observer_;
+  http::Stop& stop_;
+  const std::vector<std::string> roots_;
+  const KeyRange range_;
+  std::int64_t revision_ = 0;  ///< Up to which the observer knows all. 0: everything must be read.
+  std::size_t failures_ = 0;   ///< Since a watch was last confirmed.
+  bool first_list_ = true;
+};
+
+}  // namespace muster::sync::etcd

@@ -1,0 +1,155 @@
+#include "client/sync/etcd/gateway.hpp"
+
+#include <algorithm>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
+
+#include "client/sync/log.hpp"
+
+namespace muster::sync::etcd {
+namespace {
+
+namespace asio = boost::asio;
+
+constexpr std::chrono::seconds connect_time_max(2);
+constexpr std::size_t quoted_bytes_max = 200;
+
+/// gRPC's codes cancelled, deadline exceeded, internal and unavailable. Another server may do better.
+bool is_fault_of_server(int code) {
+  return code == 1 || code == 4 || code == 13 || code == 14;
+}
+
+/// Tokens expire, are forgotten in a restart, and become invalid when a user or a role changes.
+bool asks_for_login(const Error& error) {
+  return says(error, "user name is empty") || says(error, "invalid auth token") || says(error, " is old");
+}
+
+std::string why_no_response(const http::Failure& failure, bool tls) {
+  if (!failure.tls_reason.empty())
+    return "the TLS handshake failed (" + failure.tls_reason + "); check --ca-file, --cert-file and --key-file";
+  if (!failure.connected()) return "no connection: " + failure.reason;
+  return "no response: " + failure.reason +
+         (tls || failure.reason.find("timeout") != std::string::npos
+              ? ""
+              : "; if this etcd uses TLS, give --tls or --ca-file");
+}
+
+std::string why_no_reply(const http::Response& response) {
+  if (response.status == 404)
+    return "there is no JSON gateway at /v3; it needs etcd 3.4 or later, with --enable-grpc-gateway";
+  if (response.body.starts_with("CommonName"))
+    return "etcd's JSON gateway refuses a client certificate with a common name while users must log in; use one "
+           "without, and --user";
+  return "the response is not etcd's: " + std::to_string(response.status) + " " +
+         response.body.substr(0, std::min(quoted_bytes_max, response.body.find('\n')));
+}
+
+}  // namespace
+
+Settings tls_settings(const Target& target) {
+  Settings settings;
+  settings.ca_file = target.ca_file;
+  settings.certificate_file = target.certificate_file;
+  settings.key_file = target.key_file;
+  return settings;
+}
+
+Gateway::Gateway(asio::io_context& loop, const Target& target)
+    : target_(target),
+      settings_(tls_settings(target)),
+      tls_(settings_, log_warning),
+      client_(loop, [this]() -> asio::ssl::context& { return tls_.current(); }) {}
+
+asio::awaitable<Result<Reply>> Gateway::call(std::string route, std::string body, std::chrono::milliseconds limit,
+                                             http::Stop& stop) {
+  http::Request request = request_of(route, body, limit);
+  Result<Reply> reply = co_await send(std::move(request), stop);
+  if (reply || !asks_for_login(reply.error())) co_return reply;
+  if (target_.user.empty())
+    co_return Error(ErrorKind::refused, name_of(turn_) + ": etcd requires a login; give --user and --password-file");
+
+  token_.clear();
+  request = request_of("auth/authenticate", login_request(target_.user, target_.password), request_time_max);
+  reply = co_await send(std::move(request), stop);
+  if (!reply) co_return reply;
+  token_ = reply->token;
+  request = request_of(route, std::move(body), limit);
+  co_return co_await send(std::move(request), stop);
+}
+
+asio::awaitable<Result<std::shared_ptr<http::Stream>>> Gateway::watch(std::string body, http::Stop& stop) {
+  const std::size_t began = turn_;
+  const http::Request request = request_of("watch", std::move(body), request_time_max);
+  const http::Response response = co_await client_.open(request, stop);
+  if (response.failure) co_return leave(began, why_no_response(*response.failure, target_.tls));
+  if (response.status != 200 || began != turn_)
+    co_return leave(began, "the watch did not start (status " + std::to_string(response.status) + ")");
+  watch_ = response.stream;
+  co_return response.stream;
+}
+
+Error Gateway::leave(std::size_t turn, const std::string& why) {
+  if (turn == turn_) {
+    ++turn_;
+    client_.disconnect();
+    if (const auto stream = watch_.lock()) stream->close();
+  }
+  return Error(ErrorKind::unavailable, name_of(turn) + ": " + why);
+}
+
+std::string Gateway::name_of(std::size_t turn) const {
+  const Target::Server& server = target_.servers[turn % server_count()];
+  return address_of({.host = server.host, .port = server.port});
+}
+
+http::Request Gateway::request_of(const std::string& route, std::string body, std::chrono::milliseconds limit) const {
+  const Target::Server& server = target_.servers[turn_ % server_count()];
+  http::Request request;
+  request.host = server.host;
+  request.port = server.port;
+  request.tls = target_.tls;
+  request.method = "POST";
+  request.target = "/v3/" + route;
+  // Without the last header, a server that has lost its leader keeps a watch open and silent.
+  request.headers = {{"Host", name_of(turn_)},
+                     {"User-Agent", "muster-sync"},
+                     {"Content-Type", "application/json"},
+                     {"Grpc-Metadata-hasleader", "true"}};
+  if (!token_.empty()) request.headers.emplace_back("Authorization", token_);
+  request.body = std::move(body);
+  request.connect_timeout = connect_time_max;
+  request.timeout = limit;
+  request.body_bytes_max = reply_bytes_max;
+  return request;
+}
+
+asio::awaitable<Result<Reply>> Gateway::send(http::Request request, http::Stop& stop) {
+  if (stop.requested()) co_return Error(ErrorKind::closed, "muster-sync is stopping");
+  const std::size_t began = turn_;
+  const http::Response response = co_await client_.send(request, stop);
+  if (response.failure && response.failure->kind == http::Failure::Kind::too_large)
+    co_return Error(ErrorKind::limit, name_of(began) + ": a response is larger than 64 MiB");
+  if (response.failure) co_return leave(began, why_no_response(*response.failure, target_.tls));
+  std::optional<Reply> reply = read_reply(response.body);
+  if (!reply) co_return leave(began, why_no_reply(response));
+  if (is_fault_of_server(reply->code)) co_return leave(began, reply->error);
+  if (reply->code != 0) co_return Error(ErrorKind::refused, name_of(began) + ": " + reply->error);
+  co_return std::move(*reply);
+}
+
+asio::awaitable<void> pause(std::chrono::milliseconds length, http::Stop& stop) {
+  if (stop.requested()) co_return;
+  const auto executor = co_await asio::this_coro::executor;
+  asio::steady_timer timer(executor, length);
+  const http::Stop::Waiting ends(stop, [&timer] { timer.cancel(); });
+  co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
+}
+
+bool says(const Error& error, std::string_view words) {
+  return error.kind == ErrorKind::refused && error.message.find(words) != std::string::npos;
+}
+
+}  // namespace muster::sync::etcd

@@ -1,0 +1,174 @@
+#include "client/sync/etcd/messages.hpp"
+
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+
+#include <algorithm>
+#include <array>
+#include <nlohmann/json.hpp>
+#include <stdexcept>
+
+namespace muster::sync::etcd {
+namespace {
+
+using nlohmann::json;
+
+constexpr int unknown_code = 2;
+constexpr std::string_view no_bound("\0", 1);
+
+const unsigned char* bytes_of(std::string_view text) {
+  return reinterpret_cast<const unsigned char*>(text.data());
+}
+
+std::string to_base64(std::string_view bytes) {
+  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
+  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()), bytes_of(bytes), static_cast<int>(bytes.size()));
+  text.pop_back();
+  return text;
+}
+
+std::string from_base64(std::string_view text) {
+  std::string bytes((text.size() + 3) / 4 * 3, '\0');
+  const int size =
+      EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()), bytes_of(text), static_cast<int>(text.size()));
+  const int padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
+  if (size < padding) throw std::invalid_argument("not Base64");
+  bytes.resize(static_cast<std::size_t>(size - padding));
+  return bytes;
+}
+
+/// Returns the first key after all with this prefix. Empty if there is none.
+std::string end_of(std::string prefix) {
+  while (prefix.ends_with('\xff')) prefix.pop_back();
+  if (!prefix.empty()) prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+  return prefix;
+}
+
+json fields_of(const KeyRange& range) {
+  return {{"key", to_base64(range.begin)}, {"range_end", to_base64(range.end)}};
+}
+
+json conditional(const Write& write, std::int64_t lease) {
+  const std::string key = to_base64(write.key);
+  json condition = {{"key", key}, {"result", "EQUAL"}};
+  if (write.kind == Write::Kind::create) {
+    condition["target"] = "CREATE";
+    condition["create_revision"] = "0";
+  } else {
+    condition["target"] = "VALUE";  // false for a key that does not exist
+    condition["value"] = to_base64(write.seen);
+  }
+  json action;
+  if (write.kind == Write::Kind::remove) {
+    action["request_delete_range"]["key"] = key;
+  } else {
+    action["request_put"] = {{"key", key}, {"value", to_base64(write.value)}, {"lease", std::to_string(lease)}};
+  }
+  json operation;
+  operation["request_txn"]["compare"].push_back(std::move(condition));
+  operation["request_txn"]["success"].push_back(std::move(action));
+  return operation;
+}
+
+/// The gateway writes 64-bit numbers as text, and leaves out zeros.
+std::int64_t number_at(const json& object, const char* name) {
+  return std::stoll(object.value(name, "0"));
+}
+
+Reply::Pair pair_of(const json& pair, bool deleted) {
+  Reply::Pair read{.key = from_base64(pair.value("key", "")), .revision = number_at(pair, "mod_revision")};
+  if (!deleted) read.value = from_base64(pair.value("value", ""));
+  return read;
+}
+
+Reply reply_of(const json& document) {
+  Reply reply;
+  // Streams wrap their results and errors.
+  const json& failure = document.contains("error") && document["error"].is_object() ? document["error"] : document;
+  if (failure.contains("message")) {
+    reply.error = failure.value("message", "");
+    reply.code = std::max(1, failure.value("code", failure.value("grpc_code", unknown_code)));
+    return reply;
+  }
+  const json& result = document.contains("result") ? document["result"] : document;
+  reply.revision = number_at(result.at("header"), "revision");
+  reply.more = result.value("more", false);
+  reply.canceled = result.value("canceled", false);
+  reply.compacted = number_at(result, "compact_revision") != 0;
+  reply.cancel_reason = result.value("cancel_reason", "");
+  reply.token = result.value("token", "");
+  if (result.contains("kvs")) {
+    for (const json& pair : result["kvs"]) reply.pairs.push_back(pair_of(pair, /*deleted=*/false));
+  }
+  if (result.contains("events")) {
+    for (const json& event : result["events"])
+      reply.pairs.push_back(pair_of(event.at("kv"), event.value("type", "") == "DELETE"));
+  }
+  return reply;
+}
+
+}  // namespace
+
+KeyRange range_of(const std::vector<std::string>& prefixes) {
+  KeyRange range{.begin = prefixes.empty() ? "" : *std::min_element(prefixes.begin(), prefixes.end())};
+  if (range.begin.empty()) range.begin = no_bound;
+  for (const std::string& prefix : prefixes) {
+    const std::string end = end_of(prefix);
+    if (end.empty()) return {range.begin, std::string(no_bound)};
+    range.end = std::max(range.end, end);
+  }
+  return range;
+}
+
+std::int64_t lease_id(std::string_view identity, std::chrono::seconds length) {
+  const std::string text = "muster-sync " + std::to_string(length.count()) + " " + std::string(identity);
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  SHA256(bytes_of(text), text.size(), digest.data());
+  std::uint64_t number = 0;
+  for (std::size_t at = 0; at < sizeof number; ++at) number = number << 8U | digest[at];
+  return static_cast<std::int64_t>(number >> 1U | 1U);
+}
+
+std::string login_request(const std::string& user, const std::string& password) {
+  return json({{"name", user}, {"password", password}}).dump(-1, ' ', false, json::error_handler_t::replace);
+}
+
+std::string range_request(const KeyRange& range, std::int64_t revision, int limit) {
+  json request = fields_of(range);
+  request["revision"] = std::to_string(revision);
+  request["limit"] = std::to_string(limit);
+  return request.dump();
+}
+
+std::string watch_request(const KeyRange& range, std::int64_t first_revision) {
+  json request;
+  request["create_request"] = fields_of(range);
+  request["create_request"]["start_revision"] = std::to_string(first_revision);
+  return request.dump();
+}
+
+std::string grant_request(std::int64_t lease, std::chrono::seconds length) {
+  return json({{"ID", std::to_string(lease)}, {"TTL", std::to_string(length.count())}}).dump();
+}
+
+std::string renew_request(std::int64_t lease) {
+  return json::object({{"ID", std::to_string(lease)}}).dump();
+}
+
+std::string write_request(std::span<const Write> writes, std::int64_t lease) {
+  json request;
+  for (const Write& write : writes) request["success"].push_back(conditional(write, lease));
+  return request.dump();
+}
+
+std::optional<Reply> read_reply(std::string_view text) {
+  try {
+    return reply_of(json::parse(text));
+  } catch (const json::exception&) {
+    return std::nullopt;
+  } catch (const std::logic_error&) {  // a number, or Base64
+    return std::nullopt;
+  }
+}
+
+}  // namespace muster::sync::etcd

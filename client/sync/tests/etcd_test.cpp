@@ -1,0 +1,91 @@
+// Goal: etcd's layouts and messages are read and written as real programs do. Method: examples, valid and invalid.
+#include <catch2/catch.hpp>
+
+#include "client/sync/etcd/layouts.hpp"
+#include "client/sync/etcd/messages.hpp"
+
+namespace muster::sync::etcd {
+namespace {
+
+using namespace std::chrono_literals;
+using namespace std::string_literals;
+
+TEST_CASE("the path of an etcd URL is the prefix") {
+  CHECK((*make_go_zero_layout("/a/b"))->roots() == std::vector{"/a/b/"s});
+  CHECK((*make_go_zero_layout("/./a/b"))->roots() == std::vector{"a/b/"s});
+  CHECK((*make_go_zero_layout(""))->roots() == std::vector{""s});
+}
+
+TEST_CASE("only keys with a service and a slash are instances") {
+  const auto layout = *make_go_zero_layout("");
+  for (const char* key : {"orders", "/registry/pods/a", ""}) CHECK_FALSE(layout->read(key, "a:1")->has_value());
+  CHECK(**layout->read("Order.rpc/7/8", "[::1]:80") ==
+        Entry{.service = "Order.rpc", .id = "7/8", .host = "::1", .port = 80});
+  CHECK_FALSE(layout->read("orders/7", ":80"));
+}
+
+TEST_CASE("each etcd layout finds the mark in its copies") {
+  const auto layout = *(GENERATE(true, false) ? make_endpoints_layout : make_go_zero_layout)("/services");
+  Entry copy{.service = "Orders", .host = "fd00::1", .port = 80, .origin = "east"};
+  copy.id = copy_id("east", copy);
+  const auto records = *layout->write(copy);
+  REQUIRE(records.size() == 1);
+  CHECK(records[0].key == "/services/Orders/muster-sync.east.fd00::1:80");
+  CHECK(**layout->read(records[0].key, records[0].value) == copy);
+}
+
+TEST_CASE("endpoints are read as Go reads them") {
+  const auto layout = *make_endpoints_layout("");
+  const auto metadata = [&](const std::string& text) {
+    return (**layout->read("a/1", R"({"addr":"h:1","Metadata":)" + text + "}")).metadata;
+  };
+  using Metadata = std::map<std::string, std::string>;
+  CHECK(metadata("null").empty());
+  CHECK(metadata(R"("v1")") == Metadata{{"metadata", "v1"}});
+  CHECK(metadata(R"({"weight":5,"zone":"a","tags":[1]})") == Metadata{{"weight", "5"}, {"zone", "a"}});
+  CHECK(metadata(std::string(100'000, '[') + std::string(100'000, ']')).empty());
+  for (const char* value : {"", "h:1", "[]", "{}", R"({"Addr":1})", R"({"Addr":"h"})", R"({"Addr":"h:70000"})"})
+    CHECK_FALSE(layout->read("a/1", value));
+}
+
+TEST_CASE("a range has all keys of its prefixes") {
+  CHECK(range_of({"/b/", "/a/"}).begin == "/a/");
+  CHECK(range_of({"/b/", "/a/"}).end == "/b0");
+  CHECK(range_of({"a\xff"}).end == "b");
+  CHECK(range_of({""}).begin == "\0"s);
+  CHECK(range_of({"", "a"}).end == "\0"s);
+}
+
+TEST_CASE("a lease depends on the identity and on its length") {
+  CHECK(lease_id("a", 30s) == 4618729346271510435);  // two releases must agree
+  CHECK(lease_id("a", 30s) != lease_id("b", 30s));
+  CHECK(lease_id("a", 30s) != lease_id("a", 31s));
+}
+
+TEST_CASE("a line of a watch has puts, empty values and deletions") {
+  const Reply reply = read_reply(R"({"result":{"header":{"revision":"9"},"events":[
+      {"kv":{"key":"YQ==","value":"YmM=","mod_revision":"7"}}, {"kv":{"key":"YWJj","mod_revision":"8"}},
+      {"type":"DELETE","kv":{"key":"YQ==","mod_revision":"9"}}]}})")
+                          .value_or(Reply());
+  REQUIRE(reply.pairs.size() == 3);
+  CHECK(reply.pairs[0].key == "a");
+  CHECK(reply.pairs[0].value == "bc");
+  CHECK(reply.pairs[1].value == "");
+  CHECK_FALSE(reply.pairs[2].value);
+  CHECK(reply.pairs[2].revision == 9);
+}
+
+TEST_CASE("errors are read from responses and from streams") {
+  for (const char* text : {R"({"error":"x","message":"x","code":14})", R"({"error":{"grpc_code":14,"message":"x"}})",
+                           R"({"error":{"code":14,"message":"x"}})"})
+    CHECK(read_reply(text).value_or(Reply()).code == 14);
+}
+
+TEST_CASE("the response of another server is no empty list") {
+  for (const char* text : {"", "{}", "[]", "<html>", R"({"header":{"revision":"x"}})", R"({"header":{},"kvs":[1]})",
+                           R"({"header":{},"kvs":[{"key":"?"}]})"})
+    CHECK_FALSE(read_reply(text));
+}
+
+}  // namespace
+}  // namespace muster::sync::etcd
