@@ -18,7 +18,11 @@ std::string registration_of(const Entry& entry, const std::string& ip, unsigned 
   out.count(entry.secure ? "secure_port" : "port", entry.port).text("status", entry.up ? "UP" : "OUT_OF_SERVICE");
   // The name of the service loses its case. These keep it.
   out.text("vip_address", entry.service).text("secure_vip_address", entry.service);
-  out.key("lease").open_object().count("duration_s", lease_s).count("interval_s", lease_s / 3).close_object();
+  out.key("lease")
+      .open_object()
+      .count("duration_s", lease_s)
+      .count("interval_s", std::max(1U, lease_s / 3))
+      .close_object();
   out.key("metadata").open_object();
   for (const auto& [key, value] : entry.metadata) out.text(key, value);
   out.close_object().close_object();
@@ -62,11 +66,16 @@ class Comparison {
     }
   }
 
-  /// Another process may still reach the source. In muster it is enough not to renew, which leaves the copies to it.
   void end_outdated() {
-    if (side_ == Side::muster) return;
-    for (const auto& [key, item] : here_)
-      if (item.own && state_.outdated[side_].contains(key)) remove(key, item);
+    for (const auto& [key, item] : here_) {
+      if (!item.own || item.ending || !state_.outdated[side_].contains(key)) continue;
+      if (side_ == Side::other) {
+        remove(key, item);
+        continue;
+      }
+      Write write{Write::Kind::replace, key, registration_of(item.entry, item.ip, ending_lease_s)};
+      plan_.steps.push_back({std::move(write), address_of(item.entry), key});
+    }
   }
 
   void remove_unwanted() {
@@ -126,7 +135,7 @@ class Comparison {
       return;
     }
     wanted_.insert(entry.id);
-    if (exists && there->second.entry == entry && there->second.ip == ip) return;
+    if (exists && there->second.entry == entry && there->second.ip == ip && !there->second.ending) return;
     const auto kind = exists ? Write::Kind::replace : Write::Kind::create;
     plan_.steps.push_back(
         {{kind, entry.id, registration_of(entry, ip, around_.link.lease_s)}, address_of(entry), source});

@@ -51,12 +51,13 @@ void Mirror::set(Side side, const std::string& service, const std::string& key, 
   if (now && (was_own || is_own)) known.pacers[side].changed(key, is_own, *now);
   if (side == Side::other && item) count_host(service, *item, 1);
   if (side == Side::other && existed) count_host(service, place->second, -1);
+  known.state.outdated[side].erase(key);
   if (item) {
     known.state.lost[side].erase(key);
     items.insert_or_assign(key, *std::move(item));
   } else {
-    if (was_own && sources_[opposite(side)] == Source::unreachable) known.state.lost[side][key] = place->second;
-    known.state.outdated[side].erase(key);
+    if (was_own && !place->second.ending && sources_[opposite(side)] == Source::unreachable)
+      known.state.lost[side][key] = place->second;
     items.erase(place);
   }
   queue(service);

@@ -27,6 +27,10 @@ struct BySide {
   const T& operator[](Side side) const { return side == Side::muster ? muster : other; }
 };
 
+/// A process that gives up its source gives its imports this lease, which is shorter than any `--lease`. Another
+/// process that still reaches the source restores the lease in time, so callers see no gap.
+inline constexpr unsigned ending_lease_s = 2;
+
 /// An instance as one side lists it.
 struct Item {
   Entry entry = {};
@@ -35,6 +39,7 @@ struct Item {
   std::string ip = {};     ///< In muster: the IP address. The host of a copy may be a name.
   /// In muster: further `HOST:PORT` that lead to it.
   std::vector<std::string> aliases = {};
+  bool ending = false;  ///< In muster: a copy with the lease `ending_lease_s`.
 
   bool operator==(const Item&) const = default;
 };

@@ -54,6 +54,7 @@ Item item_of(const Json& instance, const std::string& link) {
   item.own = entry.origin == link;
   if (item.own) {
     read_as_registered(instance, entry);
+    item.ending = number_of(member(member(instance, "lease"), "duration_s")) == ending_lease_s;
     return item;
   }
   if (entry.origin.empty()) entry.origin = text_of(member(member(instance, "metadata"), origin_key));
@@ -73,7 +74,7 @@ std::optional<MusterEvent> read_event(const std::string& data, const std::string
   const auto add = [&](const Json& instance) {
     Item item = item_of(instance, link);
     const auto interval = static_cast<unsigned>(number_of(member(member(instance, "lease"), "interval_s")));
-    if (item.own && (event.interval_s == 0 || interval < event.interval_s)) event.interval_s = interval;
+    if (item.own && !item.ending && (event.interval_s == 0 || interval < event.interval_s)) event.interval_s = interval;
     const std::string id = item.entry.id;
     event.items.emplace(id, std::move(item));
   };

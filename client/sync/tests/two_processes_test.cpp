@@ -154,6 +154,21 @@ TEST_CASE("a process that is cut off from the source does not keep a copy that t
   CHECK(pair.writes == writes);
 }
 
+TEST_CASE("a process that gives up its source shortens the leases once, and one that reaches it restores them") {
+  Pair pair;
+  pair.set_other("/a/1", "10.0.0.1:80");
+  pair.pass(10s);
+  const Item& copy = pair.muster["a"].at("muster-sync.test.10.0.0.1:80");
+  pair.writes = 0;
+  pair.processes[1].mirror.set_source(Side::other, Source::given_up);
+  pair.pass(100ms);
+  CHECK(copy.ending);
+  pair.pass(1400ms);
+  CHECK_FALSE(copy.ending);
+  pair.pass(60s);
+  CHECK(pair.writes == 2);
+}
+
 TEST_CASE("a write that fails is repeated with growing pauses") {
   Pair pair;
   pair.refuses = true;
