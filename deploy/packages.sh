@@ -23,6 +23,8 @@ test_packages=(
 )
 # For deploy/package. dpkg-shlibdeps finds the libraries that the program needs; it uses `file`.
 package_packages=(dpkg-dev file binutils gzip)
+# For muster-sync, beside build_packages.
+sync_packages=(libzookeeper-mt-dev)
 # For tests/package.
 package_test_packages=(adduser systemd util-linux mount iproute2 procps man-db logrotate)
 # For deploy/compose/demo. Its option --networks needs iproute2.
