@@ -41,6 +41,7 @@ add_library(muster_sync_core STATIC
   compare/mirror.cpp
   compare/pacer.cpp
   compare/reading.cpp
+  muster_side/connection.cpp
   muster_side/events.cpp
   muster_side/renewer.cpp
   muster_side/watcher.cpp

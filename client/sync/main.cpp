@@ -56,30 +56,31 @@ int run_link(const Options& options) {
   const bool once = options.dry_run || options.remove;
   const sigset_t signals = stop_signals();
   if (!once) pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  constexpr std::size_t connections = 6;  // for the watch, for renewals, and four for writes
-  std::vector<Admin> admins;
-  while (admins.size() < connections) {
+  auto for_watch = Admin::create();
+  if (!for_watch) return refuse_start(for_watch.error());
+  WatchedNode watched;
+  std::vector<Connection> connections;
+  while (connections.size() < 5) {  // four for writes, and one for renewals
     auto admin = Admin::create();
     if (!admin) return refuse_start(admin.error());
-    admins.push_back(*std::move(admin));
+    connections.emplace_back(*std::move(admin), watched);
   }
-  Admin for_watch = std::move(admins.back());
-  admins.pop_back();
-  Admin for_renewals = std::move(admins.back());
-  admins.pop_back();
+  Connection for_renewals = std::move(connections.back());
+  connections.pop_back();
 
   const auto layout = options.layout->make(options.target.path);
   if (!layout) return refuse_start(layout.error());
   News news(options.link, **layout, {"muster", options.target.scheme});
   const auto other = options.registry->open(options.target);
   if (!other) return refuse_start(other.error());
-  Writer writer(std::move(admins), **other);
+  Writer writer(std::move(connections), **other);
   log_info("link " + options.link.name + ", layout " + options.layout->name);
 
   // A removal needs only the side that has the copies.
   if (!options.remove || options.link.writes.other) (*other)->watch(**layout, news);
   std::optional<MusterWatcher> watcher;
-  if (!options.remove || options.link.writes.muster) watcher.emplace(std::move(for_watch), options.link.name, news);
+  if (!options.remove || options.link.writes.muster)
+    watcher.emplace(*std::move(for_watch), watched, options.link.name, news);
   if (once) return run_once(options, news, writer) ? 0 : exit_failure;
 
   Keeper keeper(options.link, options.unreachable_limit, news, writer, std::move(for_renewals));

@@ -89,6 +89,9 @@ run_package() {
   step "package install" python3 tests/package/test_package.py
   step "client package build" deploy/package --client
   step "client package install" python3 tests/package/test_client_package.py
+  install_packages etcd-server etcd-client
+  step "sync package build" deploy/package --sync
+  step "sync package install" python3 tests/package/test_sync_package.py
   finish package
 }
 

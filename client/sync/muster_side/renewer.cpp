@@ -8,8 +8,10 @@
 
 namespace muster::sync {
 
-Renewer::Renewer(Admin admin, std::chrono::seconds interval)
-    : admin_(std::move(admin)), interval_(interval), thread_([this](const std::stop_token& stop) { run(stop); }) {}
+Renewer::Renewer(Connection connection, std::chrono::seconds interval)
+    : connection_(std::move(connection)),
+      interval_(interval),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void Renewer::keep(const std::string& service, std::vector<std::string> ids) {
   const std::lock_guard lock(mutex_);
@@ -65,7 +67,7 @@ bool Renewer::renew(std::span<const Key> keys, const std::stop_token& stop) {
     for (const auto& [service, id] : batch) out.open_object().text("service", service).text("id", id).close_object();
     out.close_array().close_object();
     // The results do not matter: the watch shows which copies are gone.
-    const auto response = admin_.request({.method = "POST", .path = "/v1/renew", .body = std::move(body)});
+    const auto response = connection_.request({.method = "POST", .path = "/v1/renew", .body = std::move(body)});
     const int refusal = response ? 0 : response.error().status;
     if (refusal == 413 && batch.size() > 1) {
       batch_max_ = batch.size() / 2;

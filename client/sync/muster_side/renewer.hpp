@@ -13,14 +13,14 @@
 #include <utility>
 #include <vector>
 
-#include "muster/admin.hpp"
+#include "client/sync/muster_side/connection.hpp"
 
 namespace muster::sync {
 
 /// Renews copies in batches. It has its own thread, so that no other work delays it. Any thread may call it.
 class Renewer {
  public:
-  Renewer(Admin admin, std::chrono::seconds interval);
+  Renewer(Connection connection, std::chrono::seconds interval);
 
   /// Replaces the ids that are renewed in a service.
   void keep(const std::string& service, std::vector<std::string> ids);
@@ -37,7 +37,7 @@ class Renewer {
   /// Returns false if muster is unavailable.
   bool renew(std::span<const Key> keys, const std::stop_token& stop);
 
-  Admin admin_;
+  Connection connection_;
   std::size_t batch_max_ = 1000;
   std::string last_error_;
   std::atomic<std::uint64_t> errors_ = 0;

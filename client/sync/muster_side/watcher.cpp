@@ -5,15 +5,16 @@
 
 namespace muster::sync {
 
-MusterWatcher::MusterWatcher(Admin admin, std::string link, Listener& listener)
-    : admin_(std::move(admin)),
+MusterWatcher::MusterWatcher(Admin admin, WatchedNode& watched, std::string link, Listener& listener)
+    : connection_(std::move(admin), watched),
+      watched_(watched),
       link_(std::move(link)),
       listener_(listener),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void MusterWatcher::run(const std::stop_token& stop) {
   constexpr std::chrono::milliseconds stop_check(200);
-  Admin::Watch watch = admin_.watch();
+  Admin::Watch watch = connection_.watch();
   while (!stop.stop_requested()) {
     const auto events = watch.next(stop_check);
     if (!events) {
@@ -25,7 +26,7 @@ void MusterWatcher::run(const std::stop_token& stop) {
       if (take(event)) continue;
       node_.clear();
       std::this_thread::sleep_for(stop_check);
-      watch = admin_.watch();
+      watch = connection_.watch();
       break;
     }
   }
@@ -34,6 +35,7 @@ void MusterWatcher::run(const std::stop_token& stop) {
 bool MusterWatcher::take(const Admin::Event& event) {
   if (event.name != "service" && event.name != "change" && event.name != "synced") return true;
   if (std::exchange(node_, event.node) != event.node) {
+    watched_.set(node_);
     beginning_ = true;
     listed_.clear();
   }

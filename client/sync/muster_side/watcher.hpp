@@ -4,8 +4,8 @@
 #include <string>
 #include <thread>
 
+#include "client/sync/muster_side/connection.hpp"
 #include "client/sync/muster_side/events.hpp"
-#include "muster/admin.hpp"
 
 namespace muster::sync {
 
@@ -23,14 +23,15 @@ class MusterWatcher {
     virtual void muster_unreachable(std::string why) = 0;
   };
 
-  MusterWatcher(Admin admin, std::string link, Listener& listener);
+  MusterWatcher(Admin admin, WatchedNode& watched, std::string link, Listener& listener);
 
  private:
   void run(const std::stop_token& stop);
   /// Returns false if the watch must begin again without a cursor.
   bool take(const Admin::Event& event);
 
-  Admin admin_;
+  Connection connection_;
+  WatchedNode& watched_;
   std::string link_;
   Listener& listener_;
   std::string node_;

@@ -15,15 +15,23 @@ Time clock_now() {
   return std::chrono::steady_clock::now();
 }
 
+/// New copies count too: during a long import, the next comparison of their service may be more than a lease away.
+std::vector<std::string> renewed_ids(const Plan& plan) {
+  std::vector<std::string> ids = plan.kept;
+  for (const Step& step : plan.steps)
+    if (step.write.kind == Write::Kind::create) ids.push_back(step.write.key);
+  return ids;
+}
+
 }  // namespace
 
 Keeper::Keeper(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer,
-               Admin admin)
+               Connection connection)
     : link_(link),
       limit_(limit),
       news_(news),
       writer_(writer),
-      renewer_(std::move(admin), std::chrono::seconds(link.lease_s / 3)) {
+      renewer_(std::move(connection), std::chrono::seconds(link.lease_s / 3)) {
   report(clock_now());
 }
 
@@ -62,7 +70,7 @@ void Keeper::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
     for (const Side side : sides) {
       if (!link_.writes[side]) continue;
       Plan plan = mirror.plan(side, *service);
-      if (side == Side::muster) renewer_.keep(*service, std::move(plan.kept));
+      if (side == Side::muster) renewer_.keep(*service, renewed_ids(plan));
       if (!news_.reachable(side)) continue;
       for (Step& step : mirror.pace(side, *service, std::move(plan.steps), now))
         tasks[side].push_back({*service, std::move(step)});

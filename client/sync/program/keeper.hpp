@@ -19,7 +19,8 @@ namespace muster::sync {
 class Keeper {
  public:
   /// `limit`: how long copies outlast an unreachable source. The references outlive the keeper.
-  Keeper(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer, Admin admin);
+  Keeper(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer,
+         Connection connection);
 
   /// Waits for work and does a part of it.
   void turn();

@@ -8,7 +8,7 @@
 namespace muster::sync {
 namespace {
 
-Outcome send_to_muster(Admin& admin, std::span<const Task> tasks) {
+Outcome send_to_muster(Connection& connection, std::span<const Task> tasks) {
   Outcome outcome;
   std::string forbidden;  // muster slows down a client that is refused often
   for (const auto& [service, step] : tasks) {
@@ -19,7 +19,7 @@ Outcome send_to_muster(Admin& admin, std::span<const Task> tasks) {
     const bool removes = step.write.kind == Write::Kind::remove;
     Admin::Request request{.method = removes ? "DELETE" : "PUT", .path = Admin::instance_path(service, step.write.key)};
     if (!removes) request.body = step.write.value;
-    const auto response = admin.request(request);
+    const auto response = connection.request(request);
     const int refusal = response ? 0 : response.error().status;
     if (response || (removes && (refusal == 404 || refusal == 410))) {
       ++outcome.made;
@@ -47,13 +47,13 @@ Outcome Writer::write(Side side, std::span<const Task> tasks) {
 
 Outcome Writer::write_muster(std::span<const Task> tasks) {
   constexpr std::size_t share_min = 16;  // fewer are not worth a thread
-  const std::size_t share = std::max(share_min, tasks.size() / admins_.size() + 1);
+  const std::size_t share = std::max(share_min, tasks.size() / connections_.size() + 1);
   std::vector<std::future<Outcome>> others;
   for (std::size_t at = share; at < tasks.size(); at += share) {
-    others.push_back(std::async(std::launch::async, send_to_muster, std::ref(admins_[at / share]),
+    others.push_back(std::async(std::launch::async, send_to_muster, std::ref(connections_[at / share]),
                                 tasks.subspan(at, std::min(share, tasks.size() - at))));
   }
-  Outcome all = send_to_muster(admins_[0], tasks.first(std::min(share, tasks.size())));
+  Outcome all = send_to_muster(connections_[0], tasks.first(std::min(share, tasks.size())));
   for (auto& other : others) {
     const Outcome one = other.get();
     all.made += one.made;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "client/sync/compare/compare.hpp"
-#include "muster/admin.hpp"
+#include "client/sync/muster_side/connection.hpp"
 
 namespace muster::sync {
 
@@ -26,8 +26,8 @@ struct Outcome {
 /// Makes steps at either side, and waits for the results. One thread uses it.
 class Writer {
  public:
-  /// Requests to muster go over as many connections as there are `admins`.
-  Writer(std::vector<Admin> admins, Registry& other) : admins_(std::move(admins)), other_(other) {}
+  /// Requests to muster are spread over the connections.
+  Writer(std::vector<Connection> connections, Registry& other) : connections_(std::move(connections)), other_(other) {}
 
   Outcome write(Side side, std::span<const Task> tasks);
 
@@ -35,7 +35,7 @@ class Writer {
   Outcome write_muster(std::span<const Task> tasks);
   Outcome write_other(std::span<const Task> tasks);
 
-  std::vector<Admin> admins_;
+  std::vector<Connection> connections_;
   Registry& other_;
 };
 

@@ -1,0 +1,140 @@
+"""Goal: muster-sync copes with muster's roles, limits, restarts and dead nodes, and names wrong arguments.
+
+Method: real daemons, with etcd as the other registry.
+"""
+import shutil
+import subprocess
+import unittest
+
+import faults
+import harness
+from faults import A, B, C
+from other_etcd import Etcd
+
+# isort: split
+from cluster import Cluster
+from credentials import Credentials
+
+
+class MusterTest(faults.Helpers, harness.SyncTest):
+    def make_other(self):
+        return Etcd()
+
+
+class Arguments(unittest.TestCase):
+    def test_what_is_wrong_is_named_and_no_password_is_shown(self):
+        url = "etcd://127.0.0.1:1/services"
+        for arguments, text in [(["copy", url], "import, export or both"), (["both"], "URL"),
+                                (["both", "consul://127.0.0.1"], "must begin with etcd://"),
+                                (["both", url, "--layout", "dubbo"], "its layouts are endpoints, go-zero"),
+                                (["both", url, "--link", "A.b"], "--link"), (["both", url, "--lease", "0"], "--lease"),
+                                (["both", url, "--unreachable-limit", "soon"], "'soon'"),
+                                (["both", url, "--listen", "127.0.0.1:99999"], "--listen"),
+                                (["both", url, "--user", "me"], "SYNC_PASSWORD"),
+                                (["both", url, "--user", "me", "--password-file", "absent"], "absent cannot be read"),
+                                (["both", url, "--password=hunter2"], "--password-file"),
+                                (["both", "etcd://me:hunter2@127.0.0.1:1"], "--password-file")]:
+            with self.subTest(arguments):
+                done = subprocess.run([harness.sync_program(), *arguments], capture_output=True, text=True, timeout=30,
+                                      env={"MUSTER_NODES": "http://127.0.0.1:1"})
+                self.assertEqual(done.returncode, 2)
+                self.assertIn(text, done.stderr)
+                self.assertNotIn("hunter2", done.stderr)
+
+
+class Copies(MusterTest):
+    def test_names_keep_their_spelling_and_hosts_get_an_address(self):
+        self.other.put([("Größe", "localhost:7001"), ("six", "[0::1]:7001")])
+        self.register("mail", B)
+        self.register("shop", B, vip_address="Shop")
+        sync = self.start_sync("both", "--spell", "MAIL")
+        copy = self.muster.instances("Größe")[0]
+        self.assertEqual((copy["host_name"], copy["address"], copy["vip_address"]), ("localhost", "127.0.0.1", "Größe"))
+        self.assertEqual(self.muster.endpoints("six"), ["::1:7001"])
+        self.assertEqual((self.other.endpoints("MAIL"), self.other.endpoints("Shop")), ([B], [B]))
+        self.outlast_a_lease()
+        self.assertEqual(sync.metrics()['muster_sync_writes_total{side="muster"}'], 2)
+
+    def test_a_drain_and_a_weight_of_a_copy_stay_and_do_not_cross(self):
+        self.other.put([("orders", A)])
+        sync = self.start_sync("both")
+        before, name = self.other.entries("orders"), self.muster.instances("orders")[0]["id"]
+        self.muster.change("PUT", "orders", name, "/drain", {})
+        self.muster.change("PATCH", "orders", name, "/metadata", {"weight": "5"})
+        self.outlast_a_lease()
+        copy = self.muster.instances("orders")[0]
+        self.assertEqual((copy["status"], copy["metadata"]["weight"]), ("OUT_OF_SERVICE", "5"))
+        self.assertEqual(self.other.entries("orders"), before)
+        self.assertEqual(sync.metrics()['muster_sync_writes_total{side="muster"}'], 1)
+
+    def test_imports_are_removed_although_the_other_registry_is_gone(self):
+        self.other.put([("orders", A)])
+        self.start_sync("import", lease_s=60).stop()
+        cable = self.cable(self.other.ports[0])
+        cable.cut()
+        self.assertEqual(self.new_sync("import", "--dry-run", ports=[cable.port]).run().returncode, 1)
+        self.assertEqual(self.new_sync("import", "--remove", "--dry-run", ports=[cable.port]).run().returncode, 0)
+        self.assertEqual(self.muster.endpoints("orders"), [A])
+        self.assertEqual(self.new_sync("import", "--remove", ports=[cable.port]).run().returncode, 0)
+        self.assertEqual(self.muster.endpoints("orders"), [])
+
+    def test_exports_end_at_the_limit(self):
+        self.register("orders", B)
+        cable = self.cable(self.muster.port)
+        sync = self.start_sync("export", "--unreachable-limit", "1s", muster_port=cable.port, lease_s=60)
+        cable.cut()
+        self.expect(self.other, "orders")
+        self.assertFalse(sync.ready())
+        cable.heal()
+        self.expect(self.other, "orders", B)
+
+
+class Limits(MusterTest):
+    muster_config = "[v1]\nrenew_batch = 7\n[instance]\nservice_name_bytes = 20\n"
+
+    def test_a_refused_entry_is_named_and_small_batches_are_renewed(self):
+        self.other.put([("x" * 21, A), *(("orders", each) for each in faults.many(30))])
+        sync = self.start_sync("import")
+        self.outlast_a_lease()
+        self.assertEqual([each["cause"] for each in self.muster.events("orders")], ["registered"] * 30)
+        self.assertEqual(sync.output().count(f"skipped {self.other.key('x' * 21, A)}"), 1, sync.output())
+
+
+class Nodes(MusterTest):
+    def test_with_tls_a_service_without_a_role_does_not_hold_up_the_others(self):
+        credentials = Credentials(self.folder)
+        token = credentials.token("sync", "read", "register:orders")
+        self.muster = self.enterContext(harness.Muster(credentials=credentials))
+        self.other.put([("mail", A), ("orders", A), ("shop", A)])
+        sync = self.start_sync("import", variables={"MUSTER_NODES": f"https://127.0.0.1:{self.muster.port}",
+                                                    "MUSTER_TOKEN": token, "MUSTER_CA_FILE": credentials.authority.file})
+        self.outlast_a_lease()
+        self.assertEqual([each["cause"] for each in self.muster.events("orders")], ["registered"])
+        self.expect_output(sync, f"skipped {self.other.key('mail', A)}: muster says 403")
+
+    def test_a_node_that_has_lost_its_state_gets_the_imports_again(self):
+        self.fill()
+        self.register("gone", C)
+        self.start_sync("both", lease_s=60)
+        self.muster.listen = f"127.0.0.1:{self.muster.port}"
+        self.muster.stop()
+        self.muster.process.stderr.close()
+        shutil.rmtree(self.muster.data_dir)
+        self.muster.start()
+        self.expect_both(A)
+        self.expect(self.other, "gone")
+
+    def test_it_moves_to_another_node_without_rewriting_a_copy(self):
+        nodes = self.enterContext(Cluster(3))
+        self.other.put([("orders", A)])
+        sync = self.start_sync("both", muster_port=nodes[0].port, lease_s=60)
+        nodes[1].put("/v1/services/orders/instances/b", {"port": 7002})
+        self.expect(self.other, "orders", A, B)
+        before = self.other.entries("orders")
+        nodes[0].crash()
+        self.other.put([("later", A)])
+        nodes[1].put("/v1/services/later/instances/b", {"port": 7002})
+        self.expect(self.other, "later", A, B)
+        self.wait(lambda: self.assertEqual(len(nodes[2].ids("later")), 2))
+        self.assertEqual(self.other.entries("orders"), before)
+        self.wait(lambda: self.assertTrue(sync.ready()))
