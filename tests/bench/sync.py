@@ -11,10 +11,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/interop/sync"))
 
-import harness  # noqa: E402
-import cluster_report as report  # noqa: E402
-from cluster_report import Figure  # noqa: E402
-from event_stream import Watcher  # noqa: E402
+import cluster_report as report
+import harness
+from cluster_report import Figure
+from event_stream import Watcher
 
 REGISTRIES = {"etcd": "Etcd", "zookeeper": "ZooKeeper"}
 FEW, MANY = 1_000, 10_000

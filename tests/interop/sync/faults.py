@@ -85,9 +85,10 @@ class Crossing(Helpers):
         self.fill()
         self.other.put([("kept", C)])
         self.register("kept", D)
-        for link, service in (("test", "orders"), ("second", "kept")):
+        for link, service, endpoints in (("test", "orders", (A, B)), ("second", "kept", (C, D))):
             sync = self.start_sync("both", "--link", link, "--service", service, lease_s=60)
-            self.wait(lambda: self.assertEqual(len(self.other.endpoints(service) + self.muster.endpoints(service)), 4))
+            for side in (self.muster, self.other):
+                self.expect(side, service, *endpoints)
             self.assertEqual(sync.stop(), 0)
         self.expect_both(A, B)
         done = self.new_sync("both", "--remove").run()

@@ -11,10 +11,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "tests/functional")]
 
-import http_exchange  # noqa: E402
-from cable import Cable  # noqa: E402
-from musterd import FAULT, Daemon, eventually  # noqa: E402
-from servers import Process, free_port  # noqa: E402
+import http_exchange
+from cable import Cable
+from musterd import FAULT, Daemon, eventually
+from servers import Process, free_port
 
 WAIT_S = 30
 LEASE_S = 4  # of copies; the shortest session of a ZooKeeper with the usual tick
@@ -78,7 +78,7 @@ class Sync(Process):
     def run(self):
         """For a command that ends by itself. Returns the subprocess.CompletedProcess."""
         return subprocess.run([sync_program(), *self.arguments], env=self.environment(), stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=2 * WAIT_S)
+                              capture_output=True, text=True, timeout=2 * WAIT_S, check=False)
 
     def output(self):
         return self.log.read_text(errors="replace")

@@ -1,4 +1,5 @@
 """What the tests and the benchmark need of the registry at the other end of muster-sync."""
+from types import MappingProxyType
 from typing import NamedTuple
 
 
@@ -12,7 +13,7 @@ class Other:
 
     layout = None  # for --layout
     ports = ()  # of its servers, on 127.0.0.1
-    fields = {}  # of a registration in muster, if the layout exports only instances that have them
+    fields = MappingProxyType({})  # that a registration in muster needs to be exported
     takes_over_without_a_gap = False  # when one of two muster-syncs dies, its copies are not deleted and made again
 
     def __enter__(self):

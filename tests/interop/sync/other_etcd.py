@@ -3,8 +3,7 @@ import contextlib
 import json
 
 import harness  # noqa: F401
-import etcd_servers
-from etcd_servers import decoded, encoded, under
+from etcd_servers import QUICK_ELECTIONS, cluster, decoded, encoded, under
 from other import Entry, Other
 
 OPERATIONS_MAX = 128  # of a transaction
@@ -17,8 +16,8 @@ class Etcd(Other):
     prefix = "/services/"
     takes_over_without_a_gap = True
 
-    def __init__(self, count=1, options=etcd_servers.QUICK_ELECTIONS, tls=None):
-        self.servers = etcd_servers.cluster(count, options=options, tls=tls)
+    def __init__(self, count=1, options=QUICK_ELECTIONS, tls=None):
+        self.servers = cluster(count, options=options, tls=tls)
 
     def __enter__(self):
         self.members = self.servers.__enter__()
