@@ -23,18 +23,16 @@ bool is_fault_of_server(int code) {
 }
 
 /// Tokens expire, are forgotten in a restart, and become invalid when a user or a role changes.
-bool asks_for_login(const Error& error) {
-  return says(error, "user name is empty") || says(error, "invalid auth token") || says(error, " is old");
+bool asks_for_login(const Error& error, bool was_open) {
+  return says(error, "user name is empty") || says(error, "invalid auth token") || says(error, " is old") ||
+         (was_open && says(error, "permission denied"));
 }
 
-std::string why_no_response(const http::Failure& failure, bool tls) {
+std::string why_no_response(const http::Failure& failure, bool may_lack_tls) {
   if (!failure.tls_reason.empty())
     return "the TLS handshake failed (" + failure.tls_reason + "); check --ca-file, --cert-file and --key-file";
   if (!failure.connected()) return "no connection: " + failure.reason;
-  return "no response: " + failure.reason +
-         (tls || failure.reason.find("timeout") != std::string::npos
-              ? ""
-              : "; if this etcd uses TLS, give --tls or --ca-file");
+  return "no response: " + failure.reason + (may_lack_tls ? "; if this etcd uses TLS, give --tls or --ca-file" : "");
 }
 
 std::string why_no_reply(const http::Response& response) {
@@ -61,21 +59,25 @@ Gateway::Gateway(asio::io_context& loop, const Target& target)
     : target_(target),
       settings_(tls_settings(target)),
       tls_(settings_, log_warning),
-      client_(loop, [this]() -> asio::ssl::context& { return tls_.current(); }) {}
+      client_(loop, [this]() -> asio::ssl::context& { return tls_.current(); }),
+      may_lack_tls_(!target.tls) {}
 
 asio::awaitable<Result<Reply>> Gateway::call(std::string route, std::string body, std::chrono::milliseconds limit,
                                              http::Stop& stop) {
-  http::Request request = request_of(route, body, limit);
-  Result<Reply> reply = co_await send(std::move(request), stop);
-  if (reply || !asks_for_login(reply.error())) co_return reply;
-  if (target_.user.empty())
-    co_return Error(ErrorKind::refused, name_of(turn_) + ": etcd requires a login; give --user and --password-file");
-
-  token_.clear();
-  request = request_of("auth/authenticate", login_request(target_.user, target_.password), request_time_max);
-  reply = co_await send(std::move(request), stop);
-  if (!reply) co_return reply;
-  token_ = reply->token;
+  // The login comes first: without a token, the gateway may act as the user of the server's own certificate.
+  if (target_.user.empty() || token_) {
+    http::Request first = request_of(route, body, limit);
+    Result<Reply> reply = co_await send(std::move(first), stop);
+    if (reply || !asks_for_login(reply.error(), token_ == "")) co_return reply;
+    if (target_.user.empty())
+      co_return Error(ErrorKind::refused, name_of(turn_) + ": etcd requires a login; give --user and --password-file");
+    token_.reset();
+  }
+  http::Request request =
+      request_of("auth/authenticate", login_request(target_.user, target_.password), request_time_max);
+  Result<Reply> login = co_await send(std::move(request), stop);
+  if (!login && !says(login.error(), "authentication is not enabled")) co_return login;
+  token_ = login ? login->token : "";
   request = request_of(route, std::move(body), limit);
   co_return co_await send(std::move(request), stop);
 }
@@ -84,7 +86,7 @@ asio::awaitable<Result<std::shared_ptr<http::Stream>>> Gateway::watch(std::strin
   const std::size_t began = turn_;
   const http::Request request = request_of("watch", std::move(body), request_time_max);
   const http::Response response = co_await client_.open(request, stop);
-  if (response.failure) co_return leave(began, why_no_response(*response.failure, target_.tls));
+  if (response.failure) co_return leave(began, why_no_response(*response.failure, may_lack_tls_));
   if (response.status != 200 || began != turn_)
     co_return leave(began, "the watch did not start (status " + std::to_string(response.status) + ")");
   watch_ = response.stream;
@@ -118,7 +120,7 @@ http::Request Gateway::request_of(const std::string& route, std::string body, st
                      {"User-Agent", "muster-sync"},
                      {"Content-Type", "application/json"},
                      {"Grpc-Metadata-hasleader", "true"}};
-  if (!token_.empty()) request.headers.emplace_back("Authorization", token_);
+  if (token_ && !token_->empty()) request.headers.emplace_back("Authorization", *token_);
   request.body = std::move(body);
   request.connect_timeout = connect_time_max;
   request.timeout = limit;
@@ -132,9 +134,10 @@ asio::awaitable<Result<Reply>> Gateway::send(http::Request request, http::Stop& 
   const http::Response response = co_await client_.send(request, stop);
   if (response.failure && response.failure->kind == http::Failure::Kind::too_large)
     co_return Error(ErrorKind::limit, name_of(began) + ": a response is larger than 64 MiB");
-  if (response.failure) co_return leave(began, why_no_response(*response.failure, target_.tls));
+  if (response.failure) co_return leave(began, why_no_response(*response.failure, may_lack_tls_));
   std::optional<Reply> reply = read_reply(response.body);
   if (!reply) co_return leave(began, why_no_reply(response));
+  may_lack_tls_ = false;
   if (is_fault_of_server(reply->code)) co_return leave(began, reply->error);
   if (reply->code != 0) co_return Error(ErrorKind::refused, name_of(began) + ": " + reply->error);
   co_return std::move(*reply);

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "client/cpp/src/registry/tls_context.hpp"
@@ -51,8 +52,9 @@ class Gateway {
   const Settings settings_;
   registry::TlsContext tls_;
   http::Client client_;
+  bool may_lack_tls_;  ///< Until the first reply.
   std::size_t turn_ = 0;
-  std::string token_;
+  std::optional<std::string> token_;  ///< None before the login. Empty if etcd has no logins.
   std::weak_ptr<http::Stream> watch_;
 };
 

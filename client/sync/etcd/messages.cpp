@@ -48,9 +48,8 @@ json fields_of(const KeyRange& range) {
   return {{"key", to_base64(range.begin)}, {"range_end", to_base64(range.end)}};
 }
 
-json conditional(const Write& write, std::int64_t lease) {
-  const std::string key = to_base64(write.key);
-  json condition = {{"key", key}, {"result", "EQUAL"}};
+json condition_of(const Write& write) {
+  json condition = {{"key", to_base64(write.key)}, {"result", "EQUAL"}};
   if (write.kind == Write::Kind::create) {
     condition["target"] = "CREATE";
     condition["create_revision"] = "0";
@@ -58,16 +57,18 @@ json conditional(const Write& write, std::int64_t lease) {
     condition["target"] = "VALUE";  // false for a key that does not exist
     condition["value"] = to_base64(write.seen);
   }
+  return condition;
+}
+
+json action_of(const Write& write, std::int64_t lease) {
+  const std::string key = to_base64(write.key);
   json action;
   if (write.kind == Write::Kind::remove) {
     action["request_delete_range"]["key"] = key;
   } else {
     action["request_put"] = {{"key", key}, {"value", to_base64(write.value)}, {"lease", std::to_string(lease)}};
   }
-  json operation;
-  operation["request_txn"]["compare"].push_back(std::move(condition));
-  operation["request_txn"]["success"].push_back(std::move(action));
-  return operation;
+  return action;
 }
 
 /// The gateway writes 64-bit numbers as text, and leaves out zeros.
@@ -157,7 +158,13 @@ std::string renew_request(std::int64_t lease) {
 
 std::string write_request(std::span<const Write> writes, std::int64_t lease) {
   json request;
-  for (const Write& write : writes) request["success"].push_back(conditional(write, lease));
+  // The nested transactions would be enough to write, but etcd 3.4 checks the user's permissions only at the top level.
+  for (const Write& write : writes) {
+    json alone;
+    alone["request_txn"]["compare"].push_back(request["compare"].emplace_back(condition_of(write)));
+    alone["request_txn"]["success"].push_back(request["success"].emplace_back(action_of(write, lease)));
+    request["failure"].push_back(std::move(alone));
+  }
   return request.dump();
 }
 

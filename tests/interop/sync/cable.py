@@ -12,7 +12,8 @@ class Cable:
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.port = self.listener.getsockname()[1]
         self.sockets, self.lock = [], threading.Lock()
-        self.bytes_left = None
+        self.bytes_left, self.silenced = None, None
+        self.beginnings = {}  # the first bytes that each socket has sent
 
     def __enter__(self):
         threading.Thread(target=self._accept, daemon=True).start()
@@ -36,6 +37,10 @@ class Cable:
         """With `bytes_each`, a new connection breaks when the server has sent that much over it."""
         self.bytes_left, self.is_cut = bytes_each, False
 
+    def silence_connections_with(self, text):
+        """From now on, drops what the server sends to a client whose first bytes had this text."""
+        self.silenced = text
+
     def _accept(self):
         with contextlib.suppress(OSError):
             while True:
@@ -54,19 +59,20 @@ class Cable:
             self.sockets += [client, server]
             for source, target, limit in ((client, server, None), (server, client, self.bytes_left)):
                 source.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                threading.Thread(target=_copy, args=(source, target, limit), daemon=True).start()
+                threading.Thread(target=self._copy, args=(source, target, limit), daemon=True).start()
+
+    def _copy(self, source, target, bytes_left):
+        with contextlib.suppress(OSError):
+            while bytes_left != 0 and (piece := source.recv(min(65536, bytes_left or 65536))):
+                self.beginnings.setdefault(source, piece[:100])
+                if not self.silenced or self.silenced not in self.beginnings.get(target, b""):
+                    target.sendall(piece)
+                if bytes_left:
+                    bytes_left -= len(piece)
+        _end(source)
+        _end(target)
 
 
 def _end(one):
     with contextlib.suppress(OSError):
         one.shutdown(socket.SHUT_RDWR)
-
-
-def _copy(source, target, bytes_left):
-    with contextlib.suppress(OSError):
-        while bytes_left != 0 and (piece := source.recv(min(65536, bytes_left or 65536))):
-            target.sendall(piece)
-            if bytes_left:
-                bytes_left -= len(piece)
-    _end(source)
-    _end(target)

@@ -33,10 +33,10 @@ class Helpers:
         for side in (self.muster, self.other):
             self.expect(side, service, C, D)
 
-    def outlast_a_lease(self):
+    def outlast_a_lease(self, meanwhile=lambda: None):
         """Returns when a lease that is longer than that of copies has ended in muster."""
         self.muster.register("clock", A, status="STARTING", lease={"duration_s": LEASE_S + 2, "interval_s": 1})
-        self.expect(self.muster, "clock")
+        self.wait(lambda: (meanwhile(), self.assertEqual(self.muster.endpoints("clock"), [])))
 
     def traces(self):
         """Changes with every write to `orders` on either side."""
@@ -185,7 +185,7 @@ class Faults(Crossing):
     def test_copies_of_an_unreachable_source_end_at_the_limit(self):
         self.fill()
         cable = self.cable(self.other.ports[0])
-        self.start_sync("import", "--unreachable-limit", "1", ports=[cable.port], lease_s=60)
+        self.start_sync("import", "--unreachable-limit", "1", ports=[cable.port])
         self.expect(self.muster, "orders", A, B)
         cable.cut()
         self.expect(self.muster, "orders", B)

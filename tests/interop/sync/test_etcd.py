@@ -76,6 +76,22 @@ class OneServer(EtcdTest):
         self.other.member.call("lease/revoke", ID=lease)
         self.expect_both(A, B)
 
+    def test_a_key_that_someone_else_writes_meanwhile_is_left_alone(self):
+        self.register("orders", A)
+        cable = self.cable(self.other.ports[0])
+        self.start_sync("export", ports=[cable.port], lease_s=60)
+        self.expect(self.other, "orders", A)
+        cable.silence_connections_with(b"/v3/watch")
+        taken = [self.other.key("orders", f"muster-sync.test.{each}") for each in (A, B)]
+        for key in taken:
+            self.other.write(key, self.other.value(D))
+        before = self.other.entries("orders")
+        self.muster.cancel("orders", A)
+        self.register("orders", B)
+        self.register("orders", C)
+        self.expect(self.other, "orders", C, D, D)
+        self.assertEqual({key: self.other.entries("orders")[key] for key in taken}, before)
+
     def test_a_restart_leaves_no_gap(self):
         self.fill()
         first = self.start_sync("both")
@@ -225,6 +241,13 @@ class Login(EtcdTest):
         sync.launch()
         self.expect(self.other, "orders", D)
         self.expect_output(sync, "permission denied (key /services/")
+        self.assertEqual(self.other.endpoints("forbidden") + self.other.endpoints("refused"), [])
+
+    def test_logins_can_be_turned_on_while_it_runs(self):
+        self.start_sync("both", "--user", "sync", variables=PASSWORD)
+        self.settle()
+        require_login(self.other.member, "/services/")
+        self.settle()
 
 
 class Tls(EtcdTest):

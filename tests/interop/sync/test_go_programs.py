@@ -4,6 +4,7 @@ Method: the program in go/ uses them unmodified, with a real etcd. It prints the
 """
 import subprocess
 
+import faults
 import harness
 from other_etcd import Etcd, GoZero
 from servers import CACHE, free_port
@@ -11,7 +12,7 @@ from servers import CACHE, free_port
 PROGRAM = CACHE / "sync-go/programs"
 
 
-class Programs:
+class Programs(faults.Helpers):
     muster_config = None
     key = None  # as the programs name the service
 
@@ -64,15 +65,11 @@ class Programs:
         self.expect(self.other, "order.rpc", old, new)
         self.start_sync("both")
         old_server.kill()
+        self.expect(self.muster, "order.rpc", new)
         self.wait(lambda: self.assertEqual(self.answers(caller), {new}))
         first.stop(at_once=True)
         seen = set()
-
-        def old_is_gone():  # its lease is longer than that of copies
-            seen.update(self.answers(caller))
-            self.assertEqual(self.muster.endpoints("order.rpc"), [new])
-
-        self.wait(old_is_gone)
+        self.outlast_a_lease(meanwhile=lambda: seen.update(self.answers(caller)))
         self.assertEqual(seen, {new})
 
 
