@@ -98,6 +98,8 @@ class Crossing(Helpers):
 
 
 class Faults(Crossing):
+    busy_loop_lease_s = LEASE_S
+
     def test_a_restart_deletes_nothing_before_the_source_is_fully_read(self):
         endpoints = many(300)
         self.other.put([("orders", each) for each in endpoints])
@@ -129,7 +131,8 @@ class Faults(Crossing):
     def test_errors_cause_no_busy_loop(self):
         self.fill()
         cables = [self.cable(self.other.ports[0]), self.cable(self.muster.port)]
-        sync = self.start_sync("both", ports=[cables[0].port], muster_port=cables[1].port)
+        sync = self.start_sync("both", ports=[cables[0].port], muster_port=cables[1].port,
+                               lease_s=self.busy_loop_lease_s)
         self.expect_both(A, B)
         began, cpu, lines = time.monotonic(), sync.cpu_seconds(), sync.output().count("\n")
         for cable in cables:

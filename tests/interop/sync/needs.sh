@@ -14,7 +14,8 @@ need_sync() {
 sync_tests() { (cd "$root/tests/interop/sync" && /usr/bin/python3 -B -m unittest -v "$@"); }
 
 run_sync_quick() {
-  sync_tests test_etcd.Quick
+  need_packages "${zookeeper_packages[@]:?}"
+  sync_tests test_etcd.Quick test_zookeeper.Quick
 }
 
 run_sync_etcd() {
@@ -22,6 +23,7 @@ run_sync_etcd() {
 }
 
 run_sync_zookeeper() {
+  need_packages "${zookeeper_packages[@]:?}"
   sync_tests test_zookeeper
 }
 
@@ -29,4 +31,18 @@ run_sync_frameworks() {
   need_new_go
   (cd "$root/tests/interop/sync/go" && GOFLAGS=-mod=readonly go build -o "$MUSTER_CACHE/sync-go/programs" .)
   sync_tests test_go_programs
+  run_sync_java_programs
+}
+
+# The programs of ../nacos, each built once for Nacos and once for ZooKeeper.
+run_sync_java_programs() {
+  local name
+  need_packages "${zookeeper_packages[@]:?}" iproute2
+  export MAVEN_OPTS=${MAVEN_OPTS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC}
+  for name in spring dubbo; do
+    need_maven_build "$root/tests/interop/nacos/$name" "nacos-$name" compile
+    need_maven_build "$root/tests/interop/nacos/$name" "nacos-$name-zookeeper" compile -Pzookeeper
+  done
+  (cd "$root/tests/interop/sync" && NACOS_AGENTS=spring,dubbo \
+    "$root/tests/support/isolated" /usr/bin/python3 -B -m unittest -v test_java_programs)
 }

@@ -1,0 +1,243 @@
+"""Goal: muster-sync works with ZooKeeper through all faults. Method: real servers, which the tests freeze and kill."""
+import shutil
+import threading
+import urllib.parse
+
+import faults
+import harness
+from faults import A, B, C, D, many
+from kazoo.exceptions import NoAuthError
+from kazoo.security import make_acl, make_digest_acl
+from other_zookeeper import ZooKeeper
+from servers import free_port
+
+REACHABLE = 'muster_sync_reachable{side="other"}'
+
+
+class ZooKeeperTest(faults.Helpers, harness.SyncTest):
+    def make_other(self):
+        return ZooKeeper()
+
+
+class Quick(ZooKeeperTest):
+    test_changes_cross = faults.Crossing.test_changes_cross_both_ways_and_copies_are_not_copied
+
+
+class Faults(faults.Faults, ZooKeeperTest):
+    busy_loop_lease_s = 30  # the default; the library tries to connect 60 times in each lease
+
+
+class OneServer(ZooKeeperTest):
+    def test_after_an_expired_session_everything_is_read_and_written_again(self):
+        self.fill()
+        sync = self.start_sync("both")
+        self.expect_both(A, B)
+        sync.pause()
+        try:
+            self.expect(self.other, "orders", A)
+            self.other.delete("orders", A)
+            self.other.put([("orders", C)])
+        finally:
+            sync.resume()
+        self.expect_both(B, C)
+        self.expect_output(sync, "opening a new one")
+        self.assertNotIn("ZOO_", sync.output())
+        self.settle()
+
+    def test_copies_outlast_a_restart_of_the_server(self):
+        self.fill()
+        self.start_sync("both", lease_s=30)
+        self.expect_both(A, B)
+        before = self.traces()
+        self.other.servers[0].stop(at_once=True)
+        self.other.servers[0].start()
+        self.wait(lambda: self.assertTrue(self.other.client.connected))
+        self.settle()
+        self.assertEqual(self.traces(), before)
+
+    def test_a_server_that_has_lost_its_data_is_filled_again(self):
+        self.fill()
+        self.start_sync("both")
+        self.settle()
+        server = self.other.servers[0]
+        self.other.client.stop()
+        server.stop(at_once=True)
+        shutil.rmtree(server.data / "version-2")
+        server.start()
+        self.other.client = self.other.connect()
+        self.expect_both(B)
+
+    def test_a_silent_server_is_noticed(self):
+        self.fill()
+        sync = self.start_sync("import")
+        self.other.servers[0].pause()
+        try:
+            self.expect_metric(sync, REACHABLE, 0)
+            self.assertEqual(self.muster.endpoints("orders"), [A, B])
+        finally:
+            self.other.servers[0].resume()
+        self.expect_metric(sync, REACHABLE, 1)
+
+    def test_each_server_of_the_url_is_tried(self):
+        self.fill()
+        for ports in ([free_port(), *self.other.ports], [*self.other.ports, free_port()]):
+            sync = self.start_sync("both", ports=ports)
+            self.settle()
+            self.assertEqual(sync.stop(), 0)
+
+    def test_it_reconnects_with_more_watches_than_fit_into_one_packet(self):
+        self.fill()
+        for number in range(150):
+            self.other.client.create(f"/services/{number}{'x' * 8000}")
+        cable = self.cable(self.other.ports[0])
+        sync = self.start_sync("both", ports=[cable.port])
+        cable.cut()
+        self.expect_metric(sync, REACHABLE, 0)
+        cable.heal()
+        self.settle()
+
+    def test_changed_values_cross(self):
+        self.fill()
+        self.start_sync("both")
+        self.expect_both(A, B)
+        self.other.client.set(f"/services/orders/{A}", self.other.value("orders", A, instance_status="OUT_OF_SERVICE"))
+        self.wait(lambda: self.assertEqual({each["port"]: each["status"] for each in self.muster.instances("orders")},
+                                           {7001: "OUT_OF_SERVICE", 7002: "UP"}))
+        self.register("orders", B, metadata={"colour": "green"})
+        self.wait(lambda: self.assertIn(b"green", self.other.client.get(f"/services/orders/muster-sync.test.{B}")[0]))
+
+    def test_a_root_that_comes_and_goes_is_followed(self):
+        self.start_sync("import")
+        self.assertIsNone(self.other.client.exists("/services"))
+        for endpoint in (A, B):
+            self.other.client.create(f"/services/orders/{endpoint}", self.other.value("orders", endpoint), makepath=True)
+            self.expect(self.muster, "orders", endpoint)
+            self.other.client.delete("/services", recursive=True)
+            self.expect(self.muster, "orders")
+
+    def test_a_name_that_zookeeper_refuses_keeps_no_other_from_crossing(self):
+        self.register("party🎉", A)
+        sync = self.start_sync("both")
+        self.settle()
+        self.expect_output(sync, "ZooKeeper allows no node")
+
+    def test_many_instances_cross_in_each_direction(self):
+        theirs, ours = many(2500)[:2000], many(2500)[2000:]
+        self.other.put([("orders", each) for each in theirs])
+        for each in ours:
+            self.register("orders", each)
+        self.start_sync("both", lease_s=30)
+        self.expect_both(*theirs, *ours)
+
+    def test_the_mapping_of_dubbo_loses_no_application(self):
+        self.other.layout = "dubbo"
+        path = self.other.client.create("/dubbo/mapping/a.Greeter", b"first, shop0", makepath=True)
+        self.start_sync("export")
+
+        def add_like_dubbo():
+            for number in range(50):
+                while True:
+                    value, stat = self.other.client.get(path)
+                    change = self.other.client.transaction()
+                    change.set_data(path, value + f",other{number}".encode(), stat.version)
+                    if not isinstance(change.commit()[0], Exception):
+                        break
+
+        rival = threading.Thread(target=add_like_dubbo)
+        rival.start()
+        for number, endpoint in enumerate(many(20)):
+            metadata = {"protocol": "dubbo", "path": "a.Greeter", "application": f"shop{number}"}
+            self.register("providers:a.Greeter::", endpoint, metadata=metadata)
+        rival.join()
+        wanted = sorted(["first", *(f"shop{n}" for n in range(20)), *(f"other{n}" for n in range(50))])
+        self.wait(lambda: self.assertEqual(
+            sorted(name.strip() for name in self.other.client.get(path)[0].decode().split(",")), wanted))
+        self.wait(lambda: self.assertEqual(sorted(urllib.parse.urlsplit(urllib.parse.unquote(name)).netloc for name in
+                                                  self.other.children("/dubbo/a.Greeter/providers")), many(20)))
+
+
+class Passwords(ZooKeeperTest):
+    OWNER = make_digest_acl("bridge", "s3cret:x", all=True)
+
+    def setUp(self):
+        super().setUp()
+        self.stranger = self.other.client
+        self.other.client = self.other.connect(auth_data=[("digest", "bridge:s3cret:x")])
+
+    def with_password(self, password="s3cret:x"):
+        return self.new_sync("both", "--user", "bridge", variables={"SYNC_PASSWORD": password})
+
+    def test_others_read_copies_and_register_beside_them_but_cannot_change_them(self):
+        self.register("orders", B)
+        self.with_password().start()
+        self.expect(self.other, "orders", B)
+        [copy] = self.other.entries("orders")
+        self.assertIn(b"7002", self.stranger.get(copy)[0])
+        self.assertRaises(NoAuthError, self.stranger.set, copy, b"")
+        self.stranger.create(f"/services/orders/{A}", self.other.value("orders", A), ephemeral=True)
+        self.expect_both(A, B)
+
+    def test_a_closed_tree_needs_the_password_and_stays_closed(self):
+        self.other.client.create("/services", acl=[self.OWNER])
+        self.register("orders", B)
+        wrong = self.with_password("wr0ng")
+        wrong.launch()
+        self.expect_output(wrong, "cannot read /services: the ACL does not allow it")
+        self.assertFalse(wrong.ready())
+        self.assertNotIn("wr0ng", wrong.output())
+        self.with_password().start()
+        self.expect(self.other, "orders", B)
+        self.assertEqual(self.other.client.get_acls("/services/orders")[0], [self.OWNER])
+
+    def test_a_node_that_it_may_not_read_is_skipped_until_it_may(self):
+        self.fill()
+        key = self.other.client.create(f"/services/orders/{C}", self.other.value("orders", C), acl=[self.OWNER])
+        sync = self.start_sync("import")
+        self.expect(self.muster, "orders", A, B)
+        self.expect_output(sync, f"skipped {key}")
+        self.other.client.set_acls(key, [make_acl("world", "anyone", all=True)])
+        self.expect(self.muster, "orders", A, B, C)
+
+    def test_a_service_that_it_may_not_write_keeps_no_other_from_crossing(self):
+        self.other.client.ensure_path("/services")
+        self.other.client.create("/services/orders", acl=[self.OWNER, make_acl("world", "anyone", read=True)])
+        self.register("orders", B)
+        sync = self.new_sync("both")
+        sync.launch()
+        self.expect_output(sync, "cannot write /services/orders/")
+        self.settle()
+
+    def test_tls_is_refused(self):
+        done = self.new_sync("both", "--tls").run()
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("no TLS", done.stderr)
+
+
+class ThreeServers(ZooKeeperTest):
+    def make_other(self):
+        return ZooKeeper(3)
+
+    def test_a_lost_leader_and_a_lost_majority_delete_nothing(self):
+        self.fill()
+        sync = self.start_sync("both", lease_s=30)
+        self.expect_both(A, B)
+        before = self.traces()
+        first = self.other.ensemble.leader()
+        first.stop(at_once=True)
+        self.wait_for_a_leader()
+        self.settle()
+        self.assertEqual(self.traces(), before)
+
+        self.other.ensemble.leader().stop(at_once=True)
+        self.expect_metric(sync, REACHABLE, 0)
+        self.register("orders", D)
+        self.outlast_a_lease()
+        self.assertEqual(self.muster.endpoints("orders"), [A, B, D])
+        first.start()
+        self.wait_for_a_leader()
+        self.expect_both(A, B, D)
+        self.assertLessEqual(before[0].items(), self.other.entries("orders").items())
+
+    def wait_for_a_leader(self):
+        self.wait(lambda: self.assertIsNotNone(self.other.ensemble.leader()))
+        self.other.client = self.other.connect()
