@@ -40,7 +40,7 @@ class SyncPackage(unittest.TestCase):
         eventually(30, lambda: system.run("etcdctl", "put", "/services/shop/1", '{"Addr":"127.0.0.1:9001"}'))
         token = system.read(packages.ADMIN_TOKEN).strip()
         example = system.read("/usr/share/doc/muster-sync/example.env").replace("http://127.0.0.1", "https://localhost")
-        system.write(SETTINGS, example.replace("#MUSTER_CA", "MUSTER_CA").replace("#MUSTER_TOKEN=", f"MUSTER_TOKEN={token}"))
+        system.write(SETTINGS, example.replace("#MUSTER_CA", "MUSTER_CA") + f"MUSTER_TOKEN={token}\n")
         system.run("chmod", "0600", SETTINGS)
         system.run("systemctl", "enable", "--now", "muster-sync@old")
         eventually(30, lambda: self.assertIn("in sync after 1 writes to muster",

@@ -174,7 +174,7 @@ TEST_CASE("a write that fails is repeated with growing pauses") {
   pair.refuses = true;
   pair.set_other("/a/1", "10.0.0.1:80");
   pair.pass(60s);
-  CHECK(pair.writes == 2 * 6);
+  CHECK(pair.writes == 12);  // each process, after 0, 1, 3, 7, 15 and 31 seconds
   pair.refuses = false;
   pair.pass(10s);
   CHECK(pair.muster["a"].size() == 1);

@@ -4,7 +4,7 @@
 need_sync() {
   need_packages etcd-server openssl
   if [ -z "${SYNC_PROGRAM:-}" ]; then
-    need_packages "${build_packages[@]:?}"
+    need_packages "${build_packages[@]:?}" "${sync_packages[@]:?}"
     build_release "${root:?}" muster_sync >&2
   fi
   export SYNC_PROGRAM=${SYNC_PROGRAM:-$root/build/release/bin/muster-sync}
@@ -13,13 +13,25 @@ need_sync() {
 # sync_tests MODULE[.CLASS]...
 sync_tests() { (cd "$root/tests/interop/sync" && /usr/bin/python3 -B -m unittest -v "$@"); }
 
+# With SYNC_PROGRAM, they must be beside it.
+sync_unit_tests() {
+  local folder="${SYNC_PROGRAM%/*}" program
+  if [ "$folder" = "$root/build/release/bin" ]; then
+    need_packages "${test_packages[@]:?}"
+    (configure_build "$root" "$root/build/release" -DCMAKE_BUILD_TYPE=Release -DMUSTER_TESTS=ON &&
+      compile "$root" "$root/build/release" muster_sync_tests) >&2 || return
+  fi
+  for program in core etcd zookeeper; do "$folder/sync_${program}_test" || return; done
+}
+
 run_sync_quick() {
+  sync_unit_tests || return
   need_packages "${zookeeper_packages[@]:?}"
   sync_tests test_etcd.Quick test_zookeeper.Quick
 }
 
 run_sync_etcd() {
-  sync_tests test_etcd
+  sync_tests test_etcd test_muster_side
 }
 
 run_sync_zookeeper() {

@@ -36,7 +36,7 @@ class Arguments(unittest.TestCase):
                                 (["both", "etcd://me:hunter2@127.0.0.1:1"], "--password-file")]:
             with self.subTest(arguments):
                 done = subprocess.run([harness.sync_program(), *arguments], capture_output=True, text=True, timeout=30,
-                                      env={"MUSTER_NODES": "http://127.0.0.1:1"})
+                                      env={"MUSTER_NODES": "http://127.0.0.1:1"}, check=False)
                 self.assertEqual(done.returncode, 2)
                 self.assertIn(text, done.stderr)
                 self.assertNotIn("hunter2", done.stderr)
@@ -106,8 +106,9 @@ class Nodes(MusterTest):
         token = credentials.token("sync", "read", "register:orders")
         self.muster = self.enterContext(harness.Muster(credentials=credentials))
         self.other.put([("mail", A), ("orders", A), ("shop", A)])
-        sync = self.start_sync("import", variables={"MUSTER_NODES": f"https://127.0.0.1:{self.muster.port}",
-                                                    "MUSTER_TOKEN": token, "MUSTER_CA_FILE": credentials.authority.file})
+        variables = {"MUSTER_NODES": f"https://127.0.0.1:{self.muster.port}", "MUSTER_TOKEN": token,
+                     "MUSTER_CA_FILE": credentials.authority.file}
+        sync = self.start_sync("import", variables=variables)
         self.outlast_a_lease()
         self.assertEqual([each["cause"] for each in self.muster.events("orders")], ["registered"])
         self.expect_output(sync, f"skipped {self.other.key('mail', A)}: muster says 403")
