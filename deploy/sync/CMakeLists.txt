@@ -1,4 +1,5 @@
 # The files of the Debian package muster-sync, which `deploy/package --sync` makes.
+include(GNUInstallDirs)
 set(in_package COMPONENT muster-sync EXCLUDE_FROM_ALL)
 set(CMAKE_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
     OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)

@@ -29,8 +29,14 @@ std::string registration_of(const Entry& entry, const std::string& ip, unsigned 
   return text;
 }
 
-bool list_has(const std::string& list, const std::string& member) {
-  return ("," + list + ",").find("," + member + ",") != std::string::npos;
+/// Blanks around a member do not count.
+bool list_has(std::string_view list, std::string_view member) {
+  for (std::size_t at = list.find_first_not_of(" ,"); at < list.size(); at = list.find_first_not_of(" ,", at)) {
+    const std::string_view one = list.substr(at, list.find(',', at) - at);
+    if (one.substr(0, one.find_last_not_of(' ') + 1) == member) return true;
+    at += one.size();
+  }
+  return false;
 }
 
 class Comparison {
@@ -148,14 +154,15 @@ class Comparison {
       return;
     }
     for (const Record& record : *records) {
-      if (!wanted_.insert(record.key).second) continue;
       Write write{Write::Kind::create, record.key, record.value};
       if (record.shared_list) {
         plan_.lists.push_back(record.key);
         const auto list = around_.lists.find(record.key);
         if (list != around_.lists.end() && list_has(list->second, record.value)) continue;
         write.kind = Write::Kind::add_to_list;
-      } else if (const auto there = here_.find(record.key); there != here_.end()) {
+      }
+      if (!wanted_.insert(record.key).second) continue;  // a list gets one missing member at a time
+      if (const auto there = here_.find(record.key); there != here_.end()) {
         if (!there->second.own || there->second.value == record.value) continue;
         write.kind = Write::Kind::replace;
         write.seen = there->second.value;

@@ -114,13 +114,14 @@ TEST_CASE_METHOD(Compared, "an unreadable entry is reported once, and repaired o
   CHECK(mirror.skipped(Side::other) == 0);
 }
 
-TEST_CASE_METHOD(Compared, "a shared list gets the member that it lacks") {
-  mirror.muster_listed("listed", {{"a", in_muster("listed", "10.0.0.1:80")}});
+TEST_CASE_METHOD(Compared, "a shared list gets each member that it lacks") {
+  mirror.muster_listed("listed", {{"a", in_muster("listed", "10.0.0.1:80")}, {"b", in_muster("listed", "b:80")}});
+  other("/listed/muster-sync.test.b:80", "b:80");
   other("/listed/" + copy_1, "10.0.0.1:80");
-  other("/list", "unlisted,b");
+  other("/list", "ab, 10.0.0.1 ,");
   CHECK(steps(Side::other, "listed") == Texts{"&/list"});
   while (mirror.next_service({})) continue;
-  other("/list", "unlisted,listed");
+  other("/list", "ab, 10.0.0.1 ,b");
   CHECK(mirror.next_service({}) == "listed");
   CHECK(steps(Side::other, "listed").empty());
 }

@@ -21,7 +21,7 @@ struct PlainLayout final : Layout {
   }
   Result<std::vector<Record>> write(const Entry& copy) const override {
     std::vector<Record> records{{"/" + copy.service + "/" + copy.id, address_of(copy)}};
-    if (copy.service == "listed") records.push_back({"/list", copy.service, true});
+    if (copy.service == "listed") records.push_back({"/list", copy.host, true});
     return records;
   }
 };
