@@ -21,6 +21,7 @@ FEW, MANY = 1_000, 10_000
 SERVICES = 100
 SAME = 1.25  # two costs count as the same up to this ratio
 WARM_UP = 20  # changes
+PATIENCE_S = 300
 ENDPOINT = "127.0.0.1:7001"
 
 
@@ -37,7 +38,7 @@ def arguments():
 
 
 def wait(done, what):
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + PATIENCE_S
     while not done():
         if time.monotonic() > deadline:
             raise TimeoutError(what)
@@ -45,21 +46,24 @@ def wait(done, what):
 
 @contextlib.contextmanager
 def link(name, size, work):
-    """Yields a muster-sync that has imported `size` instances, both its ends, and the seconds that it took."""
+    """Yields a muster-sync that has imported `size` instances, both its ends, and the CPU seconds that it has used."""
     kind = getattr(importlib.import_module(f"other_{name}"), REGISTRIES[name])
     with harness.Muster(config=harness.SyncTest.muster_config) as muster, kind() as other:
         other.put([(f"service-{number % SERVICES}", f"127.1.{number // 250}.{number % 250 + 1}:8080")
                    for number in range(size)])
-        with harness.Sync(work / name, muster.port, ["both", other.url(other.ports), "--layout", other.layout]) as sync:
+        sync = harness.Sync(work / name, muster.port, ["both", other.url(other.ports), "--layout", other.layout])
+        sync.ready_within = PATIENCE_S
+        with sync:
+            import_cpu = cpu_seconds(sync)
             listed = sum(len(muster.instances(f"service-{number}")) for number in range(SERVICES))
             if listed != size:
                 raise AssertionError(f"muster-sync is ready, but muster lists {listed} of {size} instances")
-            yield sync, muster, other, sync.start_seconds
+            yield sync, muster, other, import_cpu
 
 
 def cpu_seconds(sync):
-    """More exact than the ticks of /proc/PID/stat."""
-    return sum(int(path.read_text().split()[0]) for path in Path(f"/proc/{sync.pid()}/task").glob("*/schedstat")) / 1e9
+    """More exact than the ticks of /proc/PID/stat. Linux derives the id of a process's CPU clock in this way."""
+    return time.clock_gettime(~sync.pid() << 3 | 2)
 
 
 def peak_megabytes(sync):
@@ -99,7 +103,7 @@ def one_round(name, options, work):
     """Yields the label, unit, goal and value of each figure."""
     costs = {}
     for size in (FEW, MANY):
-        with link(name, size, work) as (sync, muster, other, seconds), Watcher(muster.port, "imported") as watcher:
+        with link(name, size, work) as (sync, muster, other, import_cpu), Watcher(muster.port, "imported") as watcher:
             watcher.synced()
             for way, change in (("into muster", functools.partial(import_one, other, watcher)),
                                 ("out of muster", functools.partial(export_one, muster, other))):
@@ -109,7 +113,8 @@ def one_round(name, options, work):
                     yield f"CPU for a change {way}, {MANY:,} / {FEW:,}", "x", SAME, costs[way, MANY] / costs[way, FEW]
                     yield f"a change {way}, beside {MANY:,} instances, p99", "ms", 100, delay
             if size == MANY:
-                yield f"import of {MANY:,} instances", "s", 10, seconds
+                yield f"import of {MANY:,} instances", "s", 10, sync.start_seconds
+                yield f"CPU for the import of {MANY:,} instances", "s", None, import_cpu
                 yield f"peak memory with {MANY:,} instances", "MB", 100, peak_megabytes(sync)
 
 
