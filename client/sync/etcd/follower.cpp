@@ -83,15 +83,14 @@ boost::asio::awaitable<Result<void>> Follower::list() {
 
 /// Prefixes with and without a slash at their start are both usual, and the wrong one would fail silently.
 boost::asio::awaitable<void> Follower::warn_of_other_spelling() {
-  for (const std::string& root : roots_) {
-    if (root.empty()) continue;
-    const bool slash = root.starts_with('/');
-    const std::vector<std::string> other(1, slash ? root.substr(1) : "/" + root);
-    const auto page = co_await gateway_.call("kv/range", range_request(range_of(other), 0, 1), request_time_max, stop_);
-    if (!page || page->pairs.empty()) continue;
-    log_warning("no key begins with " + root + ", but some begin with " + other[0] + "; for those, end the URL with " +
-                (slash ? "/./" : "") + other[0].substr(0, other[0].size() - 1));
-  }
+  if (roots_.size() != 1 || roots_[0].empty()) co_return;
+  const bool slash = roots_[0].starts_with('/');
+  const std::string other = slash ? roots_[0].substr(1) : "/" + roots_[0];
+  const std::string request = range_request(range_of(std::vector(1, other)), 0, 1);
+  const auto page = co_await gateway_.call("kv/range", request, request_time_max, stop_);
+  if (!page || page->pairs.empty()) co_return;
+  log_warning("no key begins with " + roots_[0] + ", but some begin with " + other + "; for those, end the URL with " +
+              (slash ? "/./" : "") + other.substr(0, other.size() - 1));
 }
 
 /// A success means that everything must be read again.

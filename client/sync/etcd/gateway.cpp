@@ -66,8 +66,8 @@ asio::awaitable<Result<Reply>> Gateway::call(std::string route, std::string body
                                              http::Stop& stop) {
   // The login comes first: without a token, the gateway may act as the user of the server's own certificate.
   if (target_.user.empty() || token_) {
-    http::Request first = request_of(route, body, limit);
-    Result<Reply> reply = co_await send(std::move(first), stop);
+    const http::Request first = request_of(route, body, limit);
+    Result<Reply> reply = co_await send(first, stop);
     if (reply || !asks_for_login(reply.error(), token_ == "")) co_return reply;
     if (target_.user.empty())
       co_return Error(ErrorKind::refused, name_of(turn_) + ": etcd requires a login; give --user and --password-file");
@@ -75,11 +75,11 @@ asio::awaitable<Result<Reply>> Gateway::call(std::string route, std::string body
   }
   http::Request request =
       request_of("auth/authenticate", login_request(target_.user, target_.password), request_time_max);
-  Result<Reply> login = co_await send(std::move(request), stop);
+  Result<Reply> login = co_await send(request, stop);
   if (!login && !says(login.error(), "authentication is not enabled")) co_return login;
   token_ = login ? login->token : "";
   request = request_of(route, std::move(body), limit);
-  co_return co_await send(std::move(request), stop);
+  co_return co_await send(request, stop);
 }
 
 asio::awaitable<Result<std::shared_ptr<http::Stream>>> Gateway::watch(std::string body, http::Stop& stop) {
@@ -128,7 +128,7 @@ http::Request Gateway::request_of(const std::string& route, std::string body, st
   return request;
 }
 
-asio::awaitable<Result<Reply>> Gateway::send(http::Request request, http::Stop& stop) {
+asio::awaitable<Result<Reply>> Gateway::send(const http::Request& request, http::Stop& stop) {
   if (stop.requested()) co_return Error(ErrorKind::closed, "muster-sync is stopping");
   const std::size_t began = turn_;
   const http::Response response = co_await client_.send(request, stop);

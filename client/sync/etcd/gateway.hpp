@@ -46,7 +46,7 @@ class Gateway {
  private:
   std::string name_of(std::size_t turn) const;
   http::Request request_of(const std::string& route, std::string body, std::chrono::milliseconds limit) const;
-  boost::asio::awaitable<Result<Reply>> send(http::Request request, http::Stop& stop);
+  boost::asio::awaitable<Result<Reply>> send(const http::Request& request, http::Stop& stop);
 
   const Target& target_;
   const Settings settings_;

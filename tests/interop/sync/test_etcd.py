@@ -1,4 +1,5 @@
 """Goal: muster-sync works with etcd through all faults. Method: real servers, which the tests freeze and kill."""
+import shutil
 import socket
 
 import faults
@@ -75,6 +76,27 @@ class OneServer(EtcdTest):
         (lease,) = [pair["lease"] for pair in self.other.pairs("orders") if "lease" in pair]
         self.other.member.call("lease/revoke", ID=lease)
         self.expect_both(A, B)
+
+    def test_etcd_starts_again_without_its_data(self):
+        self.fill()
+        sync = self.start_sync("both", lease_s=60)
+        self.settle()
+        sync.pause()
+        self.other.member.stop(at_once=True)
+        shutil.rmtree(self.other.member.directory / "data")
+        self.other.member.start()
+        self.other.put([("orders", C)])
+        sync.resume()
+        self.expect_both(B, C)
+
+    def test_a_watch_that_goes_silent_is_replaced_after_a_minute(self):
+        self.fill()
+        cable = self.cable(self.other.ports[0])
+        self.start_sync("both", ports=[cable.port], lease_s=60)
+        self.settle()
+        cable.silence_connections_with(b"/v3/watch")
+        self.other.put([("orders", C)])
+        self.wait(lambda: self.assertEqual(self.muster.endpoints("orders"), [A, B, C]), seconds=90)
 
     def test_a_key_that_someone_else_writes_meanwhile_is_left_alone(self):
         self.register("orders", A)
