@@ -5,8 +5,10 @@
 #include <charconv>
 #include <fstream>
 #include <set>
+#include <sstream>
 
 #include "client/cpp/src/registry/names.hpp"
+#include "client/sync/log.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/model/text_file.hpp"
 
@@ -98,11 +100,14 @@ Result<std::string> read_password(const std::string& file) {
   if (!in.eof() || in.bad()) return wrong(" cannot be read");
   const std::string_view content(bytes.data(), static_cast<std::size_t>(in.gcount()));
   if (model::is_utf16(content)) return wrong(" is in UTF-16; save it as UTF-8");
-  std::string text = model::with_plain_lines(content);
-  text.erase(text.find_last_not_of('\n') + 1);
-  text.erase(0, text.find_first_not_of('\n'));
-  if (text.empty() || text.find('\n') != std::string::npos) return wrong(" must have one line, with the password");
-  return text;
+  std::istringstream text(model::with_plain_lines(content));
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(text, line);)
+    if (line.find_first_not_of(" \t") != std::string::npos) lines.push_back(line);
+  if (lines.size() != 1) return wrong(" must have one line, with the password");
+  if (lines[0].ends_with(' ') || lines[0].ends_with('\t'))
+    log_warning("the password in " + file + " ends with a blank, which counts as a part of it");
+  return lines[0];
 }
 
 }  // namespace muster::sync
