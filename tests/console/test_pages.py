@@ -72,7 +72,8 @@ class Reading(ConsoleTest):
             register(self.node, service, "c1", metadata={"muster-origin": "old-etcd"})
         tab = self.open("#/services/orders", "c1 Copy from old-etcd")
         target = tab.run("document.querySelector('td.subject .why a').getAttribute('href')")
-        tab.go(target, "mail / c1", "orders / c1", absent=["o1"])
+        tab.go(target, "mail / c1")
+        tab.sees("orders / c1", absent=["o1"])
         tab.go("#/services/mail/c1", "Registration Copy from old-etcd")
 
     def test_a_star_in_a_role_stays_within_one_part_of_a_name_where_the_node_says_so(self):
