@@ -110,7 +110,8 @@ class OneServer(ZooKeeperTest):
         self.start_sync("import")
         self.assertIsNone(self.other.client.exists("/services"))
         for endpoint in (A, B):
-            self.other.client.create(f"/services/orders/{endpoint}", self.other.value("orders", endpoint), makepath=True)
+            value = self.other.value("orders", endpoint)
+            self.other.client.create(f"/services/orders/{endpoint}", value, makepath=True)
             self.expect(self.muster, "orders", endpoint)
             self.other.client.delete("/services", recursive=True)
             self.expect(self.muster, "orders")
