@@ -24,6 +24,12 @@ bool list_has(const std::string& list, const std::string& wanted) {
   return false;
 }
 
+bool concerns_one_node(int code) {
+  constexpr int quota_exceeded = -125;  // The library has no name for it.
+  return code == ZNOAUTH || code == ZINVALIDACL || code == ZBADARGUMENTS || code == ZNOTEMPTY ||
+         code == ZNOCHILDRENFOREPHEMERALS || code == quota_exceeded;
+}
+
 /// A server shows a digest only to those who have the permission `admin`.
 bool is_masked(const Permission& entry) {
   return entry.scheme == "digest" && entry.id.ends_with(":x");
@@ -45,7 +51,7 @@ Result<void> Writer::write(const std::vector<Write>& writes) {
   if (auto connected = connect(); !connected) return connected;
   for (const auto& one : writes) {
     if (one.key.size() + one.value.size() > node_bytes_max) {
-      fail(parent_of(one.key), "a node would have more than " + std::to_string(node_bytes_max) + " bytes");
+      refuse(parent_of(one.key), "a node would have more than " + std::to_string(node_bytes_max) + " bytes");
       continue;
     }
     switch (one.kind) {
@@ -63,11 +69,12 @@ Result<void> Writer::write(const std::vector<Write>& writes) {
   }
   const auto deadline = Session::Clock::now() + write_time;
   while (!session_->idle() && Session::Clock::now() < deadline) session_->poll(deadline);
-  if (!session_->idle() && failure_.empty()) failure_ = "cannot write: " + describe(ZOPERATIONTIMEOUT);
+  if (!session_->idle()) failure_ = Error(ErrorKind::unavailable, describe(ZOPERATIONTIMEOUT));
   session_->forget();
   awaited_.clear();
-  if (failure_.empty()) return {};
-  return Error(ErrorKind::unavailable, std::exchange(failure_, {}));
+  const auto failure = std::exchange(failure_, std::nullopt);
+  if (failure) return *failure;
+  return {};
 }
 
 Result<void> Writer::connect() {
@@ -90,7 +97,7 @@ Result<void> Writer::connect() {
     }
     if (!session_->poll(now + connect_time) || Session::Clock::now() > now + connect_time) {
       if (!failing_since_) failing_since_ = now;
-      return Error(ErrorKind::unavailable, "cannot write: no server accepts the session");
+      return Error(ErrorKind::unavailable, "no server accepts the session");
     }
   }
   failing_since_.reset();
@@ -106,7 +113,7 @@ void Writer::create(const Write& write) {
   if (!target_.user.empty()) acl.push_back({ZOO_PERM_ALL, "auth", ""});
   session_->create(write.key, write.value, std::move(acl), ZOO_EPHEMERAL, [this, &write](const Reply& reply) {
     if (reply.code == ZNONODE) return create_lasting(parent_of(write.key), "", [this, &write] { create(write); });
-    if (reply.code != ZOK && reply.code != ZNODEEXISTS) fail(write.key, describe(reply.code));
+    if (reply.code != ZOK && reply.code != ZNODEEXISTS) fail(write.key, reply.code);
   });
 }
 
@@ -114,7 +121,7 @@ void Writer::change(const Write& write) {
   session_->get(write.key, [this, &write](const Reply& found) {
     const auto check = [this, &write](const Reply& reply) {
       if (reply.code != ZOK && reply.code != ZNONODE && reply.code != ZBADVERSION) {
-        fail(write.key, describe(reply.code));
+        fail(write.key, reply.code);
       }
     };
     if (found.code != ZOK) return check(found);
@@ -127,12 +134,12 @@ void Writer::change(const Write& write) {
 void Writer::add_to_list(const Write& write) {
   session_->get(write.key, [this, &write](const Reply& found) {
     if (found.code == ZNONODE) return create_lasting(write.key, write.value, [this, &write] { add_to_list(write); });
-    if (found.code != ZOK) return fail(write.key, describe(found.code));
+    if (found.code != ZOK) return fail(write.key, found.code);
     if (list_has(found.value, write.value)) return;
     const auto longer = found.value + (found.value.empty() ? "" : ",") + write.value;
     session_->set(write.key, longer, found.version, [this, &write](const Reply& reply) {
       if (reply.code == ZBADVERSION || reply.code == ZNONODE) return add_to_list(write);
-      if (reply.code != ZOK) fail(write.key, describe(reply.code));
+      if (reply.code != ZOK) fail(write.key, reply.code);
     });
   });
 }
@@ -148,22 +155,28 @@ void Writer::create_with_acl_of_parent(const std::string& path, const std::strin
   session_->acl(parent_of(path), [this, path, value](const Reply& parent) {
     const auto again = [this, path, value] { create_with_acl_of_parent(path, value); };
     if (parent.code == ZNONODE) return create_lasting(parent_of(path), "", again);
-    if (parent.code != ZOK) return fail(path, describe(parent.code));
+    if (parent.code != ZOK) return fail(path, parent.code);
     auto acl = parent.acl;
     if (std::erase_if(acl, is_masked) > 0 && std::none_of(acl.begin(), acl.end(), lets_anyone_create)) {
-      return fail(path, "it needs the ACL of its parent; create it, or give --user the permission admin on the parent");
+      return refuse(path,
+                    "it needs the ACL of its parent; create it, or give --user the permission admin on the parent");
     }
     session_->create(path, value, std::move(acl), ZOO_PERSISTENT, [this, path, again](const Reply& reply) {
       if (reply.code == ZNONODE) return again();
-      if (reply.code != ZOK && reply.code != ZNODEEXISTS) return fail(path, describe(reply.code));
+      if (reply.code != ZOK && reply.code != ZNODEEXISTS) return fail(path, reply.code);
       const auto waiting = awaited_.extract(path);
       for (const auto& next : waiting.mapped()) next();
     });
   });
 }
 
-void Writer::fail(const std::string& path, const std::string& why) {
-  if (failure_.empty()) failure_ = "cannot write " + path + ": " + why;
+void Writer::fail(const std::string& path, int code) {
+  if (concerns_one_node(code)) return refuse(path, describe(code));
+  failure_ = Error(ErrorKind::unavailable, describe(code));
+}
+
+void Writer::refuse(const std::string& path, const std::string& why) {
+  if (!failure_) failure_ = Error(ErrorKind::refused, path + ": " + why);
 }
 
 }  // namespace muster::sync::zookeeper

@@ -35,7 +35,9 @@ class Writer {
   /// Calls `next` when the node exists, whoever has made it.
   void create_lasting(const std::string& path, const std::string& value, Next next);
   void create_with_acl_of_parent(const std::string& path, const std::string& value);
-  void fail(const std::string& path, const std::string& why);
+  void fail(const std::string& path, int code);
+  /// Unlike a failure of the session, this does not make the caller pause its other writes.
+  void refuse(const std::string& path, const std::string& why);
 
   const Target& target_;
   std::unique_ptr<Session> session_;
@@ -43,7 +45,7 @@ class Writer {
   bool timeout_checked_ = false;
   // Of the running call of `write`:
   std::map<std::string, std::vector<Next>> awaited_;  // What follows each lasting node that is being made.
-  std::string failure_;
+  std::optional<Error> failure_;
 };
 
 }  // namespace muster::sync::zookeeper

@@ -205,7 +205,8 @@ class Passwords(ZooKeeperTest):
         self.register("orders", B)
         sync = self.new_sync("both")
         sync.launch()
-        self.expect_output(sync, "cannot write /services/orders/")
+        self.expect_output(sync, f"/services/orders/muster-sync.test.{B}: the ACL does not allow it")
+        self.settle()
         self.settle()
 
     def test_tls_is_refused(self):
