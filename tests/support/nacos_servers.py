@@ -1,6 +1,8 @@
 """Servers for Nacos's clients. They, and the clients, run only under tests/support/isolated."""
 import itertools
+import json
 import socket
+import urllib.request
 
 from servers import ROOT, Musterd, Process, StartFailed
 
@@ -50,4 +52,11 @@ class RNacos(Process):
                 "RNACOS_RAFT_NODE_ADDR": f"127.0.0.1:{self.port + GRPC_OFFSET}", **cluster}
 
     def ready(self):
-        return self.answers("/health")
+        """A node is ready once it is a member. Of two nodes that join at the same time, one would stay outside."""
+        if not self.answers("/health"):
+            return False
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/nacos/v1/raft/metrics", timeout=5) as response:
+            raft = json.load(response)
+        membership = raft["membership_config"]
+        settled = raft["current_leader"] and not membership["members_after_consensus"]
+        return bool(settled) and raft["id"] in membership["members"] and raft["last_applied"] == raft["last_log_index"]
