@@ -27,8 +27,12 @@ bool infrastructure(const Scope& scope) {
   return scope.kind != ScopeKind::service;
 }
 
+bool is_of_copy(const Scopes& scopes) {
+  return scopes.service == nullptr;
+}
+
 bool most_clients_may_have_stayed(const Scope& home) {
-  return home.members * 2 > std::max(home.members_had, home.members_lately) ||
+  return (home.members - home.copies) * 2 > std::max(home.members_had, home.members_lately) ||
          home.eureka_members * 2 > std::max(home.eureka_had, home.eureka_lately);
 }
 
@@ -83,10 +87,10 @@ void SelfPreservation::join_as_copy(Slot& slot, bool native) {
 
 void SelfPreservation::leave(Slot& slot) {
   set_failing(slot, false);
+  set_home(slot, {});  // while the service still shows whether it is a copy
   count_out(slot.scopes.service, slot.scopes.address);
   count_out(slot.scopes.subnet, slot.scopes.address);
   count_out(slot.scopes.zone, slot.scopes.address);
-  set_home(slot, {});
   count_out(slot.scopes.all, slot.scopes.address);
 }
 
@@ -138,12 +142,15 @@ void SelfPreservation::set_home(Slot& slot, std::string_view home) {
   if (place ? place->name == home : home.empty()) return;
   if (place && slot.scopes.preserving == place) stop_preserving(slot);
   if (place && slot.scopes.failing) count_failing(*place, slot, false);
-  if (place && !slot.scopes.native) --place->eureka_members;
+  const bool copy = is_of_copy(slot.scopes), eureka = !copy && !slot.scopes.native;
+  if (place && copy) --place->copies;
+  if (place && eureka) --place->eureka_members;
   count_out(place, slot.scopes.address);
   if (home.empty()) return;
   place = &scope(ScopeKind::home, home);
   ++place->members;
-  if (!slot.scopes.native) ++place->eureka_members;
+  if (copy) ++place->copies;
+  if (eureka) ++place->eureka_members;
   if (slot.scopes.failing) count_failing(*place, slot, true);
 }
 
@@ -152,10 +159,11 @@ void SelfPreservation::update_homes(const std::function<bool(const std::string& 
     Scope& scope = *place->second;
     if (scope.kind != ScopeKind::home) break;
     scope.silent = !explained(scope.name);
-    scope.members_lately = std::max(scope.members_lately, scope.members);
+    const std::size_t originals = scope.members - scope.copies;
+    scope.members_lately = std::max(scope.members_lately, originals);
     scope.eureka_lately = std::max(scope.eureka_lately, scope.eureka_members);
     if (!scope.silent && now - scope.lately >= home_memory) {
-      scope.members_had = std::exchange(scope.members_lately, scope.members);
+      scope.members_had = std::exchange(scope.members_lately, originals);
       scope.eureka_had = std::exchange(scope.eureka_lately, scope.eureka_members);
       scope.lately = now;
     }
@@ -197,12 +205,12 @@ bool SelfPreservation::several_services_fail(const Scope& scope) const {
 Scope* SelfPreservation::failing_scope_of(const Slot& slot) const {
   const Scopes& scopes = slot.scopes;
   if (isolated_ && scopes.home && too_many_fail(*scopes.home)) return scopes.home;  // a service's limit is shorter
+  if (is_of_copy(scopes)) return nullptr;
   for (Scope* each : {scopes.home, scopes.subnet, scopes.zone, scopes.all, scopes.service})
     if (each && each->preserved) return each;
   // The home node comes first. Its leases may only seem to fail because it is silent, so they say nothing about other
   // scopes.
   if (scopes.home && too_many_fail(*scopes.home)) return scopes.home;
-  if (!scopes.service) return nullptr;
   for (Scope* each : {scopes.subnet, scopes.zone})
     if (each && too_many_fail(*each) && several_services_fail(*each)) return each;
   if (too_many_fail(*scopes.all) && several_services_fail(*scopes.all)) return scopes.all;

@@ -50,7 +50,8 @@ struct Scope {
   /// The number of failing leases of each service. Only for subnets, zones and all. The keys point into the services.
   std::map<std::string_view, std::size_t> failing_services;
 
-  bool silent = false;  ///< the scope is a home node, and no messages arrive from it
+  bool silent = false;     ///< the scope is a home node, and no messages arrive from it
+  std::size_t copies = 0;  ///< the members of a home node that are copies; the numbers below leave them out
   /// The most leases that a home node had shortly before it became silent. Some clients move to another node before
   /// this node notices the silence.
   std::size_t members_had = 0;
@@ -116,7 +117,8 @@ class SelfPreservation {
   /// Starts to count a lease; `zone` may be empty.
   void join(Slot& slot, std::string_view address, std::string_view zone, bool native = false);
   /// Starts to count the lease of a copy from another registry. One program renews all copies, so their end says
-  /// nothing about the network. They count, and are preserved, only in the scope of their home node.
+  /// nothing about the network. They decide nothing for other leases, and only an isolated node preserves them: if
+  /// their home node is silent, that program has either moved to another node or died.
   void join_as_copy(Slot& slot, bool native);
   /// Sets the home node of the lease. It is empty for this node. Precondition: join() was called.
   void set_home(Slot& slot, std::string_view home);

@@ -191,15 +191,53 @@ TEST_CASE("copies from another registry that end together are not preserved, nor
   CHECK(world.expire(91s).size() == (copies ? 21 : 0));
 }
 
-TEST_CASE("a copy is preserved while its home node is silent") {
-  LeasesWorld world;
-  world.membership.up(there, true, world.time.running());
-  Slot& slot = world.add("a", "10.0.0.1", there, {{"muster-origin", "etcd"}});
-  world.leases.update_scopes(slot, nullptr);
-  world.leases.follow_home(slot);
-  world.leases.self_preservation().update_homes([](const std::string&) { return false; }, world.time.running());
-  CHECK(world.expire(160s).empty());
-  CHECK(slot.lease == LeaseState::preserved);
+/// The other node is the home of 20 copies and of 4 originals, and has become silent.
+struct CopiesWorld : LeasesWorld {
+  std::vector<Slot*> copies, originals;
+
+  CopiesWorld() {
+    membership.up(there, true, time.running());
+    for (int i = 0; i < 20; ++i) {
+      copies.push_back(&add("copy" + std::to_string(i), "10.0.0.1", there, {{"muster-origin", "etcd"}}));
+      leases.update_scopes(*copies.back(), nullptr);
+      leases.follow_home(*copies.back());
+    }
+    for (int i = 0; i < 4; ++i) originals.push_back(&live("original" + std::to_string(i), there));
+    leases.self_preservation().update_homes([](const std::string&) { return false; }, time.running());
+    pass(3s);
+  }
+  bool would_preserve(const Slot* slot) { return leases.self_preservation().would_preserve(*slot); }
+};
+
+TEST_CASE("copies that stay with a silent home node do not preserve its dead instance") {
+  CopiesWorld world;
+  REQUIRE(world.would_preserve(world.originals[0]));
+  for (std::size_t i = 1; i < 4; ++i) world.leases.renew(*world.originals[i]);
+  CHECK_FALSE(world.would_preserve(world.originals[0]));
+}
+
+TEST_CASE("copies that leave a silent home node do not end the protection of the instances that stay") {
+  CopiesWorld world;
+  const bool cancelled = GENERATE(false, true);
+  for (Slot* copy : world.copies) {
+    if (cancelled)
+      world.leases.end(*copy, Cause::cancelled);
+    else
+      world.leases.renew(*copy);
+  }
+  CHECK(world.would_preserve(world.originals[0]));
+  world.leases.end(*world.originals[3], Cause::cancelled);
+  CHECK(world.would_preserve(world.originals[0]));
+  world.leases.end(*world.originals[2], Cause::cancelled);
+  CHECK_FALSE(world.would_preserve(world.originals[0]));
+}
+
+TEST_CASE("the copies of a silent home node end, unless this node is isolated") {
+  CopiesWorld world;
+  const bool isolated = GENERATE(false, true);
+  world.leases.self_preservation().set_isolated(isolated);
+  CHECK(world.expire(160s).size() == (isolated ? 0 : 20));
+  for (const Slot* original : world.originals) CHECK(original->lease == LeaseState::preserved);
 }
 
 TEST_CASE("a lease of no duration, which only a faulty node grants, expires at once") {
