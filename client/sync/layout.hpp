@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/sync/entry.hpp"
@@ -19,6 +20,24 @@ struct Record {
   bool operator==(const Record&) const = default;
 };
 
+/// Whether the value of a shared list has the member. Blanks around a member do not count.
+inline bool list_has(std::string_view list, std::string_view member) {
+  for (std::size_t at = list.find_first_not_of(" ,"); at < list.size(); at = list.find_first_not_of(" ,", at)) {
+    const std::string_view one = list.substr(at, list.find(',', at) - at);
+    if (one.substr(0, one.find_last_not_of(' ') + 1) == member) return true;
+    at += one.size();
+  }
+  return false;
+}
+
+/// A key of another program, whose callers would fail if the same service had a copy.
+struct Obstacle {
+  std::string service = {};  ///< As it is spelled. It does not concern other spellings.
+  std::string why = {};
+
+  bool operator==(const Obstacle&) const = default;
+};
+
 /// How a framework stores instances in keys and values. All functions are pure, and any thread may call them.
 class Layout {
  public:
@@ -32,6 +51,14 @@ class Layout {
   /// Returns nothing for a key that is not meant as an instance, such as a parent node. An error is reported with the
   /// key, which is then skipped. Set `origin` if the mark is in the key; the caller looks for it in id and metadata.
   virtual Result<std::optional<Entry>> read(const std::string& key, const std::string& value) const = 0;
+
+  /// While a service has an obstacle, it gets no copies and loses those that it has. This is independent of `read`.
+  virtual std::optional<Obstacle> obstacle(const std::string& /*key*/, const std::string& /*value*/) const {
+    return std::nullopt;
+  }
+
+  /// ZooKeeper: whether callers cope if the server deletes the parent of a copy once that is empty.
+  virtual bool parents_may_vanish() const { return false; }
 
   /// Returns the records of a copy, whose id, origin and metadata are marked already. They may depend on nothing but
   /// the entry, not even on the time, since two processes must write the same. Except for shared lists, `read` must

@@ -29,22 +29,14 @@ std::string registration_of(const Entry& entry, const std::string& ip, unsigned 
   return text;
 }
 
-/// Blanks around a member do not count.
-bool list_has(std::string_view list, std::string_view member) {
-  for (std::size_t at = list.find_first_not_of(" ,"); at < list.size(); at = list.find_first_not_of(" ,", at)) {
-    const std::string_view one = list.substr(at, list.find(',', at) - at);
-    if (one.substr(0, one.find_last_not_of(' ') + 1) == member) return true;
-    at += one.size();
-  }
-  return false;
-}
-
 class Comparison {
  public:
   Comparison(Side side, const std::string& service, const ServiceState& state, const Surroundings& around)
       : side_(side), service_(service), state_(state), around_(around), here_(state.items[side]) {}
 
   Plan plan() && {
+    if (side_ == Side::other)
+      for (const auto& [key, obstacle] : state_.obstacles) barred_.try_emplace(obstacle.service, obstacle.why);
     switch (around_.sources[opposite(side_)]) {
       case Source::unreachable:
         keep_all();
@@ -64,9 +56,15 @@ class Comparison {
 
  private:
   void keep_all() {
-    for (const auto& [key, item] : here_)
-      if (item.own) plan_.kept.push_back(key);
+    for (const auto& [key, item] : here_) {
+      if (item.own && barred_.contains(item.entry.service)) {
+        remove(key, item);
+      } else if (item.own) {
+        plan_.kept.push_back(key);
+      }
+    }
     for (const auto& [key, item] : state_.lost[side_]) {
+      if (barred_.contains(item.entry.service)) continue;
       auto value = side_ == Side::muster ? registration_of(item.entry, item.ip, around_.link.lease_s) : item.value;
       plan_.steps.push_back({{Write::Kind::create, key, std::move(value)}, address_of(item.entry), key, true});
     }
@@ -153,6 +151,10 @@ class Comparison {
       plan_.skipped[source] = records.error().message;
       return;
     }
+    if (const auto bar = barred_.find(entry.service); bar != barred_.end() && !records->empty()) {
+      plan_.skipped[source] = bar->second;
+      return;
+    }
     for (const Record& record : *records) {
       Write write{Write::Kind::create, record.key, record.value};
       if (record.shared_list) {
@@ -204,6 +206,7 @@ class Comparison {
   std::set<std::string> wanted_;  ///< their keys
   std::set<std::string> spelled_by_originals_;
   std::set<std::string> spelled_by_copies_;
+  std::map<std::string, std::string> barred_;  ///< why a spelling of the service gets no copies
   Plan plan_;
 };
 

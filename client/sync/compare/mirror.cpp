@@ -66,7 +66,8 @@ void Mirror::set(Side side, const std::string& service, const std::string& key, 
 // --- the other registry
 
 void Mirror::other_listed(std::map<std::string, std::string> records) {
-  for (const auto& keys : {keys_of(service_of_key_), keys_of(unreadable_), keys_of(lists_)}) {
+  for (const auto& keys :
+       {keys_of(service_of_key_), keys_of(unreadable_), keys_of(lists_), keys_of(service_of_obstacle_)}) {
     for (const std::string& key : keys)
       if (!records.contains(key)) set_other(key, std::nullopt, std::nullopt);
   }
@@ -82,6 +83,7 @@ void Mirror::other_changed(const std::string& key, const std::optional<std::stri
 
 void Mirror::set_other(const std::string& key, const std::optional<std::string>& value, std::optional<Time> now) {
   if (!value) unreadable_.erase(key);
+  set_obstacle(key, value ? layout_.obstacle(key, *value) : std::nullopt);
   std::optional<Item> item = value ? read(key, *value) : std::nullopt;
   set_list(key, value && !item && !unreadable_.contains(key) ? *value : std::string(), now);
   const std::string service = item ? model::service_key(item->entry.service) : std::string();
@@ -108,6 +110,19 @@ std::optional<Item> Mirror::read(const std::string& key, const std::string& valu
   Item damaged = services_.at(service->second).state.items.other.at(key);
   damaged.value = value;
   return damaged;
+}
+
+void Mirror::set_obstacle(const std::string& key, std::optional<Obstacle> obstacle) {
+  if (const auto before = service_of_obstacle_.extract(key)) {
+    services_[before.mapped()].state.obstacles.erase(key);
+    queue(before.mapped());
+  }
+  if (!obstacle) return;
+  const std::string service = model::service_key(obstacle->service);
+  if (!covers(link_, service)) return;
+  service_of_obstacle_[key] = service;
+  services_[service].state.obstacles[key] = *std::move(obstacle);
+  queue(service);
 }
 
 void Mirror::set_list(const std::string& key, const std::string& value, std::optional<Time> now) {
@@ -236,7 +251,7 @@ std::vector<Step> Mirror::pace(Side side, const std::string& service, std::vecto
 void Mirror::tidy(Time now) {
   for (auto place = services_.begin(); place != services_.end();) {
     Service& service = place->second;
-    bool unused = !service.queued && service.again == Time::max();
+    bool unused = !service.queued && service.again == Time::max() && service.state.obstacles.empty();
     for (const Side side : sides) {
       const bool quiet = service.pacers[side].tidy(now);
       unused = unused && quiet && service.state.items[side].empty() && service.state.lost[side].empty();

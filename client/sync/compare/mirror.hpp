@@ -71,6 +71,7 @@ class Mirror {
            std::optional<Time> now);
   void set_other(const std::string& key, const std::optional<std::string>& value, std::optional<Time> now);
   std::optional<Item> read(const std::string& key, const std::string& value);
+  void set_obstacle(const std::string& key, std::optional<Obstacle> obstacle);
   void set_list(const std::string& key, const std::string& value, std::optional<Time> now);
   void count_host(const std::string& service, const Item& item, int change);
   void queue(const std::string& service);
@@ -81,6 +82,7 @@ class Mirror {
   BySide<Source> sources_{Source::unreachable, Source::unreachable};
   std::map<std::string, Service> services_;
   std::map<std::string, std::string> service_of_key_;
+  std::map<std::string, std::string> service_of_obstacle_;
   std::map<std::string, std::string> unreadable_;  ///< the reason, by key
   std::map<std::string, std::string> lists_;
   std::map<std::string, std::set<std::string>> list_users_;

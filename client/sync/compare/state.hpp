@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "client/sync/entry.hpp"
+#include "client/sync/layout.hpp"
 
 namespace muster::sync {
 
@@ -54,6 +55,7 @@ struct ServiceState {
   BySide<Items> lost = {};
   /// Copies that were there when their source had been unreachable for too long. Later ones are of another process.
   BySide<std::set<std::string>> outdated = {};
+  std::map<std::string, Obstacle> obstacles = {};  ///< In the other registry, by key.
 };
 
 /// What the items of a side are worth as a source.
