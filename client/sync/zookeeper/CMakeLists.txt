@@ -10,9 +10,9 @@ add_library(muster_sync_zookeeper STATIC
   dubbo.cpp
   instance_json.cpp
   node_path.cpp
+  node_writer.cpp
   reader.cpp
   session.cpp
-  writer.cpp
   zookeeper.cpp
 )
 muster_batches(muster_sync_zookeeper)

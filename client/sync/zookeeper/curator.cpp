@@ -29,6 +29,14 @@ class Curator final : public Layout {
     return found;
   }
 
+  std::optional<Obstacle> obstacle(const std::string& key, const std::string& value) const override {
+    const auto names = names_below(root_, key);
+    return names.size() == 2 ? obstacle_of(Framework::spring, names[0], names[1], value) : std::nullopt;
+  }
+
+  // Curator itself makes them containers.
+  bool parents_may_vanish() const override { return true; }
+
   Result<std::vector<Record>> write(const Entry& copy) const override {
     if (is_dubbo_application(copy) || is_dubbo_provider(copy)) return std::vector<Record>();
     Entry with_status = copy;

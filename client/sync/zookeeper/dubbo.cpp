@@ -120,6 +120,11 @@ class Dubbo final : public Layout {
     return read_instance(Framework::dubbo, names[0], names[1], value);
   }
 
+  std::optional<Obstacle> obstacle(const std::string& key, const std::string& value) const override {
+    const auto names = names_below(applications_, key);
+    return names.size() == 2 ? obstacle_of(Framework::dubbo, names[0], names[1], value) : std::nullopt;
+  }
+
   Result<std::vector<Record>> write(const Entry& copy) const override {
     std::vector<Record> records;
     if (copy.service.find("@@") != std::string::npos) return records;  // It is in another namespace or group of Nacos.

@@ -22,12 +22,13 @@ const json& member(const json& object, const char* name) {
   return found == object.end() ? absent : *found;
 }
 
+const char* class_of(Framework framework) {
+  return framework == Framework::dubbo ? dubbo_class : spring_class;
+}
+
 // Jackson wants the class before the other fields, or it must buffer them. `@` sorts before all letters.
 json payload_of(Framework framework, const Entry& copy) {
-  return {{"@class", framework == Framework::dubbo ? dubbo_class : spring_class},
-          {"id", copy.id},
-          {"name", copy.service},
-          {"metadata", copy.metadata}};
+  return {{"@class", class_of(framework)}, {"id", copy.id}, {"name", copy.service}, {"metadata", copy.metadata}};
 }
 
 }  // namespace
@@ -59,6 +60,19 @@ Result<std::optional<Entry>> read_instance(Framework framework, const std::strin
     }
   }
   return std::optional(std::move(entry));
+}
+
+std::optional<Obstacle> obstacle_of(Framework framework, const std::string& service, const std::string& id,
+                                    const std::string& value) {
+  const auto node = json::parse(value, nullptr, /*allow_exceptions=*/false);
+  const auto& payload = member(node, "payload");
+  const auto& found = member(payload, "@class");
+  if (payload.is_null() || found == class_of(framework)) return std::nullopt;
+  // If two links export to one service, only Spring's gives way. Otherwise both would leave and return for ever.
+  if (!origin_of_id(id).empty() && found != dubbo_class) return std::nullopt;
+  constexpr std::size_t shown_max = 200;
+  const auto name = found.is_string() ? "the class " + found.get<std::string>().substr(0, shown_max) : "no class";
+  return Obstacle{service, "a payload of this service in ZooKeeper has " + name + ", so a copy would fail its callers"};
 }
 
 Result<Record> write_instance(Framework framework, const std::string& root, const Entry& copy) {

@@ -15,6 +15,10 @@ enum class Framework { spring, dubbo };
 Result<std::optional<Entry>> read_instance(Framework framework, const std::string& service, const std::string& id,
                                            const std::string& value);
 
+/// A node whose payload has another class than the framework's shows that callers of the service cannot read copies.
+std::optional<Obstacle> obstacle_of(Framework framework, const std::string& service, const std::string& id,
+                                    const std::string& value);
+
 Result<Record> write_instance(Framework framework, const std::string& root, const Entry& copy);
 
 /// Whether Dubbo has registered this as an application, or as the provider of an interface.

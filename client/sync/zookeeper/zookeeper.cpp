@@ -3,8 +3,8 @@
 #include "client/sync/backoff.hpp"
 #include "client/sync/registry.hpp"
 #include "client/sync/zookeeper/layouts.hpp"
+#include "client/sync/zookeeper/node_writer.hpp"
 #include "client/sync/zookeeper/reader.hpp"
-#include "client/sync/zookeeper/writer.hpp"
 
 namespace muster::sync {
 namespace zookeeper {
@@ -18,6 +18,7 @@ class ZooKeeper final : public Registry {
   explicit ZooKeeper(Target target) : target_(std::move(target)) {}
 
   void watch(const Layout& layout, Observer& observer) override {
+    if (layout.parents_may_vanish()) writer_.use_containers();
     thread_ = std::jthread([this, &layout, &observer](const std::stop_token& stop) { follow(layout, observer, stop); });
   }
 
@@ -46,7 +47,7 @@ class ZooKeeper final : public Registry {
   }
 
   const Target target_;
-  Writer writer_{target_};
+  NodeWriter writer_{target_};
   std::jthread thread_;
 };
 

@@ -112,5 +112,23 @@ TEST_CASE("each layout leaves the instances of the other framework alone") {
   CHECK(records_of(**make_dubbo("/group"), application).at(0).key == "/group/Shop/muster-sync.test.10.0.0.5:20880");
 }
 
+TEST_CASE("a payload of another class is an obstacle, and of two links only Spring's gives way") {
+  const auto curator = *make_curator("");
+  const auto dubbo = *make_dubbo("");
+  const auto spring = records_of(*curator, {.service = "Shop", .host = "h", .port = 80}).at(0);
+  const std::string key = "/services/Shop/1";
+  for (const auto* layout : {curator.get(), dubbo.get()}) {
+    for (const char* value : {R"({"payload":{"@class":"a.Own"}})", R"({"payload":"text"})", R"({"payload":{}})"})
+      CHECK(layout->obstacle(key, value).value().service == "Shop");
+    for (const char* value : {"", "{", "[]", "{}", R"({"payload":null})"}) CHECK(!layout->obstacle(key, value));
+  }
+  CHECK(curator->obstacle(key, dubbo_application));
+  CHECK(!curator->obstacle(key, spring.value));
+  CHECK(dubbo->obstacle(key, spring.value));
+  CHECK(!dubbo->obstacle(key, dubbo_application));
+  CHECK(curator->obstacle(spring.key, dubbo_application));
+  CHECK(!dubbo->obstacle(spring.key, spring.value));
+}
+
 }  // namespace
 }  // namespace muster::sync::zookeeper

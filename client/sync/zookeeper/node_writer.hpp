@@ -15,14 +15,16 @@ namespace muster::sync::zookeeper {
 /// Makes the writes, in a session that owns the copies and has no watches. The library keeps it alive, and moves it to
 /// another server if needed. The first write opens it, and so does the first after it has expired. One thread uses
 /// this.
-class Writer {
+class NodeWriter {
  public:
   /// The target outlives this.
-  explicit Writer(const Target& target) : target_(target) {}
-  Writer(const Writer&) = delete;
-  Writer& operator=(const Writer&) = delete;
-  ~Writer();
+  explicit NodeWriter(const Target& target) : target_(target) {}
+  NodeWriter(const NodeWriter&) = delete;
+  NodeWriter& operator=(const NodeWriter&) = delete;
+  ~NodeWriter();
 
+  /// Makes new parents of copies containers, which the server deletes when they have become empty.
+  void use_containers() { containers_ = true; }
   Result<void> write(const std::vector<Write>& writes);
 
  private:
@@ -33,8 +35,8 @@ class Writer {
   void change(const Write& write);
   void add_to_list(const Write& write);
   /// Calls `next` when the node exists, whoever has made it.
-  void create_lasting(const std::string& path, const std::string& value, Next next);
-  void create_with_acl_of_parent(const std::string& path, const std::string& value);
+  void create_lasting(const std::string& path, const std::string& value, int mode, Next next);
+  void create_with_acl_of_parent(const std::string& path, const std::string& value, int mode);
   void fail(const std::string& path, int code);
   /// Unlike a failure of the session, this does not make the caller pause its other writes.
   void refuse(const std::string& path, const std::string& why);
@@ -42,6 +44,7 @@ class Writer {
   const Target& target_;
   std::unique_ptr<Session> session_;
   std::optional<Session::Clock::time_point> failing_since_;
+  bool containers_ = false;
   bool timeout_checked_ = false;
   // Of the running call of `write`:
   std::map<std::string, std::vector<Next>> awaited_;  // What follows each lasting node that is being made.

@@ -1,7 +1,7 @@
-#include "client/sync/zookeeper/writer.hpp"
+#include "client/sync/zookeeper/node_writer.hpp"
 
 #include <algorithm>
-#include <sstream>
+#include <array>
 #include <tuple>
 #include <utility>
 
@@ -16,18 +16,14 @@ constexpr std::chrono::seconds write_time{5};
 // A server closes the connection for a request above its jute.maxbuffer, which is just under 1 MiB by default.
 constexpr std::size_t node_bytes_max = 1'000'000;
 
-bool list_has(const std::string& list, const std::string& wanted) {
-  std::istringstream items(list);
-  for (std::string item; std::getline(items >> std::ws, item, ',');) {
-    if (item.substr(0, item.find_last_not_of(' ') + 1) == wanted) return true;
-  }
-  return false;
-}
-
-bool concerns_one_node(int code) {
-  constexpr int quota_exceeded = -125;  // The library has no name for it.
-  return code == ZNOAUTH || code == ZINVALIDACL || code == ZBADARGUMENTS || code == ZNOTEMPTY ||
-         code == ZNOCHILDRENFOREPHEMERALS || code == quota_exceeded;
+/// Whether the cause is the connection, a time-out or the session, so that other writes would fail too.
+bool concerns_session(int code) {
+  constexpr int throttled = -127;  // Older libraries have no name for it.
+  constexpr std::array<int, 13> codes{ZSYSTEMERROR,  ZCONNECTIONLOSS, ZMARSHALLINGERROR, ZOPERATIONTIMEOUT,
+                                      ZINVALIDSTATE, ZSESSIONEXPIRED, ZAUTHFAILED,       ZCLOSING,
+                                      ZNOTHING,      ZSESSIONMOVED,   ZNOTREADONLY,      ZSESSIONCLOSEDREQUIRESASLAUTH,
+                                      throttled};
+  return std::find(codes.begin(), codes.end(), code) != codes.end();
 }
 
 /// A server shows a digest only to those who have the permission `admin`.
@@ -41,13 +37,13 @@ bool lets_anyone_create(const Permission& entry) {
 
 }  // namespace
 
-Writer::~Writer() {
+NodeWriter::~NodeWriter() {
   // The library cannot stop without ending the session, which would delete the copies. So the handle stays until the
   // process ends. Its threads only queue callbacks, which nobody runs.
   if (session_ && !session_->ended()) std::ignore = session_.release();
 }
 
-Result<void> Writer::write(const std::vector<Write>& writes) {
+Result<void> NodeWriter::write(const std::vector<Write>& writes) {
   if (auto connected = connect(); !connected) return connected;
   for (const auto& one : writes) {
     if (one.key.size() + one.value.size() > node_bytes_max) {
@@ -77,7 +73,7 @@ Result<void> Writer::write(const std::vector<Write>& writes) {
   return {};
 }
 
-Result<void> Writer::connect() {
+Result<void> NodeWriter::connect() {
   const auto now = Session::Clock::now();
   while (session_ && session_->poll(now)) failing_since_.reset();  // It has had a connection in between.
   // Servers that have lost their data, or have moved to other addresses, never say that the session has expired.
@@ -108,16 +104,19 @@ Result<void> Writer::connect() {
   return {};
 }
 
-void Writer::create(const Write& write) {
+void NodeWriter::create(const Write& write) {
   std::vector<Permission> acl{{target_.user.empty() ? ZOO_PERM_ALL : ZOO_PERM_READ, "world", "anyone"}};
   if (!target_.user.empty()) acl.push_back({ZOO_PERM_ALL, "auth", ""});
   session_->create(write.key, write.value, std::move(acl), ZOO_EPHEMERAL, [this, &write](const Reply& reply) {
-    if (reply.code == ZNONODE) return create_lasting(parent_of(write.key), "", [this, &write] { create(write); });
+    if (reply.code == ZNONODE) {
+      const int mode = containers_ ? ZOO_CONTAINER : ZOO_PERSISTENT;
+      return create_lasting(parent_of(write.key), "", mode, [this, &write] { create(write); });
+    }
     if (reply.code != ZOK && reply.code != ZNODEEXISTS) fail(write.key, reply.code);
   });
 }
 
-void Writer::change(const Write& write) {
+void NodeWriter::change(const Write& write) {
   session_->get(write.key, [this, &write](const Reply& found) {
     const auto check = [this, &write](const Reply& reply) {
       if (reply.code != ZOK && reply.code != ZNONODE && reply.code != ZBADVERSION) {
@@ -131,9 +130,11 @@ void Writer::change(const Write& write) {
   });
 }
 
-void Writer::add_to_list(const Write& write) {
+void NodeWriter::add_to_list(const Write& write) {
   session_->get(write.key, [this, &write](const Reply& found) {
-    if (found.code == ZNONODE) return create_lasting(write.key, write.value, [this, &write] { add_to_list(write); });
+    if (found.code == ZNONODE) {
+      return create_lasting(write.key, write.value, ZOO_PERSISTENT, [this, &write] { add_to_list(write); });
+    }
     if (found.code != ZOK) return fail(write.key, found.code);
     if (list_has(found.value, write.value)) return;
     const auto longer = found.value + (found.value.empty() ? "" : ",") + write.value;
@@ -144,25 +145,26 @@ void Writer::add_to_list(const Write& write) {
   });
 }
 
-void Writer::create_lasting(const std::string& path, const std::string& value, Next next) {
+void NodeWriter::create_lasting(const std::string& path, const std::string& value, int mode, Next next) {
   auto& waiting = awaited_[path];
   waiting.push_back(std::move(next));
-  if (waiting.size() == 1) create_with_acl_of_parent(path, value);
+  if (waiting.size() == 1) create_with_acl_of_parent(path, value, mode);
 }
 
 // Other programs register in these nodes later. So they are neither more nor less open than the tree around them.
-void Writer::create_with_acl_of_parent(const std::string& path, const std::string& value) {
-  session_->acl(parent_of(path), [this, path, value](const Reply& parent) {
-    const auto again = [this, path, value] { create_with_acl_of_parent(path, value); };
-    if (parent.code == ZNONODE) return create_lasting(parent_of(path), "", again);
+void NodeWriter::create_with_acl_of_parent(const std::string& path, const std::string& value, int mode) {
+  session_->acl(parent_of(path), [this, path, value, mode](const Reply& parent) {
+    const auto again = [this, path, value, mode] { create_with_acl_of_parent(path, value, mode); };
+    if (parent.code == ZNONODE) return create_lasting(parent_of(path), "", ZOO_PERSISTENT, again);
     if (parent.code != ZOK) return fail(path, parent.code);
     auto acl = parent.acl;
     if (std::erase_if(acl, is_masked) > 0 && std::none_of(acl.begin(), acl.end(), lets_anyone_create)) {
       return refuse(path,
                     "it needs the ACL of its parent; create it, or give --user the permission admin on the parent");
     }
-    session_->create(path, value, std::move(acl), ZOO_PERSISTENT, [this, path, again](const Reply& reply) {
+    session_->create(path, value, std::move(acl), mode, [this, path, again](const Reply& reply) {
       if (reply.code == ZNONODE) return again();
+      if (reply.code == ZUNIMPLEMENTED) containers_ = false;  // The server is older than 3.5.
       if (reply.code != ZOK && reply.code != ZNODEEXISTS) return fail(path, reply.code);
       const auto waiting = awaited_.extract(path);
       for (const auto& next : waiting.mapped()) next();
@@ -170,12 +172,12 @@ void Writer::create_with_acl_of_parent(const std::string& path, const std::strin
   });
 }
 
-void Writer::fail(const std::string& path, int code) {
-  if (concerns_one_node(code)) return refuse(path, describe(code));
+void NodeWriter::fail(const std::string& path, int code) {
+  if (!concerns_session(code)) return refuse(path, describe(code));
   failure_ = Error(ErrorKind::unavailable, describe(code));
 }
 
-void Writer::refuse(const std::string& path, const std::string& why) {
+void NodeWriter::refuse(const std::string& path, const std::string& why) {
   if (!failure_) failure_ = Error(ErrorKind::refused, path + ": " + why);
 }
 
