@@ -32,7 +32,7 @@ class ZooKeeper(Process):
         self.data.mkdir(exist_ok=True)
         self.settings = {"tickTime": tick_ms, "initLimit": 20, "syncLimit": 5, "dataDir": self.data,
                          "clientPortAddress": host, "clientPort": self.port, "maxClientCnxns": 0, "preAllocSize": 1024,
-                         "admin.enableServer": "false", "4lw.commands.whitelist": "srvr,mntr,cons,isro",
+                         "admin.enableServer": "false", "4lw.commands.whitelist": "srvr",
                          **(settings or {})}
 
     @property
@@ -80,11 +80,6 @@ class Ensemble:
             server.settings.update(members)
             (server.data / "myid").write_text(f"{number}\n", encoding="utf-8")
             self.servers.append(server)
-
-    @property
-    def address(self):
-        """All servers, as clients take them."""
-        return ",".join(server.address for server in self.servers)
 
     def leader(self):
         """The server that leads now, or None."""

@@ -21,16 +21,16 @@ class ZooKeeper(Other):
 
     def __init__(self, count=1):
         self.count = count
-        self.services = set()
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
             folder = stack.enter_context(tempfile.TemporaryDirectory())
-            settings = {"maxSessionTimeout": 60_000}
+            options = {"settings": {"maxSessionTimeout": 60_000},
+                       "properties": {"znode.container.checkIntervalMs": 200}}
             if self.count == 1:
-                self.servers = [stack.enter_context(zookeeper_servers.ZooKeeper(folder, settings=settings))]
+                self.servers = [stack.enter_context(zookeeper_servers.ZooKeeper(folder, **options))]
             else:
-                self.ensemble = zookeeper_servers.Ensemble(folder, ["127.0.0.1"] * self.count, settings=settings)
+                self.ensemble = zookeeper_servers.Ensemble(folder, ["127.0.0.1"] * self.count, **options)
                 self.servers = stack.enter_context(self.ensemble).servers
             self.ports = [server.port for server in self.servers]
             self.stack = stack
@@ -60,15 +60,23 @@ class ZooKeeper(Other):
 
     def put(self, instances):
         instances = list(instances)
-        for service in {service for service, _ in instances} - self.services:
-            self.client.ensure_path(f"/services/{service}")
-            self.services.add(service)
         for at in range(0, len(instances), NODES_MAX):
-            transaction = self.client.transaction()
-            for service, endpoint in instances[at:at + NODES_MAX]:
-                transaction.create(f"/services/{service}/{endpoint}", self.value(service, endpoint))
-            results = transaction.commit()
-            assert all(isinstance(result, str) for result in results), results
+            part = instances[at:at + NODES_MAX]
+            # The server deletes an empty parent that muster-sync has made.
+            while not self.created(part):
+                for service in {service for service, _ in part}:
+                    self.client.ensure_path(f"/services/{service}")
+
+    def created(self, instances):
+        """False if a parent is missing."""
+        transaction = self.client.transaction()
+        for service, endpoint in instances:
+            transaction.create(f"/services/{service}/{endpoint}", self.value(service, endpoint))
+        results = transaction.commit()
+        if any(isinstance(result, NoNodeError) for result in results):
+            return False
+        assert all(isinstance(result, str) for result in results), results
+        return True
 
     def delete(self, service, endpoint):
         self.client.delete(f"/services/{service}/{endpoint}")

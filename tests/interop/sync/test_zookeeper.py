@@ -25,6 +25,7 @@ class Quick(ZooKeeperTest):
 
 class Faults(faults.Faults, ZooKeeperTest):
     busy_loop_lease_s = 30  # the default; the library tries to connect 60 times in each lease
+    test_changes_cross_both_ways_and_copies_are_not_copied = None  # Quick has it
 
 
 class OneServer(ZooKeeperTest):
@@ -116,6 +117,45 @@ class OneServer(ZooKeeperTest):
             self.other.client.delete("/services", recursive=True)
             self.expect(self.muster, "orders")
 
+    def test_the_node_of_a_service_goes_with_its_last_copy_and_is_followed_when_it_returns(self):
+        self.start_sync("both")
+        for _ in range(2):
+            self.register("orders", B)
+            self.expect(self.other, "orders", B)
+            self.other.client.create(f"/services/orders/{A}", self.other.value("orders", A))
+            self.expect_both(A, B)
+            self.other.delete("orders", A)
+            self.muster.cancel("orders", B)
+            self.wait(lambda: self.assertEqual(self.other.client.get_children("/services"), []))
+            self.expect(self.muster, "orders")
+
+    def test_the_nodes_that_dubbo_watches_stay(self):
+        self.other.layout = "dubbo"
+        self.start_sync("export")
+        self.register("providers:a.Greeter::", A, metadata={"protocol": "dubbo", "path": "a.Greeter"})
+        self.wait(lambda: self.assertTrue(self.other.children("/dubbo/a.Greeter/providers")))
+        self.muster.cancel("providers:a.Greeter::", A)
+        self.wait(lambda: self.assertFalse(self.other.children("/dubbo/a.Greeter/providers")))
+        self.outlast_a_lease()
+        self.assertEqual(self.other.children("/dubbo/a.Greeter"), ["providers"])
+
+    def test_a_service_has_no_copies_while_it_has_a_payload_of_another_class(self):
+        spring = "org.springframework.cloud.zookeeper.discovery.ZookeeperInstance"
+        dubbo = "org.apache.dubbo.registry.zookeeper.ZookeeperInstance"
+        for service, layout, foreign in (("a", "curator", dubbo), ("b", "curator", "my.Own"), ("c", "dubbo", spring)):
+            with self.subTest(layout=layout, foreign=foreign):
+                self.other.layout = layout
+                value = self.other.value(service, A).replace(spring.encode(), foreign.encode())
+                key = self.other.client.create(f"/services/{service}/{A}", value, makepath=True)
+                self.register(service, B, metadata={"dubbo.metadata.revision": "1"} if layout == "dubbo" else {})
+                sync = self.start_sync("export", "--service", service)
+                self.expect_output(sync, f"has the class {foreign}")
+                self.assertEqual(self.other.endpoints(service), [A])
+                self.other.client.delete(key)
+                self.expect(self.other, service, B)
+                self.other.client.create(key, value)
+                self.expect(self.other, service, A)
+
     def test_a_name_that_zookeeper_refuses_keeps_no_other_from_crossing(self):
         self.register("party🎉", A)
         sync = self.start_sync("both")
@@ -202,10 +242,12 @@ class Passwords(ZooKeeperTest):
     def test_a_service_that_it_may_not_write_keeps_no_other_from_crossing(self):
         self.other.client.ensure_path("/services")
         self.other.client.create("/services/orders", acl=[self.OWNER, make_acl("world", "anyone", read=True)])
-        self.register("orders", B)
+        for endpoint in many(250):  # several batches of writes
+            self.register("orders", endpoint)
         sync = self.new_sync("both")
         sync.launch()
-        self.expect_output(sync, f"/services/orders/muster-sync.test.{B}: the ACL does not allow it")
+        self.expect_output(sync, "/services/orders/muster-sync.test.")
+        self.expect_output(sync, ": the ACL does not allow it")
         self.settle()
         self.settle()
 
