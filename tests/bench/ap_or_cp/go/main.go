@@ -1,0 +1,94 @@
+// The services and callers of muster and etcd. ../README.md describes the commands and the output.
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log"
+	"net"
+	"os"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	lease    = 10 * time.Second
+	patience = 2 * time.Second // for one registration or look-up of a sample
+	service  = "orders"
+)
+
+// A question returns the ids that a caller sees. The question "register" returns none.
+type question func(ctx context.Context, second string) ([]string, error)
+
+type registry interface {
+	// serve keeps an instance registered, with a client of its own.
+	serve(id, address string, port int)
+	questions() map[string]question
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+// listen opens the port of an instance.
+func listen() int {
+	listener := must(net.Listen("tcp4", ":0"))
+	go func() {
+		for {
+			must(listener.Accept()).Close()
+		}
+	}()
+	return listener.Addr().(*net.TCPAddr).Port
+}
+
+var output sync.Mutex
+
+func sample(second, name string, ask question) {
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	defer cancel()
+	began := time.Now()
+	ids, err := ask(ctx, second)
+	line := map[string]any{"second": json.Number(second), "question": name, "began_ms": began.UnixMilli(),
+		"took_ms": time.Since(began).Milliseconds(), "ids": append([]string{}, ids...)}
+	if err != nil {
+		log.Printf("second %s, %s: %v", second, name, err)
+		line["ids"] = nil
+	}
+	output.Lock()
+	defer output.Unlock()
+	fmt.Println(string(must(json.Marshal(line))))
+}
+
+func main() {
+	if len(os.Args) != 4 || (os.Args[1] != "muster" && os.Args[1] != "etcd") {
+		log.Fatal("usage: ap_or_cp muster|etcd OWN_ADDRESS HOST:PORT,...")
+	}
+	address, nodes := os.Args[2], strings.Split(os.Args[3], ",")
+	var system registry = musterNodes(nodes)
+	if os.Args[1] == "etcd" {
+		system = etcdNodes(nodes)
+	}
+	var questions map[string]question
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		command, argument, _ := strings.Cut(lines.Text(), " ")
+		switch command {
+		case "serve":
+			go system.serve(argument, address, listen())
+		case "sample":
+			if questions == nil {
+				questions = system.questions()
+			}
+			for name, ask := range questions {
+				go sample(argument, name, ask)
+			}
+		default:
+			log.Fatalf("unknown command %q", command)
+		}
+	}
+}
