@@ -58,7 +58,7 @@ class Story:
         self.cleanup = contextlib.ExitStack()
         self.samples, self.instances, self.residents = [], {}, {}
         self.victims = {side: [] for side in SIDES}
-        self.zero = None
+        self.zero, self.ranked = None, []
 
     def now(self):
         return round(time.monotonic() - self.zero, 3) if self.zero else -1
@@ -121,10 +121,10 @@ class Story:
         """Only the services change, as they do after each fault."""
 
     def kill_leader(self):
-        self.leader_first()[0].stop(at_once=True)
+        self.ranked[0].stop(at_once=True)
 
     def kill_two(self):
-        for node in self.leader_first()[:2]:
+        for node in self.ranked[:2]:
             node.stop(at_once=True)
 
     def restart(self):
@@ -134,7 +134,7 @@ class Story:
 
     def cut(self):
         """Cuts off a follower, so that the majority needs no election."""
-        *others, alone = (node.host for node in self.leader_first())
+        *others, alone = (node.host for node in self.ranked)
         many, few = [*others, self.sides["majority"].address], [alone, self.sides["minority"].address]
         for weather in self.switch.between(many, few) + self.switch.between(few, many):
             weather.cut = 1
@@ -164,6 +164,8 @@ class Story:
                     self.replace_services(second)
                 self.wait_until(second + 0.5)
                 self.sample(second)
+                if planned.get(second + 1) in FAULTS:  # asked ahead, so that the fault is on time
+                    self.ranked = self.leader_first()
             self.wait_until(self.seconds + LAST_ANSWER_S)
             for node in self.system.nodes:
                 if node.process.poll() is not None:

@@ -4,7 +4,6 @@ import os
 import re
 import subprocess
 import urllib.request
-from pathlib import Path
 
 import etcd_servers
 import zookeeper_servers
@@ -47,8 +46,7 @@ class MusterNode(Process):
         return (ask(self, "/v1/diff") or {}).get("state") == "READY"
 
     def connections(self):
-        rows = [line.split() for line in Path(f"/proc/{self.pid()}/net/tcp").read_text().splitlines()]
-        return sum(row[1].endswith(f":{self.port:04X}") and row[3] == "01" for row in rows)  # 01 is ESTABLISHED
+        return len(os.listdir(f"/proc/{self.pid()}/fd"))  # all nodes have the same other descriptors
 
 
 class EtcdNode(etcd_servers.Member):

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"log"
 	"net"
 	"os"
@@ -36,12 +37,16 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// listen opens the port of an instance.
+// listen opens the port of an instance. Like a real server it waits for a request: muster takes a port that closes each
+// connection at once for a proxy.
 func listen() int {
 	listener := must(net.Listen("tcp4", ":0"))
 	go func() {
 		for {
-			must(listener.Accept()).Close()
+			go func(connection net.Conn) {
+				defer connection.Close()
+				io.Copy(io.Discard, connection)
+			}(must(listener.Accept()))
 		}
 	}()
 	return listener.Addr().(*net.TCPAddr).Port

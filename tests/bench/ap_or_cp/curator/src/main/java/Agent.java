@@ -1,5 +1,6 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +11,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryNTimes;
@@ -39,8 +41,8 @@ public final class Agent {
     this.nodes = nodes;
   }
 
-  private ServiceDiscovery<Void> connect(boolean readOnly) throws Exception {
-    CuratorFramework client = CuratorFrameworkFactory.builder().connectString(nodes).sessionTimeoutMs(SESSION_MS)
+  private ServiceDiscovery<Void> connect(String servers, boolean readOnly) throws Exception {
+    CuratorFramework client = CuratorFrameworkFactory.builder().connectString(servers).sessionTimeoutMs(SESSION_MS)
         .connectionTimeoutMs(PATIENCE_MS).retryPolicy(new RetryNTimes(PATIENCE_MS / PAUSE_MS, PAUSE_MS))
         .canBeReadOnly(readOnly).ensembleTracker(false).build();
     client.start();
@@ -57,7 +59,7 @@ public final class Agent {
 
   /** After the first success, Curator registers again whenever it has connected again. */
   private Void serve(String id) throws Exception {
-    ServiceDiscovery<Void> discovery = connect(false);
+    ServiceDiscovery<Void> discovery = connect(nodes, false);
     while (true) {
       try {
         discovery.registerService(instance(SERVICE, id));
@@ -69,11 +71,38 @@ public final class Agent {
     }
   }
 
+  /**
+   * Has a session with each server, and tries them in turn. One session for all would fail during the whole cut: in
+   * read-only mode, ZooKeeper's client looks for a better server with a blocking connect that has no time limit.
+   */
+  private Question readOnly() throws Exception {
+    List<ServiceDiscovery<Void>> sessions = new ArrayList<>();
+    for (String server : nodes.split(",")) {
+      sessions.add(connect(server, true));
+    }
+    AtomicInteger lastGood = new AtomicInteger();
+    return second -> {
+      for (int first = lastGood.get(), attempt = 0; attempt < sessions.size(); attempt++) {
+        int index = (first + attempt) % sessions.size();
+        var answer = threads.submit(() -> sessions.get(index).queryForInstances(SERVICE));
+        try {
+          var found = answer.get(PATIENCE_MS / sessions.size(), TimeUnit.MILLISECONDS);
+          lastGood.set(index);
+          return found;
+        } catch (ExecutionException | TimeoutException error) {
+          System.err.println("second " + second + ", server " + index + ": " + error);
+        } finally {
+          answer.cancel(true);
+        }
+      }
+      throw new TimeoutException("no server has responded");
+    };
+  }
+
   private Map<String, Question> questions() throws Exception {
-    ServiceDiscovery<Void> writer = connect(false);
-    ServiceDiscovery<Void> reader = connect(false);
-    ServiceDiscovery<Void> localReader = connect(true);
-    ServiceCache<Void> cache = connect(false).serviceCacheBuilder().name(SERVICE).build();
+    ServiceDiscovery<Void> writer = connect(nodes, false);
+    ServiceDiscovery<Void> reader = connect(nodes, false);
+    ServiceCache<Void> cache = connect(nodes, false).serviceCacheBuilder().name(SERVICE).build();
     cache.start();
     Question register = second -> {
       ServiceInstance<Void> trial = instance("trial", address + "-" + second);
@@ -89,7 +118,7 @@ public final class Agent {
       }
     };
     return Map.of("register", register, "read", second -> reader.queryForInstances(SERVICE),
-        "local", second -> localReader.queryForInstances(SERVICE), "cache", second -> cache.getInstances());
+        "local", readOnly(), "cache", second -> cache.getInstances());
   }
 
   private Void sample(String second, String name, Question question) throws InterruptedException {
