@@ -14,13 +14,13 @@ from pathlib import Path
 TESTS = Path(__file__).resolve().parents[2]
 sys.path += [str(TESTS / folder) for folder in ("support", "cluster", "bench")]
 
-import picture  # noqa: E402
-import score  # noqa: E402
-import world  # noqa: E402
-from servers import StartFailed  # noqa: E402
-from story import Failed, Story  # noqa: E402
-from surroundings import ROOT, Progress, of_this_run  # noqa: E402
-from systems import SYSTEMS  # noqa: E402
+import picture
+import score
+import world
+from servers import StartFailed
+from story import Failed, Story
+from surroundings import ROOT, Progress, of_this_run
+from systems import SYSTEMS
 
 DISK_MEGABYTES = 2048  # etcd reserves 128 for each node
 
@@ -68,7 +68,7 @@ def show(document, target):
             raise Failed(f"a sample or fault of {title} came {seconds:.2f} s late, and the limit is {score.LATE_S} s. "
                          "Run it again when the machine is less busy.")
     target.write_text(picture.draw(document["runs"]), encoding="utf-8")
-    print(f"\n{score.table(document['runs'])}\n\nOf {document['runs'][0]['seconds']} seconds, majority / minority. "
+    print(f"\n{score.table(document['runs'])}\n\nSeconds of {document['runs'][0]['seconds']}, majority / minority. "
           f"No sample or fault was more than {max(late.values()):.2f} s late.\n"
           f"{document['date']}, {document['machine']}, commit {document['commit']}\nThe picture is {target}")
 

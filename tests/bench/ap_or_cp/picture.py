@@ -6,7 +6,7 @@ from score import SIDES, cells, disagreements, way
 
 # In pixels.
 LEFT, PLOT, RIGHT, TOP = 196, 690, 14, 112
-THIN_ROW, LOOK_UP_ROW, PER_INSTANCE = 14, 27, 1.3
+THIN_ROW, LOOK_UP_ROW, PER_INSTANCE = 14, 31, 1.9
 INK, FAINT, DEAD, MISSING, DIFFERENT = "#1a1a1a", "#8a8a8a", "#c2500a", "#1c5fa8", "#5b3a94"
 FAILED = 'fill="url(#failed)" stroke="#444" stroke-width="0.6"'
 BEYOND = f'fill="#fff" stroke="{MISSING}"'
@@ -47,9 +47,9 @@ def legend():
     y = 42
     return [rule(12, y, 22), text(39, y + 4, "correct"),
             box(100, y - 5, 22, 10, FAILED), text(127, y + 4, "fails"),
-            rule(172, y, 30), box(178, y - 8, 18, 8, f'fill="{DEAD}"'), text(207, y + 4, "above: dead ones listed"),
-            rule(366, y, 30), box(372, y, 18, 8, f'fill="{MISSING}"'), text(401, y + 4, "below: live ones missing"),
-            rule(562, y, 30), box(568, y, 18, 8, BEYOND), text(597, y + 4, "missing, but across the cut"),
+            rule(172, y, 30), box(178, y - 9, 18, 8, f'fill="{DEAD}"'), text(207, y + 4, "above: dead ones listed"),
+            rule(366, y, 30), box(372, y + 1, 18, 8, f'fill="{MISSING}"'), text(401, y + 4, "below: live ones missing"),
+            rule(562, y, 30), box(568, y + 1, 18, 8, BEYOND), text(597, y + 4, "missing, but across the cut"),
             dots(770, y, 22), text(797, y + 4, "sides disagree")]
 
 
@@ -69,24 +69,33 @@ class Picture:
                        text(LEFT - 8, middle + 4, label, 'text-anchor="end"')]
         return middle
 
-    def bars(self, middle, counts, direction, paint, colour):
-        """The highest bar of neighbours gets its number."""
+    def bars(self, middle, counts, direction, paint):
         for first, length, count in stretches(counts):
-            height = 2 + count * PER_INSTANCE
-            self.parts.append(box(self.x(first), middle - height * (direction < 0), length * self.scale, height, paint))
-        if colour:
-            for first, length, _ in stretches(map(bool, counts)):
-                self.parts.append(text(self.x(first + length) + 2, middle + (-2 if direction < 0 else 10),
-                                       max(counts[first:first + length]), f'font-size="10" fill="{colour}"'))
+            height = 1.5 + count * PER_INSTANCE
+            top = middle - 1 - height if direction < 0 else middle + 1  # the gap shows which side a bar is on
+            self.parts.append(box(self.x(first), top, length * self.scale, height, paint))
+
+    def numbers(self, y, counts, found, colour):
+        """Writes the highest count behind each group of bars, where there is room."""
+        highest = 0
+        for second, count in enumerate(counts):
+            highest = max(highest, count)
+            ahead = slice(second, second + 2)
+            if highest and not any(counts[ahead]) and not any(one.failed for one in found[ahead]):
+                self.parts.append(text(self.x(second) + 2, y, highest, f'font-size="10" fill="{colour}"'))
+                highest = 0
 
     def question(self, group, label, found, height):
         middle = self.row(group, label, height)
-        self.parts.append(rule(LEFT, middle, PLOT))
+        self.parts += [box(LEFT, middle - 1, PLOT, 2, 'fill="#fff"'), rule(LEFT, middle, PLOT)]
         for first, length, _ in stretches(one.failed for one in found):
             self.parts.append(box(self.x(first), middle - 5, length * self.scale, 10, FAILED))
-        self.bars(middle, [one.dead for one in found], -1, f'fill="{DEAD}"', DEAD)
-        self.bars(middle, [one.missing + one.beyond for one in found], 1, BEYOND, MISSING)
-        self.bars(middle, [one.missing for one in found], 1, f'fill="{MISSING}"', None)
+        dead, missing = [one.dead for one in found], [one.missing + one.beyond for one in found]
+        self.bars(middle, dead, -1, f'fill="{DEAD}"')
+        self.bars(middle, missing, 1, BEYOND)
+        self.bars(middle, [one.missing for one in found], 1, f'fill="{MISSING}"')
+        self.numbers(middle - 2, dead, found, DEAD)
+        self.numbers(middle + 10, missing, found, MISSING)
 
     def system(self, run):
         self.parts += [box(12, self.y, LEFT + PLOT - 12, 1.5, f'fill="{INK}"'),
@@ -126,9 +135,9 @@ def draw(runs):
     width, height = LEFT + PLOT + RIGHT, picture.y + 22
     title = "The same faults in each system. A second after each fault, one instance dies and one starts on each side."
     return "\n".join(filter(None, [
-        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" '
-        f'font-family="sans-serif" font-size="12" fill="{INK}" role="img"><title>{title}</title>',
-        '<pattern id="failed" width="4" height="4" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">'
+        (f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" '
+         f'font-family="sans-serif" font-size="12" fill="{INK}" role="img"><title>{title}</title>'),
+        '<pattern id="failed" width="4" height="4" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">',
         '<rect width="4" height="4" fill="#fff"/><rect width="1.6" height="4" fill="#222"/></pattern>',
         box(0, 0, width, height, 'fill="#fff"'), text(12, 21, title, 'font-size="14"'),
         *legend(), *picture.background(), *picture.parts, "</svg>"])) + "\n"

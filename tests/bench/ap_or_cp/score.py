@@ -78,8 +78,7 @@ def disagreements(run, question):
 
 
 def table(runs):
-    lines = ["| | seconds of failure | seconds with live ones missing | seconds with dead ones listed "
-             "| seconds of disagreement |", "|---|---|---|---|---|"]
+    lines = ["| | fails | live ones missing | dead ones listed | sides disagree |", "|---|---|---|---|---|"]
     for run in runs:
         for question in run["questions"]:
             sides = [cells(run, side, question) for side in SIDES]

@@ -5,9 +5,9 @@ import subprocess
 import threading
 import time
 
+from score import SIDES
 from systems import inside
 
-SIDES = ("majority", "minority")
 STEADY = 3  # instances of each side that run all the time
 # (second, method of Story). A phase leaves room for a lease to end, and a recovery for the clients to return.
 EVENTS = ((4, "kill_service"), (20, "kill_leader"), (36, "restart"), (52, "cut"), (80, "heal"), (104, "kill_two"),
@@ -25,7 +25,7 @@ class Failed(Exception):
 
 
 class Agent:
-    """A process with clients. It ends with its input, so also when this program is killed."""
+    """A process with clients."""
 
     def __init__(self, command, log, side, samples):
         self.log = log

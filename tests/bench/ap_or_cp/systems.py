@@ -13,7 +13,8 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 def inside(place):
-    return ["nsenter", f"--net=/proc/{os.getpid()}/fd/{place.namespace}"]
+    """The prefix of a command that runs there, and ends with this program. A cut-off etcd may outlast a SIGTERM."""
+    return ["setpriv", "--pdeathsig", "KILL", "nsenter", f"--net=/proc/{os.getpid()}/fd/{place.namespace}"]
 
 
 def version(*command):
