@@ -23,10 +23,11 @@ type etcdNodes []string
 // connect differs from the defaults, with which a client keeps a silent connection for minutes, and waits up to two
 // minutes before it connects again. gRPC allows no pings more often than every 10 s.
 func (nodes etcdNodes) connect() *etcd.Client {
-	again := backoff.Config{BaseDelay: pause, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}
+	again := grpc.ConnectParams{MinConnectTimeout: time.Second,
+		Backoff: backoff.Config{BaseDelay: pause, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second}}
 	return must(etcd.New(etcd.Config{
 		Endpoints: nodes, DialKeepAliveTime: 10 * time.Second, DialKeepAliveTimeout: patience, PermitWithoutStream: true,
-		DialOptions: []grpc.DialOption{grpc.WithConnectParams(grpc.ConnectParams{Backoff: again, MinConnectTimeout: time.Second})},
+		DialOptions: []grpc.DialOption{grpc.WithConnectParams(again)},
 	}))
 }
 
