@@ -175,7 +175,7 @@ run_linters() {
   step "linters" python3 tests/linters/run.py build/batches
   step "linters self-test" python3 tests/linters/selftest.py
   command -v go >/dev/null || install_packages golang-go
-  step "go vet" vet_go tests/bench/sizing/load tests/bench/nacos_load
+  step "go vet" vet_go tests/bench/sizing/load tests/bench/nacos_load tests/bench/ap_or_cp/go
   finish linters
 }
 
