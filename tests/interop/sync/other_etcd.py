@@ -3,8 +3,7 @@ import contextlib
 import json
 
 import harness  # noqa: F401
-import etcd_servers
-from etcd_servers import decoded, encoded, under
+from etcd_servers import QUICK_ELECTIONS, cluster, decoded, encoded, under
 from other import Entry, Other
 
 OPERATIONS_MAX = 128  # of a transaction
@@ -15,9 +14,10 @@ class Etcd(Other):
 
     layout = "endpoints"
     prefix = "/services/"
+    takes_over_without_a_gap = True
 
-    def __init__(self, count=1, options=etcd_servers.QUICK_ELECTIONS, tls=None):
-        self.servers = etcd_servers.cluster(count, options=options, tls=tls)
+    def __init__(self, count=1, options=QUICK_ELECTIONS, tls=None):
+        self.servers = cluster(count, options=options, tls=tls)
 
     def __enter__(self):
         self.members = self.servers.__enter__()
@@ -64,3 +64,16 @@ class Etcd(Other):
     def entries(self, service):
         return {decoded(pair["key"]): Entry(self.endpoint(decoded(pair.get("value", ""))), pair["mod_revision"])
                 for pair in self.pairs(service)}
+
+
+class GoZero(Etcd):
+    """As go-zero is usually set up: without a prefix."""
+
+    layout = "go-zero"
+    prefix = ""
+
+    def value(self, endpoint):
+        return endpoint
+
+    def endpoint(self, value):
+        return None if value.startswith("{") else value
