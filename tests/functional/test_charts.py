@@ -9,9 +9,11 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
 AP_OR_CP = ROOT / "tests/bench/ap_or_cp"
+PUBLISHED = AP_OR_CP / "published.json.gz"
 
 
 class Charts(unittest.TestCase):
@@ -28,37 +30,33 @@ class Charts(unittest.TestCase):
 
 
 class ApOrCp(unittest.TestCase):
-    def redraw(self, change=lambda run: None):
-        """Draws the published results after `change` has edited the first system's. Returns the process and picture."""
-        document = json.loads(gzip.decompress((AP_OR_CP / "published.json.gz").read_bytes()))
-        change(document["runs"][0])
-        with tempfile.TemporaryDirectory() as folder:
-            results, picture = Path(folder, "results.gz"), Path(folder, "ap-or-cp.svg")
-            results.write_bytes(gzip.compress(json.dumps(document).encode(), 1))
-            done = subprocess.run([sys.executable, "-B", AP_OR_CP / "compare.py", "--redraw", results, "--out", folder],
-                                  capture_output=True, text=True, check=False)
-            return done, picture.read_text(encoding="utf-8") if picture.exists() else None
-
     def test_the_page_shows_the_published_run(self):
-        done, picture = self.redraw()
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertEqual((ROOT / "docs/ap-or-cp.svg").read_text(encoding="utf-8"), picture)
+        command = [sys.executable, "-B", AP_OR_CP / "compare.py", "--redraw", PUBLISHED]
+        with tempfile.TemporaryDirectory() as folder:
+            done = subprocess.run([*command, "--out", folder], capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual((ROOT / "docs/ap-or-cp.svg").read_bytes(), Path(folder, "ap-or-cp.svg").read_bytes())
         table = "\n".join(line for line in done.stdout.splitlines() if line.startswith("|"))
         self.assertIn(f"\n\n{table}\n\n", (ROOT / "docs/ap-or-cp.md").read_text(encoding="utf-8"))
 
     def test_a_run_that_lost_its_pace_gets_no_picture(self):
+        with mock.patch.multiple(sys, path=[str(AP_OR_CP), *sys.path], dont_write_bytecode=True):
+            compare = runpy.run_path(str(AP_OR_CP / "compare.py"))
         for change in (lambda run: run["samples"].pop(), lambda run: run["samples"][0].update(began=1.5),
                        lambda run: run["events"][0].update(done=run["events"][0]["second"] + 1)):
-            done, picture = self.redraw(change)
-            self.assertEqual((done.returncode, picture), (1, None))
-            self.assertIn("less busy", done.stderr)
+            document, picture = json.loads(gzip.decompress(PUBLISHED.read_bytes())), mock.Mock()
+            change(document["runs"][0])
+            with self.assertRaisesRegex(compare["Failed"], "less busy"):
+                compare["show"](document, picture)
+            picture.write_text.assert_not_called()
 
     def test_lists_are_compared_with_what_ran(self):
         score = runpy.run_path(str(AP_OR_CP / "score.py"))
         lives = {"here": ("majority", -1, None), "there": ("minority", -1, None), "dead": ("majority", -1, 1),
-                 "dying": ("majority", -1, 6), "starting": ("majority", 6, None)}
+                 "dying": ("majority", -1, 6), "starting": ("majority", 6, None), "refused": ("majority", None, None)}
         run = {"events": [{"second": 5, "event": "cut"}],
-               "instances": {name: dict(zip(("side", "started", "killed"), life)) for name, life in lives.items()}}
+               "instances": {name: dict(zip(("side", "registered", "killed"), life))
+                             for name, life in lives.items()}}
 
         def counts(second, ids):
             found = score["cell"](run, {"second": second, "began": second + 0.5, "took_ms": 1000, "side": "majority",

@@ -32,7 +32,7 @@ def lateness(run):
 
 
 def truth(run, *samples):
-    """The instances that ran, and those that were dead, during all of these look-ups."""
+    """The instances that ran and had once registered, and those that were dead, during all of these look-ups."""
     began = min(one["began"] for one in samples)
     ended = max(one["began"] + one["took_ms"] / 1000 for one in samples)
     live, dead = set(), set()
@@ -40,7 +40,7 @@ def truth(run, *samples):
         killed = math.inf if instance["killed"] is None else instance["killed"]
         if killed <= began:
             dead.add(name)
-        elif instance["started"] <= began and killed > ended:
+        elif instance["registered"] is not None and instance["registered"] <= began and killed > ended:
             live.add(name)
     return live, dead
 
@@ -78,11 +78,13 @@ def disagreements(run, question):
 
 
 def table(runs):
-    lines = ["| | fails | live ones missing | dead ones listed | sides disagree |", "|---|---|---|---|---|"]
+    columns = [f"seconds {what}, majority/minority"
+               for what in ("failing", "with live ones missing", "with dead ones listed")]
+    lines = [f"| | {' | '.join(columns)} | seconds the sides disagree |", "|---|---|---|---|---|"]
     for run in runs:
         for question in run["questions"]:
             sides = [cells(run, side, question) for side in SIDES]
-            row = [" / ".join(str(sum(bool(getattr(one, field)) for one in side)) for side in sides)
+            row = ["/".join(str(sum(bool(getattr(one, field)) for one in side)) for side in sides)
                    for field in ("failed", "missing", "dead")] + [str(sum(disagreements(run, question)))]
             if question == "register":
                 row[1:] = [""] * 3

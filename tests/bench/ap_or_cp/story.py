@@ -27,18 +27,22 @@ class Failed(Exception):
 class Agent:
     """A process with clients."""
 
-    def __init__(self, command, log, side, samples):
+    def __init__(self, command, log, side, samples, successes):
         self.log = log
         with open(log, "wb") as errors:
             self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors,
                                             bufsize=0, start_new_session=True)
-        self.reader = threading.Thread(target=self.collect, args=(side, samples), daemon=True)
+        self.reader = threading.Thread(target=self.collect, args=(side, samples, successes), daemon=True)
         self.reader.start()
 
-    def collect(self, side, samples):
+    def collect(self, side, samples, successes):
         with open(self.process.stdout.fileno(), "rb", closefd=False) as lines:
             for line in lines:
-                samples.append({"side": side, **json.loads(line)})
+                answer = json.loads(line)
+                if "registered" in answer:
+                    successes.setdefault(answer["registered"], answer["at_ms"])
+                else:
+                    samples.append({"side": side, **answer})
 
     def tell(self, line):
         try:
@@ -57,6 +61,7 @@ class Story:
         self.events, self.seconds = (QUICK_EVENTS, QUICK_SECONDS) if quick else (EVENTS, SECONDS)
         self.cleanup = contextlib.ExitStack()
         self.samples, self.instances, self.residents = [], {}, {}
+        self.registered_ms = {}  # of each instance, the first success
         self.victims = {side: [] for side in SIDES}
         self.zero, self.ranked = None, []
 
@@ -65,15 +70,17 @@ class Story:
 
     def launch(self, side, name):
         place = self.sides[side]
-        nodes = ",".join(f"{node.host}:{node.port}" for node in self.system.nodes)
+        # muster's clients keep this order. Its last node gets cut off, so each side loses its home node.
+        order = (2, 0, 1) if side == "majority" else (0, 1, 2)
+        nodes = ",".join(f"{node.host}:{node.port}" for node in (self.system.nodes[index] for index in order))
         agent = Agent([*inside(place), *self.system.agent, place.address, nodes], self.folder / f"{name}.log", side,
-                      self.samples)
+                      self.samples, self.registered_ms)
         self.cleanup.callback(agent.kill)
         return agent
 
     def serve(self, agent, side, name):
         agent.tell(f"serve {name}")
-        self.instances[name] = {"side": side, "started": self.now(), "killed": None}
+        self.instances[name] = {"side": side, "started": self.now(), "registered": None, "killed": None}
 
     def sample(self, second):
         for agent in self.residents.values():
@@ -173,5 +180,7 @@ class Story:
         samples = [one for one in self.samples if one["second"] >= 0]
         for one in samples:
             one["began"] = round((one.pop("began_ms") - zero_ms) / 1000, 3)
+        for name, at_ms in self.registered_ms.items():
+            self.instances[name]["registered"] = round((at_ms - zero_ms) / 1000, 3)
         return {"title": self.system.title, "version": self.system.version, "questions": self.system.questions,
                 "seconds": self.seconds, "events": happened, "instances": self.instances, "samples": samples}

@@ -46,9 +46,6 @@ class MusterNode(Process):
     def ready(self):
         return (ask(self, "/v1/diff") or {}).get("state") == "READY"
 
-    def connections(self):
-        return len(os.listdir(f"/proc/{self.pid()}/fd"))  # all nodes have the same other descriptors
-
 
 class EtcdNode(etcd_servers.Member):
     def __init__(self, directory, place, places):
@@ -56,7 +53,8 @@ class EtcdNode(etcd_servers.Member):
         self.place, self.host, self.port = place, place.address, 2379
 
     def command(self):
-        return [*inside(self.place), *(word.replace("127.0.0.1", self.host) for word in super().command())]
+        words = [word.replace("127.0.0.1", self.host) for word in super().command()]
+        return [*inside(self.place), *words, "--pre-vote"]  # the default from 3.5 on
 
     def ready(self):
         return (ask(self, "/health") or {}).get("health") == "true"
@@ -76,8 +74,8 @@ class Muster:
         self.version = version(find_musterd(), "--version")
 
     def leader(self):
-        """muster has none. The node with the most connections is the greatest loss."""
-        return max(self.nodes, key=MusterNode.connections)
+        """muster has none. The first node is the home node of the minority's clients."""
+        return self.nodes[0]
 
 
 class Etcd:

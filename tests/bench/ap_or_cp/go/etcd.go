@@ -67,6 +67,7 @@ func (nodes etcdNodes) serve(id, address string, port int) {
 			log.Printf("%s: %v", id, err)
 			continue
 		}
+		reportRegistered(id)
 		renewals, err := client.KeepAlive(context.Background(), granted)
 		if err == nil {
 			for range renewals {

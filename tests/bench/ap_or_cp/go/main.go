@@ -54,6 +54,16 @@ func listen() int {
 
 var output sync.Mutex
 
+func report(line map[string]any) {
+	output.Lock()
+	defer output.Unlock()
+	fmt.Println(string(must(json.Marshal(line))))
+}
+
+func reportRegistered(id string) {
+	report(map[string]any{"registered": id, "at_ms": time.Now().UnixMilli()})
+}
+
 func sample(second, name string, ask question) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -65,9 +75,7 @@ func sample(second, name string, ask question) {
 		log.Printf("second %s, %s: %v", second, name, err)
 		line["ids"] = nil
 	}
-	output.Lock()
-	defer output.Unlock()
-	fmt.Println(string(must(json.Marshal(line))))
+	report(line)
 }
 
 func main() {

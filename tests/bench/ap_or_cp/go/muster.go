@@ -2,9 +2,12 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
+	"math/rand"
 	"os"
+	"sort"
 	"time"
 
 	"muster.internal/muster"
@@ -12,12 +15,24 @@ import (
 
 type musterNodes []string
 
+// idForOrder returns a client id with which the client tries the nodes in this order (docs/client-contract.md).
+func idForOrder(urls []string) string {
+	for {
+		id := fmt.Sprintf("%016x", rand.Uint64())
+		rank := func(index int) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(id+" "+urls[index]))) }
+		if sort.SliceIsSorted(urls, func(a, b int) bool { return rank(a) > rank(b) }) {
+			return id
+		}
+	}
+}
+
 // connect leaves all time limits at their defaults.
 func (nodes musterNodes) connect(watch bool) *muster.Client {
 	config := muster.Config{NoWatch: !watch}
 	for _, node := range nodes {
 		config.Nodes = append(config.Nodes, "http://"+node)
 	}
+	config.ClientID = idForOrder(config.Nodes)
 	return must(muster.New(config))
 }
 
@@ -27,7 +42,11 @@ func registration(name, id, address string, port int) muster.Registration {
 }
 
 func (nodes musterNodes) serve(id, address string, port int) {
-	must(nodes.connect(true).Register(context.Background(), registration(service, id, address, port)))
+	handle := must(nodes.connect(true).Register(context.Background(), registration(service, id, address, port)))
+	for handle.State() != muster.Registered {
+		time.Sleep(10 * time.Millisecond)
+	}
+	reportRegistered(id)
 }
 
 // find returns the instances that get calls.

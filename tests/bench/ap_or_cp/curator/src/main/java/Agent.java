@@ -63,6 +63,7 @@ public final class Agent {
     while (true) {
       try {
         discovery.registerService(instance(SERVICE, id));
+        System.out.println("{\"registered\":\"" + id + "\",\"at_ms\":" + System.currentTimeMillis() + "}");
         return null;
       } catch (Exception error) {
         System.err.println(id + ": " + error);
