@@ -31,7 +31,7 @@ function(muster_sync_test program library)
   endif()
 endfunction()
 
-# Each defines the library muster_sync_NAME, unless what it needs is not installed.
+# Each defines the library muster_sync_NAME; zookeeper only if its C library is installed.
 add_subdirectory(etcd)
 add_subdirectory(zookeeper)
 
@@ -42,17 +42,21 @@ add_library(muster_sync_core STATIC
   compare/pacer.cpp
   compare/reading.cpp
   muster_side/connection.cpp
+  muster_side/error_text.cpp
   muster_side/events.cpp
   muster_side/renewer.cpp
   muster_side/watcher.cpp
   program/host_names.cpp
-  program/keeper.cpp
+  program/link_name.cpp
+  program/main_loop.cpp
   program/news.cpp
   program/once.cpp
+  program/password_file.cpp
   program/status.cpp
   program/target.cpp
   program/writer.cpp
   ${PROJECT_SOURCE_DIR}/client/cli/duration.cpp
+  ${PROJECT_SOURCE_DIR}/client/cli/failure.cpp
   # Not from muster_proto, which needs the libraries of the server.
   ${PROJECT_SOURCE_DIR}/proto/model/ip_address.cpp
   ${PROJECT_SOURCE_DIR}/proto/model/service_name.cpp
@@ -65,14 +69,11 @@ muster_sync_test(sync_core_test muster_sync_core
 
 add_executable(muster_sync main.cpp program/options.cpp program/status_server.cpp)
 muster_batches(muster_sync BATCH program/options.cpp BATCH program/status_server.cpp)
-target_link_libraries(muster_sync PRIVATE muster_sync_core CLI11::CLI11)
+target_link_libraries(muster_sync PRIVATE muster_sync_core muster_sync_etcd CLI11::CLI11)
 target_link_options(muster_sync PRIVATE -Wl,-z,relro,-z,now)
 set_target_properties(muster_sync PROPERTIES OUTPUT_NAME muster-sync RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 target_compile_definitions(muster_sync PRIVATE MUSTER_SYNC_VERSION="${PROJECT_VERSION}")
-foreach(registry etcd zookeeper)
-  if(TARGET muster_sync_${registry})
-    string(TOUPPER ${registry} name)
-    target_link_libraries(muster_sync PRIVATE muster_sync_${registry})
-    target_compile_definitions(muster_sync PRIVATE MUSTER_SYNC_${name})
-  endif()
-endforeach()
+if(TARGET muster_sync_zookeeper)
+  target_link_libraries(muster_sync PRIVATE muster_sync_zookeeper)
+  target_compile_definitions(muster_sync PRIVATE MUSTER_SYNC_ZOOKEEPER)
+endif()

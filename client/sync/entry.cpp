@@ -39,8 +39,12 @@ bool read_address(std::string_view text, Entry& entry) {
   return true;
 }
 
+std::string copy_mark(std::string_view link) {
+  return std::string(copy_prefix).append(link) + ".";
+}
+
 std::string copy_id(std::string_view link, const Entry& entry) {
-  return std::string(copy_prefix).append(link) + "." + entry.host + ":" + std::to_string(entry.port);
+  return copy_mark(link) + entry.host + ":" + std::to_string(entry.port);
 }
 
 std::string origin_of_id(std::string_view id) {

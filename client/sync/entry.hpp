@@ -29,6 +29,8 @@ std::string address_of(const Entry& entry);
 /// Sets the host and the port from what `address_of` returns. Returns false if the text is something else.
 bool read_address(std::string_view text, Entry& entry);
 
+/// Returns `muster-sync.LINK.`, with which the ids of the link's copies begin.
+std::string copy_mark(std::string_view link);
 /// Returns `muster-sync.LINK.HOST:PORT`. It has no slash, so it can be the last part of a key.
 std::string copy_id(std::string_view link, const Entry& entry);
 /// Returns the link that `copy_id` put into an id, or nothing if the id is not that of a copy.

@@ -19,6 +19,10 @@ struct Record {
   bool operator==(const Record&) const = default;
 };
 
+/// The `problem` of an error of `Layout::read`: an instance is where services should be. So the path is that of one
+/// service, whose callers would take every export for an instance of it.
+inline constexpr const char* above_services = "above-services";
+
 /// How a framework stores instances in keys and values. All functions are pure, and any thread may call them.
 class Layout {
  public:
@@ -28,6 +32,8 @@ class Layout {
   virtual std::vector<std::string> roots() const = 0;
   /// False if neither this key nor one below it matters. A registry may use it to read less.
   virtual bool follows(const std::string& /*key*/) const { return true; }
+  /// Whether callers in the other registry obey the metadata `weight` of a copy.
+  virtual bool has_weights() const { return false; }
 
   /// Returns nothing for a key that is not meant as an instance, such as a parent node. An error is reported with the
   /// key, which is then skipped. Set `origin` if the mark is in the key; the caller looks for it in id and metadata.

@@ -6,7 +6,8 @@
 
 #include "client/cli/terminal_text.hpp"
 #include "client/sync/log.hpp"
-#include "client/sync/program/keeper.hpp"
+#include "client/sync/muster_side/error_text.hpp"
+#include "client/sync/program/main_loop.hpp"
 #include "client/sync/program/once.hpp"
 #include "client/sync/program/options.hpp"
 #include "client/sync/program/status_server.hpp"
@@ -15,10 +16,7 @@ namespace muster::sync {
 namespace {
 
 std::vector<RegistryKind> registry_kinds() {
-  std::vector<RegistryKind> kinds;
-#ifdef MUSTER_SYNC_ETCD
-  kinds.push_back(etcd_kind());
-#endif
+  std::vector<RegistryKind> kinds{etcd_kind()};
 #ifdef MUSTER_SYNC_ZOOKEEPER
   kinds.push_back(zookeeper_kind());
 #endif
@@ -26,7 +24,7 @@ std::vector<RegistryKind> registry_kinds() {
 }
 
 int refuse_start(const Error& error) {
-  std::fprintf(stderr, "muster-sync: %s\n", cli::escaped(error.message).c_str());
+  std::fprintf(stderr, "muster-sync: %s\n", cli::escaped(error_text(error)).c_str());
   return exit_usage;
 }
 
@@ -39,7 +37,7 @@ sigset_t stop_signals() {
 }
 
 /// Runs until SIGINT or SIGTERM, which all threads must block.
-void keep_until_signal(Keeper& keeper, News& news) {
+void run_until_signal(MainLoop& loop, News& news) {
   bool stopping = false;
   const std::jthread waiter([&](const std::stop_token& stop) {
     const sigset_t signals = stop_signals();
@@ -48,7 +46,7 @@ void keep_until_signal(Keeper& keeper, News& news) {
       if (stop.stop_requested()) return;
     news.post([&] { stopping = true; });
   });
-  while (!stopping) keeper.turn();
+  while (!stopping) loop.turn();
   log_info("stopping; the copies stay until their leases end");
 }
 
@@ -83,15 +81,15 @@ int run_link(const Options& options) {
     watcher.emplace(*std::move(for_watch), watched, options.link.name, news);
   if (once) return run_once(options, news, writer) ? 0 : exit_failure;
 
-  Keeper keeper(options.link, options.unreachable_limit, news, writer, std::move(for_renewals));
-  std::unique_ptr<StatusServer> server;
+  MainLoop loop(options.link, options.unreachable_limit, news, writer, std::move(for_renewals));
+  std::jthread server;
   if (options.listen) {
-    auto started = serve_status(options.listen->host, options.listen->port, [&] { return keeper.status(); });
+    auto started = serve_status(options.listen->host, options.listen->port, [&] { return loop.status(); });
     if (!started) return refuse_start(started.error());
     server = *std::move(started);
-    log_info("listening on http://" + address_of({.host = options.listen->host, .port = server->port()}));
+    log_info("listening on http://" + address_of({.host = options.listen->host, .port = options.listen->port}));
   }
-  keep_until_signal(keeper, news);
+  run_until_signal(loop, news);
   return 0;
 }
 

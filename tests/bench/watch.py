@@ -14,7 +14,7 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 import cluster_delay
 import cluster_report as report
 import different_watchers
-import etcd
+import etcd_servers
 import load
 import nodes as clusters
 import population as people
@@ -193,7 +193,7 @@ def kilobytes_per_watcher(options, server, *flags):
 
 def memory(options, work, _):
     """The memory of watchers that wait."""
-    with single_node(work / "memory") as node, etcd.cluster(1, SERVERS_CORE) as (member,):
+    with single_node(work / "memory") as node, etcd_servers.cluster(1, SERVERS_CORE) as (member,):
         return [Figure(f"memory of an idle watcher, of {IDLE_WATCHERS:,}", "KB", [kilobytes_per_watcher(options, node)], most=3),
                 Figure("the same with etcd", "KB", [kilobytes_per_watcher(options, member, "--etcd")])]
 
@@ -201,7 +201,8 @@ def memory(options, work, _):
 def beside_etcd(options, work, say):
     """Three nodes of each server, measured in turn."""
     figures = []
-    with clusters.Cluster(work / "etcd", 3, cores=[SERVERS_CORE] * 3) as cluster, etcd.cluster(3, SERVERS_CORE) as members:
+    with clusters.Cluster(work / "etcd", 3, cores=[SERVERS_CORE] * 3) as cluster, \
+            etcd_servers.cluster(3, SERVERS_CORE) as members:
         for what, share, words in (
                 ("write to event at another node, p99", 0.99,
                  lambda nodes: ("delay", nodes[0].port, nodes[1].port, options.changes)),

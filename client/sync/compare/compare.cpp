@@ -39,6 +39,19 @@ bool list_has(std::string_view list, std::string_view member) {
   return false;
 }
 
+bool has_no_weight(const Entry& entry) {
+  const auto weight = entry.metadata.find("weight");
+  return weight != entry.metadata.end() && weight->second.starts_with('0') &&
+         weight->second.find_first_not_of("0.") == std::string::npos;
+}
+
+/// Whether the layout writes the two entries differently.
+bool tells_apart(const Layout& layout, const Entry& one, const Entry& other) {
+  const auto first = layout.write(one);
+  const auto second = layout.write(other);
+  return first && second && *first != *second;
+}
+
 class Comparison {
  public:
   Comparison(Side side, const std::string& service, const ServiceState& state, const Surroundings& around)
@@ -54,21 +67,37 @@ class Comparison {
         break;
       case Source::complete:
         copy_originals();
-        [[fallthrough]];
+        remove_unwanted();
+        break;
       case Source::ignored:
         remove_unwanted();
+        for (const auto& [key, item] : here_)
+          if (is_of_other_link(item)) advise_of_link(item, " stay; to remove them, add --link ");
         break;
     }
     return std::move(plan_);
   }
 
  private:
+  void add(Write write, const Entry& copy, const std::string& source = {}, bool restores = false) {
+    plan_.steps.push_back({std::move(write), address_of(copy), source, restores, copy.service});
+  }
+
+  bool is_of_other_link(const Item& item) const {
+    return !item.entry.origin.empty() && item.entry.origin != around_.link.name;
+  }
+
+  void advise_of_link(const Item& copy, const char* text) {
+    plan_.advice.insert("copies of the link " + copy.entry.origin +
+                        (side_ == Side::muster ? " in muster" : " in the other registry") + text + copy.entry.origin);
+  }
+
   void keep_all() {
     for (const auto& [key, item] : here_)
       if (item.own) plan_.kept.push_back(key);
     for (const auto& [key, item] : state_.lost[side_]) {
       auto value = side_ == Side::muster ? registration_of(item.entry, item.ip, around_.link.lease_s) : item.value;
-      plan_.steps.push_back({{Write::Kind::create, key, std::move(value)}, address_of(item.entry), key, true});
+      add({Write::Kind::create, key, std::move(value)}, item.entry, key, /*restores=*/true);
     }
   }
 
@@ -79,8 +108,7 @@ class Comparison {
         remove(key, item);
         continue;
       }
-      Write write{Write::Kind::replace, key, registration_of(item.entry, item.ip, ending_lease_s)};
-      plan_.steps.push_back({std::move(write), address_of(item.entry), key});
+      add({Write::Kind::replace, key, registration_of(item.entry, item.ip, ending_lease_s)}, item.entry, key);
     }
   }
 
@@ -95,24 +123,70 @@ class Comparison {
     }
   }
 
-  void remove(const std::string& key, const Item& item) {
-    plan_.steps.push_back({{Write::Kind::remove, key, {}, item.value}, address_of(item.entry)});
-  }
+  void remove(const std::string& key, const Item& item) { add({Write::Kind::remove, key, {}, item.value}, item.entry); }
 
   void copy_originals() {
     for (const auto& [key, item] : here_) {
       if (!item.entry.origin.empty()) continue;
-      for (auto& address : addresses_of(item)) taken_.insert(std::move(address));
+      for (auto& address : addresses_of(item)) (item.dead ? dead_ : taken_).insert(std::move(address));
       spelled_by_originals_.insert(item.entry.service);
     }
     for (const auto& [key, item] : here_)
       if (item.own) spelled_by_copies_.insert(item.entry.service);
+    weighted_ = side_ == Side::other && !around_.layout.has_weights() && has_weighted_original();
     // Of several originals at one address, one that is up counts.
     for (const bool up : {true, false}) {
       if (!up && side_ == Side::other) break;
       for (const auto& [key, item] : state_.items[opposite(side_)])
         if (item.entry.origin.empty() && item.entry.up == up) copy(key, item);
     }
+    for (const auto& [key, item] : here_) {
+      if (!is_of_other_link(item) || !copied_.contains(copy_id(around_.link.name, item.entry))) continue;
+      advise_of_link(item,
+                     " cover the same instances, which are then listed twice; if that is this link with "
+                     "another URL, add --link ");
+    }
+    if (side_ == Side::other) advise_of_future_spelling();
+  }
+
+  bool has_weighted_original() const {
+    for (const Side side : sides) {
+      for (const auto& [key, item] : state_.items[side])
+        if (item.entry.origin.empty() && item.entry.up && !has_no_weight(item.entry)) return true;
+    }
+    return false;
+  }
+
+  /// muster does not keep the case of a name. Unless an instance there shows it, only the other registry does.
+  void advise_of_spelling(const Entry& copy, const std::string& registered) {
+    if (copy.service == registered || around_.link.spellings.contains(service_)) return;
+    if (std::exchange(spelling_checked_, true)) return;
+    Entry without = copy;
+    without.service = registered;
+    if (!tells_apart(around_.layout, copy, without)) return;
+    plan_.advice.insert("exports are spelled " + copy.service + " only while the other registry has such entries, " +
+                        "and later " + registered + "; add --spell " + copy.service);
+  }
+
+  /// For a service that has not begun to move.
+  void advise_of_future_spelling() {
+    const auto is_original = [](const auto& one) { return one.second.entry.origin.empty(); };
+    if (std::any_of(state_.items.muster.begin(), state_.items.muster.end(), is_original)) return;
+    const auto original = std::find_if(here_.begin(), here_.end(), is_original);
+    if (original == here_.end()) return;
+    Entry entry = original->second.entry;
+    entry.id = copy_id(around_.link.name, entry);
+    advise_of_spelling(entry, service_);
+  }
+
+  void advise_of_tls(const Entry& copy) {
+    if (!copy.secure || std::exchange(tls_checked_, true)) return;
+    Entry plain = copy;
+    plain.secure = false;
+    const auto records = around_.layout.write(copy);
+    if (!records || records->empty() || tells_apart(around_.layout, copy, plain)) return;
+    plan_.advice.insert(copy.service + " has instances with only a TLS port, which this layout cannot say; its " +
+                        "callers in the other registry must be set to use TLS");
   }
 
   void copy(const std::string& source, const Item& original) {
@@ -121,13 +195,19 @@ class Comparison {
       return;
     }
     const auto addresses = addresses_of(original);
-    if (std::any_of(addresses.begin(), addresses.end(), [&](const auto& one) { return taken_.contains(one); })) return;
+    const auto is_taken = [&](const auto& one) {
+      return taken_.contains(one) || (!original.entry.up && dead_.contains(one));
+    };
+    if (std::any_of(addresses.begin(), addresses.end(), is_taken)) return;
+    if (weighted_ && has_no_weight(original.entry)) return;
     Entry entry = original.entry;
     entry.id = copy_id(around_.link.name, entry);
     if (!copied_.insert(entry.id).second) return;
     entry.origin = entry.metadata[origin_key] = around_.link.name;
     if (side_ == Side::muster) return import_entry(source, entry);
     entry.service = spelling(entry.service);
+    advise_of_spelling(entry, original.entry.service);
+    advise_of_tls(entry);
     export_entry(source, entry);
   }
 
@@ -143,8 +223,7 @@ class Comparison {
     wanted_.insert(entry.id);
     if (exists && there->second.entry == entry && there->second.ip == ip && !there->second.ending) return;
     const auto kind = exists ? Write::Kind::replace : Write::Kind::create;
-    plan_.steps.push_back(
-        {{kind, entry.id, registration_of(entry, ip, around_.link.lease_s)}, address_of(entry), source});
+    add({kind, entry.id, registration_of(entry, ip, around_.link.lease_s)}, entry, source);
   }
 
   void export_entry(const std::string& source, const Entry& entry) {
@@ -167,7 +246,11 @@ class Comparison {
         write.kind = Write::Kind::replace;
         write.seen = there->second.value;
       }
-      plan_.steps.push_back({std::move(write), address_of(entry), source});
+      if (around_.exports_held && write.kind == Write::Kind::create) {
+        plan_.skipped[source] = "instances lie directly under the path, so their callers would call this one too";
+        continue;
+      }
+      add(std::move(write), entry, source);
     }
   }
 
@@ -200,10 +283,14 @@ class Comparison {
   const Surroundings& around_;
   const Items& here_;
   std::set<std::string> taken_;   ///< addresses of the originals here
+  std::set<std::string> dead_;    ///< and of those that give way to a live one
   std::set<std::string> copied_;  ///< ids of copies
   std::set<std::string> wanted_;  ///< their keys
   std::set<std::string> spelled_by_originals_;
   std::set<std::string> spelled_by_copies_;
+  bool weighted_ = false;  ///< instances of weight 0 would get calls that they must not get
+  bool spelling_checked_ = false;
+  bool tls_checked_ = false;
   Plan plan_;
 };
 

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@ struct Step {
   std::string address = {};  ///< For people: `HOST:PORT`,
   std::string source = {};   ///< and the key or id of the original.
   bool restores = false;     ///< It brings back a lost copy, whose original may be gone.
+  std::string spelled = {};  ///< The service, as the copy spells it.
 };
 
 /// What one side needs for one service.
@@ -24,6 +26,7 @@ struct Plan {
   std::vector<std::string> kept = {};               ///< The copies that are there and should stay.
   std::vector<std::string> lists = {};              ///< The shared lists that the copies need.
   std::map<std::string, std::string> skipped = {};  ///< Why originals cannot be copied, by their key or id.
+  std::set<std::string> advice = {};                ///< Sentences for the operator.
 };
 
 /// What a comparison needs beside the state of its service.
@@ -35,6 +38,7 @@ struct Surroundings {
   const std::map<std::string, std::string>& lists;
   /// The IP address of each host name. Empty if it has none, and absent until that is known.
   const std::map<std::string, std::string>& addresses;
+  bool exports_held;  ///< No new keys may be made in the other registry: see `above_services`.
 };
 
 /// Returns what makes the copies at `side` agree with the originals at the opposite side. It is pure, and its cost

@@ -9,6 +9,7 @@ namespace muster::sync {
 namespace {
 
 constexpr std::size_t steps_of_a_turn = 2000;  // then other services are served
+constexpr std::size_t advice_max = 10'000;     // then it may be repeated
 
 template <class Map>
 std::vector<std::string> keys_of(const Map& map) {
@@ -81,7 +82,10 @@ void Mirror::other_changed(const std::string& key, const std::optional<std::stri
 }
 
 void Mirror::set_other(const std::string& key, const std::optional<std::string>& value, std::optional<Time> now) {
-  if (!value) unreadable_.erase(key);
+  if (!value) {
+    unreadable_.erase(key);
+    set_above_services(key, false);
+  }
   std::optional<Item> item = value ? read(key, *value) : std::nullopt;
   set_list(key, value && !item && !unreadable_.contains(key) ? *value : std::string(), now);
   const std::string service = item ? model::service_key(item->entry.service) : std::string();
@@ -96,18 +100,31 @@ void Mirror::set_other(const std::string& key, const std::optional<std::string>&
 
 std::optional<Item> Mirror::read(const std::string& key, const std::string& value) {
   auto item = read_item(link_, layout_, key, value);
-  if (item) {
+  const bool is_above = !item && item.error().problem == above_services;
+  set_above_services(key, is_above);
+  const auto service = service_of_key_.find(key);
+  if (item || (!is_above && service == service_of_key_.end() && !may_cover_key(link_, layout_, key))) {
     unreadable_.erase(key);
-    return *std::move(item);
+    return item ? *std::move(item) : std::nullopt;
   }
   const std::string& why = item.error().message;
   if (std::exchange(unreadable_[key], why) != why) warn_("skipped " + key + ": " + why);
   // A damaged copy is repaired if its key shows whose it is.
-  const auto service = service_of_key_.find(key);
   if (service == service_of_key_.end() || origin_of_id(key.substr(key.rfind('/') + 1)) != link_.name) return {};
   Item damaged = services_.at(service->second).state.items.other.at(key);
   damaged.value = value;
   return damaged;
+}
+
+void Mirror::set_above_services(const std::string& key, bool is_above) {
+  const bool held = exports_held();
+  if (is_above) {
+    above_services_.insert(key);
+  } else {
+    above_services_.erase(key);
+  }
+  if (held == exports_held()) return;
+  for (const auto& [name, service] : services_) queue(name);
 }
 
 void Mirror::set_list(const std::string& key, const std::string& value, std::optional<Time> now) {
@@ -203,7 +220,9 @@ std::vector<std::string> Mirror::services() const {
 
 Plan Mirror::plan(Side side, const std::string& service) {
   Service& known = services_.at(service);
-  Plan plan = compare(side, service, known.state, {link_, layout_, sources_, lists_, addresses_});
+  Plan plan = compare(side, service, known.state, {link_, layout_, sources_, lists_, addresses_, exports_held()});
+  if (advised_.size() > advice_max) advised_.clear();
+  std::erase_if(plan.advice, [this](const std::string& text) { return !advised_.insert(text).second; });
   for (const std::string& key : plan.lists) list_users_[key].insert(service);
   auto& reported = known.skipped[side];
   for (const auto& [key, why] : plan.skipped) {
@@ -218,19 +237,38 @@ Plan Mirror::plan(Side side, const std::string& service) {
 
 std::vector<Step> Mirror::pace(Side side, const std::string& service, std::vector<Step> steps, Time now) {
   Service& known = services_.at(service);
-  Pacer::Due due = known.pacers[side].take(std::move(steps), now, steps_of_a_turn);
+  // In muster, a copy ends with the process that wants it. In etcd, this process renews the lease of all copies.
+  const auto removal_pause = side == Side::other ? std::chrono::seconds(link_.lease_s) : Pacer::contested_for;
+  Pacer::Due due = known.pacers[side].take(std::move(steps), now, steps_of_a_turn, removal_pause);
   for (const std::string& key : due.contested) {
     warn_(std::string("another process keeps writing ")
               .append(key)
               .append(" of ")
               .append(service)
-              .append(", so it is left alone. If that process has another source, give it another --link"));
+              .append(", so it is left alone for now. If that process has another source, give it another --link"));
   }
-  if (due.again && *due.again < known.again) {
-    timers_.erase({std::exchange(known.again, *due.again), service});
-    timers_.emplace(known.again, service);
-  }
+  if (due.again) compare_at(service, *due.again);
   return std::move(due.steps);
+}
+
+void Mirror::untried(Side side, const std::string& service, const std::string& key) {
+  services_.at(service).pacers[side].untried(key);
+}
+
+void Mirror::compare_at(const std::string& service, Time time) {
+  Service& known = services_.at(service);
+  if (time >= known.again) return;
+  timers_.erase({std::exchange(known.again, time), service});
+  timers_.emplace(time, service);
+}
+
+bool Mirror::has_original(Side side, std::string_view pattern) const {
+  for (const auto& [name, service] : services_) {
+    if (!matches_pattern(pattern, name)) continue;
+    for (const auto& [key, item] : service.state.items[side])
+      if (item.entry.origin.empty()) return true;
+  }
+  return false;
 }
 
 void Mirror::tidy(Time now) {

@@ -46,13 +46,19 @@ class Mirror {
   Time next_time() const;
   std::vector<std::string> services() const;
 
-  /// Compares, and reports originals that cannot be copied.
+  /// Compares, and reports originals that cannot be copied. The plan has only advice that is new.
   Plan plan(Side side, const std::string& service);
   /// Returns the steps of that plan that are due, and remembers when to compare again.
   std::vector<Step> pace(Side side, const std::string& service, std::vector<Step> steps, Time now);
+  /// A step that `pace` has returned was not sent, so it does not count as an attempt.
+  void untried(Side side, const std::string& service, const std::string& key);
+  void compare_at(const std::string& service, Time time);
   /// Forgets services and notes that no longer matter. Its cost grows with all services, so call it rarely.
   void tidy(Time now);
 
+  /// Whether a side has an original of a service that matches the pattern.
+  bool has_original(Side side, std::string_view pattern) const;
+  bool exports_held() const { return link_.writes.other && !above_services_.empty(); }
   std::size_t copies(Side side) const { return copies_[side]; }
   /// The entries of this side that cannot be read or copied.
   std::size_t skipped(Side side) const { return skipped_[side] + (side == Side::other ? unreadable_.size() : 0); }
@@ -71,6 +77,7 @@ class Mirror {
            std::optional<Time> now);
   void set_other(const std::string& key, const std::optional<std::string>& value, std::optional<Time> now);
   std::optional<Item> read(const std::string& key, const std::string& value);
+  void set_above_services(const std::string& key, bool is_above);
   void set_list(const std::string& key, const std::string& value, std::optional<Time> now);
   void count_host(const std::string& service, const Item& item, int change);
   void queue(const std::string& service);
@@ -82,6 +89,8 @@ class Mirror {
   std::map<std::string, Service> services_;
   std::map<std::string, std::string> service_of_key_;
   std::map<std::string, std::string> unreadable_;  ///< the reason, by key
+  std::set<std::string> above_services_;           ///< keys
+  std::set<std::string> advised_;
   std::map<std::string, std::string> lists_;
   std::map<std::string, std::set<std::string>> list_users_;
   std::map<std::string, std::map<std::string, int>> hosts_;  ///< how often each service has the name

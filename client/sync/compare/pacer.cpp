@@ -11,11 +11,10 @@ using namespace std::chrono_literals;
 constexpr auto hold_for_news = 1s;
 constexpr auto hold_of_gap = 50ms;  // shorter, since callers miss the copy meanwhile
 constexpr auto settled_after = 5s;  // a write that has lasted so long was not undone in a dispute
-constexpr auto contested_for = 10min;
 
 }  // namespace
 
-Time Pacer::due_at(Note& note, const Step& step, std::size_t write, Due& due) {
+Time Pacer::due_at(Note& note, const Step& step, std::size_t write, std::chrono::seconds removal_pause, Due& due) {
   if (note.write != write) return note.held_until;
   const int factor = 1 << std::min(note.repeats, 5U);
   if (!note.shown) return note.written + 1s * factor;
@@ -25,17 +24,17 @@ Time Pacer::due_at(Note& note, const Step& step, std::size_t write, Due& due) {
   if (certain || (!step.restores && note.repeats < 2)) return std::max(note.held_until, note.written + 50ms * factor);
   if (step.restores) return Time::max();  // a process that reaches the source has removed it again
   if (!std::exchange(note.contested, true)) due.contested.push_back(step.write.key);
-  return note.written + contested_for;
+  return note.written + (note.removes ? removal_pause : contested_for);
 }
 
-Pacer::Due Pacer::take(std::vector<Step> steps, Time now, std::size_t count_max) {
+Pacer::Due Pacer::take(std::vector<Step> steps, Time now, std::size_t count_max, std::chrono::seconds removal_pause) {
   Due due;
   for (auto& [key, note] : notes_) note.needed = false;
   for (Step& step : steps) {
     Note& note = notes_[step.write.key];
     note.needed = true;
     const std::size_t write = std::hash<std::string>()(step.write.value) | 1U;
-    const Time at = std::max(now, due_at(note, step, write, due));
+    const Time at = std::max(now, due_at(note, step, write, removal_pause, due));
     if (at > now || due.steps.size() == count_max) {
       due.again = std::min(at, due.again.value_or(at));
       continue;
@@ -44,6 +43,7 @@ Pacer::Due Pacer::take(std::vector<Step> steps, Time now, std::size_t count_max)
             .removes = step.write.kind == Write::Kind::remove,
             .shown = false,
             .needed = true,
+            .contested = note.write == write && note.contested,
             .repeats = note.write == write ? note.repeats + 1 : 0,
             .written = now};
     due.again = std::min(now + 1s, due.again.value_or(Time::max()));

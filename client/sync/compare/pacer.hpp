@@ -8,27 +8,32 @@
 #include <vector>
 
 #include "client/sync/compare/compare.hpp"
+#include "client/sync/time.hpp"
 
 namespace muster::sync {
-
-using Time = std::chrono::steady_clock::time_point;
 
 /// Decides when the steps for one service at one side are made. A new step is made at once, with three exceptions:
 ///
 /// * A write is not repeated before the watch has had time to show it. If it never shows, the pauses grow.
 /// * If another process has just changed a copy, it has probably seen the source earlier. So this one waits for its
 ///   own news, instead of undoing the change.
-/// * If a removal or replacement is undone again and again, the other process disagrees, and the copy is left to it.
+/// * If a removal or replacement is undone again and again, the other process disagrees, and the copy is left to it
+///   for a while.
 class Pacer {
  public:
+  static constexpr std::chrono::seconds contested_for{600};
+
   struct Due {
     std::vector<Step> steps = {};
     std::optional<Time> again = {};           ///< When the next of the other steps is due.
     std::vector<std::string> contested = {};  ///< Keys that are left to another process from now on.
   };
 
-  /// Takes all steps of a plan. Returns at most `count_max`, which then count as made.
-  Due take(std::vector<Step> steps, Time now, std::size_t count_max);
+  /// Takes all steps of a plan. Returns at most `count_max`, which then count as made. A contested removal is due
+  /// again after `removal_pause`.
+  Due take(std::vector<Step> steps, Time now, std::size_t count_max, std::chrono::seconds removal_pause);
+  /// A step that `take` has returned was not sent, so it does not count.
+  void untried(const std::string& key) { notes_.erase(key); }
   /// The watch has shown a change of one of the link's keys.
   void changed(const std::string& key, bool exists, Time now);
   /// Drops what no longer matters. Returns true if nothing is left.
@@ -47,7 +52,7 @@ class Pacer {
     Time held_until = {};
   };
 
-  static Time due_at(Note& note, const Step& step, std::size_t write, Due& due);
+  static Time due_at(Note& note, const Step& step, std::size_t write, std::chrono::seconds removal_pause, Due& due);
 
   std::map<std::string, Note> notes_;
 };

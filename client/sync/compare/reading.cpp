@@ -5,24 +5,10 @@
 
 #include "client/cpp/src/registry/names.hpp"
 #include "proto/model/ip_address.hpp"
+#include "proto/model/service_name.hpp"
 
 namespace muster::sync {
 namespace {
-
-bool matches_pattern(std::string_view pattern, std::string_view name) {
-  auto star = pattern.find('*');
-  if (star == std::string_view::npos) return pattern == name;
-  if (!name.starts_with(pattern.substr(0, star))) return false;
-  name.remove_prefix(star);
-  pattern.remove_prefix(star + 1);
-  while ((star = pattern.find('*')) != std::string_view::npos) {
-    const auto found = name.find(pattern.substr(0, star));
-    if (found == std::string_view::npos) return false;
-    name.remove_prefix(found + star);
-    pattern.remove_prefix(star + 1);
-  }
-  return name.ends_with(pattern);
-}
 
 /// Returns why muster could not hold the entry, or null.
 const char* fault_of(const Entry& entry) {
@@ -37,7 +23,7 @@ const char* fault_of(const Entry& entry) {
 
 /// A program may have taken its metadata from a copy. So where the layout marks keys, the key must have the mark.
 bool lacks_mark_in_key(const Link& link, const Layout& layout, const std::string& key, Entry entry) {
-  const std::string mark = "muster-sync." + link.name + ".";
+  const std::string mark = copy_mark(link.name);
   if (key.find(mark) != std::string::npos) return false;
   entry.id = copy_id(link.name, entry);
   const auto records = layout.write(entry);
@@ -63,6 +49,33 @@ Result<std::optional<Item>> read_item(const Link& link, const Layout& layout, co
   item.own = entry.origin == link.name && !lacks_mark_in_key(link, layout, key, entry);
   if (item.own) item.value = value;
   return std::optional(std::move(item));
+}
+
+bool may_cover_key(const Link& link, const Layout& layout, std::string_view key) {
+  // A name with colons is made of several parts of a key.
+  const auto is_composed = [](const std::string& pattern) { return pattern.find(':') != std::string::npos; };
+  if (link.patterns.empty() || std::any_of(link.patterns.begin(), link.patterns.end(), is_composed)) return true;
+  for (const std::string& root : layout.roots()) {
+    if (!key.starts_with(root)) continue;
+    for (std::size_t at = root.size(), end = 0; (end = key.find('/', at)) != std::string_view::npos; at = end + 1)
+      if (end > at && covers(link, model::service_key(key.substr(at, end - at)))) return true;
+  }
+  return false;
+}
+
+bool matches_pattern(std::string_view pattern, std::string_view name) {
+  auto star = pattern.find('*');
+  if (star == std::string_view::npos) return pattern == name;
+  if (!name.starts_with(pattern.substr(0, star))) return false;
+  name.remove_prefix(star);
+  pattern.remove_prefix(star + 1);
+  while ((star = pattern.find('*')) != std::string_view::npos) {
+    const auto found = name.find(pattern.substr(0, star));
+    if (found == std::string_view::npos) return false;
+    name.remove_prefix(found + star);
+    pattern.remove_prefix(star + 1);
+  }
+  return name.ends_with(pattern);
 }
 
 bool covers(const Link& link, std::string_view service) {

@@ -13,7 +13,12 @@ namespace muster::sync {
 Result<std::optional<Item>> read_item(const Link& link, const Layout& layout, const std::string& key,
                                       const std::string& value);
 
-/// Whether the link covers a service, whose name is in lower case. In a pattern, `*` stands for any text.
+/// Whether a key that cannot be read may be of a service that the link covers: one of its folders has such a name.
+bool may_cover_key(const Link& link, const Layout& layout, std::string_view key);
+
+/// In a pattern, `*` stands for any text.
+bool matches_pattern(std::string_view pattern, std::string_view name);
+/// Whether the link covers a service, whose name is in lower case.
 bool covers(const Link& link, std::string_view service);
 
 }  // namespace muster::sync

@@ -40,6 +40,7 @@ struct Item {
   /// In muster: further `HOST:PORT` that lead to it.
   std::vector<std::string> aliases = {};
   bool ending = false;  ///< In muster: a copy with the lease `ending_lease_s`.
+  bool dead = false;    ///< In muster: an original that is DOWN or UNKNOWN, as opposed to starting or drained.
 
   bool operator==(const Item&) const = default;
 };

@@ -31,6 +31,8 @@ class EndpointsLayout final : public PrefixLayout {
     }
     // Go reads the names of fields in any letter case.
     for (auto field = object.begin(); field != object.end(); ++field) {
+      if (model::equal_ignoring_case(field.key(), "Op") && field->is_number() && *field == 1)
+        return Error(ErrorKind::invalid, "Op is 1, which stands for a deleted endpoint");
       if (model::equal_ignoring_case(field.key(), "Metadata")) read_metadata(*field, entry);
       if (model::equal_ignoring_case(field.key(), "Addr") && field->is_string())
         read_address(field->get<std::string>(), entry);

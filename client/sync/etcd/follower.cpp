@@ -13,20 +13,23 @@ namespace {
 
 constexpr int page_keys_max = 2000;
 constexpr std::size_t list_bytes_max = 256 << 20;
-/// etcd sends nothing on an idle watch, so a connection that a firewall has dropped looks the same.
+/// etcd sends nothing on an idle watch, so a connection that a firewall has dropped looks the same. A watch is
+/// replaced after two leases of silence, or after this time.
 constexpr std::chrono::seconds silence_max(60);
 /// After a watch that lasted this long, the pauses begin anew.
 constexpr std::chrono::seconds steady_watch(5);
 
 }  // namespace
 
-Follower::Follower(Gateway& gateway, const Layout& layout, Observer& observer, http::Stop& stop)
+Follower::Follower(Gateway& gateway, const Layout& layout, Observer& observer, std::chrono::seconds lease,
+                   http::Stop& stop)
     : gateway_(gateway),
       layout_(layout),
       observer_(observer),
       stop_(stop),
-      roots_(layout.roots()),
-      range_(range_of(roots_)) {}
+      silence_max_(std::min(2 * lease, silence_max)),
+      root_(layout.roots().front()),
+      range_(range_of(root_)) {}
 
 boost::asio::awaitable<void> Follower::run() {
   Backoff backoff;
@@ -68,7 +71,7 @@ boost::asio::awaitable<Result<void>> Follower::list() {
     more = page->more && !page->pairs.empty();
     if (more) rest.begin = page->pairs.back().key + '\0';
     for (Reply::Pair& pair : page->pairs) {
-      if (!pair.value || !follows(pair.key)) continue;
+      if (!pair.value || !layout_.follows(pair.key)) continue;
       bytes += pair.key.size() + pair.value->size();
       records.emplace_hint(records.end(), std::move(pair.key), std::move(*pair.value));
     }
@@ -83,13 +86,13 @@ boost::asio::awaitable<Result<void>> Follower::list() {
 
 /// Prefixes with and without a slash at their start are both usual, and the wrong one would fail silently.
 boost::asio::awaitable<void> Follower::warn_of_other_spelling() {
-  if (roots_.size() != 1 || roots_[0].empty()) co_return;
-  const bool slash = roots_[0].starts_with('/');
-  const std::string other = slash ? roots_[0].substr(1) : "/" + roots_[0];
-  const std::string request = range_request(range_of(std::vector(1, other)), 0, 1);
+  if (root_.size() <= 1) co_return;
+  const bool slash = root_.starts_with('/');
+  const std::string other = slash ? root_.substr(1) : "/" + root_;
+  const std::string request = range_request(range_of(other), 0, 1);
   const auto page = co_await gateway_.call("kv/range", request, request_time_max, stop_);
   if (!page || page->pairs.empty()) co_return;
-  log_warning("no key begins with " + roots_[0] + ", but some begin with " + other + "; for those, end the URL with " +
+  log_warning("no key begins with " + root_ + ", but some begin with " + other + "; for those, end the URL with " +
               (slash ? "/./" : "") + other.substr(0, other.size() - 1));
 }
 
@@ -103,7 +106,7 @@ boost::asio::awaitable<Result<void>> Follower::watch() {
   std::string line;
   std::string piece;
   while (revision_ != 0 && !stop_.requested()) {
-    const boost::system::error_code error = co_await stream.read(piece, silence_max);
+    const boost::system::error_code error = co_await stream.read(piece, silence_max_);
     if (error == boost::beast::error::timeout || line.size() > reply_bytes_max) break;
     if (error || piece.empty()) co_return gateway_.leave(turn, "the watch has ended");
     std::string_view rest = piece;
@@ -134,15 +137,10 @@ Result<void> Follower::take(std::string_view line, std::size_t turn) {
     failures_ = 0;
     for (Reply::Pair& pair : reply->pairs) {
       revision_ = pair.revision;
-      if (follows(pair.key)) observer_.changed(std::move(pair.key), std::move(pair.value));
+      if (layout_.follows(pair.key)) observer_.changed(std::move(pair.key), std::move(pair.value));
     }
   }
   return {};
-}
-
-bool Follower::follows(const std::string& key) const {
-  const auto is_above = [&key](const std::string& root) { return key.starts_with(root); };
-  return std::any_of(roots_.begin(), roots_.end(), is_above) && layout_.follows(key);
 }
 
 }  // namespace muster::sync::etcd

@@ -3,7 +3,6 @@
 #include <boost/asio/awaitable.hpp>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "client/sync/etcd/gateway.hpp"
 
@@ -13,7 +12,7 @@ namespace muster::sync::etcd {
 /// server, from the last revision seen. Runs on the registry's loop. All arguments outlive it.
 class Follower {
  public:
-  Follower(Gateway& gateway, const Layout& layout, Observer& observer, http::Stop& stop);
+  Follower(Gateway& gateway, const Layout& layout, Observer& observer, std::chrono::seconds lease, http::Stop& stop);
 
   /// Ends only with the stop.
   boost::asio::awaitable<void> run();
@@ -23,13 +22,13 @@ class Follower {
   boost::asio::awaitable<void> warn_of_other_spelling();
   boost::asio::awaitable<Result<void>> watch();
   Result<void> take(std::string_view line, std::size_t turn);
-  bool follows(const std::string& key) const;
 
   Gateway& gateway_;
   const Layout& layout_;
   Observer& observer_;
   http::Stop& stop_;
-  const std::vector<std::string> roots_;
+  const std::chrono::seconds silence_max_;
+  const std::string root_;  ///< A layout for etcd has one.
   const KeyRange range_;
   std::int64_t revision_ = 0;  ///< Up to which the observer knows all. 0: everything must be read.
   std::size_t failures_ = 0;   ///< Since a watch was last confirmed.

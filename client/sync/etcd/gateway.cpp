@@ -55,10 +55,18 @@ Settings tls_settings(const Target& target) {
   return settings;
 }
 
+std::string with_option_names(const std::string& message, const Target& target) {
+  constexpr std::string_view authorities = "ca_file";
+  constexpr std::string_view own = "certificate_file and key_file";
+  if (message.starts_with(authorities)) return "--ca-file" + message.substr(authorities.size());
+  if (!message.starts_with(own)) return message;
+  return "--cert-file " + target.certificate_file + " and --key-file " + target.key_file + message.substr(own.size());
+}
+
 Gateway::Gateway(asio::io_context& loop, const Target& target)
     : target_(target),
       settings_(tls_settings(target)),
-      tls_(settings_, log_warning),
+      tls_(settings_, [this](const std::string& text) { log_warning(with_option_names(text, target_)); }),
       client_(loop, [this]() -> asio::ssl::context& { return tls_.current(); }),
       may_lack_tls_(!target.tls) {}
 

@@ -20,6 +20,8 @@ inline constexpr std::chrono::seconds request_time_max(5);
 
 /// Returns the TLS files of the target in the form that the client library takes.
 Settings tls_settings(const Target& target);
+/// Returns a message of that library about these files, with the options in the place of its settings.
+std::string with_option_names(const std::string& message, const Target& target);
 
 /// Sends requests to one of etcd's servers, and logs in when needed. If that server fails or has no leader, the request
 /// ends with `ErrorKind::unavailable`, and later ones go to the next server. Runs on the registry's loop.

@@ -11,7 +11,7 @@ namespace muster::sync::etcd {
 /// A layout with the keys `PREFIX/SERVICE/ID`, which leaves only the value to its subclass. The id marks a copy.
 ///
 /// The prefix is the path of the URL. The path `/./services` stands for the prefix `services`, without a slash. With no
-/// path, the keys are `SERVICE/ID`.
+/// path, the keys are `SERVICE/ID`. An instance at another depth is an error, which names the path for it.
 class PrefixLayout : public Layout {
  public:
   explicit PrefixLayout(const std::string& path);

@@ -1,12 +1,12 @@
 #include "client/sync/etcd/messages.hpp"
 
 #include <openssl/evp.h>
-#include <openssl/sha.h>
 
 #include <algorithm>
-#include <array>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
+
+#include "client/cpp/src/registry/names.hpp"
 
 namespace muster::sync::etcd {
 namespace {
@@ -110,23 +110,14 @@ Reply reply_of(const json& document) {
 
 }  // namespace
 
-KeyRange range_of(const std::vector<std::string>& prefixes) {
-  KeyRange range{.begin = prefixes.empty() ? "" : *std::min_element(prefixes.begin(), prefixes.end())};
-  if (range.begin.empty()) range.begin = no_bound;
-  for (const std::string& prefix : prefixes) {
-    const std::string end = end_of(prefix);
-    if (end.empty()) return {range.begin, std::string(no_bound)};
-    range.end = std::max(range.end, end);
-  }
-  return range;
+KeyRange range_of(const std::string& prefix) {
+  const std::string end = end_of(prefix);
+  return {prefix.empty() ? std::string(no_bound) : prefix, end.empty() ? std::string(no_bound) : end};
 }
 
 std::int64_t lease_id(std::string_view identity, std::chrono::seconds length) {
   const std::string text = "muster-sync " + std::to_string(length.count()) + " " + std::string(identity);
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(bytes_of(text), text.size(), digest.data());
-  std::uint64_t number = 0;
-  for (std::size_t at = 0; at < sizeof number; ++at) number = number << 8U | digest[at];
+  const std::uint64_t number = std::stoull(registry::sha256(text).substr(0, 16), nullptr, 16);
   return static_cast<std::int64_t>(number >> 1U | 1U);
 }
 

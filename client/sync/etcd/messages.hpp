@@ -19,8 +19,8 @@ struct KeyRange {
   std::string end = {};
 };
 
-/// Returns the smallest range that has all keys with one of the prefixes.
-KeyRange range_of(const std::vector<std::string>& prefixes);
+/// Returns the range of all keys with the prefix.
+KeyRange range_of(const std::string& prefix);
 
 /// Returns the same positive number on every machine and in every release.
 std::int64_t lease_id(std::string_view identity, std::chrono::seconds length);

@@ -44,7 +44,7 @@ class EtcdRegistry final : public Registry {
   }
 
   void watch(const Layout& layout, Observer& observer) override {
-    follower_.emplace(gateway_, layout, observer, stop_following_);
+    follower_.emplace(gateway_, layout, observer, target_.lease, stop_following_);
     boost::asio::co_spawn(loop_, follower_->run(), rethrow);
     boost::asio::co_spawn(loop_, renew(), rethrow);
     thread_ = std::thread([this] { loop_.run(); });
@@ -115,7 +115,8 @@ class EtcdRegistry final : public Registry {
 };
 
 Result<std::unique_ptr<Registry>> open_etcd(const Target& target) {
-  if (auto checked = registry::check_certificates(tls_settings(target)); !checked) return checked.error();
+  if (auto checked = registry::check_certificates(tls_settings(target)); !checked)
+    return Error(ErrorKind::invalid, with_option_names(checked.error().message, target));
   return std::unique_ptr<Registry>(std::make_unique<EtcdRegistry>(target));
 }
 

@@ -61,7 +61,9 @@ Item item_of(const Json& instance, const std::string& link) {
   const std::string name = text_of(member(instance, "host_name"));
   entry.service = spelled_service(instance);
   entry.host = item.ip.empty() ? name : item.ip;
-  entry.up = text_of(member(instance, "status")) == "UP";
+  const std::string status = text_of(member(instance, "status"));
+  entry.up = status == "UP";
+  item.dead = status == "DOWN" || status == "UNKNOWN";
   if (name != entry.host) item.aliases.push_back(address_of({.host = name, .port = entry.port}));
   if (plain != 0 && secure != 0) item.aliases.push_back(address_of({.host = entry.host, .port = secure}));
   return item;

@@ -4,6 +4,7 @@
 
 #include "client/sync/backoff.hpp"
 #include "client/sync/log.hpp"
+#include "client/sync/muster_side/error_text.hpp"
 #include "proto/v1/json_writer.hpp"
 
 namespace muster::sync {
@@ -83,7 +84,7 @@ bool Renewer::renew(std::span<const Key> keys, const std::stop_token& stop) {
     }
     if (!response) {
       ++errors_;
-      const std::string& why = response.error().message;
+      const std::string why = error_text(response.error());
       if (std::exchange(last_error_, why) != why) log_warning("cannot renew copies in muster: " + why);
       if (refusal != 403) return false;
     }

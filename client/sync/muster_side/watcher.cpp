@@ -3,6 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include "client/sync/muster_side/error_text.hpp"
+
 namespace muster::sync {
 
 MusterWatcher::MusterWatcher(Admin admin, WatchedNode& watched, std::string link, Listener& listener)
@@ -19,7 +21,7 @@ void MusterWatcher::run(const std::stop_token& stop) {
     const auto events = watch.next(stop_check);
     if (!events) {
       node_.clear();
-      listener_.muster_unreachable(events.error().message);
+      listener_.muster_unreachable(error_text(events.error()));
       continue;
     }
     for (const Admin::Event& event : *events) {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "client/sync/compare/pacer.hpp"
+#include "client/sync/time.hpp"
 
 namespace muster::sync {
 

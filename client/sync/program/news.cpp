@@ -15,7 +15,9 @@ constexpr std::chrono::seconds between_reminders(60);
 }  // namespace
 
 News::News(const Link& link, const Layout& layout, BySide<std::string> names)
-    : names_(std::move(names)),
+    : link_(link),
+      layout_(layout),
+      names_(std::move(names)),
       mirror_(link, layout, log_warning),
       next_chores_(std::chrono::steady_clock::now() + between_chores),
       host_names_([this](const std::string& host, const std::string& ip) {
@@ -30,6 +32,23 @@ void News::receive(Time limit) {
   next_chores_ = now + between_chores;
   mirror_.tidy(now);
   host_names_.resolve(mirror_.hosts(), /*urgent=*/false);
+}
+
+void News::warn_of_nothing_to_copy() const {
+  if (link_.patterns.empty() && link_.writes.muster && !mirror_.has_original(Side::other, "*")) {
+    std::string roots;
+    for (const std::string& root : layout_.roots()) roots.append(roots.empty() ? "" : " or ").append(root);
+    log_warning("no instances under " + roots + " in " + names_.other + "; check the URL's path and --layout");
+  }
+  for (const std::string& pattern : link_.patterns) {
+    const auto is_source = [&](Side side) {
+      return link_.writes[opposite(side)] && mirror_.has_original(side, pattern);
+    };
+    if (std::any_of(sides.begin(), sides.end(), is_source)) continue;
+    const bool is_list = pattern.find(',') != std::string::npos;
+    log_warning("--service " + pattern + " matches nothing" +
+                (is_list ? "; commas separate nothing, so repeat --service for each name" : ""));
+  }
 }
 
 void News::found(Side side) {
@@ -49,7 +68,8 @@ void News::lost(Side side, const std::string& why) {
   if (!first && now - reach.logged < between_reminders) return;
   reach.logged = now;
   const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now - reach.lost);
-  log_warning(names_[side] + " is unreachable" + (first ? "" : " for " + cli::duration_text(age)) + ": " + why);
+  reach.logged_why = why;
+  log_warning("cannot read " + names_[side] + (first ? "" : " for " + cli::duration_text(age)) + ": " + why);
 }
 
 void News::note_interval(const MusterEvent& event) {

@@ -21,6 +21,7 @@ class News final : public Observer, public MusterWatcher::Listener {
     Time lost = std::chrono::steady_clock::now();  ///< Since when the side is unreachable, if it is.
     std::string why = {};                          ///< The last failure since then.
     Time logged = {};
+    std::string logged_why = {};
   };
 
   News(const Link& link, const Layout& layout, BySide<std::string> names);
@@ -28,6 +29,9 @@ class News final : public Observer, public MusterWatcher::Listener {
   /// Waits for news, but not beyond `limit`, and applies it.
   void receive(Time limit);
   void post(std::function<void()> work) { inbox_.post(std::move(work)); }
+
+  /// Warns of a path or a pattern that leads to no instance. Call it when both sides have been read.
+  void warn_of_nothing_to_copy() const;
 
   Mirror& mirror() { return mirror_; }
   bool reachable(Side side) const { return mirror_.source(side) == Source::complete; }
@@ -49,6 +53,8 @@ class News final : public Observer, public MusterWatcher::Listener {
   void lost(Side side, const std::string& why);
   void note_interval(const MusterEvent& event);
 
+  const Link& link_;
+  const Layout& layout_;
   BySide<std::string> names_;
   Inbox inbox_;
   Mirror mirror_;

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdio>
+#include <set>
 #include <utility>
 
 #include "client/cli/terminal_text.hpp"
@@ -23,7 +24,7 @@ bool await_side(News& news, Side side) {
     const Time now = std::chrono::steady_clock::now();
     const News::Reach& reach = news.reach(side);
     if (!reach.why.empty() && now > reach.lost + patience) {
-      log_warning("cannot read " + news.name(side) + ": " + reach.why);
+      if (reach.why != reach.logged_why) log_warning("cannot read " + news.name(side) + ": " + reach.why);
       return false;
     }
     news.receive(now + std::chrono::milliseconds(100));
@@ -42,7 +43,7 @@ void print_plan(Side side, const std::string& name, const std::vector<Task>& tas
     if (step.write.kind == Write::Kind::add_to_list) {
       line.append(step.write.value).append("  to ").append(step.write.key);
     } else {
-      line.append(service).append("  ").append(step.address);
+      line.append(step.spelled.empty() ? service : step.spelled).append("  ").append(step.address);
       if (side == Side::other) line.append("  at ").append(step.write.key);
       if (side == Side::muster && !step.source.empty()) line.append("  from ").append(step.source);
     }
@@ -53,20 +54,23 @@ void print_plan(Side side, const std::string& name, const std::vector<Task>& tas
 }
 
 bool run_side(Side side, const Options& options, News& news, Writer& writer) {
-  if (!await_side(news, side) || (!options.remove && !await_side(news, opposite(side)))) return false;
+  if (!await_side(news, side)) return false;
   Mirror& mirror = news.mirror();
   while (!options.remove && mirror.resolves()) news.receive(Time::max());
   const Source before = mirror.source(opposite(side));
   if (options.remove) mirror.set_source(opposite(side), Source::ignored);
   std::vector<Task> tasks;
   std::size_t kept = 0;
+  std::set<std::string> advice;
   for (const std::string& service : mirror.services()) {
     Plan plan = mirror.plan(side, service);
+    advice.merge(plan.advice);
     kept += plan.kept.size();
     for (Step& step : plan.steps) tasks.push_back({service, std::move(step)});
   }
   mirror.set_source(opposite(side), before);
   print_plan(side, news.name(side), tasks, kept);
+  for (const std::string& text : advice) print_line("  warning: " + text);
   std::fflush(stdout);
   if (options.dry_run) return true;
   const Outcome outcome = writer.write(side, tasks);
@@ -78,10 +82,17 @@ bool run_side(Side side, const Options& options, News& news, Writer& writer) {
 }  // namespace
 
 bool run_once(const Options& options, News& news, Writer& writer) {
-  bool done = true;
+  // A removal goes on at one side if the other one fails. A plan of copies needs both.
+  const bool planned = options.remove || (await_side(news, Side::muster) && await_side(news, Side::other));
+  if (planned && !options.remove) news.warn_of_nothing_to_copy();
+  bool done = planned;
   for (const Side side : sides)
-    if (options.link.writes[side]) done = run_side(side, options, news, writer) && done;
-  if (options.dry_run) print_line("This was a dry run: nothing was written.");
+    if (planned && options.link.writes[side]) done = run_side(side, options, news, writer) && done;
+  if (!done) {
+    log_warning(options.dry_run ? "the dry run has failed" : "the removal has failed, so copies may be left");
+  } else if (options.dry_run) {
+    print_line("This was a dry run: nothing was written.");
+  }
   return done;
 }
 

@@ -9,6 +9,8 @@
 
 #include "client/cli/duration.hpp"
 #include "client/cli/terminal_text.hpp"
+#include "client/sync/program/link_name.hpp"
+#include "client/sync/program/password_file.hpp"
 #include "client/sync/program/target.hpp"
 #include "proto/model/service_name.hpp"
 
@@ -88,6 +90,18 @@ Result<void> read_login(const Typed& typed, Target& target) {
   return {};
 }
 
+/// Applies the layout's default, so that both ways to write a URL are one link.
+Result<void> complete_path(const Typed& typed, Options& options) {
+  const auto layout = options.layout->make(options.target.path);
+  if (!layout) return layout.error();
+  const std::string root = (*layout)->roots().front();
+  if (options.target.path.empty()) options.target.path = root;
+  if (root.size() > 1 || !typed.patterns.empty() || typed.remove) return {};
+  return wrong_option(
+      "without a path in the URL, any key could be taken for an instance; name the services, as in "
+      "--service '*.rpc'");
+}
+
 Result<void> read_link(const Typed& typed, Options& options) {
   Link& link = options.link;
   link.writes = {typed.direction == "import" || typed.direction == "both",
@@ -100,6 +114,8 @@ Result<void> read_link(const Typed& typed, Options& options) {
     link.patterns.push_back(model::service_key(pattern));
   }
   for (const std::string& name : typed.spellings) {
+    if (name.empty() || name.find_first_of("/\\") != std::string::npos)
+      return wrong_option("--spell takes the name of a service, without a slash, not '" + name + "'");
     if (link.spellings.emplace(model::service_key(name), name).first->second != name)
       return wrong_option("--spell has two spellings of " + name);
   }
@@ -118,11 +134,9 @@ Result<void> read_link(const Typed& typed, Options& options) {
 Result<Target::Server> read_listen(const std::string& text) {
   std::string address = text.find(':') == std::string::npos ? ":" + text : text;
   if (address.starts_with(':') || address.starts_with("localhost:")) address.replace(0, address.find(':'), "127.0.0.1");
-  const bool any_port = address.ends_with(":0");
-  if (any_port) address.back() = '1';
   Entry read;
   if (!read_address(address, read)) return wrong_option("--listen takes PORT or IP:PORT, not '" + text + "'");
-  return Target::Server{read.host, any_port ? std::uint16_t{0} : read.port};
+  return Target::Server{read.host, read.port};
 }
 
 /// Processes with equal results keep the same copies in the other registry.
@@ -148,6 +162,7 @@ Result<Options> check(const Typed& typed, const std::vector<RegistryKind>& kinds
     return wrong_option(kind.scheme + " has no layout '" + typed.layout + "'; its layouts are " + layouts_of(kind));
   options.registry = &kind;
   options.layout = &*layout;
+  if (const auto path = complete_path(typed, options); !path) return path.error();
   if (const auto link = read_link(typed, options); !link) return link.error();
   if (const auto login = read_login(typed, options.target); !login) return login.error();
   options.target.identity = identity_of(options);

@@ -2,12 +2,20 @@
 
 namespace muster::sync {
 
+std::string why_not_in_sync(const Status& status) {
+  const auto refused = status.of.muster.refused + status.of.other.refused;
+  if (refused != 0)
+    return "not in sync: " + std::to_string(refused) + (refused == 1 ? " write" : " writes") + " refused";
+  return status.exports_held ? "not in sync: nothing new is exported while instances lie directly under the path" : "";
+}
+
 std::string why_not_ready(const Status& status) {
-  for (const Side side : sides) {
-    const std::string name = side == Side::muster ? "muster" : "the other registry";
-    if (!status.of[side].reachable) return name + " is unreachable";
-    if (!status.of[side].writable) return name + " takes no writes";
-  }
+  const auto name = [](Side side) { return std::string(side == Side::muster ? "muster" : "the other registry"); };
+  for (const Side side : sides)
+    if (!status.of[side].reachable) return "cannot read " + name(side);
+  if (std::string why = why_not_in_sync(status); !why.empty()) return why;
+  for (const Side side : sides)
+    if (!status.of[side].writable) return name(side) + " takes no writes";
   return status.copied ? "" : "the first copy is not done";
 }
 

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "client/sync/compare/pacer.hpp"
 #include "client/sync/compare/state.hpp"
+#include "client/sync/time.hpp"
 
 namespace muster::sync {
 
@@ -14,6 +14,7 @@ struct Status {
     bool reachable = false;
     Time unreachable_since = {};
     bool writable = true;
+    std::uint64_t refused = 0;  ///< Writes that the side has refused, and that are still needed.
     std::uint64_t copies = 0;
     std::uint64_t skipped = 0;
     std::uint64_t writes = 0;
@@ -21,9 +22,12 @@ struct Status {
   };
 
   BySide<OfSide> of = {};
-  bool copied = false;  ///< The first copy is done.
+  bool exports_held = false;
+  bool copied = false;  ///< The first copy is done, or that after a refusal.
 };
 
+/// Returns what only the operator can mend, or nothing.
+std::string why_not_in_sync(const Status& status);
 /// Returns why the process is not ready, or nothing.
 std::string why_not_ready(const Status& status);
 /// In the text format of Prometheus.

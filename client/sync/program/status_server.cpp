@@ -6,7 +6,7 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http.hpp>
 #include <list>
-#include <thread>
+#include <memory>
 #include <utility>
 
 namespace muster::sync {
@@ -27,19 +27,17 @@ struct Visit {
   web::response<web::string_body> response;
 };
 
-class BeastStatusServer final : public StatusServer {
+class StatusServer {
  public:
-  explicit BeastStatusServer(std::function<Status()> status) : status_(std::move(status)) {}
-  ~BeastStatusServer() override { loop_.stop(); }
-
   /// Throws if it cannot listen.
-  void start(const std::string& ip, std::uint16_t port) {
-    acceptor_ = Tcp::acceptor(loop_, Tcp::endpoint(asio::ip::make_address(ip), port));
-    port_ = acceptor_.local_endpoint().port();
+  StatusServer(const std::string& ip, std::uint16_t port, std::function<Status()> status)
+      : status_(std::move(status)), acceptor_(loop_, Tcp::endpoint(asio::ip::make_address(ip), port)) {}
+
+  void run(const std::stop_token& stop) {
+    const std::stop_callback ends(stop, [this] { loop_.stop(); });
     accept();
-    thread_ = std::jthread([this] { loop_.run(); });
+    loop_.run();
   }
-  std::uint16_t port() const override { return port_; }
 
  private:
   /// Above it, the oldest connection is closed. So idle clients cannot keep others out.
@@ -95,25 +93,21 @@ class BeastStatusServer final : public StatusServer {
 
   std::function<Status()> status_;
   asio::io_context loop_{1};
-  Tcp::acceptor acceptor_{loop_};
+  Tcp::acceptor acceptor_;
   asio::steady_timer pause_{loop_};
   std::list<std::weak_ptr<Visit>> visits_;
-  std::uint16_t port_ = 0;
-  std::jthread thread_;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<StatusServer>> serve_status(const std::string& ip, std::uint16_t port,
-                                                   std::function<Status()> status) {
-  auto server = std::make_unique<BeastStatusServer>(std::move(status));
+Result<std::jthread> serve_status(const std::string& ip, std::uint16_t port, std::function<Status()> status) {
   try {
-    server->start(ip, port);
+    auto server = std::make_shared<StatusServer>(ip, port, std::move(status));
+    return std::jthread([server](const std::stop_token& stop) { server->run(stop); });
   } catch (const boost::system::system_error& error) {
     return Error(ErrorKind::invalid,
                  "cannot listen on port " + std::to_string(port) + " of " + ip + ": " + error.code().message());
   }
-  return std::unique_ptr<StatusServer>(std::move(server));
 }
 
 }  // namespace muster::sync

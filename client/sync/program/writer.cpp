@@ -5,15 +5,23 @@
 #include <set>
 #include <utility>
 
+#include "client/sync/muster_side/error_text.hpp"
+
 namespace muster::sync {
 namespace {
 
 Outcome send_to_muster(Connection& connection, std::span<const Task> tasks) {
   Outcome outcome;
   std::string forbidden;  // muster slows down a client that is refused often
-  for (const auto& [service, step] : tasks) {
+  for (const Task& task : tasks) {
+    const auto& [service, step] = task;
+    if (outcome.unavailable) {
+      outcome.untried.push_back(&task);
+      continue;
+    }
     if (service == forbidden) {
       ++outcome.failed;
+      outcome.refused.push_back(&task);
       continue;
     }
     const bool removes = step.write.kind == Write::Kind::remove;
@@ -27,10 +35,11 @@ Outcome send_to_muster(Connection& connection, std::span<const Task> tasks) {
     }
     ++outcome.failed;
     const Error& error = response.error();
+    if (refusal == 401 || refusal == 403) outcome.refused.push_back(&task);
     outcome.unavailable = error.kind == ErrorKind::unavailable || refusal == 401;
     if (outcome.unavailable) {
-      outcome.errors.push_back("cannot write to muster: " + error.message);
-      break;
+      outcome.errors.push_back("cannot write to muster: " + error_text(error));
+      continue;
     }
     if (refusal == 403) forbidden = service;
     const std::string what = removes ? "cannot remove " + step.write.key : "skipped " + step.source;
@@ -60,6 +69,8 @@ Outcome Writer::write_muster(std::span<const Task> tasks) {
     all.failed += one.failed;
     all.unavailable = all.unavailable || one.unavailable;
     all.errors.insert(all.errors.end(), one.errors.begin(), one.errors.end());
+    all.untried.insert(all.untried.end(), one.untried.begin(), one.untried.end());
+    all.refused.insert(all.refused.end(), one.refused.begin(), one.refused.end());
   }
   return all;
 }
@@ -68,6 +79,7 @@ Outcome Writer::write_other(std::span<const Task> tasks) {
   constexpr std::size_t writes_max = 100;
   Outcome outcome;
   while (!tasks.empty() && !outcome.unavailable) {
+    const auto batch = tasks;
     std::vector<Write> writes;
     std::set<std::string_view> keys;  // two services may add to the same list
     for (; !tasks.empty() && writes.size() < writes_max; tasks = tasks.subspan(1)) {
@@ -79,7 +91,10 @@ Outcome Writer::write_other(std::span<const Task> tasks) {
     if (result) continue;
     outcome.errors.push_back("cannot write to the other registry: " + result.error().message);
     outcome.unavailable = result.error().kind == ErrorKind::unavailable;
+    if (result.error().kind != ErrorKind::refused) continue;
+    for (const Task& task : batch.first(writes.size())) outcome.refused.push_back(&task);
   }
+  for (const Task& task : tasks) outcome.untried.push_back(&task);
   return outcome;
 }
 

@@ -21,6 +21,9 @@ struct Outcome {
   std::size_t failed = 0;
   std::vector<std::string> errors = {};  ///< Sentences for the log.
   bool unavailable = false;              ///< The side as a whole has failed. The remaining tasks were not tried.
+  std::vector<const Task*> untried = {};
+  /// Those that lack a permission. The other registry refuses a batch, of which some writes may be made all the same.
+  std::vector<const Task*> refused = {};
 };
 
 /// Makes steps at either side, and waits for the results. One thread uses it.

@@ -16,6 +16,11 @@ struct Compared : Process {
   void import_all() {
     for (const Step& step : mirror.plan(Side::muster, "shop").steps) muster(registered(step.write));
   }
+  std::string advice(Side side) {
+    std::string all;
+    for (const std::string& text : mirror.plan(side, "shop").advice) all += text;
+    return all;
+  }
   /// Such as "+KEY": + creates, ~ replaces, - removes, and & adds to a list.
   Texts steps(Side side, const std::string& service = "shop") {
     Texts all;
@@ -132,6 +137,79 @@ TEST_CASE_METHOD(Compared, "a change leads to a comparison of its own service on
   other("/S7/2", "10.0.0.2:80");
   CHECK(mirror.next_service({}) == "s7");
   CHECK_FALSE(mirror.next_service({}));
+}
+
+TEST_CASE_METHOD(Compared, "a spelling that only the other registry knows is pointed out once") {
+  const bool moving = GENERATE(false, true);
+  if (moving) muster(in_muster("shop", "10.0.0.1:80"));
+  other("/Shop/1", "10.0.0.2:80");
+  SECTION("without --spell") {
+    CHECK(advice(Side::other).ends_with("add --spell Shop"));
+    CHECK(advice(Side::other).empty());
+    CHECK(mirror.plan(Side::muster, "shop").steps.at(0).spelled == "Shop");
+  }
+  SECTION("with it") {
+    link.spellings["shop"] = "Shop";
+    CHECK(advice(Side::other).empty());
+  }
+}
+
+TEST_CASE_METHOD(Compared, "another link with the same instances is named, and any other link in a removal") {
+  other("/shop/muster-sync.old.10.0.0.1:80", "10.0.0.1:80");
+  CHECK(advice(Side::other).empty());
+  muster(in_muster("shop", "10.0.0.1:80"));
+  CHECK(advice(Side::other).ends_with("another URL, add --link old"));
+  mirror.set_source(Side::muster, Source::ignored);
+  CHECK(advice(Side::other).ends_with("to remove them, add --link old"));
+}
+
+TEST_CASE_METHOD(Compared, "a dead original gives way to a live one, and a drained one does not") {
+  Item original = in_muster("shop", "10.0.0.1:80", false);
+  muster(original);
+  other("/shop/1", "10.0.0.1:80");
+  CHECK(steps(Side::muster).empty());
+  original.dead = true;
+  muster(original);
+  CHECK(steps(Side::muster) == Texts{"+" + copy_1});
+  other("/shop/1", "10.0.0.1:80 down");
+  CHECK(steps(Side::muster).empty());
+}
+
+TEST_CASE_METHOD(Compared, "an instance of weight 0 is exported only while no other one has weight") {
+  Item idle = in_muster("shop", "10.0.0.1:80");
+  idle.entry.metadata["weight"] = GENERATE("0", "0.0");
+  muster(idle);
+  CHECK(steps(Side::other) == Texts{"+/shop/" + copy_1});
+  other("/shop/1", "10.0.0.2:80");
+  CHECK(steps(Side::other).empty());
+  other("/shop/1", std::nullopt);
+  muster(in_muster("shop", "10.0.0.3:80"));
+  CHECK(steps(Side::other) == Texts{"+/shop/muster-sync.test.10.0.0.3:80"});
+}
+
+TEST_CASE_METHOD(Compared, "a TLS port that the layout cannot mark is pointed out") {
+  Item secure = in_muster("shop", "10.0.0.1:443");
+  secure.entry.secure = true;
+  muster(secure);
+  CHECK(advice(Side::other).starts_with("shop has instances with only a TLS port"));
+}
+
+TEST_CASE_METHOD(Compared, "unreadable entries of other services are not reported") {
+  link.patterns = {"shop"};
+  mirror.other_listed({{"/mail/shop", "?"}, {"/Shop/1", "?"}});
+  CHECK(warnings == Texts{"skipped /Shop/1: no address"});
+  CHECK(mirror.skipped(Side::other) == 1);
+}
+
+TEST_CASE_METHOD(Compared, "a step that was not sent is due again at once") {
+  other("/shop/1", "10.0.0.1:80");
+  const auto due = [&] {
+    return mirror.pace(Side::muster, "shop", mirror.plan(Side::muster, "shop").steps, {}).size();
+  };
+  CHECK(due() == 1);
+  CHECK(due() == 0);
+  mirror.untried(Side::muster, "shop", copy_1);
+  CHECK(due() == 1);
 }
 
 TEST_CASE("a star in a pattern stands for any text") {

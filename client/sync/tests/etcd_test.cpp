@@ -44,16 +44,34 @@ TEST_CASE("endpoints are read as Go reads them") {
   CHECK(metadata(R"("v1")") == Metadata{{"metadata", "v1"}});
   CHECK(metadata(R"({"weight":5,"zone":"a","tags":[1]})") == Metadata{{"weight", "5"}, {"zone", "a"}});
   CHECK(metadata(std::string(100'000, '[') + std::string(100'000, ']')).empty());
+  CHECK_FALSE(layout->read("a/1", R"({"Op":1,"Addr":"h:1"})"));
   for (const char* value : {"", "h:1", "[]", "{}", R"({"Addr":1})", R"({"Addr":"h"})", R"({"Addr":"h:70000"})"})
     CHECK_FALSE(layout->read("a/1", value));
 }
 
-TEST_CASE("a range has all keys of its prefixes") {
-  CHECK(range_of({"/b/", "/a/"}).begin == "/a/");
-  CHECK(range_of({"/b/", "/a/"}).end == "/b0");
-  CHECK(range_of({"a\xff"}).end == "b");
-  CHECK(range_of({""}).begin == "\0"s);
-  CHECK(range_of({"", "a"}).end == "\0"s);
+TEST_CASE("a range has all keys of its prefix") {
+  CHECK(range_of("/a/").begin == "/a/");
+  CHECK(range_of("/a/").end == "/a0");
+  CHECK(range_of("a\xff").end == "b");
+  CHECK(range_of("").begin == "\0"s);
+  CHECK(range_of("").end == "\0"s);
+}
+
+TEST_CASE("an instance at another depth is refused with the path for it") {
+  const auto error = [](const char* path, const char* key) {
+    return (*make_go_zero_layout(path))->read(key, "a:1").error();
+  };
+  CHECK(error("", "prod/order.rpc/1").message.ends_with("is order.rpc, end the URL with /./prod"));
+  CHECK(error("/s", "/s/a/b/c/grpc://h:1").message.ends_with("is c, end the URL with /s/a/b"));
+  CHECK(error("/s", "/s/a/b/1").problem.empty());
+  for (const char* key : {"/s/orders/1", "/s/orders/grpc://h:1"}) {
+    CHECK(error("/s/orders", key).message.ends_with("is orders, end the URL with /s"));
+    CHECK(error("/s/orders", key).problem == above_services);
+  }
+  const auto layout = *make_go_zero_layout("/s");
+  for (const char* key : {"/s/a/h:1", "/s/a/http://h:1/x", "/s/a/h:1/x", "/s/a/10.0.0.1/80", "/s/a/x/"})
+    CHECK((**layout->read(key, "a:1")).service == "a");
+  CHECK_FALSE(layout->read("/s/setting", "on")->has_value());
 }
 
 TEST_CASE("a lease depends on the identity and on its length") {

@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "client/sync/program/link_name.hpp"
+
 namespace muster::sync::test {
 namespace {
 
@@ -38,6 +40,7 @@ TEST_CASE("the default name of a link depends on servers, path and layout, but n
   CHECK(name("etcd://a,b/Shop").starts_with("etcd-shop-"));
   CHECK(name("etcd://a,b/Shop") == name("etcd://b:2379,a/Shop/"));
   for (const char* url : {"etcd://a,c/Shop", "etcd://a,b/shop"}) CHECK(name(url) != name("etcd://a,b/Shop"));
+  CHECK(name("etcd://localhost/x") == name("etcd://127.0.0.1/x"));
   CHECK(name("etcd://a") != name("etcd://a", "m"));
   CHECK(is_link_name(name("etcd://a/größe" + std::string(99, 'x'))));
 }

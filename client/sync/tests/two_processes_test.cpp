@@ -141,6 +141,16 @@ TEST_CASE("if two processes of one link have different sources, the copy stays a
   CHECK(pair.processes[1].warnings.size() == 1);
 }
 
+TEST_CASE("a contested export goes within a lease after its writer") {
+  Pair pair;
+  pair.set_muster("a", "1", in_muster("a", "10.0.0.1:80"));
+  pair.pass(20s, [](std::size_t i, Side side) { return i == 0 || side == Side::other; });
+  CHECK(pair.other.size() == 1);
+  pair.pass(30s, [](std::size_t i, Side side) { return i == 1 && side == Side::other; });
+  CHECK(pair.other.empty());
+  CHECK(pair.processes[1].warnings.size() == 1);
+}
+
 TEST_CASE("a process that is cut off from the source does not keep a copy that the other one removes") {
   Pair pair;
   pair.set_muster("a", "1", in_muster("a", "10.0.0.1:80"));

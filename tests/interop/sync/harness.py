@@ -111,6 +111,8 @@ class SyncTest(unittest.TestCase):
                      "--lease", str(lease_s), *options]
         if "--link" not in options:
             arguments += ["--link", "test"]
+        if self.other.needs_a_pattern and "--service" not in options:
+            arguments += ["--service", "*"]
         sync = Sync(self.folder / f"sync-{len(self.syncs)}", muster_port or self.muster.port, arguments, variables)
         self.syncs.append(sync)
         self.addCleanup(self.end, sync)
@@ -118,6 +120,12 @@ class SyncTest(unittest.TestCase):
 
     def start_sync(self, *arguments, **named):
         return self.new_sync(*arguments, **named).start()
+
+    def launch_sync(self, *arguments, **named):
+        """For one that does not get ready."""
+        sync = self.new_sync(*arguments, **named)
+        sync.launch()
+        return sync
 
     def end(self, sync):
         if sync.process:

@@ -9,38 +9,22 @@ class Entry(NamedTuple):
 
 
 class Other:
-    """A real registry with one layout. A `with` block starts it and ends it. An endpoint is `HOST:PORT`."""
+    """A real registry with one layout. A `with` block starts it and ends it. An endpoint is `HOST:PORT`.
+
+    A subclass has these methods:
+
+    url(ports)                 the URL for muster-sync, with these ports in the place of `self.ports`
+    put(instances)             writes an original for each pair of service and endpoint; quick for one and for 10,000
+    delete(service, endpoint)  deletes such an original
+    put_unreadable(service)    writes an entry that the layout cannot read, and returns its key
+    entries(service)           all entries of the service, originals and copies: an Entry for each key
+    """
 
     layout = None  # for --layout
     ports = ()  # of its servers, on 127.0.0.1
+    needs_a_pattern = False  # its URL has no path
     fields = MappingProxyType({})  # that a registration in muster needs to be exported
     takes_over_without_a_gap = False  # when one of two muster-syncs dies, its copies are not deleted and made again
-
-    def __enter__(self):
-        raise NotImplementedError
-
-    def __exit__(self, *_):
-        raise NotImplementedError
-
-    def url(self, ports):
-        """The URL for muster-sync, with these ports in the place of `self.ports`."""
-        raise NotImplementedError
-
-    def put(self, instances):
-        """Writes an original for each pair of service and endpoint. Must be quick for one and for 10,000."""
-        raise NotImplementedError
-
-    def delete(self, service, endpoint):
-        """Deletes an original of `put`."""
-        raise NotImplementedError
-
-    def put_unreadable(self, service):
-        """Writes an entry that the layout cannot read, and returns its key."""
-        raise NotImplementedError
-
-    def entries(self, service):
-        """All entries of the service, originals and copies: an Entry for each key."""
-        raise NotImplementedError
 
     def endpoints(self, service):
         return sorted(entry.endpoint for entry in self.entries(service).values() if entry.endpoint)

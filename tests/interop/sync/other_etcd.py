@@ -71,6 +71,7 @@ class GoZero(Etcd):
 
     layout = "go-zero"
     prefix = ""
+    needs_a_pattern = True
 
     def value(self, endpoint):
         return endpoint

@@ -89,14 +89,14 @@ class OneServer(EtcdTest):
         sync.resume()
         self.expect_both(B, C)
 
-    def test_a_watch_that_goes_silent_is_replaced_after_a_minute(self):
+    def test_a_watch_that_goes_silent_is_replaced_after_two_leases(self):
         self.fill()
         cable = self.cable(self.other.ports[0])
-        self.start_sync("both", ports=[cable.port], lease_s=60)
+        self.start_sync("both", ports=[cable.port])
         self.settle()
         cable.silence_connections_with(b"/v3/watch")
         self.other.put([("orders", C)])
-        self.wait(lambda: self.assertEqual(self.muster.endpoints("orders"), [A, B, C]), seconds=90)
+        self.expect(self.muster, "orders", A, B, C)
 
     def test_a_key_that_someone_else_writes_meanwhile_is_left_alone(self):
         self.register("orders", A)
@@ -150,6 +150,43 @@ class OneServer(EtcdTest):
         done = self.new_sync("import", "--dry-run", ports=[self.muster.port]).run()
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(f"127.0.0.1:{self.muster.port}: there is no JSON gateway", done.stderr)
+
+
+class Mistakes(EtcdTest):
+    def test_nothing_is_exported_into_the_path_of_one_service(self):
+        self.other.put([("orders", A)])
+        self.register("mail", B)
+        self.other.prefix = "/services/orders/"
+        sync = self.launch_sync("both")
+        self.expect_output(sync, "if its service is orders, end the URL with /services\n")
+        self.expect_output(sync, "not in sync: nothing new is exported")
+        self.assertFalse(sync.ready())
+        self.assertEqual(self.other.endpoints("mail"), [])
+        self.other.member.call("kv/deleterange", key=encoded(f"/services/orders/{A}"))
+        self.expect(self.other, "mail", B)
+        self.wait(lambda: self.assertTrue(sync.ready()))
+
+    def test_the_path_that_it_suggests_works(self):
+        for key, path in (("/services/prod/a/1", "/services/prod"), ("/services/1", "/.%2F")):
+            self.other.write(key, self.other.value(A))
+            self.other.prefix = "/services/"
+            self.assertIn(f"end the URL with {path}", self.new_sync("import", "--dry-run").run().stderr)
+            self.other.prefix = path
+            self.assertIn(f"from {key}\n", self.new_sync("import", "--dry-run", "--service", "*").run().stdout)
+
+    def test_a_path_or_a_pattern_without_instances_is_named(self):
+        self.assertIn("no instances under /services/", self.new_sync("both", "--dry-run").run().stderr)
+        self.fill()
+        sync = self.start_sync("both", "--service", "orders,mail", "--service", "orders")
+        self.assertIn("--service orders,mail matches nothing; commas", sync.output())
+        self.assertEqual(sync.output().count("matches nothing"), 1)
+
+    def test_plan_and_log_ask_for_a_spelling(self):
+        self.other.put([("PayMent", A)])
+        plan = self.new_sync("both", "--dry-run").run().stdout
+        self.assertIn(f"create   PayMent  {A}", plan)
+        self.assertIn("add --spell PayMent", plan)
+        self.expect_output(self.start_sync("both"), "add --spell PayMent")
 
 
 class SmallTransactions(EtcdTest):
@@ -253,17 +290,23 @@ class Login(EtcdTest):
             done = self.new_sync("import", "--dry-run", *options,
                                  variables={"SYNC_PASSWORD": "wrong"} if options else {}).run()
             self.assertNotEqual(done.returncode, 0)
-            self.assertIn(text, done.stderr)
+            self.assertEqual(done.stderr.count(text), 1, done.stderr)
+            self.assertNotIn("unreachable", done.stderr)
+            self.assertEqual(done.stdout, "")
 
     def test_a_forbidden_key_does_not_hold_up_the_others(self):
         require_login(self.other.member, "/services/orders/")
         for service in ("forbidden", "orders", "refused"):
             self.register(service, D)
-        sync = self.new_sync("export", "--user", "sync", variables=PASSWORD)
-        sync.launch()
+        sync = self.launch_sync("export", "--user", "sync", variables=PASSWORD)
         self.expect(self.other, "orders", D)
         self.expect_output(sync, "permission denied (key /services/")
         self.assertEqual(self.other.endpoints("forbidden") + self.other.endpoints("refused"), [])
+        self.expect_output(sync, "not in sync: 2 writes refused")
+        self.assertFalse(sync.ready())
+        self.other.member.call("auth/role/grant", name="sync", perm={"permType": "READWRITE", **under("/services/")})
+        self.expect_output(sync, "in sync after")
+        self.wait(lambda: self.assertTrue(sync.ready()))
 
     def test_logins_can_be_turned_on_while_it_runs(self):
         self.start_sync("both", "--user", "sync", variables=PASSWORD)
@@ -307,4 +350,4 @@ class Tls(EtcdTest):
         self.refused([], "give --tls or --ca-file")
         self.refused(["--ca-file", self.authority.file], "--cert-file")
         self.refused(["--ca-file", stranger.file, *self.files()[2:]], "the TLS handshake failed")
-        self.refused(["--ca-file", str(self.folder / "absent.pem")], "absent.pem")
+        self.refused(["--ca-file", str(self.folder / "absent.pem")], f"--ca-file is {self.folder}/absent.pem")

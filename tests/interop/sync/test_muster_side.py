@@ -30,6 +30,8 @@ class Arguments(unittest.TestCase):
                                 (["both", url, "--link", "A.b"], "--link"), (["both", url, "--lease", "0"], "--lease"),
                                 (["both", url, "--unreachable-limit", "soon"], "'soon'"),
                                 (["both", url, "--listen", "127.0.0.1:99999"], "--listen"),
+                                (["both", url, "--spell", "a/B"], "without a slash"),
+                                (["both", "etcd://127.0.0.1:1"], "--service '*.rpc'"),
                                 (["both", url, "--user", "me"], "SYNC_PASSWORD"),
                                 (["both", url, "--user", "me", "--password-file", "absent"], "absent cannot be read"),
                                 (["both", url, "--password=hunter2"], "--password-file"),
@@ -41,8 +43,25 @@ class Arguments(unittest.TestCase):
                 self.assertIn(text, done.stderr)
                 self.assertNotIn("hunter2", done.stderr)
 
+    def test_the_default_path_gives_the_same_link(self):
+        def link(url):
+            with subprocess.Popen([harness.sync_program(), "both", url], stderr=subprocess.PIPE, text=True,
+                                  env={"MUSTER_NODES": "http://127.0.0.1:1"}) as process:
+                line = process.stderr.readline()
+                process.kill()
+            return line.partition(" link ")[2]
+
+        self.assertIn("zookeeper-services-", link("zookeeper://localhost:1"))
+        self.assertEqual(link("zookeeper://localhost:1"), link("zookeeper://127.0.0.1:1/services"))
+
 
 class Copies(MusterTest):
+    def test_a_live_instance_is_imported_beside_one_that_is_down(self):
+        self.register("orders", A, status="DOWN")
+        self.other.put([("orders", A)])
+        self.start_sync("both")
+        self.assertEqual(sorted(each["status"] for each in self.muster.instances("orders")), ["DOWN", "UP"])
+
     def test_names_keep_their_spelling_and_hosts_get_an_address(self):
         self.other.put([("Größe", "localhost:7001"), ("six", "[0::1]:7001")])
         self.register("mail", B)
@@ -108,10 +127,24 @@ class Nodes(MusterTest):
         self.other.put([("mail", A), ("orders", A), ("shop", A)])
         variables = {"MUSTER_NODES": f"https://127.0.0.1:{self.muster.port}", "MUSTER_TOKEN": token,
                      "MUSTER_CA_FILE": credentials.authority.file}
-        sync = self.start_sync("import", variables=variables)
+        sync = self.launch_sync("import", variables=variables)
+        self.expect_output(sync, "not in sync: 2 writes refused")
         self.outlast_a_lease()
         self.assertEqual([each["cause"] for each in self.muster.events("orders")], ["registered"])
         self.expect_output(sync, f"skipped {self.other.key('mail', A)}: muster says 403")
+        self.assertFalse(sync.ready())
+        self.assertNotIn("in sync after", sync.output())
+
+    def test_a_missing_token_is_named(self):
+        credentials = Credentials(self.folder)
+        self.muster = self.enterContext(harness.Muster(credentials=credentials))
+        variables = {"MUSTER_NODES": f"https://127.0.0.1:{self.muster.port}",
+                     "MUSTER_CA_FILE": credentials.authority.file}
+        absent = str(self.folder / "absent")
+        for more, text in (({}, "set MUSTER_TOKEN_FILE"), ({"MUSTER_TOKEN_FILE": absent}, f"_FILE ({absent})")):
+            done = self.new_sync("both", "--dry-run", variables={**variables, **more}).run()
+            self.assertEqual(done.stderr.count(text), 1, done.stderr)
+            self.assertNotRegex(done.stderr, "unreachable|Authorization|token_file")
 
     def test_a_node_that_has_lost_its_state_gets_the_imports_again(self):
         self.fill()

@@ -1,4 +1,4 @@
-#include "client/sync/program/keeper.hpp"
+#include "client/sync/program/main_loop.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,8 +25,8 @@ std::vector<std::string> renewed_ids(const Plan& plan) {
 
 }  // namespace
 
-Keeper::Keeper(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer,
-               Connection connection)
+MainLoop::MainLoop(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer,
+                   Connection connection)
     : link_(link),
       limit_(limit),
       news_(news),
@@ -35,10 +35,12 @@ Keeper::Keeper(const Link& link, std::optional<std::chrono::milliseconds> limit,
   report(clock_now());
 }
 
-void Keeper::turn() {
+void MainLoop::turn() {
   const Time limit = apply_limit(clock_now());
   news_.receive(std::min(limit, news_.mirror().next_time()));
   const Time now = clock_now();
+  if (news_.reachable(Side::muster) && news_.reachable(Side::other) && !std::exchange(both_read_, true))
+    news_.warn_of_nothing_to_copy();
   BySide<std::vector<Task>> tasks;
   compare_next(tasks, now);
   renewer_.shorten_interval(news_.interval());
@@ -49,20 +51,20 @@ void Keeper::turn() {
   report(now);
 }
 
-Time Keeper::apply_limit(Time now) {
+Time MainLoop::apply_limit(Time now) {
   Time next = Time::max();
   for (const Side side : sides) {
     if (!limit_ || !link_.writes[opposite(side)] || news_.mirror().source(side) != Source::unreachable) continue;
     const Time end = news_.reach(side).lost + *limit_;
     next = std::min(next, end);
     if (now < end) continue;
-    log_warning(news_.name(side) + " has been unreachable for longer than --unreachable-limit, so its copies end");
+    log_warning("cannot read " + news_.name(side) + " for longer than --unreachable-limit, so its copies end");
     news_.mirror().set_source(side, Source::given_up);
   }
   return next;
 }
 
-void Keeper::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
+void MainLoop::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
   Mirror& mirror = news_.mirror();
   while (tasks.muster.size() + tasks.other.size() < tasks_of_a_turn) {
     const auto service = mirror.next_service(now);
@@ -71,16 +73,21 @@ void Keeper::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
       if (!link_.writes[side]) continue;
       Plan plan = mirror.plan(side, *service);
       if (side == Side::muster) renewer_.keep(*service, renewed_ids(plan));
+      for (const std::string& text : plan.advice) log_warning(text);
       if (!news_.reachable(side)) continue;
+      forget_refusals(side, *service, plan);
+      if (now < paused_until_[side] && !plan.steps.empty()) {
+        mirror.compare_at(*service, paused_until_[side]);
+        continue;
+      }
       for (Step& step : mirror.pace(side, *service, std::move(plan.steps), now))
         tasks[side].push_back({*service, std::move(step)});
     }
   }
 }
 
-void Keeper::write(Side side, const std::vector<Task>& tasks) {
-  // During a pause the tasks are dropped. They are due again later, as if they had failed.
-  if (tasks.empty() || clock_now() < paused_until_[side]) return;
+void MainLoop::write(Side side, const std::vector<Task>& tasks) {
+  if (tasks.empty()) return;
   const Outcome outcome = writer_.write(side, tasks);
   const Time now = clock_now();
   Status::OfSide& status = status_.of[side];
@@ -92,12 +99,31 @@ void Keeper::write(Side side, const std::vector<Task>& tasks) {
   } else {
     backoff_[side].reset();
   }
+  for (const Task* task : outcome.untried) {
+    news_.mirror().untried(side, task->service, task->step.write.key);
+    news_.mirror().compare_at(task->service, paused_until_[side]);
+  }
+  // The watch needs a moment to show which writes of a refused batch were made.
+  if (status.refused == 0 && !outcome.refused.empty()) next_progress_ = now + std::chrono::milliseconds(500);
+  for (const Task* task : outcome.refused)
+    if (refused_[side][task->service].insert(task->step.write.key).second) ++status.refused;
   if (!outcome.errors.empty()) std::erase_if(logged_, [&](const auto& one) { return one.second < now; });
   for (const std::string& error : outcome.errors)
     if (logged_.emplace(error, now + error_repeats_after).second) log_warning(error);
 }
 
-void Keeper::report(Time now) {
+void MainLoop::forget_refusals(Side side, const std::string& service, const Plan& plan) {
+  const auto before = refused_[side].extract(service);
+  if (!before) return;
+  status_.of[side].refused -= before.mapped().size();
+  for (const Step& step : plan.steps) {
+    if (!before.mapped().contains(step.write.key)) continue;
+    refused_[side][service].insert(step.write.key);
+    ++status_.of[side].refused;
+  }
+}
+
+void MainLoop::report(Time now) {
   const Mirror& mirror = news_.mirror();
   bool usable = true;
   for (const Side side : sides) {
@@ -109,24 +135,37 @@ void Keeper::report(Time now) {
     if (mirror.next_time() == Time::max()) status.writable = true;  // nothing is left to write
     usable = usable && status.reachable && status.writable;
   }
-  if (!status_.copied && usable) {
-    status_.copied = mirror.next_time() > now && !(link_.writes.muster && mirror.resolves());
-    const auto failed = status_.of.muster.write_errors + status_.of.other.write_errors;
-    const std::string counts = std::to_string(status_.of.muster.writes) + " writes to muster, " +
-                               std::to_string(status_.of.other.writes) + " to " + news_.name(Side::other) +
-                               (failed == 0 ? "" : ", " + std::to_string(failed) + " failed");
-    if (status_.copied) {
-      log_info("in sync after " + counts);
-    } else if (now >= next_progress_) {
-      log_info("copying: " + counts);
+  status_.exports_held = mirror.exports_held();
+  if (const std::string obstacle = why_not_in_sync(status_); !obstacle.empty()) {
+    status_.copied = false;
+    if (obstacle != logged_obstacle_ && (now >= next_progress_ || mirror.next_time() == Time::max())) {
+      log_warning(obstacle);
+      logged_obstacle_ = obstacle;
       next_progress_ = now + std::chrono::seconds(1);
     }
+  } else if (!status_.copied && usable) {
+    logged_obstacle_.clear();
+    status_.copied = mirror.next_time() > now && !(link_.writes.muster && mirror.resolves());
+    log_progress(now);
   }
   const std::lock_guard lock(mutex_);
   published_ = status_;
 }
 
-Status Keeper::status() const {
+void MainLoop::log_progress(Time now) {
+  const auto failed = status_.of.muster.write_errors + status_.of.other.write_errors;
+  const std::string counts = std::to_string(status_.of.muster.writes) + " writes to muster, " +
+                             std::to_string(status_.of.other.writes) + " to " + news_.name(Side::other) +
+                             (failed == 0 ? "" : ", " + std::to_string(failed) + " failed");
+  if (status_.copied) {
+    log_info("in sync after " + counts);
+  } else if (now >= next_progress_) {
+    log_info("copying: " + counts);
+    next_progress_ = now + std::chrono::seconds(1);
+  }
+}
+
+Status MainLoop::status() const {
   const std::lock_guard lock(mutex_);
   Status status = published_;
   status.of.muster.write_errors += renewer_.errors();

@@ -1,4 +1,0 @@
-"""Runs Debian's etcd."""
-from etcd_servers import cluster
-
-__all__ = ["cluster"]
