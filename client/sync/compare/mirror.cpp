@@ -67,7 +67,8 @@ void Mirror::set(Side side, const std::string& service, const std::string& key, 
 // --- the other registry
 
 void Mirror::other_listed(std::map<std::string, std::string> records) {
-  for (const auto& keys : {keys_of(service_of_key_), keys_of(unreadable_), keys_of(lists_)}) {
+  for (const auto& keys :
+       {keys_of(service_of_key_), keys_of(unreadable_), keys_of(lists_), keys_of(service_of_obstacle_)}) {
     for (const std::string& key : keys)
       if (!records.contains(key)) set_other(key, std::nullopt, std::nullopt);
   }
@@ -86,6 +87,7 @@ void Mirror::set_other(const std::string& key, const std::optional<std::string>&
     unreadable_.erase(key);
     set_above_services(key, false);
   }
+  set_obstacle(key, value ? layout_.obstacle(key, *value) : std::nullopt);
   std::optional<Item> item = value ? read(key, *value) : std::nullopt;
   set_list(key, value && !item && !unreadable_.contains(key) ? *value : std::string(), now);
   const std::string service = item ? model::service_key(item->entry.service) : std::string();
@@ -125,6 +127,19 @@ void Mirror::set_above_services(const std::string& key, bool is_above) {
   }
   if (held == exports_held()) return;
   for (const auto& [name, service] : services_) queue(name);
+}
+
+void Mirror::set_obstacle(const std::string& key, std::optional<Obstacle> obstacle) {
+  if (const auto before = service_of_obstacle_.extract(key)) {
+    services_[before.mapped()].state.obstacles.erase(key);
+    queue(before.mapped());
+  }
+  if (!obstacle) return;
+  const std::string service = model::service_key(obstacle->service);
+  if (!covers(link_, service)) return;
+  service_of_obstacle_[key] = service;
+  services_[service].state.obstacles[key] = *std::move(obstacle);
+  queue(service);
 }
 
 void Mirror::set_list(const std::string& key, const std::string& value, std::optional<Time> now) {
@@ -274,7 +289,7 @@ bool Mirror::has_original(Side side, std::string_view pattern) const {
 void Mirror::tidy(Time now) {
   for (auto place = services_.begin(); place != services_.end();) {
     Service& service = place->second;
-    bool unused = !service.queued && service.again == Time::max();
+    bool unused = !service.queued && service.again == Time::max() && service.state.obstacles.empty();
     for (const Side side : sides) {
       const bool quiet = service.pacers[side].tidy(now);
       unused = unused && quiet && service.state.items[side].empty() && service.state.lost[side].empty();

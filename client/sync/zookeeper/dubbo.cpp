@@ -102,6 +102,8 @@ class Dubbo final : public Layout {
     return {interfaces_, applications_};
   }
 
+  bool has_weights() const override { return true; }
+
   bool follows(const std::string& key) const override {
     const auto names = names_below(interfaces_, key);
     if (names.empty()) return names_below(applications_, key).size() <= 2;
@@ -118,6 +120,11 @@ class Dubbo final : public Layout {
     if (!is_application(key)) return std::optional<Entry>();
     const auto names = names_below(applications_, key);
     return read_instance(Framework::dubbo, names[0], names[1], value);
+  }
+
+  std::optional<Obstacle> obstacle(const std::string& key, const std::string& value) const override {
+    const auto names = names_below(applications_, key);
+    return names.size() == 2 ? obstacle_of(Framework::dubbo, names[0], names[1], value) : std::nullopt;
   }
 
   Result<std::vector<Record>> write(const Entry& copy) const override {
