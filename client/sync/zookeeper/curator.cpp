@@ -19,6 +19,7 @@ class Curator final : public Layout {
 
   Result<std::optional<Entry>> read(const std::string& key, const std::string& value) const override {
     const auto names = names_below(root_, key);
+    if (names.size() == 1) return read_service_node(names[0], value);
     if (names.size() != 2) return std::optional<Entry>();
     auto found = read_instance(Framework::spring, names[0], names[1], value);
     if (!found || !*found) return found;
@@ -47,6 +48,15 @@ class Curator final : public Layout {
   }
 
  private:
+  /// It has an instance only if the path is that of one service.
+  Result<std::optional<Entry>> read_service_node(const std::string& name, const std::string& value) const {
+    const auto found = read_instance(Framework::spring, name, name, value);
+    if (!found || !*found) return std::optional<Entry>();
+    Error error(ErrorKind::invalid, "the key is shorter than PATH/SERVICE/ID; end the URL with " + parent_of(root_));
+    error.problem = above_services;
+    return error;
+  }
+
   std::string root_;
 };
 

@@ -37,6 +37,13 @@ TEST_CASE("curator reads the secure port, the status and the metadata") {
   CHECK(!read_from(*layout, "/services2/Shop", ""));
 }
 
+TEST_CASE("curator points out a path that is that of one service") {
+  const auto found = (*make_curator("/services/Shop"))->read("/services/Shop/1", R"({"address":"h","port":80})");
+  REQUIRE_FALSE(found);
+  CHECK(found.error().problem == above_services);
+  CHECK(found.error().message.ends_with("end the URL with /services"));
+}
+
 TEST_CASE("curator refuses values without a usable address") {
   const auto layout = *make_curator("");
   for (const char* value : {"", "[]", "{", R"({"port":80})", R"({"address":"h"})", R"({"address":"","port":80})",
