@@ -53,6 +53,16 @@ Pacer::Due Pacer::take(std::vector<Step> steps, Time now, std::size_t count_max,
   return due;
 }
 
+void Pacer::untried(const std::string& key) {
+  Note& note = notes_[key];
+  if (note.repeats == 0) {
+    note = {};
+    return;
+  }
+  --note.repeats;
+  note.written = {};  // so it is due at once
+}
+
 void Pacer::changed(const std::string& key, bool exists, Time now) {
   Note& note = notes_[key];
   const bool awaited = !std::exchange(note.shown, true);

@@ -33,7 +33,7 @@ class Pacer {
   /// again after `removal_pause`.
   Due take(std::vector<Step> steps, Time now, std::size_t count_max, std::chrono::seconds removal_pause);
   /// A step that `take` has returned was not sent, so it does not count.
-  void untried(const std::string& key) { notes_.erase(key); }
+  void untried(const std::string& key);
   /// The watch has shown a change of one of the link's keys.
   void changed(const std::string& key, bool exists, Time now);
   /// Drops what no longer matters. Returns true if nothing is left.

@@ -46,8 +46,9 @@ void MainLoop::turn() {
   renewer_.shorten_interval(news_.interval());
   if (!news_.reachable(Side::muster)) renewed_ = false;
   const bool idle = news_.mirror().next_time() > now;
+  renew_copies(write(Side::muster, tasks.muster));
   if (idle && news_.reachable(Side::muster) && !std::exchange(renewed_, true)) renewer_.renew_now();
-  for (const Side side : sides) write(side, tasks[side]);
+  write(Side::other, tasks.other);
   report(now);
 }
 
@@ -72,7 +73,7 @@ void MainLoop::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
     for (const Side side : sides) {
       if (!link_.writes[side]) continue;
       Plan plan = mirror.plan(side, *service);
-      if (side == Side::muster) renewer_.keep(*service, renewed_ids(plan));
+      if (side == Side::muster) to_renew_[*service] = renewed_ids(plan);
       for (const std::string& text : plan.advice) log_warning(text);
       if (!news_.reachable(side)) continue;
       forget_refusals(side, *service, plan);
@@ -86,9 +87,31 @@ void MainLoop::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
   }
 }
 
-void MainLoop::write(Side side, const std::vector<Task>& tasks) {
-  if (tasks.empty()) return;
-  const Outcome outcome = writer_.write(side, tasks);
+void MainLoop::renew_copies(const Outcome& outcome) {
+  std::map<std::string, std::set<std::string>> absent;
+  for (const Task* task : outcome.untried)
+    if (task->step.write.kind == Write::Kind::create) absent[task->service].insert(task->step.write.key);
+  for (auto& [service, ids] : std::exchange(to_renew_, {})) {
+    std::set<std::string>& left_out = absent[service];
+    if (const auto refusals = refused_.muster.find(service); refusals != refused_.muster.end())
+      left_out.insert(refusals->second.keys.begin(), refusals->second.keys.end());
+    std::erase_if(ids, [&](const std::string& id) { return left_out.contains(id); });
+    renewer_.keep(service, std::move(ids));
+  }
+}
+
+Outcome MainLoop::write(Side side, std::vector<Task>& tasks) {
+  if (tasks.empty()) return {};
+  // Services that were never refused come first, and the others take turns.
+  const auto last_refusal = [&](const Task& task) {
+    const auto refusals = refused_[side].find(task.service);
+    return refusals == refused_[side].end() ? Time() : refusals->second.last;
+  };
+  if (!refused_[side].empty()) {
+    std::stable_sort(tasks.begin(), tasks.end(),
+                     [&](const Task& one, const Task& other) { return last_refusal(one) < last_refusal(other); });
+  }
+  Outcome outcome = writer_.write(side, tasks, /*in_a_hurry=*/true);
   const Time now = clock_now();
   Status::OfSide& status = status_.of[side];
   status.writes += outcome.made;
@@ -105,22 +128,26 @@ void MainLoop::write(Side side, const std::vector<Task>& tasks) {
   }
   // The watch needs a moment to show which writes of a refused batch were made.
   if (status.refused == 0 && !outcome.refused.empty()) next_progress_ = now + std::chrono::milliseconds(500);
-  for (const Task* task : outcome.refused)
-    if (refused_[side][task->service].insert(task->step.write.key).second) ++status.refused;
+  for (const Task* task : outcome.refused) {
+    Refusals& refusals = refused_[side][task->service];
+    refusals.last = now;
+    if (refusals.keys.insert(task->step.write.key).second) ++status.refused;
+  }
   if (!outcome.errors.empty()) std::erase_if(logged_, [&](const auto& one) { return one.second < now; });
   for (const std::string& error : outcome.errors)
     if (logged_.emplace(error, now + error_repeats_after).second) log_warning(error);
+  return outcome;
 }
 
 void MainLoop::forget_refusals(Side side, const std::string& service, const Plan& plan) {
-  const auto before = refused_[side].extract(service);
-  if (!before) return;
-  status_.of[side].refused -= before.mapped().size();
-  for (const Step& step : plan.steps) {
-    if (!before.mapped().contains(step.write.key)) continue;
-    refused_[side][service].insert(step.write.key);
-    ++status_.of[side].refused;
-  }
+  const auto refusals = refused_[side].find(service);
+  if (refusals == refused_[side].end()) return;
+  std::set<std::string>& keys = refusals->second.keys;
+  const std::set<std::string> before = std::exchange(keys, {});
+  for (const Step& step : plan.steps)
+    if (before.contains(step.write.key)) keys.insert(step.write.key);
+  status_.of[side].refused -= before.size() - keys.size();
+  if (keys.empty()) refused_[side].erase(refusals);
 }
 
 void MainLoop::report(Time now) {

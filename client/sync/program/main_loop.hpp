@@ -29,10 +29,18 @@ class MainLoop {
   Status status() const;
 
  private:
+  /// The writes of one service that a side has refused.
+  struct Refusals {
+    std::set<std::string> keys = {};
+    Time last = {};
+  };
+
   /// Returns when the next source is given up.
   Time apply_limit(Time now);
   void compare_next(BySide<std::vector<Task>>& tasks, Time now);
-  void write(Side side, const std::vector<Task>& tasks);
+  Outcome write(Side side, std::vector<Task>& tasks);
+  /// Hands the renewer the copies of this turn, without those that muster has not taken.
+  void renew_copies(const Outcome& outcome);
   /// Keeps only those refusals whose writes the plan still has.
   void forget_refusals(Side side, const std::string& service, const Plan& plan);
   void report(Time now);
@@ -46,7 +54,8 @@ class MainLoop {
   bool renewed_ = false;  ///< since muster was last read
   BySide<Backoff> backoff_;
   BySide<Time> paused_until_;
-  BySide<std::map<std::string, std::set<std::string>>> refused_;  ///< keys, by service
+  BySide<std::map<std::string, Refusals>> refused_;           ///< by service
+  std::map<std::string, std::vector<std::string>> to_renew_;  ///< ids, by the services of this turn
   bool both_read_ = false;
   Time next_progress_ = {};
   std::string logged_obstacle_;         ///< from `why_not_in_sync`

@@ -73,7 +73,7 @@ bool run_side(Side side, const Options& options, News& news, Writer& writer) {
   for (const std::string& text : advice) print_line("  warning: " + text);
   std::fflush(stdout);
   if (options.dry_run) return true;
-  const Outcome outcome = writer.write(side, tasks);
+  const Outcome outcome = writer.write(side, tasks, /*in_a_hurry=*/false);
   for (const std::string& error : outcome.errors) log_warning(error);
   print_line("  " + std::to_string(outcome.made) + " removed");
   return outcome.failed == 0;

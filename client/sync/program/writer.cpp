@@ -10,12 +10,12 @@
 namespace muster::sync {
 namespace {
 
-Outcome send_to_muster(Connection& connection, std::span<const Task> tasks) {
+Outcome send_to_muster(Connection& connection, std::span<const Task> tasks, bool in_a_hurry) {
   Outcome outcome;
   std::string forbidden;  // muster slows down a client that is refused often
   for (const Task& task : tasks) {
     const auto& [service, step] = task;
-    if (outcome.unavailable) {
+    if (outcome.unavailable || (in_a_hurry && !forbidden.empty() && service != forbidden)) {
       outcome.untried.push_back(&task);
       continue;
     }
@@ -50,19 +50,19 @@ Outcome send_to_muster(Connection& connection, std::span<const Task> tasks) {
 
 }  // namespace
 
-Outcome Writer::write(Side side, std::span<const Task> tasks) {
-  return side == Side::muster ? write_muster(tasks) : write_other(tasks);
+Outcome Writer::write(Side side, std::span<const Task> tasks, bool in_a_hurry) {
+  return side == Side::muster ? write_muster(tasks, in_a_hurry) : write_other(tasks);
 }
 
-Outcome Writer::write_muster(std::span<const Task> tasks) {
+Outcome Writer::write_muster(std::span<const Task> tasks, bool in_a_hurry) {
   constexpr std::size_t share_min = 16;  // fewer are not worth a thread
   const std::size_t share = std::max(share_min, tasks.size() / connections_.size() + 1);
   std::vector<std::future<Outcome>> others;
   for (std::size_t at = share; at < tasks.size(); at += share) {
     others.push_back(std::async(std::launch::async, send_to_muster, std::ref(connections_[at / share]),
-                                tasks.subspan(at, std::min(share, tasks.size() - at))));
+                                tasks.subspan(at, std::min(share, tasks.size() - at)), in_a_hurry));
   }
-  Outcome all = send_to_muster(connections_[0], tasks.first(std::min(share, tasks.size())));
+  Outcome all = send_to_muster(connections_[0], tasks.first(std::min(share, tasks.size())), in_a_hurry);
   for (auto& other : others) {
     const Outcome one = other.get();
     all.made += one.made;

@@ -32,10 +32,12 @@ class Writer {
   /// Requests to muster are spread over the connections.
   Writer(std::vector<Connection> connections, Registry& other) : connections_(std::move(connections)), other_(other) {}
 
-  Outcome write(Side side, std::span<const Task> tasks);
+  /// muster delays each refusal of a client that it refuses often. So a caller `in_a_hurry` gets the tasks that follow
+  /// a refused service back as untried.
+  Outcome write(Side side, std::span<const Task> tasks, bool in_a_hurry);
 
  private:
-  Outcome write_muster(std::span<const Task> tasks);
+  Outcome write_muster(std::span<const Task> tasks, bool in_a_hurry);
   Outcome write_other(std::span<const Task> tasks);
 
   std::vector<Connection> connections_;

@@ -134,6 +134,7 @@ class Nodes(MusterTest):
         self.expect_output(sync, f"skipped {self.other.key('mail', A)}: muster says 403")
         self.assertFalse(sync.ready())
         self.assertNotIn("in sync after", sync.output())
+        self.assertNotIn("cannot renew", sync.output())  # refused renewals would delay the others
 
     def test_a_missing_token_is_named(self):
         credentials = Credentials(self.folder)
