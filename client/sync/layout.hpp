@@ -20,6 +20,10 @@ struct Record {
   bool operator==(const Record&) const = default;
 };
 
+/// The `problem` of an error of `Layout::read`: an instance is where services should be. So the path is that of one
+/// service, whose callers would take every export for an instance of it.
+inline constexpr const char* above_services = "above-services";
+
 /// Whether the value of a shared list has the member. Blanks around a member do not count.
 inline bool list_has(std::string_view list, std::string_view member) {
   for (std::size_t at = list.find_first_not_of(" ,"); at < list.size(); at = list.find_first_not_of(" ,", at)) {
@@ -47,6 +51,8 @@ class Layout {
   virtual std::vector<std::string> roots() const = 0;
   /// False if neither this key nor one below it matters. A registry may use it to read less.
   virtual bool follows(const std::string& /*key*/) const { return true; }
+  /// Whether callers in the other registry obey the metadata `weight` of a copy.
+  virtual bool has_weights() const { return false; }
 
   /// Returns nothing for a key that is not meant as an instance, such as a parent node. An error is reported with the
   /// key, which is then skipped. Set `origin` if the mark is in the key; the caller looks for it in id and metadata.

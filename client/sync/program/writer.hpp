@@ -21,6 +21,9 @@ struct Outcome {
   std::size_t failed = 0;
   std::vector<std::string> errors = {};  ///< Sentences for the log.
   bool unavailable = false;              ///< The side as a whole has failed. The remaining tasks were not tried.
+  std::vector<const Task*> untried = {};
+  /// Those that lack a permission. The other registry refuses a batch, of which some writes may be made all the same.
+  std::vector<const Task*> refused = {};
 };
 
 /// Makes steps at either side, and waits for the results. One thread uses it.
@@ -29,10 +32,12 @@ class Writer {
   /// Requests to muster are spread over the connections.
   Writer(std::vector<Connection> connections, Registry& other) : connections_(std::move(connections)), other_(other) {}
 
-  Outcome write(Side side, std::span<const Task> tasks);
+  /// muster delays each refusal of a client that it refuses often. So a caller `in_a_hurry` gets the tasks that follow
+  /// a refused service back as untried.
+  Outcome write(Side side, std::span<const Task> tasks, bool in_a_hurry);
 
  private:
-  Outcome write_muster(std::span<const Task> tasks);
+  Outcome write_muster(std::span<const Task> tasks, bool in_a_hurry);
   Outcome write_other(std::span<const Task> tasks);
 
   std::vector<Connection> connections_;

@@ -102,6 +102,8 @@ class Dubbo final : public Layout {
     return {interfaces_, applications_};
   }
 
+  bool has_weights() const override { return true; }
+
   bool follows(const std::string& key) const override {
     const auto names = names_below(interfaces_, key);
     if (names.empty()) return names_below(applications_, key).size() <= 2;

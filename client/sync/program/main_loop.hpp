@@ -4,6 +4,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,11 +17,11 @@
 namespace muster::sync {
 
 /// The main loop of a running link: takes news, compares the services that changed, and writes.
-class Keeper {
+class MainLoop {
  public:
-  /// `limit`: how long copies outlast an unreachable source. The references outlive the keeper.
-  Keeper(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer,
-         Connection connection);
+  /// `limit`: how long copies outlast an unreachable source. The references outlive the loop.
+  MainLoop(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer,
+           Connection connection);
 
   /// Waits for work and does a part of it.
   void turn();
@@ -28,11 +29,22 @@ class Keeper {
   Status status() const;
 
  private:
+  /// The writes of one service that a side has refused.
+  struct Refusals {
+    std::set<std::string> keys = {};
+    Time last = {};
+  };
+
   /// Returns when the next source is given up.
   Time apply_limit(Time now);
   void compare_next(BySide<std::vector<Task>>& tasks, Time now);
-  void write(Side side, const std::vector<Task>& tasks);
+  Outcome write(Side side, std::vector<Task>& tasks);
+  /// Hands the renewer the copies of this turn, without those that muster has not taken.
+  void renew_copies(const Outcome& outcome);
+  /// Keeps only those refusals whose writes the plan still has.
+  void forget_refusals(Side side, const std::string& service, const Plan& plan);
   void report(Time now);
+  void log_progress(Time now);
 
   const Link& link_;
   std::optional<std::chrono::milliseconds> limit_;
@@ -42,7 +54,11 @@ class Keeper {
   bool renewed_ = false;  ///< since muster was last read
   BySide<Backoff> backoff_;
   BySide<Time> paused_until_;
+  BySide<std::map<std::string, Refusals>> refused_;           ///< by service
+  std::map<std::string, std::vector<std::string>> to_renew_;  ///< ids, by the services of this turn
+  bool both_read_ = false;
   Time next_progress_ = {};
+  std::string logged_obstacle_;         ///< from `why_not_in_sync`
   std::map<std::string, Time> logged_;  ///< errors of writes, with the time at which they may be logged again
   Status status_;
   mutable std::mutex mutex_;

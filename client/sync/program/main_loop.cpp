@@ -1,0 +1,202 @@
+#include "client/sync/program/main_loop.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/sync/log.hpp"
+
+namespace muster::sync {
+namespace {
+
+constexpr std::size_t tasks_of_a_turn = 400;  // then the news is read again
+constexpr std::chrono::minutes error_repeats_after(10);
+
+Time clock_now() {
+  return std::chrono::steady_clock::now();
+}
+
+/// New copies count too: during a long import, the next comparison of their service may be more than a lease away.
+std::vector<std::string> renewed_ids(const Plan& plan) {
+  std::vector<std::string> ids = plan.kept;
+  for (const Step& step : plan.steps)
+    if (step.write.kind == Write::Kind::create) ids.push_back(step.write.key);
+  return ids;
+}
+
+}  // namespace
+
+MainLoop::MainLoop(const Link& link, std::optional<std::chrono::milliseconds> limit, News& news, Writer& writer,
+                   Connection connection)
+    : link_(link),
+      limit_(limit),
+      news_(news),
+      writer_(writer),
+      renewer_(std::move(connection), std::chrono::seconds(link.lease_s / 3)) {
+  report(clock_now());
+}
+
+void MainLoop::turn() {
+  const Time limit = apply_limit(clock_now());
+  news_.receive(std::min(limit, news_.mirror().next_time()));
+  const Time now = clock_now();
+  if (news_.reachable(Side::muster) && news_.reachable(Side::other) && !std::exchange(both_read_, true))
+    news_.warn_of_nothing_to_copy();
+  BySide<std::vector<Task>> tasks;
+  compare_next(tasks, now);
+  renewer_.shorten_interval(news_.interval());
+  if (!news_.reachable(Side::muster)) renewed_ = false;
+  const bool idle = news_.mirror().next_time() > now;
+  renew_copies(write(Side::muster, tasks.muster));
+  if (idle && news_.reachable(Side::muster) && !std::exchange(renewed_, true)) renewer_.renew_now();
+  write(Side::other, tasks.other);
+  report(now);
+}
+
+Time MainLoop::apply_limit(Time now) {
+  Time next = Time::max();
+  for (const Side side : sides) {
+    if (!limit_ || !link_.writes[opposite(side)] || news_.mirror().source(side) != Source::unreachable) continue;
+    const Time end = news_.reach(side).lost + *limit_;
+    next = std::min(next, end);
+    if (now < end) continue;
+    log_warning("cannot read " + news_.name(side) + " for longer than --unreachable-limit, so its copies end");
+    news_.mirror().set_source(side, Source::given_up);
+  }
+  return next;
+}
+
+void MainLoop::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
+  Mirror& mirror = news_.mirror();
+  while (tasks.muster.size() + tasks.other.size() < tasks_of_a_turn) {
+    const auto service = mirror.next_service(now);
+    if (!service) return;
+    for (const Side side : sides) {
+      if (!link_.writes[side]) continue;
+      Plan plan = mirror.plan(side, *service);
+      if (side == Side::muster) to_renew_[*service] = renewed_ids(plan);
+      for (const std::string& text : plan.advice) log_warning(text);
+      if (!news_.reachable(side)) continue;
+      forget_refusals(side, *service, plan);
+      if (now < paused_until_[side] && !plan.steps.empty()) {
+        mirror.compare_at(*service, paused_until_[side]);
+        continue;
+      }
+      for (Step& step : mirror.pace(side, *service, std::move(plan.steps), now))
+        tasks[side].push_back({*service, std::move(step)});
+    }
+  }
+}
+
+void MainLoop::renew_copies(const Outcome& outcome) {
+  std::map<std::string, std::set<std::string>> absent;
+  for (const Task* task : outcome.untried)
+    if (task->step.write.kind == Write::Kind::create) absent[task->service].insert(task->step.write.key);
+  for (auto& [service, ids] : std::exchange(to_renew_, {})) {
+    std::set<std::string>& left_out = absent[service];
+    if (const auto refusals = refused_.muster.find(service); refusals != refused_.muster.end())
+      left_out.insert(refusals->second.keys.begin(), refusals->second.keys.end());
+    std::erase_if(ids, [&](const std::string& id) { return left_out.contains(id); });
+    renewer_.keep(service, std::move(ids));
+  }
+}
+
+Outcome MainLoop::write(Side side, std::vector<Task>& tasks) {
+  if (tasks.empty()) return {};
+  // Services that were never refused come first, and the others take turns.
+  const auto last_refusal = [&](const Task& task) {
+    const auto refusals = refused_[side].find(task.service);
+    return refusals == refused_[side].end() ? Time() : refusals->second.last;
+  };
+  if (!refused_[side].empty()) {
+    std::stable_sort(tasks.begin(), tasks.end(),
+                     [&](const Task& one, const Task& other) { return last_refusal(one) < last_refusal(other); });
+  }
+  Outcome outcome = writer_.write(side, tasks, /*in_a_hurry=*/true);
+  const Time now = clock_now();
+  Status::OfSide& status = status_.of[side];
+  status.writes += outcome.made;
+  status.write_errors += outcome.failed;
+  status.writable = !outcome.unavailable;
+  if (outcome.unavailable) {
+    paused_until_[side] = now + backoff_[side].next();
+  } else {
+    backoff_[side].reset();
+  }
+  for (const Task* task : outcome.untried) {
+    news_.mirror().untried(side, task->service, task->step.write.key);
+    news_.mirror().compare_at(task->service, paused_until_[side]);
+  }
+  // The watch needs a moment to show which writes of a refused batch were made.
+  if (status.refused == 0 && !outcome.refused.empty()) next_progress_ = now + std::chrono::milliseconds(500);
+  for (const Task* task : outcome.refused) {
+    Refusals& refusals = refused_[side][task->service];
+    refusals.last = now;
+    if (refusals.keys.insert(task->step.write.key).second) ++status.refused;
+  }
+  if (!outcome.errors.empty()) std::erase_if(logged_, [&](const auto& one) { return one.second < now; });
+  for (const std::string& error : outcome.errors)
+    if (logged_.emplace(error, now + error_repeats_after).second) log_warning(error);
+  return outcome;
+}
+
+void MainLoop::forget_refusals(Side side, const std::string& service, const Plan& plan) {
+  const auto refusals = refused_[side].find(service);
+  if (refusals == refused_[side].end()) return;
+  std::set<std::string>& keys = refusals->second.keys;
+  const std::set<std::string> before = std::exchange(keys, {});
+  for (const Step& step : plan.steps)
+    if (before.contains(step.write.key)) keys.insert(step.write.key);
+  status_.of[side].refused -= before.size() - keys.size();
+  if (keys.empty()) refused_[side].erase(refusals);
+}
+
+void MainLoop::report(Time now) {
+  const Mirror& mirror = news_.mirror();
+  bool usable = true;
+  for (const Side side : sides) {
+    Status::OfSide& status = status_.of[side];
+    status.reachable = news_.reachable(side);
+    status.unreachable_since = news_.reach(side).lost;
+    status.copies = mirror.copies(side);
+    status.skipped = mirror.skipped(side);
+    if (mirror.next_time() == Time::max()) status.writable = true;  // nothing is left to write
+    usable = usable && status.reachable && status.writable;
+  }
+  status_.exports_held = mirror.exports_held();
+  if (const std::string obstacle = why_not_in_sync(status_); !obstacle.empty()) {
+    status_.copied = false;
+    if (obstacle != logged_obstacle_ && (now >= next_progress_ || mirror.next_time() == Time::max())) {
+      log_warning(obstacle);
+      logged_obstacle_ = obstacle;
+      next_progress_ = now + std::chrono::seconds(1);
+    }
+  } else if (!status_.copied && usable) {
+    logged_obstacle_.clear();
+    status_.copied = mirror.next_time() > now && !(link_.writes.muster && mirror.resolves());
+    log_progress(now);
+  }
+  const std::lock_guard lock(mutex_);
+  published_ = status_;
+}
+
+void MainLoop::log_progress(Time now) {
+  const auto failed = status_.of.muster.write_errors + status_.of.other.write_errors;
+  const std::string counts = std::to_string(status_.of.muster.writes) + " writes to muster, " +
+                             std::to_string(status_.of.other.writes) + " to " + news_.name(Side::other) +
+                             (failed == 0 ? "" : ", " + std::to_string(failed) + " failed");
+  if (status_.copied) {
+    log_info("in sync after " + counts);
+  } else if (now >= next_progress_) {
+    log_info("copying: " + counts);
+    next_progress_ = now + std::chrono::seconds(1);
+  }
+}
+
+Status MainLoop::status() const {
+  const std::lock_guard lock(mutex_);
+  Status status = published_;
+  status.of.muster.write_errors += renewer_.errors();
+  return status;
+}
+
+}  // namespace muster::sync
