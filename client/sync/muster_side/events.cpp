@@ -17,7 +17,7 @@ using registry::text_of;
 
 /// Returns the name of the service as the instance has spelled it, if a field still shows that.
 std::string spelled_service(const Json& instance) {
-  const std::string service = text_of(member(instance, "service"));
+  std::string service = text_of(member(instance, "service"));
   for (const Json* field : {&member(member(instance, "metadata"), "nacos-name"), &member(instance, "vip_address")}) {
     std::string name = text_of(*field);
     if (name != service && model::service_key(name) == service) return name;

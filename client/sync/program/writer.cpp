@@ -39,6 +39,7 @@ Outcome send_to_muster(Connection& connection, std::span<const Task> tasks, bool
     outcome.unavailable = error.kind == ErrorKind::unavailable || refusal == 401;
     if (outcome.unavailable) {
       outcome.errors.push_back("cannot write to muster: " + error_text(error));
+      outcome.untried.push_back(&task);
       continue;
     }
     if (refusal == 403) forbidden = service;
@@ -91,6 +92,7 @@ Outcome Writer::write_other(std::span<const Task> tasks) {
     if (result) continue;
     outcome.errors.push_back("cannot write to the other registry: " + result.error().message);
     outcome.unavailable = result.error().kind == ErrorKind::unavailable;
+    if (outcome.unavailable) tasks = batch;
     if (result.error().kind != ErrorKind::refused) continue;
     for (const Task& task : batch.first(writes.size())) outcome.refused.push_back(&task);
   }

@@ -20,7 +20,7 @@ struct Outcome {
   std::size_t made = 0;
   std::size_t failed = 0;
   std::vector<std::string> errors = {};  ///< Sentences for the log.
-  bool unavailable = false;              ///< The side as a whole has failed. The remaining tasks were not tried.
+  bool unavailable = false;              ///< The side as a whole has failed. Tasks that met this count as untried.
   std::vector<const Task*> untried = {};
   /// Those that lack a permission. The other registry refuses a batch, of which some writes may be made all the same.
   std::vector<const Task*> refused = {};

@@ -75,28 +75,31 @@ Result<void> NodeWriter::write(const std::vector<Write>& writes) {
 
 Result<void> NodeWriter::connect() {
   const auto now = Session::Clock::now();
-  while (session_ && session_->poll(now)) failing_since_.reset();  // It has had a connection in between.
-  // Servers that have lost their data, or have moved to other addresses, never say that the session has expired.
-  const bool hopeless = failing_since_ && now - *failing_since_ > target_.lease;
+  while (session_ && session_->poll(now)) continue;
+  clientid_t resumed{};
+  // A new handle tries afresh. The old one would wait two thirds of a lease for a server that accepted it while
+  // starting, and would never learn that the servers have lost their data or have other addresses.
+  if (std::exchange(stalled_, false) && !session_->connected() && !session_->ended()) {
+    resumed = session_->id();
+    session_.reset();
+  }
   while (!session_ || !session_->connected()) {
-    if (session_ && (session_->ended() || (hopeless && failing_since_))) {
+    if (session_ && session_->ended()) {
       log_warning("the session with ZooKeeper has ended; opening a new one");
       session_.reset();
-      failing_since_.reset();
     }
     if (!session_) {
       auto addresses = resolve(target_.servers);
       if (!addresses) return addresses.error();
-      auto opened = Session::open(std::move(*addresses), target_.lease, target_, nullptr);
+      auto opened = Session::open(std::move(*addresses), target_.lease, target_, nullptr, std::exchange(resumed, {}));
       if (!opened) return opened.error();
       session_ = std::move(*opened);
     }
     if (!session_->poll(now + connect_time) || Session::Clock::now() > now + connect_time) {
-      if (!failing_since_) failing_since_ = now;
+      stalled_ = true;
       return Error(ErrorKind::unavailable, "no server accepts the session");
     }
   }
-  failing_since_.reset();
   if (!std::exchange(timeout_checked_, true) && session_->timeout() != target_.lease) {
     log_warning("ZooKeeper grants sessions of " + std::to_string(session_->timeout().count()) +
                 " ms, so the copies there have that lease");

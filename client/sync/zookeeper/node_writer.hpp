@@ -43,7 +43,7 @@ class NodeWriter {
 
   const Target& target_;
   std::unique_ptr<Session> session_;
-  std::optional<Session::Clock::time_point> failing_since_;
+  bool stalled_ = false;  // The last write found `session_` without a connection.
   bool containers_ = false;
   bool timeout_checked_ = false;
   // Of the running call of `write`:

@@ -53,7 +53,7 @@ Result<std::vector<std::string>> resolve(const std::vector<Target::Server>& serv
 }
 
 Result<std::unique_ptr<Session>> Session::open(std::vector<std::string> addresses, std::chrono::seconds timeout,
-                                               const Target& target, Watcher watcher) {
+                                               const Target& target, Watcher watcher, const clientid_t& id) {
   // After a failure, the library moves on by two addresses. Of an even number, it would try half, without a pause.
   if (addresses.size() % 2 == 0) addresses.push_back(addresses.front());
   std::string hosts;
@@ -71,7 +71,7 @@ Result<std::unique_ptr<Session>> Session::open(std::vector<std::string> addresse
   static std::once_flag quiet;
   std::call_once(quiet, [] { zoo_set_debug_level(ZooLogLevel{}); });
   const auto timeout_ms = static_cast<int>(std::chrono::milliseconds(timeout).count());
-  session->handle_ = zookeeper_init(hosts.c_str(), on_event, timeout_ms, nullptr, session.get(), ZOO_NO_LOG_CLIENTENV);
+  session->handle_ = zookeeper_init(hosts.c_str(), on_event, timeout_ms, &id, session.get(), ZOO_NO_LOG_CLIENTENV);
   if (session->handle_ == nullptr) {
     const std::error_code cause(errno, std::generic_category());
     return Error(ErrorKind::unavailable, "cannot connect to " + hosts + ": " + cause.message());

@@ -42,7 +42,8 @@ std::string describe(int code);
 Result<std::vector<std::string>> resolve(const std::vector<Target::Server>& servers);
 
 /// A handle of libzookeeper_mt. Requests return at once, and are pipelined. One thread uses a session, and all
-/// callbacks run on that thread, inside `poll`, in the order of the server. The destructor ends the session.
+/// callbacks run on that thread, inside `poll`, in the order of the server. The destructor ends the session, if it is
+/// connected.
 class Session {
  public:
   using Clock = std::chrono::steady_clock;
@@ -50,14 +51,16 @@ class Session {
   /// Gets a ZOO_..._EVENT. One of the session has a ZOO_..._STATE, the others have a path.
   using Watcher = std::function<void(int event, int state, const std::string& path)>;
 
-  /// Starts to connect, and logs in as the target's user. With a watcher, each read sets a watch.
+  /// Starts to connect, and logs in as the target's user. With a watcher, each read sets a watch. With an `id`,
+  /// it resumes that session.
   static Result<std::unique_ptr<Session>> open(std::vector<std::string> addresses, std::chrono::seconds timeout,
-                                               const Target& target, Watcher watcher);
+                                               const Target& target, Watcher watcher, const clientid_t& id = {});
   Session() = default;
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
   ~Session();
 
+  clientid_t id() const { return *zoo_client_id(handle_); }
   bool connected() const { return zoo_state(handle_) == ZOO_CONNECTED_STATE; }
   /// It has expired, or the server has refused the login.
   bool ended() const { return is_unrecoverable(handle_) != ZOK; }

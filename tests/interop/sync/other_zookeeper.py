@@ -42,7 +42,8 @@ class ZooKeeper(Other):
         self.stack.close()
 
     def connect(self, **options):
-        client = KazooClient(",".join(server.address for server in self.servers), timeout=30,
+        # A starting server may accept a connection and never answer. kazoo then waits for `timeout` ÷ addresses.
+        client = KazooClient(",".join(6 * [server.address for server in self.servers]), timeout=30,
                              connection_retry={"max_tries": -1, "max_delay": 0.5}, **options)
         self.stack.callback(client.close)
         self.stack.callback(client.stop)
