@@ -53,9 +53,9 @@ struct Write {
   enum class Kind {
     /// Makes a key that ends with this process's lease or session, and its parents. Leaves an existing key alone.
     create,
-    /// Gives one of the link's keys another value, in one step. The key may be of another process.
+    /// Gives one of the link's keys another value, in one step. Another process may have written it.
     replace,
-    /// Deletes one of the link's keys. The key may be of another process.
+    /// Deletes one of the link's keys. Another process may have written it.
     remove,
     /// Adds the value to the list with commas in a lasting key, unless it is there. Loses nobody else's addition.
     add_to_list,

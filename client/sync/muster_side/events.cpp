@@ -15,7 +15,7 @@ using registry::member;
 using registry::number_of;
 using registry::text_of;
 
-/// Returns the name of the service as the instance has spelled it, if a field still shows that.
+/// Returns the service name in its registered letter case, if `nacos-name` or the VIP address has kept that.
 std::string spelled_service(const Json& instance) {
   std::string service = text_of(member(instance, "service"));
   for (const Json* field : {&member(member(instance, "metadata"), "nacos-name"), &member(instance, "vip_address")}) {

@@ -26,7 +26,7 @@ struct Outcome {
   std::vector<const Task*> refused = {};
 };
 
-/// Makes steps at either side, and waits for the results. One thread uses it.
+/// Sends the planned writes to either registry, and waits for the results. One thread uses it.
 class Writer {
  public:
   /// Requests to muster are spread over the connections.

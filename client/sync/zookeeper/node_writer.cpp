@@ -154,7 +154,7 @@ void NodeWriter::create_lasting(const std::string& path, const std::string& valu
   if (waiting.size() == 1) create_with_acl_of_parent(path, value, mode);
 }
 
-// Other programs register in these nodes later. So they are neither more nor less open than the tree around them.
+// Other programs will register under these nodes, so each gets the same ACL as its parent.
 void NodeWriter::create_with_acl_of_parent(const std::string& path, const std::string& value, int mode) {
   session_->acl(parent_of(path), [this, path, value, mode](const Reply& parent) {
     const auto again = [this, path, value, mode] { create_with_acl_of_parent(path, value, mode); };

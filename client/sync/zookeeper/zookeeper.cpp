@@ -10,7 +10,7 @@ namespace muster::sync {
 namespace zookeeper {
 namespace {
 
-// A connection that fails sooner does not shorten the next pause.
+// The backoff is reset only after a connection has lasted this long.
 constexpr std::chrono::seconds steady_time{10};
 
 class ZooKeeper final : public Registry {
