@@ -1,8 +1,10 @@
 # The HTTP client of both the C++ library and the daemon. Its objects become part of their libraries.
-add_library(muster_http OBJECT client.cpp resolver.cpp)
+add_library(muster_http OBJECT client.cpp connection.cpp resolver.cpp)
 muster_batches(muster_http)
 target_link_libraries(muster_http PRIVATE muster_options OpenSSL::SSL Threads::Threads)
 set_target_properties(muster_http PROPERTIES POSITION_INDEPENDENT_CODE ON)
+# It waits for the network, and -O2 takes much longer for the templates of Asio.
+target_compile_options(muster_http PRIVATE $<$<CONFIG:Release>:-O1>)
 if(MUSTER_SANITIZE)
   # With sanitizers, optimising Asio's templates takes five times as long as compiling them.
   target_compile_options(muster_http PRIVATE -O0)

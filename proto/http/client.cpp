@@ -1,24 +1,18 @@
 #include "proto/http/client.hpp"
 
 #include <openssl/err.h>
-#include <openssl/ssl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/ssl/context.hpp>
-#include <boost/asio/ssl/host_name_verification.hpp>
-#include <boost/asio/use_awaitable.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http.hpp>
-#include <boost/beast/ssl/ssl_stream.hpp>
+#include <boost/beast/core/error.hpp>
+#include <boost/beast/http/fields.hpp>
 #include <cerrno>
-#include <limits>
 #include <list>
 #include <map>
 #include <tuple>
 
+#include "proto/http/connection.hpp"
 #include "proto/http/resolver.hpp"
 #include "proto/model/ascii.hpp"
 
@@ -29,106 +23,22 @@ namespace asio = boost::asio;
 namespace beast = boost::beast;
 using boost::system::error_code;
 
-constexpr std::uint32_t header_bytes_max = 64 << 10;
 constexpr std::size_t idle_connections_max = 4;     // for each server
 constexpr std::chrono::seconds idle_time_max(100);  // longer than a usual renewal interval; a node waits for 120 s
-constexpr std::size_t piece_bytes_max = 64 << 10;
-
-constexpr auto tuple = asio::as_tuple(asio::use_awaitable);
 
 using Clock = std::chrono::steady_clock;
-using SecureStream = beast::ssl_stream<beast::tcp_stream>;
-using Message = beast::http::request<beast::http::string_body>;
-using Parser = beast::http::response_parser<beast::http::buffer_body>;
-
-/// Writes the request, and reads the headers of the response.
-template <class Lower>
-asio::awaitable<error_code> converse(Lower& lower, beast::flat_buffer& buffer, const Message& message, Parser& parser) {
-  const auto [write_error, written] = co_await beast::http::async_write(lower, message, tuple);
-  if (write_error) co_return write_error;
-  const auto [read_error, read] = co_await beast::http::async_read_header(lower, buffer, parser, tuple);
-  co_return read_error;
-}
-
-template <class Lower>
-asio::awaitable<error_code> read_some(Lower& lower, beast::flat_buffer& buffer, Parser& parser) {
-  const auto [error, read] = co_await beast::http::async_read_some(lower, buffer, parser, tuple);
-  co_return error == beast::http::error::need_buffer ? error_code() : error;
-}
-
-/// A connection to a server, with TLS or without, and the response that it reads.
-struct Connection final : Stream {
-  Connection(asio::io_context& loop, asio::ssl::context* tls) {
-    if (tls == nullptr) {
-      plain.emplace(loop);
-    } else {
-      secure.emplace(loop, *tls);
-    }
-  }
-  beast::tcp_stream& lowest() { return plain ? *plain : beast::get_lowest_layer(*secure); }
-
-  asio::awaitable<error_code> begin(const Message& message, Clock::time_point end) {
-    parser.emplace();
-    parser->header_limit(header_bytes_max);
-    parser->body_limit(std::numeric_limits<std::uint64_t>::max());  // the caller counts
-    lowest().expires_at(end);
-    return plain ? converse(*plain, buffer, message, *parser) : converse(*secure, buffer, message, *parser);
-  }
-
-  /// Appends to `text` what arrives next, which may be nothing.
-  asio::awaitable<error_code> append_some(std::string& text) {
-    const std::size_t room =
-        std::min<std::uint64_t>(parser->content_length_remaining().value_or(piece_bytes_max), piece_bytes_max);
-    if (room == piece_bytes_max) buffer.reserve(room);  // Beast reads only as much at a time as fits
-    text.resize(text.size() + room);
-    auto& body = parser->get().body();
-    body.data = text.data() + text.size() - room;
-    body.size = room;
-    auto reading = plain ? read_some(*plain, buffer, *parser) : read_some(*secure, buffer, *parser);
-    const error_code error = co_await std::move(reading);
-    text.resize(text.size() - body.size);
-    co_return error;
-  }
-
-  asio::awaitable<error_code> read_body(std::string& text, std::size_t bytes_max) {
-    error_code error;
-    const bool announces_more = parser->content_length().value_or(0) > bytes_max;
-    while (!announces_more && !error && !parser->is_done() && text.size() <= bytes_max)
-      error = co_await append_some(text);
-    if (announces_more || text.size() > bytes_max) error = beast::http::error::body_limit;
-    co_return error;
-  }
-
-  asio::awaitable<error_code> read(std::string& text, std::chrono::nanoseconds limit) override {
-    lowest().expires_after(std::max(limit, std::chrono::nanoseconds(0)));
-    text.clear();
-    error_code error;
-    while (!error && text.empty() && !parser->is_done()) error = co_await append_some(text);
-    co_return error;
-  }
-
-  void close() override { lowest().close(); }
-
-  std::optional<beast::tcp_stream> plain;
-  std::optional<SecureStream> secure;
-  beast::flat_buffer buffer{4 * piece_bytes_max};  // limited, since the header of a chunk might never end
-  std::optional<Parser> parser;
-  Clock::time_point idle_since;
-};
-
 using ConnectionPointer = std::shared_ptr<Connection>;
 
-Message message_of(const Request& request) {
-  Message message(beast::http::string_to_verb(request.method), request.target, 11, request.body);
-  for (const auto& [name, value] : request.headers) message.set(name, value);
-  message.prepare_payload();
-  return message;
-}
-
-void take_headers(const Parser& parser, Response& response) {
-  response.status = parser.get().result_int();
-  for (const auto& field : parser.get())
-    response.headers.emplace_back(std::string(field.name_string()), std::string(field.value()));
+/// Returns the bytes of a request. Of several headers with one name, the last one counts.
+std::string message_of(const Request& request) {
+  beast::http::fields fields;
+  for (const auto& [name, value] : request.headers) fields.set(name, value);
+  if (!request.body.empty() || request.method == "POST" || request.method == "PUT")
+    fields.set(beast::http::field::content_length, std::to_string(request.body.size()));
+  std::string message = request.method + " " + request.target + " HTTP/1.1\r\n";
+  for (const auto& field : fields)
+    message.append(field.name_string()).append(": ").append(field.value()).append("\r\n");
+  return message.append("\r\n").append(request.body);
 }
 
 /// With TLS 1.3, a server refuses the client's certificate only after the client has finished its part of the
@@ -139,8 +49,8 @@ Failure failure_of_exchange(const error_code& error, bool reused) {
           error.message(), of_tls ? error.message() : ""};
 }
 
-Failure failure_of_handshake(SecureStream& stream, const error_code& error) {
-  const long result = SSL_get_verify_result(stream.native_handle());
+Failure failure_of_handshake(Connection& connection, const error_code& error) {
+  const long result = connection.verify_result();
   if (result == X509_V_OK) return {Failure::Kind::no_connection, error.message(), error.message()};
   // OpenSSL has no reason if Asio's check of the host name has refused the certificate.
   return {
@@ -151,15 +61,6 @@ Failure failure_of_handshake(SecureStream& stream, const error_code& error) {
 Failure failure_of_connecting(const error_code& error) {
   const bool refused = error == asio::error::connection_refused;
   return {refused ? Failure::Kind::nothing_listens : Failure::Kind::no_connection, error.message()};
-}
-
-asio::awaitable<error_code> handshake(SecureStream& stream, std::string host, Clock::time_point end) {
-  beast::get_lowest_layer(stream).expires_at(end);
-  // What the macro SSL_set_tlsext_host_name does, without its cast in the style of C.
-  SSL_ctrl(stream.native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
-  stream.set_verify_callback(asio::ssl::host_name_verification(host));
-  const auto [error] = co_await stream.async_handshake(asio::ssl::stream_base::client, tuple);
-  co_return error;
 }
 
 }  // namespace
@@ -189,7 +90,7 @@ class Client::Impl {
 
 asio::awaitable<Response> Client::Impl::send(const Request& request, Stop& stop) {
   const auto end = Clock::now() + request.timeout;
-  const Message message = message_of(request);
+  const std::string message = message_of(request);
   const Server server(request.host, request.port, request.tls);
   ConnectionPointer connection = idle(server);
   while (true) {
@@ -200,14 +101,14 @@ asio::awaitable<Response> Client::Impl::send(const Request& request, Stop& stop)
     Connection& current = *connection;
     const Stop::Waiting ends(stop, [&current] { current.close(); });
     error_code error = co_await current.begin(message, end);
-    if (!error) error = co_await current.read_body(response.body, request.body_bytes_max);
+    if (!error) error = co_await current.read_body(response.body, request.body_bytes_max, end);
     if (!error) {
-      take_headers(*current.parser, response);
-      if (current.parser->keep_alive()) keep(server, connection);
+      current.copy_head(response);
+      if (current.reusable()) keep(server, connection);
       co_return response;
     }
     // The server may have closed a reused connection while it was idle.
-    const bool again = reused && !current.parser->got_some() && error != beast::error::timeout && !stop.requested();
+    const bool again = reused && !current.response_began() && error != beast::error::timeout && !stop.requested();
     response.failure = failure_of_exchange(error, reused);
     if (!again) co_return response;
     connection.reset();
@@ -216,7 +117,7 @@ asio::awaitable<Response> Client::Impl::send(const Request& request, Stop& stop)
 
 asio::awaitable<Response> Client::Impl::open(const Request& request, Stop& stop) {
   const auto end = Clock::now() + request.timeout;
-  const Message message = message_of(request);
+  const std::string message = message_of(request);
   Response response;
   const ConnectionPointer connection = co_await connect(request, end, stop, response);
   if (!connection) co_return response;
@@ -225,7 +126,7 @@ asio::awaitable<Response> Client::Impl::open(const Request& request, Stop& stop)
   if (error) {
     response.failure = failure_of_exchange(error, /*reused=*/false);
   } else {
-    take_headers(*connection->parser, response);
+    connection->copy_head(response);
     response.stream = connection;
   }
   co_return response;
@@ -244,19 +145,13 @@ asio::awaitable<ConnectionPointer> Client::Impl::connect(const Request& request,
     const auto connection = std::make_shared<Connection>(loop_, request.tls ? &tls_() : nullptr);
     Connection& current = *connection;
     const Stop::Waiting ends(stop, [&current] { current.close(); });
-    current.lowest().expires_after((connected - Clock::now()) / static_cast<int>(addresses.size() - at));
+    const auto share_end = Clock::now() + (connected - Clock::now()) / static_cast<int>(addresses.size() - at);
     const asio::ip::tcp::endpoint endpoint(addresses[at], request.port);
-    error_code error = open_socket(current.lowest().socket(), endpoint.protocol());
-    // Without this, a request waits until the end of the TLS handshake is acknowledged.
-    if (!error) current.lowest().socket().set_option(asio::ip::tcp::no_delay(true), error);
-    if (!error) {
-      const auto [failed] = co_await current.lowest().async_connect(endpoint, tuple);
-      error = failed;
-    }
+    error_code error = co_await current.connect(endpoint, share_end);
     if (error && failure.tls_reason.empty()) failure = failure_of_connecting(error);
-    if (!error && current.secure) {
-      error = co_await handshake(*current.secure, request.host, end);
-      if (error) failure = failure_of_handshake(*current.secure, error);
+    if (!error && request.tls) {
+      error = co_await current.handshake(request.host, end);
+      if (error) failure = failure_of_handshake(current, error);
     }
     if (!error && !stop.requested()) co_return connection;
   }
@@ -282,7 +177,6 @@ ConnectionPointer Client::Impl::idle(const Server& server) {
 void Client::Impl::keep(const Server& server, ConnectionPointer connection) {
   auto& connections = idle_[server];
   connection->idle_since = Clock::now();
-  connection->lowest().expires_never();
   connections.push_back(std::move(connection));
   if (connections.size() > idle_connections_max) connections.pop_front();
 }

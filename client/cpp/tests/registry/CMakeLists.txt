@@ -8,6 +8,7 @@ muster_test_program(client_registry_test TEST client.cpp.registry LABELS unit th
     cases.cpp
     checker_test.cpp
     client_test.cpp
+    http_test.cpp
     lifetime_test.cpp
     lost_test.cpp
     rules_test.cpp

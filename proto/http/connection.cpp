@@ -1,0 +1,168 @@
+#include "proto/http/connection.hpp"
+
+#include <openssl/ssl.h>
+
+#include <algorithm>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/ssl/host_name_verification.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <boost/beast/core/error.hpp>
+#include <boost/beast/core/read_size.hpp>
+#include <limits>
+#include <memory>
+
+namespace muster::http {
+namespace {
+
+namespace asio = boost::asio;
+namespace beast = boost::beast;
+using boost::system::error_code;
+
+constexpr std::uint32_t header_bytes_max = 64 << 10;
+constexpr std::size_t piece_bytes_max = 64 << 10;
+constexpr std::size_t input_bytes_max = 4 * piece_bytes_max;  // the header of a chunk might never end
+
+constexpr auto tuple = asio::as_tuple(asio::use_awaitable);
+
+}  // namespace
+
+/// Closes the connection if this object still exists at `end`.
+class Connection::Deadline {
+ public:
+  Deadline(Connection& connection, TimePoint end)
+      : connection_(std::make_shared<Connection*>(&connection)), timer_(connection.socket_.get_executor(), end) {
+    // The timer may have expired when it is cancelled, so its error does not tell whether this object exists.
+    timer_.async_wait([watched = std::weak_ptr(connection_)](const error_code&) {
+      if (const auto late = watched.lock()) {
+        (*late)->timed_out_ = true;
+        (*late)->close();
+      }
+    });
+  }
+
+ private:
+  std::shared_ptr<Connection*> connection_;
+  asio::steady_timer timer_;
+};
+
+Connection::Connection(asio::io_context& loop, asio::ssl::context* tls) : socket_(loop), input_(input_bytes_max) {
+  if (tls != nullptr) secure_.emplace(socket_, *tls);
+}
+
+Connection::Result Connection::connect(asio::ip::tcp::endpoint endpoint, TimePoint end) {
+  error_code error = open_socket(socket_, endpoint.protocol());
+  // Without this, a request waits until the end of the TLS handshake is acknowledged.
+  if (!error) socket_.set_option(asio::ip::tcp::no_delay(true), error);
+  if (error) co_return error;
+  const Deadline deadline(*this, end);
+  const auto [failed] = co_await socket_.async_connect(endpoint, tuple);
+  co_return timed_out_ ? error_code(beast::error::timeout) : failed;
+}
+
+Connection::Result Connection::handshake(std::string host, TimePoint end) {
+  // What the macro SSL_set_tlsext_host_name does, without its cast in the style of C.
+  SSL_ctrl(secure_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
+  secure_->set_verify_callback(asio::ssl::host_name_verification(host));
+  const Deadline deadline(*this, end);
+  const auto [error] = co_await secure_->async_handshake(asio::ssl::stream_base::client, tuple);
+  co_return cause_of(error);
+}
+
+long Connection::verify_result() {
+  return SSL_get_verify_result(secure_->native_handle());
+}
+
+Connection::Result Connection::begin(const std::string& message, TimePoint end) {
+  parser_.emplace();
+  parser_->header_limit(header_bytes_max);
+  parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // the caller counts
+  const Deadline deadline(*this, end);
+  error_code error = co_await write(message);
+  while (!error && !parser_->is_header_done()) error = co_await parse_some();
+  co_return cause_of(error);
+}
+
+void Connection::copy_head(Response& response) const {
+  response.status = parser_->get().result_int();
+  for (const auto& field : parser_->get())
+    response.headers.emplace_back(std::string(field.name_string()), std::string(field.value()));
+}
+
+Connection::Result Connection::read_body(std::string& text, std::size_t bytes_max, TimePoint end) {
+  if (parser_->content_length().value_or(0) > bytes_max) co_return beast::http::error::body_limit;
+  const Deadline deadline(*this, end);
+  error_code error;
+  while (!error && !parser_->is_done() && text.size() <= bytes_max) error = co_await append_some(text);
+  co_return text.size() > bytes_max ? error_code(beast::http::error::body_limit) : cause_of(error);
+}
+
+Connection::Result Connection::read(std::string& text, std::chrono::nanoseconds limit) {
+  const Deadline deadline(*this, std::chrono::steady_clock::now() + limit);
+  text.clear();
+  error_code error;
+  while (!error && text.empty() && !parser_->is_done()) error = co_await append_some(text);
+  co_return cause_of(error);
+}
+
+void Connection::close() {
+  error_code ignored;
+  socket_.close(ignored);
+}
+
+Connection::Result Connection::write(const std::string& message) {
+  for (asio::const_buffer rest = asio::buffer(message); rest.size() > 0;) {
+    auto writing = secure_ ? secure_->async_write_some(rest, tuple) : socket_.async_write_some(rest, tuple);
+    const auto [error, bytes] = co_await std::move(writing);
+    if (error) co_return error;
+    rest += bytes;
+  }
+  co_return error_code();
+}
+
+/// Appends to the input what arrives next.
+Connection::Result Connection::receive() {
+  const std::size_t size = beast::read_size(input_, piece_bytes_max);
+  if (size == 0) co_return beast::http::error::buffer_overflow;
+  const asio::mutable_buffer room = input_.prepare(size);
+  auto reading = secure_ ? secure_->async_read_some(room, tuple) : socket_.async_read_some(room, tuple);
+  const auto [error, bytes] = co_await std::move(reading);
+  input_.commit(bytes);
+  co_return error;
+}
+
+/// Lets the parser take one step, and receives what it needs for that.
+Connection::Result Connection::parse_some() {
+  while (true) {
+    error_code error = beast::http::error::need_more;
+    if (input_.size() > 0) input_.consume(parser_->put(input_.data(), error));
+    if (error != beast::http::error::need_more) co_return error;
+    error = co_await receive();
+    if (error == asio::error::eof) {
+      if (!parser_->got_some()) co_return beast::http::error::end_of_stream;
+      parser_->put_eof(error);  // which ends a body without a length
+      co_return error;
+    }
+    if (error) co_return error;
+  }
+}
+
+/// Appends to `text` the next part of the body, which may be nothing.
+Connection::Result Connection::append_some(std::string& text) {
+  const std::size_t room =
+      std::min<std::uint64_t>(parser_->content_length_remaining().value_or(piece_bytes_max), piece_bytes_max);
+  if (room == piece_bytes_max) input_.reserve(room);  // receive() reads only as much at a time as fits
+  text.resize(text.size() + room);
+  auto& body = parser_->get().body();
+  body.data = text.data() + text.size() - room;
+  body.size = room;
+  const error_code error = co_await parse_some();
+  text.resize(text.size() - body.size);
+  co_return error == beast::http::error::need_buffer ? error_code() : error;
+}
+
+error_code Connection::cause_of(const error_code& error) const {
+  return error && timed_out_ ? error_code(beast::error::timeout) : error;
+}
+
+}  // namespace muster::http
