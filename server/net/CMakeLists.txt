@@ -14,6 +14,7 @@ add_library(muster_net STATIC
   open_port.cpp
   peers/address_book.cpp
   peers/admission.cpp
+  peers/async_stream.cpp
   peers/endpoint.cpp
   peers/handshake.cpp
   peers/identity.cpp

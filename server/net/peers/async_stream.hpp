@@ -6,8 +6,7 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/post.hpp>
+#include <boost/asio/posix/basic_stream_descriptor.hpp>
 
 #include "server/net/byte_stream.hpp"
 
@@ -17,8 +16,8 @@ namespace muster::net {
 /// Handlers are called in a later turn of the loop, and must keep this object alive.
 class AsyncStream {
  public:
-  using Descriptor = boost::asio::posix::stream_descriptor;
-  using executor_type = Descriptor::executor_type;
+  using executor_type = boost::asio::io_context::executor_type;
+  using Descriptor = boost::asio::posix::basic_stream_descriptor<executor_type>;
   using Error = boost::system::error_code;
 
   explicit AsyncStream(boost::asio::io_context& loop) : descriptor_(loop) {}
@@ -44,35 +43,14 @@ class AsyncStream {
 
   template <class Buffers, class Handler>
   void async_read_some(const Buffers& buffers, Handler handler) {
-    if (!stream_) return complete(std::move(handler), boost::asio::error::operation_aborted, 0);
     Pieces room;
-    if (gather(buffers, room) == 0) return complete(std::move(handler), {}, 0);
-    const ByteStream::Input input = stream_->read({static_cast<char*>(room[0].iov_base), room[0].iov_len});
-    if (input.ended) return complete(std::move(handler), boost::asio::error::eof, 0);
-    if (input.bytes > 0) return complete(std::move(handler), {}, input.bytes);
-    auto again = [this, buffers, next = std::move(handler)](const Error& error = {}) mutable {
-      if (error) close();
-      async_read_some(buffers, std::move(next));
-    };
-    if (input.more)
-      boost::asio::post(get_executor(), std::move(again));
-    else
-      descriptor_.async_wait(Descriptor::wait_read, std::move(again));
+    read_some(gather(buffers, room) == 0 ? iovec{} : room[0], completion_of(std::move(handler)));
   }
 
   template <class Buffers, class Handler>
   void async_write_some(const Buffers& buffers, Handler handler) {
-    if (!stream_) return complete(std::move(handler), boost::asio::error::operation_aborted, 0);
-    Pieces pieces;
-    const std::size_t count = gather(buffers, pieces);
-    const auto written = stream_->write({pieces.data(), count});
-    if (!written) return complete(std::move(handler), boost::asio::error::broken_pipe, 0);
-    if (*written > 0 || count == 0) return complete(std::move(handler), {}, *written);
-    descriptor_.async_wait(Descriptor::wait_write,
-                           [this, buffers, next = std::move(handler)](const Error& error) mutable {
-                             if (error) close();
-                             async_write_some(buffers, std::move(next));
-                           });
+    output_count_ = gather(buffers, output_);
+    write_some(completion_of(std::move(handler)));
   }
 
   /// Ends the output, waits for the end of the input, and closes. Closing with unread input would reset the connection,
@@ -80,11 +58,27 @@ class AsyncStream {
   template <class Handler>
   void async_close(Handler handler) {
     if (stream_) stream_->shut_down();
-    discard_input(std::move(handler));
+    discard_input(completion_of([next = std::move(handler)](const Error& error, std::size_t) mutable { next(error); }));
   }
 
  private:
   using Pieces = std::array<iovec, 32>;
+
+  /// A handler of any type. Without it, Asio's operations would be compiled once for each operation of Beast.
+  struct Completion {
+    virtual ~Completion() = default;
+    virtual void call(const Error& error, std::size_t bytes) = 0;
+  };
+
+  template <class Handler>
+  static std::unique_ptr<Completion> completion_of(Handler handler) {
+    struct Typed final : Completion {
+      explicit Typed(Handler&& given) : next(std::move(given)) {}
+      void call(const Error& error, std::size_t bytes) override { next(error, bytes); }
+      Handler next;
+    };
+    return std::make_unique<Typed>(std::move(handler));
+  }
 
   /// Returns the number of pieces. None of them is empty.
   template <class Buffers>
@@ -97,23 +91,15 @@ class AsyncStream {
     return count;
   }
 
-  template <class Handler>
-  void complete(Handler handler, Error error, std::size_t bytes) {
-    boost::asio::post(get_executor(), [next = std::move(handler), error, bytes]() mutable { next(error, bytes); });
-  }
-
-  template <class Handler>
-  void discard_input(Handler handler) {
-    async_read_some(boost::asio::buffer(discarded_),
-                    [this, next = std::move(handler)](const Error& error, std::size_t) mutable {
-                      if (!error) return discard_input(std::move(next));
-                      close();
-                      next(Error{});
-                    });
-  }
+  void read_some(iovec room, std::unique_ptr<Completion> completion);
+  void write_some(std::unique_ptr<Completion> completion);
+  void discard_input(std::unique_ptr<Completion> completion);
+  void complete(std::unique_ptr<Completion> completion, Error error, std::size_t bytes);
 
   Descriptor descriptor_;
   std::unique_ptr<ByteStream> stream_;
+  Pieces output_;  ///< of the one write that may be in progress
+  std::size_t output_count_ = 0;
   std::array<char, 2048> discarded_;
 };
 
