@@ -14,4 +14,4 @@ target_sources(muster_config PRIVATE
   unknown.cpp
   value.cpp
 )
-muster_batches(muster_config BATCH toml_file.cpp)
+muster_batches(muster_config)

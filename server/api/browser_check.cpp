@@ -8,8 +8,6 @@
 namespace muster::api {
 namespace {
 
-constexpr std::size_t shown_bytes_max = 200;  // Responses repeat at most this much of a client's text.
-
 bool is_write(Method method) {
   return method != Method::get && method != Method::head && method != Method::options;
 }

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "proto/model/ascii.hpp"
+#include "server/api/content.hpp"
 
 namespace muster::api {
 namespace {
@@ -26,12 +27,6 @@ bool shows_proxy(const Header& header) {
   return std::any_of(std::begin(signs_of_proxy), std::end(signs_of_proxy), [&](std::string_view sign) {
     return model::equal_ignoring_case(header.name.substr(0, sign.size()), sign);
   });
-}
-
-std::string_view trimmed(std::string_view text, std::string_view blanks = " \t") {
-  const auto begin = text.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
 }
 
 /// Removes the last part of a list, and returns it. Proxies append to what the client sent. So the list is read from

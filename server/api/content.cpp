@@ -17,12 +17,6 @@ using model::equal_ignoring_case;
 // few percent.
 constexpr int compression_level = 1;
 
-std::string_view trimmed(std::string_view text) {
-  const auto begin = text.find_first_not_of(" \t");
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(" \t") - begin + 1);
-}
-
 /// "0.25" gives 250, and so does ".25", which Java sends. Text that is not a number gives 0. Numbers above 1 give 1000.
 int parse_quality(std::string_view text) {
   if (text.starts_with('"')) text.remove_prefix(1);
@@ -112,6 +106,12 @@ bool is_form_of(std::string_view tag, std::string_view etag) {
 }
 
 }  // namespace
+
+std::string_view trimmed(std::string_view text, std::string_view blanks) {
+  const auto begin = text.find_first_not_of(blanks);
+  if (begin == std::string_view::npos) return {};
+  return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
+}
 
 std::string_view split_off(std::string_view& text, char separator) {
   const auto end = text.find(separator);

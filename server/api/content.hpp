@@ -11,6 +11,11 @@
 // HTTP content negotiation and compression for all APIs.
 namespace muster::api {
 
+inline constexpr std::string_view json_type = "application/json";
+
+/// Returns `text` without the `blanks` at its ends.
+std::string_view trimmed(std::string_view text, std::string_view blanks = " \t");
+
 /// Removes the part before `separator` from `text` and returns it, trimmed.
 std::string_view split_off(std::string_view& text, char separator);
 

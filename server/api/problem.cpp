@@ -8,8 +8,6 @@
 namespace muster::api {
 namespace {
 
-constexpr std::size_t shown_bytes_max = 200;  // Responses repeat at most this much of a client's text.
-
 Response without_body(unsigned status) {
   Response response;
   response.status = status;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -7,6 +8,9 @@
 #include "server/api/http.hpp"
 
 namespace muster::api {
+
+/// Responses repeat at most this much of a client's text.
+inline constexpr std::size_t shown_bytes_max = 200;
 
 /// Why a request failed, as RFC 9457 describes it. `detail` says what to do next.
 struct Problem {

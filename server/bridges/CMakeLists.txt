@@ -13,6 +13,7 @@ add_library(muster_bridges STATIC
 )
 target_link_libraries(muster_bridges PUBLIC muster_net muster_config PRIVATE OpenSSL::SSL)
 muster_batches(muster_bridges)
+target_compile_options(muster_bridges PRIVATE $<$<CONFIG:Release>:-O1>)  # as muster_http
 target_sources(muster_bridges PRIVATE $<TARGET_OBJECTS:muster_http>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # With -O2, g++ 12 reports coroutines of Asio whose memory Asio allocates and frees itself.

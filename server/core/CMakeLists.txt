@@ -49,7 +49,7 @@ add_library(muster_core STATIC
   write_times.cpp
 )
 target_link_libraries(muster_core PUBLIC muster_proto PRIVATE PkgConfig::xxhash)
-muster_batches(muster_core BATCH overrides.cpp record.cpp BATCH rules.cpp)  # rules.cpp must be alone: see rules.hpp
+muster_batches(muster_core BATCH rules.cpp)  # rules.cpp must be alone: see rules.hpp
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # When a variant is copied, g++ 12 reports the alternatives that it does not contain.
   target_compile_options(muster_core PRIVATE -Wno-maybe-uninitialized)

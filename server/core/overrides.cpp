@@ -6,9 +6,9 @@ namespace muster::core {
 namespace {
 
 /// How often a node checks whether the node that accepted an override has ended it.
-constexpr Monotonic check_period{1'000'000};
+constexpr Monotonic end_check_period{1'000'000};
 /// How long a node waits for a silent node, which may only be restarting.
-constexpr Monotonic patience{60'000'000};
+constexpr Monotonic home_silence_max{60'000'000};
 /// How long it waits for a reachable node that does not end its override.
 constexpr std::chrono::hours overdue{24};
 constexpr std::chrono::hours orphaned_memory{24};  ///< an override outlives its instance by this time at most
@@ -98,10 +98,10 @@ Slot* Overrides::next_due() {
     Slot& slot = *dues_.begin()->second;
     End& end = ends_.at(&slot);
     const auto home = membership_.members().find(end.version.origin.node);
-    const bool others_end_it = home != membership_.members().end() && now - home->second.last_message <= patience &&
-                               until(slot, end) >= now - overdue;
+    const bool others_end_it = home != membership_.members().end() &&
+                               now - home->second.last_message <= home_silence_max && until(slot, end) >= now - overdue;
     if (!others_end_it) return &slot;
-    set_due(slot, end, now + check_period);
+    set_due(slot, end, now + end_check_period);
   }
   return nullptr;
 }

@@ -24,8 +24,8 @@ using boost::system::error_code;
 using std::chrono::milliseconds;
 
 constexpr milliseconds resume_turn{1};
-constexpr milliseconds longest_tick{250};
-constexpr milliseconds shortest_tick{5};
+constexpr milliseconds longest_deadline_tick{250};
+constexpr milliseconds shortest_deadline_tick{5};
 constexpr std::chrono::seconds report_interval{1};
 constexpr std::chrono::seconds rare_report_interval{10};
 /// To choose which connections to close, the server must visit all of them. So it frees a hundredth of the limit at a
@@ -36,7 +36,7 @@ constexpr std::size_t freed_part = 100;
 milliseconds tick_for(const Limits& limits) {
   const milliseconds shortest = std::min(
       {limits.header_timeout, limits.body_timeout, limits.idle_timeout, limits.write_timeout, limits.stream_timeout});
-  return std::clamp(shortest / 4, shortest_tick, longest_tick);
+  return std::clamp(shortest / 4, shortest_deadline_tick, longest_deadline_tick);
 }
 
 std::vector<SessionPtr> sessions_of(const std::vector<Share>& shares) {

@@ -1,6 +1,4 @@
-add_library(muster_api_nacos STATIC)
-target_link_libraries(muster_api_nacos PUBLIC muster_api PRIVATE PkgConfig::xxhash)
-target_sources(muster_api_nacos PRIVATE
+target_sources(muster_api PRIVATE
   grpc_service.cpp
   grpc_session.cpp
   held_polls.cpp
@@ -12,4 +10,3 @@ target_sources(muster_api_nacos PRIVATE
   registrations.cpp
   subscriptions.cpp
 )
-muster_batches(muster_api_nacos)

@@ -16,7 +16,6 @@
 namespace muster::api::v1 {
 namespace {
 
-constexpr std::string_view json_type = "application/json";
 constexpr std::size_t override_limit_max = 1000;
 
 /// Refuses all parameters. For resources that have none. Returns true if there was one. Then the error has been sent.

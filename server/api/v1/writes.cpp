@@ -8,6 +8,7 @@
 #include "proto/v1/read.hpp"
 #include "server/api/client_address.hpp"
 #include "server/api/conflict.hpp"
+#include "server/api/content.hpp"
 #include "server/api/uri.hpp"
 #include "server/api/v1/deprecated_fields.hpp"
 #include "server/api/v1/instance_document.hpp"
@@ -17,8 +18,6 @@
 
 namespace muster::api::v1 {
 namespace {
-
-constexpr std::string_view json_type = "application/json";
 
 void refuse(const Exchange& exchange, const Problem& problem) {
   exchange.respond(problem_response(problem));

@@ -1,5 +1,5 @@
 muster_test_program(muster_unit_api_nacos TEST unit_api_nacos LABELS unit
-  LIBRARIES muster_api_nacos muster_test_support nlohmann_json::nlohmann_json
+  LIBRARIES muster_api muster_test_support nlohmann_json::nlohmann_json
   SOURCES
     connection_test.cpp
     fixture.cpp
