@@ -106,7 +106,8 @@ Command register_command() {
            {.name = "--id", .value = "ID", .help = "The id of the instance; by default HOST:PORT"},
            {.name = "--address",
             .value = "IP",
-            .help = "Where callers reach it; by default MUSTER_ADDRESS, POD_IP, or the address towards the nodes"},
+            .help = "Where callers reach it; by default MUSTER_ADDRESS, POD_IP, or the address towards the "
+                    "nodes, unless the program listens only on another one"},
            {.name = "--zone", .value = "ZONE", .help = "The zone of the instance"},
            {.name = "--meta", .value = "KEY=VALUE", .help = "An entry of its metadata", .repeats = true},
            {.name = "--drain", .value = "TIME", .help = "How long callers get to notice a SIGTERM; by default 6s"},
