@@ -15,3 +15,4 @@ target_sources(muster_config PRIVATE
   value.cpp
 )
 muster_batches(muster_config)
+target_compile_options(muster_config PRIVATE $<$<CONFIG:Release>:-O1>)  # it runs at a start or a reload

@@ -14,6 +14,7 @@ build_release() {
   # If the tests were configured here and their packages are gone, the daemon still builds.
   configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release 2>/dev/null ||
     configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release -DMUSTER_TESTS=OFF
-  compile "$root" "$directory" "$@"
+  # ccache then takes the list of headers from the compiler, instead of running the preprocessor once more.
+  CCACHE_DEPEND=1 compile "$root" "$directory" "$@"
   exec 9>&-
 }
