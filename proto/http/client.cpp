@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/error.hpp>
 #include <boost/beast/core/error.hpp>
+#include <boost/beast/http/error.hpp>
 #include <boost/beast/http/fields.hpp>
 #include <cerrno>
 #include <list>
@@ -142,7 +144,7 @@ asio::awaitable<ConnectionPointer> Client::Impl::connect(const Request& request,
   for (const asio::ip::address& address : addresses) response.addresses.push_back(address.to_string());
   Failure failure = failure_of_connecting(asio::error::host_not_found);
   for (std::size_t at = 0; at < addresses.size() && !stop.requested(); ++at) {
-    const auto connection = std::make_shared<Connection>(loop_, request.tls ? &tls_() : nullptr);
+    const auto connection = Connection::make(loop_, request.tls ? &tls_() : nullptr);
     Connection& current = *connection;
     const Stop::Waiting ends(stop, [&current] { current.close(); });
     const auto share_end = Clock::now() + (connected - Clock::now()) / static_cast<int>(addresses.size() - at);

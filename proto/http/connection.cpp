@@ -5,12 +5,16 @@
 #include <algorithm>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/ssl/host_name_verification.hpp>
+#include <boost/asio/ssl/stream.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/beast/core/error.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/core/read_size.hpp>
+#include <boost/beast/http/buffer_body.hpp>
+#include <boost/beast/http/parser.hpp>
 #include <limits>
-#include <memory>
+#include <optional>
 
 namespace muster::http {
 namespace {
@@ -25,13 +29,44 @@ constexpr std::size_t input_bytes_max = 4 * piece_bytes_max;  // the header of a
 
 constexpr auto tuple = asio::as_tuple(asio::use_awaitable);
 
-}  // namespace
+/// Uses Beast's parser on Asio's streams. Beast's tcp_stream and asynchronous operations would triple the time to
+/// compile it.
+class ParsingConnection final : public Connection {
+ public:
+  ParsingConnection(asio::io_context& loop, asio::ssl::context* tls);
+
+  Result connect(asio::ip::tcp::endpoint endpoint, TimePoint end) override;
+  Result handshake(std::string host, TimePoint end) override;
+  long verify_result() override;
+  Result begin(const std::string& message, TimePoint end) override;
+  void copy_head(Response& response) const override;
+  Result read_body(std::string& text, std::size_t bytes_max, TimePoint end) override;
+  Result read(std::string& text, std::chrono::nanoseconds limit) override;
+  void close() override;
+  bool response_began() const override { return parser_->got_some(); }
+  bool reusable() const override { return socket_.is_open() && parser_->keep_alive(); }
+
+ private:
+  class Deadline;
+
+  Result write(const std::string& message);
+  Result receive();
+  Result parse_some();
+  Result append_some(std::string& text);
+  error_code cause_of(const error_code& error) const;
+
+  asio::ip::tcp::socket socket_;
+  std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> secure_;
+  beast::flat_buffer input_;
+  std::optional<beast::http::response_parser<beast::http::buffer_body>> parser_;
+  bool timed_out_ = false;
+};
 
 /// Closes the connection if this object still exists at `end`.
-class Connection::Deadline {
+class ParsingConnection::Deadline {
  public:
-  Deadline(Connection& connection, TimePoint end)
-      : connection_(std::make_shared<Connection*>(&connection)), timer_(connection.socket_.get_executor(), end) {
+  Deadline(ParsingConnection& connection, TimePoint end)
+      : connection_(std::make_shared<ParsingConnection*>(&connection)), timer_(connection.socket_.get_executor(), end) {
     // The timer may have expired when it is cancelled, so its error does not tell whether this object exists.
     timer_.async_wait([watched = std::weak_ptr(connection_)](const error_code&) {
       if (const auto late = watched.lock()) {
@@ -42,15 +77,16 @@ class Connection::Deadline {
   }
 
  private:
-  std::shared_ptr<Connection*> connection_;
+  std::shared_ptr<ParsingConnection*> connection_;
   asio::steady_timer timer_;
 };
 
-Connection::Connection(asio::io_context& loop, asio::ssl::context* tls) : socket_(loop), input_(input_bytes_max) {
+ParsingConnection::ParsingConnection(asio::io_context& loop, asio::ssl::context* tls)
+    : socket_(loop), input_(input_bytes_max) {
   if (tls != nullptr) secure_.emplace(socket_, *tls);
 }
 
-Connection::Result Connection::connect(asio::ip::tcp::endpoint endpoint, TimePoint end) {
+Connection::Result ParsingConnection::connect(asio::ip::tcp::endpoint endpoint, TimePoint end) {
   error_code error = open_socket(socket_, endpoint.protocol());
   // Without this, a request waits until the end of the TLS handshake is acknowledged.
   if (!error) socket_.set_option(asio::ip::tcp::no_delay(true), error);
@@ -60,7 +96,7 @@ Connection::Result Connection::connect(asio::ip::tcp::endpoint endpoint, TimePoi
   co_return timed_out_ ? error_code(beast::error::timeout) : failed;
 }
 
-Connection::Result Connection::handshake(std::string host, TimePoint end) {
+Connection::Result ParsingConnection::handshake(std::string host, TimePoint end) {
   // What the macro SSL_set_tlsext_host_name does, without its cast in the style of C.
   SSL_ctrl(secure_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
   secure_->set_verify_callback(asio::ssl::host_name_verification(host));
@@ -69,11 +105,11 @@ Connection::Result Connection::handshake(std::string host, TimePoint end) {
   co_return cause_of(error);
 }
 
-long Connection::verify_result() {
+long ParsingConnection::verify_result() {
   return SSL_get_verify_result(secure_->native_handle());
 }
 
-Connection::Result Connection::begin(const std::string& message, TimePoint end) {
+Connection::Result ParsingConnection::begin(const std::string& message, TimePoint end) {
   parser_.emplace();
   parser_->header_limit(header_bytes_max);
   parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // the caller counts
@@ -83,13 +119,13 @@ Connection::Result Connection::begin(const std::string& message, TimePoint end) 
   co_return cause_of(error);
 }
 
-void Connection::copy_head(Response& response) const {
+void ParsingConnection::copy_head(Response& response) const {
   response.status = parser_->get().result_int();
   for (const auto& field : parser_->get())
     response.headers.emplace_back(std::string(field.name_string()), std::string(field.value()));
 }
 
-Connection::Result Connection::read_body(std::string& text, std::size_t bytes_max, TimePoint end) {
+Connection::Result ParsingConnection::read_body(std::string& text, std::size_t bytes_max, TimePoint end) {
   if (parser_->content_length().value_or(0) > bytes_max) co_return beast::http::error::body_limit;
   const Deadline deadline(*this, end);
   error_code error;
@@ -97,7 +133,7 @@ Connection::Result Connection::read_body(std::string& text, std::size_t bytes_ma
   co_return text.size() > bytes_max ? error_code(beast::http::error::body_limit) : cause_of(error);
 }
 
-Connection::Result Connection::read(std::string& text, std::chrono::nanoseconds limit) {
+Connection::Result ParsingConnection::read(std::string& text, std::chrono::nanoseconds limit) {
   const Deadline deadline(*this, std::chrono::steady_clock::now() + limit);
   text.clear();
   error_code error;
@@ -105,12 +141,12 @@ Connection::Result Connection::read(std::string& text, std::chrono::nanoseconds 
   co_return cause_of(error);
 }
 
-void Connection::close() {
+void ParsingConnection::close() {
   error_code ignored;
   socket_.close(ignored);
 }
 
-Connection::Result Connection::write(const std::string& message) {
+Connection::Result ParsingConnection::write(const std::string& message) {
   for (asio::const_buffer rest = asio::buffer(message); rest.size() > 0;) {
     auto writing = secure_ ? secure_->async_write_some(rest, tuple) : socket_.async_write_some(rest, tuple);
     const auto [error, bytes] = co_await std::move(writing);
@@ -121,7 +157,7 @@ Connection::Result Connection::write(const std::string& message) {
 }
 
 /// Appends to the input what arrives next.
-Connection::Result Connection::receive() {
+Connection::Result ParsingConnection::receive() {
   const std::size_t size = beast::read_size(input_, piece_bytes_max);
   if (size == 0) co_return beast::http::error::buffer_overflow;
   const asio::mutable_buffer room = input_.prepare(size);
@@ -132,7 +168,7 @@ Connection::Result Connection::receive() {
 }
 
 /// Lets the parser take one step, and receives what it needs for that.
-Connection::Result Connection::parse_some() {
+Connection::Result ParsingConnection::parse_some() {
   while (true) {
     error_code error = beast::http::error::need_more;
     if (input_.size() > 0) input_.consume(parser_->put(input_.data(), error));
@@ -148,7 +184,7 @@ Connection::Result Connection::parse_some() {
 }
 
 /// Appends to `text` the next part of the body, which may be nothing.
-Connection::Result Connection::append_some(std::string& text) {
+Connection::Result ParsingConnection::append_some(std::string& text) {
   const std::size_t room =
       std::min<std::uint64_t>(parser_->content_length_remaining().value_or(piece_bytes_max), piece_bytes_max);
   if (room == piece_bytes_max) input_.reserve(room);  // receive() reads only as much at a time as fits
@@ -161,8 +197,14 @@ Connection::Result Connection::append_some(std::string& text) {
   co_return error == beast::http::error::need_buffer ? error_code() : error;
 }
 
-error_code Connection::cause_of(const error_code& error) const {
+error_code ParsingConnection::cause_of(const error_code& error) const {
   return error && timed_out_ ? error_code(beast::error::timeout) : error;
+}
+
+}  // namespace
+
+std::shared_ptr<Connection> Connection::make(asio::io_context& loop, asio::ssl::context* tls) {
+  return std::make_shared<ParsingConnection>(loop, tls);
 }
 
 }  // namespace muster::http
