@@ -10,4 +10,3 @@ add_custom_command(
 # Generated files are known in this folder only, so the source is compiled here.
 add_library(muster_console OBJECT ${console_cpp})
 target_link_libraries(muster_console PRIVATE muster_options)
-target_sources(muster_api PRIVATE $<TARGET_OBJECTS:muster_console>)

@@ -8,4 +8,4 @@ add_library(muster_store STATIC
   snapshot_write.cpp
 )
 target_link_libraries(muster_store PUBLIC muster_core PRIVATE PkgConfig::xxhash)
-muster_batches(muster_store BATCH snapshot_directory.cpp)
+muster_batches(muster_store)

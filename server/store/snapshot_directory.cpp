@@ -16,12 +16,12 @@ namespace {
 
 constexpr std::string_view prefix = "snapshot-";
 constexpr std::string_view damaged_suffix = ".damaged";
-constexpr std::size_t digits = 12;  // the number of digits of generation_max
+constexpr std::size_t generation_digits = 12;  // as many as generation_max has
 
 std::optional<std::uint64_t> parse_generation(std::string_view text) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.size() != digits || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+  if (text.size() != generation_digits || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
   return number;
 }
 
@@ -58,7 +58,7 @@ std::string temporary_path(const std::string& directory) {
 
 std::string generation_path(const std::string& directory, std::uint64_t generation) {
   const std::string number = std::to_string(generation);
-  return directory + "/" + std::string(prefix) + std::string(digits - number.size(), '0') + number;
+  return directory + "/" + std::string(prefix) + std::string(generation_digits - number.size(), '0') + number;
 }
 
 std::string damaged_path(const std::string& directory, std::uint64_t generation) {
