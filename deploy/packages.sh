@@ -41,8 +41,7 @@ instruction_packages=(valgrind util-linux)
 cluster_packages=(iproute2 util-linux mount)
 # For the builds with sanitizers. llvm has the program that finds the names in their reports.
 sanitizer_packages=(clang libclang-rt-dev llvm)
-tidy_packages=(clang-tidy)
-linter_packages=("${tidy_packages[@]}" "${sync_packages[@]}" python3-venv)
+linter_packages=(clang-tidy "${sync_packages[@]}" python3-venv)
 
 is_installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 is_offered() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | grep 'Candidate: [^(]' >/dev/null; }

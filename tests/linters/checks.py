@@ -4,13 +4,15 @@ import os
 import re
 import shutil
 import tempfile
-from concurrent.futures import ThreadPoolExecutor
+import time
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 from typing import NamedTuple
 
 import tidy_units
 import tools
 
+QUIET_SECONDS = 20  # a longer check shows its progress
 CLANG_LINE = re.compile(r"^(.+?):(\d+):\d+: (?:error|warning): (.*)$", re.MULTILINE)
 RUFF_LINE = re.compile(r"^(.+?):(\d+):\d+: (.*)$", re.MULTILINE)
 MYPY_LINE = re.compile(r"^(.+?):(\d+): error: (.*)$", re.MULTILINE)
@@ -42,8 +44,11 @@ def only_in(paths, findings):
     return sorted({finding for finding in findings if finding.path in paths})
 
 
-def clang_tidy(root, build, paths):
-    """For a file without a compile command, clang-tidy uses a neighbour's."""
+def clang_tidy(root, build, paths, included=(), depth="shallow"):
+    """Also returns findings in the headers `included`. A file without a compile command gets a neighbour's.
+
+    `depth` is the mode of the static analyzer. "deep" also follows calls of longer functions, and is four times as slow.
+    """
     database = build / "compile_commands.json"
     try:
         commands = json.loads(database.read_text(encoding="utf-8"))
@@ -53,7 +58,8 @@ def clang_tidy(root, build, paths):
         raise tools.ToolError(f"{database} has no commands")
     # The commands are for g++, which also judges the compiler warnings. -w turns clang's own off.
     command = [tools.clang_tidy(), "--quiet", f"--config-file={tools.ROOT / '.clang-tidy'}",
-               "--header-filter=.*", "--extra-arg=-w", "--extra-arg=-Wno-unknown-warning-option"]
+               "--header-filter=.*", "--extra-arg=-w", "--extra-arg=-Wno-unknown-warning-option",
+               *(f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", f"mode={depth}"))]
 
     def check(unit):
         # A header's using-declarations are for the files that include it.
@@ -69,7 +75,12 @@ def clang_tidy(root, build, paths):
     with tempfile.TemporaryDirectory() as name, ThreadPoolExecutor(os.cpu_count()) as pool:
         scratch = Path(name).resolve()
         units = tidy_units.prepare(commands, [(root / path).resolve() for path in paths], scratch)
-        found = only_in(paths, (finding for findings in pool.map(check, units) for finding in findings))
+        began, found = time.monotonic(), []
+        for ended, job in enumerate(as_completed([pool.submit(check, unit) for unit in units]), 1):
+            found += job.result()
+            if (seconds := time.monotonic() - began) >= QUIET_SECONDS:
+                print(f"  clang-tidy: {ended} of {len(units)} runs after {seconds:.0f} s", flush=True)
+    found = only_in({*paths, *included}, found)
     return [finding for finding in found if not is_about_three_way_comparison(root, finding)]
 
 

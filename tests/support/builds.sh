@@ -15,7 +15,6 @@ configure() {
     tsan) options=("${sanitized[@]}" -DMUSTER_SANITIZE=thread) ;;
     fuzz) options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined" -DMUSTER_FUZZ=ON) ;;
     batches) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON) ;;
-    tidy) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_UNITY_BUILD=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON) ;;
   esac
   configure_build "$root" "$root/build/$1" -DMUSTER_TESTS=ON "${options[@]}"
 }

@@ -183,9 +183,9 @@ run_linters() {
 }
 
 run_tidy() {
-  install_test_packages "${tidy_packages[@]}"
-  need_build tidy
-  step "clang-tidy" run-clang-tidy -quiet -p build/tidy "$root/(proto|config|server)/.*"
+  install_test_packages "${linter_packages[@]}"
+  need_build batches
+  step "clang-tidy" python3 -B tests/linters/deep_tidy.py build/batches
   finish tidy
 }
 
