@@ -51,10 +51,20 @@ Audit::Audit(boost::asio::io_context& loop, Log& log, std::string path, model::O
 }
 
 Audit::~Audit() {
+  write_rest();
+}
+
+void Audit::finish() {
+  const bool hangs = Clock::monotonic() > write_deadline_;
+  if (!hangs) write_rest();
+}
+
+void Audit::write_rest() {
   writer_.stop();
   take_waiting();
   if (!writing_.empty() && append_to_file(path_, writing_) != 0)
     log_->error("audit.file {} cannot be written: its last {} bytes are lost", path_, writing_.size());
+  writing_.clear();
 }
 
 void Audit::add(const core::Command& command, const core::Caller& caller, core::Result result, core::WallMs at_ms) {

@@ -30,6 +30,10 @@ class Audit {
   /// Writes the remaining lines. The loop must not run afterwards.
   ~Audit();
 
+  /// Writes the remaining lines now, unless a write hangs. The process may end before the destructor runs. The loop
+  /// must not run afterwards.
+  void finish();
+
   void add(const core::Command& command, const core::Caller& caller, core::Result result, core::WallMs at_ms);
   void add(const api::Request& request, api::RefusalReason reason, const api::Problem& problem);
   /// Writes a line only if a rule of this node made the change. So each change is in the log of one node.
@@ -44,6 +48,7 @@ class Audit {
  private:
   void add(const std::string& line);
   void write_later();
+  void write_rest();
   void take_waiting();
   void on_written();
 

@@ -123,6 +123,7 @@ ExitCode Server::run() {
       loop_, [this](int signal) { on_stop(signal); }, [this] { on_reload(); });
   loop_.run();
   events_.flush();
+  if (audit_) audit_->finish();
   log_->info("stopped exit_code={}", static_cast<int>(exit_code_));
   return exit_code_;
 }

@@ -3,6 +3,8 @@
 Method: attacks on a real daemon. tests/unit/api/common/access_test.cpp tries each route with each role."""
 import contextlib
 import os
+import select
+import signal
 import subprocess
 import threading
 import time
@@ -254,6 +256,20 @@ class Audit(SecuredTest):
         eventually(SOON_S, lambda: self.assertEqual(self.metric('muster_file_error{file="audit"}'), 1))
         self.addCleanup(os.close, os.open(self.audit_file, os.O_RDONLY | os.O_NONBLOCK))
         eventually(SOON_S, lambda: self.assertEqual(self.metric('muster_file_error{file="audit"}'), 0))
+
+    def test_a_stop_waits_for_a_slow_file(self):
+        os.mkfifo(self.audit_file)
+        pipe = os.open(self.audit_file, os.O_RDWR | os.O_NONBLOCK)
+        self.addCleanup(os.close, pipe)
+        with self.start("[v1]\nreason_bytes = 65536\n").connect() as connection:
+            for _ in range(3):  # more than the pipe holds
+                connection.exchange("PUT", INSTANCE + "/drain", body={"reason": "x" * 65000})
+        self.node.signal(signal.SIGTERM)
+        self.assertRaises(subprocess.TimeoutExpired, self.node.wait, 2)  # all else gets one second
+        text = b""
+        while text.count(b"\n") < 3 and select.select([pipe], [], [], SOON_S)[0]:
+            text += os.read(pipe, 1 << 20)
+        self.assertEqual((text.count(b"\n"), self.node.wait()), (3, 0))
 
     def test_lines_above_the_limit_are_counted(self):
         self.audit_file.symlink_to("/dev/full")
