@@ -221,7 +221,7 @@ class LongResponses(unittest.TestCase):
     """The daemon encodes long lists in the background. Their number and the memory of unsent responses are limited."""
 
     def fill(self, daemon, padding):
-        body = {"metadata": {f"k{n}": "v" * 4000 for n in range(padding)}}
+        body = {"metadata": {f"k{n}": "v" * 4000 for n in range(padding)}, "lease": {"duration_s": 600}}
         with daemon.connect() as connection:
             for number in range(LONG_COUNT - 1 + READERS):
                 body["zone"] = f"own{number}" if number < READERS else "a"
