@@ -73,7 +73,7 @@ class WithoutNodes(Scenario):
         self.soon_equal(lambda: agent.ask("find", service="gone")["state"], "stale")
         found = agent.ask("find", service="gone")
         self.assertEqual((names(found["instances"]), found["source"]), (["a", "b"], "registry"))
-        self.assertGreater(found["age_ms"], 300)
+        self.assertGreaterEqual(found["age_ms"], 300)  # the age is rounded down
         self.assertEqual(sorted(agent.ask("pick", service="gone", count=2)["picks"]), ["a", "b"])
         self.soon_equal(lambda: bool(agent.ask("stats")["last_error"]), True)
         node.restart(wipe=True)
