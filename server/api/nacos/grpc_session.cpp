@@ -159,8 +159,9 @@ void GrpcSession::on_call(grpc::CallId id, std::string_view message) {
   if (!payload) return fail({id}, {wire::Code::unreadable, "the message is not a Payload of Nacos"});
   Call call;
   const std::optional<wire::Failure> refused = admit(type, *payload, call.request);
+  const bool admitted = type != nullptr && !refused;
   wire::WantedHosts wanted;
-  if (!refused) {
+  if (admitted) {
     wanted.instance = type->handler == &GrpcSession::write_instance;
     // One more than allowed, so that the batch is refused and not cut.
     if (type->handler == &GrpcSession::write_batch)
@@ -171,7 +172,7 @@ void GrpcSession::on_call(grpc::CallId id, std::string_view message) {
     return fail({id}, type == nullptr ? *refused : *unreadable);
   call.body = std::get<wire::Body>(std::move(read));
   call.reply = {id, type == nullptr ? error_response : type->response, std::move(call.body.request_id)};
-  if (refused) return fail(call.reply, *refused);
+  if (!admitted) return fail(call.reply, *refused);
   (this->*type->handler)(call);
 }
 
