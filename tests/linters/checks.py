@@ -47,7 +47,7 @@ def only_in(paths, findings):
 def clang_tidy(root, build, paths, included=(), depth="shallow"):
     """Also returns findings in the headers `included`. A file without a compile command gets a neighbour's.
 
-    `depth` is the mode of the static analyzer. "deep" also follows calls of longer functions, and is four times as slow.
+    `depth` is the mode of the static analyzer. "deep" also follows calls of longer functions, and is much slower.
     """
     database = build / "compile_commands.json"
     try:

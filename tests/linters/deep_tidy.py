@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy with the deep mode of its analyzer on the whole daemon, and on all other new C++ files."""
+"""Runs clang-tidy with the deep mode of its analyzer on the whole daemon, and on all other new C++ files.
+
+Findings in old files are only shown, since these files are not rewritten for a linter.
+"""
 import argparse
 import sys
 from pathlib import Path
@@ -27,8 +30,12 @@ def main():
     try:
         findings = checks.clang_tidy(tools.ROOT, build, paths, included=daemon_files(".hpp"), depth="deep")
     except tools.ToolError as error:
-        findings = [f"clang-tidy could not run: {error}"]
-    return 0 if run.report("clang-tidy", f"{len(paths)} files", findings) else 1
+        sys.exit(f"clang-tidy could not run: {error}")
+    for finding in findings:
+        if finding.path not in new:
+            print(f"In an old file: {finding}")
+    in_new_files = [finding for finding in findings if finding.path in new]
+    return 0 if run.report("clang-tidy", f"{len(new)} new files", in_new_files) else 1
 
 
 if __name__ == "__main__":
