@@ -17,17 +17,11 @@ std::size_t find_ignoring_case(std::string_view text, std::string_view word) {
   return found == text.end() ? std::string_view::npos : static_cast<std::size_t>(found - text.begin());
 }
 
-std::string_view trimmed(std::string_view text) {
-  const auto begin = text.find_first_not_of(" \t\"");
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(" \t\"") - begin + 1);
-}
-
 std::string_view charset_of(std::string_view content_type) {
   const auto name = find_ignoring_case(content_type, "charset=");
   if (name == std::string_view::npos) return {};
   const std::string_view value = content_type.substr(name + 8);
-  return trimmed(value.substr(0, value.find(';')));
+  return trimmed(value.substr(0, value.find(';')), " \t\"");
 }
 
 }  // namespace
