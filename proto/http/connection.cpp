@@ -97,7 +97,7 @@ Connection::Result ParsingConnection::connect(asio::ip::tcp::endpoint endpoint, 
 }
 
 Connection::Result ParsingConnection::handshake(std::string host, TimePoint end) {
-  // What the macro SSL_set_tlsext_host_name does, without its cast in the style of C.
+  // Sets the server name (SNI). The macro SSL_set_tlsext_host_name has a C-style cast, which causes a warning.
   SSL_ctrl(secure_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
   secure_->set_verify_callback(asio::ssl::host_name_verification(host));
   const Deadline deadline(*this, end);

@@ -265,7 +265,7 @@ class Audit(SecuredTest):
             for _ in range(3):  # more than the pipe holds
                 connection.exchange("PUT", INSTANCE + "/drain", body={"reason": "x" * 65000})
         self.node.signal(signal.SIGTERM)
-        self.assertRaises(subprocess.TimeoutExpired, self.node.wait, 2)  # all else gets one second
+        self.assertRaises(subprocess.TimeoutExpired, self.node.wait, 2)  # destructors get only one second
         text = b""
         while text.count(b"\n") < 3 and select.select([pipe], [], [], SOON_S)[0]:
             text += os.read(pipe, 1 << 20)
