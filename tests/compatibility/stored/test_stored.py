@@ -2,6 +2,7 @@
 """Goal: what a release stored opens whole, whatever today's rules and limits say about new input.
 Method: start the daemon on a copy of each directory in releases/, and compare what it shows with what the release
 showed. The age of the files does not matter: leases and tombstones begin again at a start, and no drain has an end."""
+import itertools
 import json
 import shutil
 import sys
@@ -15,6 +16,8 @@ sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional")]
 import edge_names
 import eureka
 import musterd
+import nacos_port
+import since_0_2
 import snapshot_file
 import strict
 from edge_names import eureka_path, native_instances, native_path, quoted
@@ -45,6 +48,8 @@ RESET_BY_A_START = ("registered_at", "updated_at", "up_since")
 
 def within(shown, recorded):
     """`shown` without the fields that were added after the release. Metadata is compared whole."""
+    if isinstance(shown, list) and isinstance(recorded, list) and len(shown) == len(recorded):
+        return list(map(within, shown, recorded))
     if not isinstance(shown, dict) or not isinstance(recorded, dict):
         return shown
     return {name: value if name == "metadata" else within(value, recorded[name])
@@ -184,10 +189,8 @@ class FirstRelease(StoredWithDefaults, unittest.TestCase):
             self.assertEqual(strict.id_of(strict.decode(shown)), instance_id)
 
 
-class SecondRelease(StoredWithDefaults, unittest.TestCase):
-    release = "a966ca7"
-
-    def test_it_has_the_names_that_it_began_to_accept(self):
+class SinceSecondRelease(StoredWithDefaults):
+    def test_it_has_the_wider_service_names(self):
         self.assertLessEqual({(service.upper(), one) for service, one in edge_names.WIDER_SERVICES},
                              {(service.upper(), one) for service, one in self.instances})
 
@@ -216,12 +219,67 @@ class SecondRelease(StoredWithDefaults, unittest.TestCase):
             self.assertCountEqual(watcher.instances, self.instances)
 
 
+class SecondRelease(SinceSecondRelease, unittest.TestCase):
+    release = "a966ca7"
+
+
+class Release020(SinceSecondRelease, unittest.TestCase):
+    release = "caf41c28"
+
+    def test_extensions_and_the_names_of_nacos_show_as_before_also_after_the_next_snapshot(self):
+        recorded, = self.folder.glob("data/snapshot-*")
+        since_0_2.check_extensions(recorded)
+        for _ in range(2):
+            daemon = self.start(nacos_port.CONFIG)
+            for name, found in since_0_2.shown(daemon).items():
+                self.assertEqual(within(found, self.shown[name]), self.shown[name])
+            instances = native_instances(daemon)
+            for one in self.shown["instances"]:
+                times = {name: one[name] for name in ("registered_at", "up_since")}
+                self.assertEqual(within(instances[one["service"], one["id"]], times), times, one["id"])
+            daemon.stop()
+            recorded.unlink(missing_ok=True)
+        since_0_2.check_extensions(max(self.folder.glob("data/snapshot-*")))
+
+    def test_an_undone_override_lets_the_next_registration_through(self):
+        daemon = self.start()
+        metadata = {"weight": "70", "note": "cold"}
+        reply = self.expect(daemon.put(native_path("marks", "undone"), {"metadata": metadata}), 200)
+        self.assertEqual(reply.json()["metadata"], metadata)
+
+    def test_a_cancel_through_a_gateway_is_not_final(self):
+        incarnation, = (one[2] for one in self.shown["cancelled"] if one[0] == "java")
+        self.expect(self.start().put(native_path("java", "cancelled"), {"incarnation": incarnation}), 201)
+
+    def test_what_nacos_has_set_outlasts_a_registration_and_ends_with_the_instance(self):
+        daemon = self.start(nacos_port.CONFIG)
+
+        def after(*methods):
+            for method, port in itertools.product(methods, (4, 5)):
+                host = {"serviceName": "Shop", "ip": since_0_2.ELSEWHERE, "port": port}
+                self.expect(nacos_port.request(daemon, method, nacos_port.INSTANCE, host), 200)
+            hosts = [one for one in since_0_2.shown(daemon)["nacos"] if one["port"] in (4, 5)]
+            return {one["port"]: one["weight"] for one in hosts}
+        self.assertEqual(after("POST"), {5: 0.5})
+        self.assertEqual(after("DELETE", "POST"), {4: 1, 5: 1})
+
+
 class FirstReleaseWithLowestLimits(Stored, unittest.TestCase):
     release, limits = "c67efda", LOWEST_LIMITS
 
 
 class SecondReleaseWithLowestLimits(Stored, unittest.TestCase):
     release, limits = "a966ca7", LOWEST_LIMITS
+
+
+class Release020WithLowestLimits(Stored, unittest.TestCase):
+    release, limits = "caf41c28", LOWEST_LIMITS
+
+
+class Recordings(unittest.TestCase):
+    def test_each_is_tested(self):
+        self.assertEqual({path.name for path in RELEASES.iterdir()},
+                         {one.release for one in Stored.__subclasses__() if one.release})
 
 
 if __name__ == "__main__":
