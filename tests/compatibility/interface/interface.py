@@ -7,15 +7,22 @@ import re
 import subprocess
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path += [str(HERE.parents[1] / "functional"), str(HERE.parents[1] / "support")]
+ROOT = HERE.parents[2]
+sys.path += [str(HERE.parent), str(ROOT / "tests" / "functional"), str(ROOT / "tests" / "support")]
 
 import cluster
 import musterd
+import nacos_port
+from command_facts import command_facts
 from credentials import Credentials
+from java_server import JavaServer
+from nacos_facts import nacos_facts
 from openapi_facts import openapi_facts
+from source_facts import chart_facts, starter_facts
 
 RELEASES = HERE / "releases"
 FREE_LABELS = ("service", "version", "build")  # their values are no part of the interface
@@ -50,24 +57,28 @@ def metric_facts(text):
     for name, pairs in re.findall(r"^(\w+)\{(.*)\} ", text, re.MULTILINE):
         for label, value in re.findall(r'(\w+)="([^"]*)"', pairs):
             shape = re.sub(r"^127\.0\.0\.1:\d+$", "ADDRESS", re.sub(r"^[0-9a-f]{16}$", "ID", value))
+            shape = re.sub(r"^http://127\.0\.0\.1:\d+.*", "URL", shape)
             facts.add((name, f"{label}={'ANY' if label in FREE_LABELS else shape}"))
     return facts
 
 
 def served_documents():
-    """Returns the OpenAPI document and the metrics of a node that has a peer, an instance and, if it can, TLS."""
-    with tempfile.TemporaryDirectory() as folder:
-        credentials = Credentials(Path(folder)) if ("musterd", "--tls-cert=VALUE") in flag_facts() else None
-        config = '[cluster]\nsecret = "the secret of this test"\n'
-        with cluster.Cluster(2, config=config, credentials=credentials) as nodes:
+    """Returns the OpenAPI document and the metrics of a node that has an instance, peers, TLS and the Nacos API."""
+    with tempfile.TemporaryDirectory() as folder, JavaServer() as java:
+        config = '[cluster]\nsecret = "the secret of this test"\n' + nacos_port.CONFIG
+        with cluster.Cluster(2, config, ("--eureka-peer", java.url()), credentials=Credentials(Path(folder))) as nodes:
             if nodes[0].put("/v1/services/orders/instances/a", {}).status != 201:
                 raise AssertionError("the node refuses an instance")
             return nodes[0].get("/openapi.json").json(), nodes[0].get("/metrics").text
 
 
-def offered_facts(openapi, metrics):
-    """The facts by the name of their fixture."""
-    return {"flags.txt": flag_facts(), "openapi.txt": openapi_facts(openapi), "metrics.txt": metric_facts(metrics)}
+def offered_facts(openapi, metrics, checkout=ROOT):
+    """The facts by the name of their fixture. `checkout` has the sources of the program."""
+    with ThreadPoolExecutor() as pool:  # both mostly wait
+        nacos, command = pool.submit(nacos_facts), pool.submit(command_facts)
+    return {"flags.txt": flag_facts(), "openapi.txt": openapi_facts(openapi), "metrics.txt": metric_facts(metrics),
+            "nacos.txt": nacos.result(), "command.txt": command.result(), "chart.txt": chart_facts(checkout),
+            "starter.txt": starter_facts(checkout)}
 
 
 def write_facts(path, facts):

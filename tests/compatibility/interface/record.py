@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Records the interface of a release in releases/NAME, from that release's program.
+"""Records the interface of a release in releases/NAME, from that release's programs and sources.
 
-    MUSTERD=path/to/musterd tests/compatibility/interface/record.py NAME
+    MUSTERD=path/to/musterd tests/compatibility/interface/record.py NAME CHECKOUT
 """
 import json
 import re
 import sys
+from pathlib import Path
 
 import interface
 
@@ -22,9 +23,9 @@ def settings():
 
 
 def main():
-    if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
+    if len(sys.argv) != 3 or sys.argv[1].startswith("-"):
         sys.exit(__doc__)
-    text, offered = settings(), interface.offered_facts(*interface.served_documents())
+    text, offered = settings(), interface.offered_facts(*interface.served_documents(), Path(sys.argv[2]))
     folder = interface.RELEASES / sys.argv[1]
     folder.mkdir(parents=True, exist_ok=True)
     (folder / "settings.toml").write_text(text, encoding="utf-8")

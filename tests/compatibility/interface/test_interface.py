@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Goal: the daemon offers every flag, setting, route, field and metric of every release.
-Method: compares it with what record.py has recorded from each release. exceptions.txt lists what is gone on purpose."""
+"""Goal: the daemon offers every flag, setting, route, field and metric of every release, and the command, the chart and
+the Spring starter all their names.
+Method: compares them with what record.py has recorded. exceptions.txt lists what is gone on purpose."""
 import copy
 import json
 import re
@@ -14,8 +15,8 @@ EXCEPTIONS = interface.read_facts(interface.HERE / "exceptions.txt")
 
 
 def lost_facts(offered):
-    return set().union(*(interface.read_facts(release / name) - facts
-                         for release in RELEASES for name, facts in offered.items()))
+    return set().union(*(interface.read_facts(path) - facts
+                         for name, facts in offered.items() for path in interface.RELEASES.glob(f"*/{name}")))
 
 
 class Facts(unittest.TestCase):
@@ -27,7 +28,8 @@ class Facts(unittest.TestCase):
         cls.offered = interface.offered_facts(cls.openapi, cls.metrics)
 
     def test_nothing_is_lost_except_the_exceptions(self):
-        self.assertLessEqual({"c67efda", "a966ca7"}, {release.name for release in RELEASES})
+        self.assertLessEqual({"c67efda", "a966ca7", "caf41c28"}, {release.name for release in RELEASES})
+        self.assertEqual({path.name for path in interface.RELEASES.glob("*/*.txt")}, set(self.offered))
         self.assertEqual(sorted(lost_facts(self.offered) - EXCEPTIONS), [])
 
     def test_every_exception_still_applies(self):
