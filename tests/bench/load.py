@@ -57,16 +57,6 @@ def background(*arguments):
         raise LoadFailed(f"background load {arguments} failed")
 
 
-@contextmanager
-def when_ready(*command, **options):
-    """Runs a program on the load core, and yields it once it has printed "ready". It must end with its input."""
-    with subprocess.Popen(["taskset", "-c", str(LOAD_CORE), *map(str, command)], stdin=subprocess.PIPE,
-                          stdout=subprocess.PIPE, text=True, **options) as process:
-        if process.stdout.readline() != "ready\n":
-            raise LoadFailed("the load did not start")
-        yield process
-
-
 def start_background(*arguments):
     return subprocess.Popen(["taskset", "-c", str(LOAD_CORE), sys.executable, str(HERE / "background.py"),
                              *map(str, arguments)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)

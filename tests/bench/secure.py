@@ -15,7 +15,6 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 import cluster_report as report
 import handshakes
 import load
-import move
 import nodes
 import population as people
 from background import percentiles
@@ -67,14 +66,6 @@ def connect(node, credentials):
     return contextlib.closing(http.client.HTTPSConnection("127.0.0.1", node.port, timeout=20, context=credentials.context))
 
 
-def handshake_rate(server, group, seconds):
-    """Full handshakes per CPU second."""
-    context, before, end, count = handshakes.context_for(group), server.cpu_seconds(), time.monotonic() + seconds, 0
-    while time.monotonic() < end:
-        count += handshakes.exchange_anew(server.port, context, people.read("/readyz"))
-    return count / (server.cpu_seconds() - before)
-
-
 def beside_nginx(options, work, say):
     """Both servers have the same certificate, get the same requests, and send the same bodies."""
     credentials, port, figures = Credentials(work), free_port(), []
@@ -95,8 +86,8 @@ def beside_nginx(options, work, say):
         for what, goal, rate in (("heartbeats", 0.9, rate_of(*map(people.heartbeat, range(INSTANCES)))),
                                  ("reads of a service of 20", 0.9, rate_of(people.read(service))),
                                  ("full reads, 1k, gzip", 0.9, rate_of(people.read("/eureka/apps", gzip=True))),
-                                 ("X25519 handshakes", None, lambda server: handshake_rate(server, "X25519", options.seconds)),
-                                 ("P-384 handshakes", None, lambda server: handshake_rate(server, "P-384", options.seconds))):
+                                 ("X25519 handshakes", None, lambda server: handshakes.rate(server, "X25519", options.seconds)),
+                                 ("P-384 handshakes", None, lambda server: handshakes.rate(server, "P-384", options.seconds))):
             say(f"    {what}")
             pairs = [(rate(node), rate(nginx)) for _ in range(options.rounds)]
             figures += [Figure(f"{what} over TLS", "per CPU second", [ours for ours, _ in pairs]),
@@ -161,13 +152,7 @@ def floods(options, work, say):
     return figures
 
 
-def handshake_floods(options, work, say):
-    credentials = Credentials(work)
-    with filled_node(work / "handshakes", credentials.options(), credentials.admin) as node:
-        yield from handshakes.figures(options, node.port, signed(people.heartbeat(0), credentials.admin), say)
-
-
-ROWS = {"tls": beside_nginx, "token": token_cost, "flood": floods, "handshakes": handshake_floods, "move": move.figures}
+ROWS = {"tls": beside_nginx, "token": token_cost, "flood": floods}
 
 
 def main():
@@ -175,7 +160,6 @@ def main():
     parser.add_argument("--quick", action="store_true", help="one short round, as a trial")
     parser.add_argument("--rounds", type=int, help="the rounds of each row (5; quick: 1)")
     parser.add_argument("--rows", default=",".join(ROWS), help="rows to measure, separated by commas: " + ", ".join(ROWS))
-    parser.add_argument("--program", help=argparse.SUPPRESS)
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "bench", help="where the results go")
     options = parser.parse_args()
     options.rounds = options.rounds or (1 if options.quick else 5)

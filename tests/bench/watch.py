@@ -13,7 +13,6 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 
 import cluster_delay
 import cluster_report as report
-import different_watchers
 import etcd_servers
 import load
 import nodes as clusters
@@ -219,7 +218,7 @@ def beside_etcd(options, work, say):
 
 
 ROWS = {"delay": delay, "frequent": frequent, "spread": spread, "storm": storm, "restart": restart, "memory": memory,
-        "etcd": beside_etcd, "names": different_watchers.different_names, "filters": different_watchers.different_filters}
+        "etcd": beside_etcd}
 
 
 def main():

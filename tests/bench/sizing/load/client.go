@@ -10,7 +10,6 @@ import (
 	"math/rand"
 	"net"
 	"net/http"
-	"os"
 	"time"
 )
 
@@ -100,9 +99,6 @@ func (c *Client) send(method, path, headers, body string) (*http.Response, error
 func (c *Client) moveOn(reason error) {
 	log.Printf("%.3f s: %s leaves %s: %v", now().Seconds(), c.kind, c.nodes[0], reason)
 	tally.add("moves", now(), 1)
-	if os.IsTimeout(reason) {
-		tally.add("timeouts", now(), 1)
-	}
 	if c.conn != nil {
 		c.conn.Close()
 		c.conn = nil

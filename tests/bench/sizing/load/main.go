@@ -1,10 +1,8 @@
 // Command load plays the clients of a fleet for ../whole_fleet.py. At the end of the last phase it prints what it has
 // measured, as one line of JSON. It keeps its connections and ports until its standard input ends.
-// With -move, it plays the clients of ../../move.py instead.
 package main
 
 import (
-	"crypto/tls"
 	"encoding/json"
 	"flag"
 	"io"
@@ -28,16 +26,11 @@ type Plan struct {
 	ReplacementsPerSecond float64
 	EurekaClients         int
 	EagerEurekaClients    int // these fetch the delta every second
-
-	// Only for -move:
-	IntervalS int
-	Addresses int
-	Group     string // the only one that clients offer: X25519 or P-384
 }
 
 // How often an instance renews, and a Eureka client fetches. The instances register during the first interval, and
 // all readers connect during the second.
-var interval = 30 * time.Second
+const interval = 30 * time.Second
 
 var (
 	plan  Plan
@@ -59,7 +52,6 @@ func spread(index, count int, period time.Duration) time.Duration {
 
 func main() {
 	eureka := flag.Bool("eureka", false, "play the Eureka clients, instead of the instances and watchers")
-	move := flag.Bool("move", false, "play clients that are all at the first node, and move when it dies")
 	flag.Parse()
 	if err := json.Unmarshal([]byte(flag.Arg(0)), &plan); err != nil {
 		log.Fatal("the argument is no plan: ", err)
@@ -68,14 +60,6 @@ func main() {
 	// Idle threads of Go's scheduler spin, and the garbage collector reads every stack. Both take time from the nodes.
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(300)
-	if *move {
-		interval = seconds(float64(plan.IntervalS))
-		if plan.Group == "P-384" {
-			tlsConfig.CurvePreferences = []tls.CurveID{tls.CurveP384}
-		}
-		playMove()
-		return
-	}
 	go func() {
 		io.Copy(io.Discard, os.Stdin)
 		os.Exit(0)
