@@ -1,4 +1,4 @@
-"""The five checks. Each takes paths relative to `root`, and returns what its tool finds in these files only."""
+"""The checks. Each takes paths relative to `root`, and returns what its tool finds in these files only."""
 import json
 import os
 import re
@@ -16,6 +16,9 @@ QUIET_SECONDS = 20  # a longer check shows its progress
 CLANG_LINE = re.compile(r"^(.+?):(\d+):\d+: (?:error|warning): (.*)$", re.MULTILINE)
 RUFF_LINE = re.compile(r"^(.+?):(\d+):\d+: (.*)$", re.MULTILINE)
 MYPY_LINE = re.compile(r"^(.+?):(\d+): error: (.*)$", re.MULTILINE)
+GO_LINE = re.compile(r"^(?:vet: )?(.+?\.go):(\d+):\d+: (.*)$", re.MULTILINE)
+CHECKSTYLE_LINE = re.compile(r"^\[ERROR\] (.+?):(\d+):(?:\d+:)? (.*)$", re.MULTILINE)
+RUST_LINE = re.compile(r"^(.+?\.rs):(\d+):\d+: (.*)$", re.MULTILINE)
 TSC_LINE = re.compile(r"^(\S.*?)\((\d+),\d+\): error (.*(?:\n .*)*)", re.MULTILINE)
 
 
@@ -32,9 +35,10 @@ def relative(root, path):
     return os.path.relpath((root / path).resolve(), root)
 
 
-def parse(done, pattern, root):
-    """Returns the findings in a tool's output. A tool that fails without a finding has crashed."""
-    findings = [Finding(relative(root, path), int(line), text) for path, line, text in pattern.findall(done.stdout)]
+def parse(done, pattern, root, folder=Path()):
+    """Returns the findings in the output of a tool that ran in `folder`. One that fails without any has crashed."""
+    findings = [Finding(relative(root, folder / path), int(line), text)
+                for path, line, text in pattern.findall(done.stdout + done.stderr)]
     if done.returncode and not findings:
         raise tools.failure(done)
     return findings
@@ -150,3 +154,38 @@ def with_suffix(root, path, scratch):
     copy = scratch / f"{path}.mjs"
     copy.parent.mkdir(parents=True, exist_ok=True)
     return shutil.copy(root / path, copy)
+
+
+def folder_with(manifest, root, path):
+    """Returns the nearest folder above the file that has this manifest, or None."""
+    return next((folder for folder in Path(path).parents if (root / folder / manifest).is_file()), None)
+
+
+def go_vet(root, _build, paths):
+    """Also checks the format. A file outside every module is a program that uses the client's module."""
+    unformatted = tools.execute(["gofmt", "-l", *paths], root).stdout.splitlines()
+    findings = [Finding(path, 1, "is not formatted; run gofmt -w") for path in unformatted]
+    environment = {**os.environ, "GOFLAGS": "-mod=readonly", "GOWORK": "off", "GOTOOLCHAIN": "local"}
+    modules = {path: folder_with("go.mod", root, path) for path in paths}
+    runs = {(module, "./...") if module else (Path("client/go"), root / path) for path, module in modules.items()}
+    for module, packages in runs:
+        done = tools.execute(["go", "vet", packages], root / module, (0, 1, 2), environment)
+        found = parse(done, GO_LINE, root, module)
+        if re.search(r"(?m)^(vet|go): (?!downloading)|no required module", done.stderr):  # the analysis is incomplete
+            raise tools.failure(done)
+        findings += found
+    return only_in(paths, findings)
+
+
+def checkstyle(root, _build, paths):
+    command = ["checkstyle", "-c", tools.HERE / "checkstyle.xml", *paths]
+    return only_in(paths, parse(tools.execute(command, root, range(256)), CHECKSTYLE_LINE, root))
+
+
+def clippy(root, _build, paths):
+    command = ["cargo", "clippy", "--quiet", "--locked", "--all-targets", "--message-format=short",
+               "--target-dir", tools.INSTALLED / "rust"]
+    findings = []
+    for crate in {folder_with("Cargo.toml", root, path) or Path() for path in paths}:
+        findings += parse(tools.execute(command, root / crate, (0, 101)), RUST_LINE, root, crate)
+    return only_in(paths, findings)

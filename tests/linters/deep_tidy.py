@@ -25,9 +25,9 @@ def main():
     parser.add_argument("build", metavar="BUILD_DIRECTORY", type=Path,
                         help="configured by CMake, without precompiled headers")
     build = parser.parse_args().build.resolve()
-    new = {path for path in new_files.find(tools.ROOT, build) if new_files.language(tools.ROOT, path) == "C++"}
-    paths = new | daemon_files(".cpp")
     try:
+        new = {path for path in new_files.find(tools.ROOT, build) if new_files.language(tools.ROOT, path) == "C++"}
+        paths = new | daemon_files(".cpp")
         findings = checks.clang_tidy(tools.ROOT, build, paths, included=daemon_files(".hpp"), depth="deep")
     except tools.ToolError as error:
         sys.exit(f"clang-tidy could not run: {error}")

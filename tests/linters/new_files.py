@@ -1,28 +1,35 @@
 """Decides which files are new, which language they have, and which of them are tests."""
 import re
-import shutil
-import subprocess
 import sys
 from pathlib import Path
+
+import tools
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "lint"))
 import project
 
 BASE_COMMIT = "a966ca71abfd55e323d422e80722c639323f45fa"
-OLD_FILES = "tests/linters/old_files.txt"  # all paths of BASE_COMMIT, which a shallow clone or an archive lacks
 MOVED_FILES = "tests/linters/moved_files.txt"
+RECORDED = re.compile(r"tests/compatibility/clients/[0-9a-f]{7,}/")  # copies of a release's files, which never change
 SUFFIXES = {
     "C++": (".cpp", ".hpp", ".cc", ".c", ".h"),
     "Python": (".py", ".pyi"),
     "JavaScript": (".js", ".mjs", ".cjs"),
     "TypeScript": (".ts", ".mts", ".cts"),
+    "Go": (".go",),
+    "Java": (".java",),
+    "Rust": (".rs",),
 }
 INTERPRETERS = {"Python": r"\bpython[\d.]*\b", "JavaScript": r"\bnode(js)?\b"}
 TEST_PATH = re.compile(r"(^|/)(tests?|testdata)/|^client/[^/]+/test[^/]*/|(^|/)test_[^/]*$|[._]test\.[^/]+$")
 
 
 def old_paths(root):
-    return set((root / OLD_FILES).read_text(encoding="utf-8").splitlines())
+    try:
+        return tools.git_paths(root, "ls-tree", "-rz", "--name-only", BASE_COMMIT)
+    except tools.ToolError as error:
+        raise tools.ToolError(f"Only a clone with commit {BASE_COMMIT[:7]} tells which files are new. "
+                              f"If this one is shallow, run: git fetch --unshallow\n{error}") from error
 
 
 def moves(root):
@@ -36,7 +43,8 @@ def moves(root):
 def find(root, build):
     """Returns the new files, relative to `root`. Files that CMake wrote into `build` are left out."""
     old = old_paths(root) | {path for _, path, _ in moves(root)}
-    return [path for path in project.files(root) if path not in old and not (root / path).is_relative_to(build)]
+    return [path for path in project.files(root)
+            if path not in old and not RECORDED.match(path) and not (root / path).is_relative_to(build)]
 
 
 def language(root, path):
@@ -51,27 +59,10 @@ def is_test(path):
     return bool(TEST_PATH.search(path))
 
 
-def paths_of_commit(root, commit):
-    """Returns None if git or the commit is absent."""
-    if not (root / ".git").exists() or not shutil.which("git"):
-        return None
-    git = ["git", "-c", "safe.directory=*", "-C", root]
-    if subprocess.run([*git, "cat-file", "-e", commit], capture_output=True, check=False).returncode:
-        return None
-    listing = subprocess.check_output([*git, "ls-tree", "-rz", "--name-only", commit], text=True)
-    return set(listing.split("\0")) - {""}
-
-
-def record_findings(root, committed):
-    """Checks both lists. `committed` has the paths of the base commit, or is None if they are unknown."""
+def findings_in_moves(root):
     old = old_paths(root)
-    if committed is not None:
-        for path in sorted(old - committed):
-            yield f"{OLD_FILES}:1: {path} is not in the base commit; moved files belong in {MOVED_FILES}"
-        for path in sorted(committed - old):
-            yield f"{OLD_FILES}:1: {path} is missing; keep the line, even if the file is gone"
     for number, path, origin in moves(root):
         if origin not in old:
-            yield f"{MOVED_FILES}:{number}: expected PATH <- ORIGIN, with an origin from {OLD_FILES}"
+            yield f"{MOVED_FILES}:{number}: expected PATH <- ORIGIN, with an origin that {BASE_COMMIT[:7]} has"
         elif not (root / path).is_file():
             yield f"{MOVED_FILES}:{number}: {path} does not exist"

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs clang-tidy, ruff and eslint on new files, and mypy and tsc on the new files that are not tests."""
+"""Runs each language's linter on the new files, and mypy and tsc on the new files that are not tests."""
 import argparse
 import sys
 from collections.abc import Callable
@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import checks
+import full_check
 import new_files
 import tools
 
@@ -15,15 +16,19 @@ class Check(NamedTuple):
     name: str
     run: Callable
     languages: tuple
-    covers_tests: bool
+    covers_tests: bool = True
+    is_slow: bool = False  # it reads only what has changed since the last full check
 
 
 CHECKS = (
-    Check("ruff", checks.ruff, ("Python",), covers_tests=True),
+    Check("ruff", checks.ruff, ("Python",)),
     Check("mypy", checks.mypy, ("Python",), covers_tests=False),
-    Check("eslint", checks.eslint, ("JavaScript",), covers_tests=True),
+    Check("eslint", checks.eslint, ("JavaScript",)),
     Check("tsc", checks.tsc, ("JavaScript", "TypeScript"), covers_tests=False),
-    Check("clang-tidy", checks.clang_tidy, ("C++",), covers_tests=True),
+    Check("checkstyle", checks.checkstyle, ("Java",)),
+    Check("go vet", checks.go_vet, ("Go",), is_slow=True),
+    Check("clippy", checks.clippy, ("Rust",), is_slow=True),
+    Check("clang-tidy", checks.clang_tidy, ("C++",), is_slow=True),
 )
 
 
@@ -35,30 +40,33 @@ def report(name, subject, findings):
     return not findings
 
 
-def check_record(root):
-    committed = new_files.paths_of_commit(root, new_files.BASE_COMMIT)
-    commit = f"commit {new_files.BASE_COMMIT[:7]}"
-    subject = f"{commit} is absent, so only the moves were checked" if committed is None else f"compared with {commit}"
-    return report("list of old files", subject, list(new_files.record_findings(root, committed)))
+def run_check(check, root, build, paths):
+    try:
+        findings = check.run(root, build, paths)
+    except tools.ToolError as error:
+        findings = [f"{check.name} could not run: {error}"]
+    return report(check.name, f"{len(paths)} file{'s' if len(paths) > 1 else ''}", findings)
 
 
-def run_all(root, build):
+def run_all(root, build, is_full=False):
     """Returns the exit code. A check that has no files counts neither as passed nor as failed."""
-    results = [check_record(root)]
+    results = [report("moved files", new_files.MOVED_FILES, list(new_files.findings_in_moves(root)))]
     languages = {path: new_files.language(root, path) for path in new_files.find(root, build)}
+    commit = full_check.commit_to_record(root) if is_full else None
     for check in CHECKS:
         paths = [path for path, language in languages.items()
                  if language in check.languages and (check.covers_tests or not new_files.is_test(path))]
-        if not paths:
-            print(f"{check.name}: no new {check.languages[0]} files{'' if check.covers_tests else ' outside tests'}")
-            continue
-        try:
-            findings = check.run(root, build, paths)
-        except tools.ToolError as error:
-            findings = [f"{check.name} could not run: {error}"]
-        results.append(report(check.name, f"{len(paths)} new file{'s' if len(paths) > 1 else ''}", findings))
+        if check.is_slow and not is_full:
+            paths = sorted(full_check.unchecked(root, paths))
+        if paths:
+            results.append(run_check(check, root, build, paths))
+        else:
+            print(f"{check.name}: no files to check")
     if not all(results):
         print(f"If one of these files was moved or split from an old file, add it to {new_files.MOVED_FILES}.")
+    elif commit:
+        full_check.record(root, commit)
+        print(f"Commit {full_check.RECORD}, so that later runs read only what has changed since.")
     print(f"{results.count(True)} passed, {results.count(False)} failed")
     return 0 if all(results) else 1
 
@@ -67,10 +75,16 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", metavar="BUILD_DIRECTORY", type=Path,
                         help="configured by CMake, without precompiled headers")
-    build = parser.parse_args().build.resolve()
+    parser.add_argument("--all", action="store_true",
+                        help="also check what has not changed since the last full check, and record this one")
+    arguments = parser.parse_args()
+    build = arguments.build.resolve()
     if tools.ROOT.is_relative_to(build):
         parser.error("the build directory must not contain the sources")
-    return run_all(tools.ROOT, build)
+    try:
+        return run_all(tools.ROOT, build, arguments.all)
+    except tools.ToolError as error:
+        return str(error)
 
 
 if __name__ == "__main__":

@@ -5,12 +5,13 @@ import io
 import json
 import os
 import re
-import subprocess
+import shutil
 import tempfile
 import unittest
 from pathlib import Path
 from unittest import mock
 
+import full_check
 import new_files
 import run
 import tools
@@ -19,13 +20,43 @@ import tools
 PYTHON = 'import os\nCOUNT: int = "one"\n'
 JAVASCRIPT = "debugger;\n/** @type {number} */ export const count = 'one';\n"
 CPP = "inline int* NAME() { return 0; }\n"
+GO = 'package app\n\nimport "fmt"\n\nfunc NAME() { fmt.Printf("%d", "one") }\n'
+JAVA = "import java.util.List;\nclass Sample {}\n"
+RUST = {"crate/Cargo.toml": '[package]\nname = "sample"\nversion = "0.0.0"\n',
+        "crate/Cargo.lock": 'version = 3\n\n[[package]]\nname = "sample"\nversion = "0.0.0"\n',
+        "crate/src/main.rs": "fn main() {\n    return;\n}\n"}
+
+
+def commit(root):
+    """Commits all files, and returns the id."""
+    tools.git(root, "add", "--all")
+    tools.git(root, "-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false",
+              "commit", "--quiet", "--allow-empty", "--no-verify", "--message=sample")
+    return tools.git(root, "rev-parse", "HEAD").strip()
+
+
+@contextlib.contextmanager
+def sample_project(old):
+    """Yields the root of a repository whose base commit has these files."""
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
+    with tempfile.TemporaryDirectory() as name, mock.patch.dict(os.environ, environment, clear=True):
+        root = Path(name).resolve()
+        tools.git(root, "init", "--quiet")
+        write(root, {**old, "origin": "", new_files.MOVED_FILES: ""})
+        with mock.patch.object(new_files, "BASE_COMMIT", commit(root)):
+            yield root
+
+
+def run_in(root, is_full=False):
+    """Returns the exit code and the output."""
+    with contextlib.redirect_stdout(io.StringIO()) as output:
+        return run.run_all(root, root / "out", is_full), output.getvalue()
 
 
 def lint(new, old=None, moved=None, in_one_batch=False):
-    """Checks a project without git. Each dictionary maps paths to contents. Returns the exit code and the output."""
+    """Checks a sample project. Each dictionary maps paths to contents."""
     old, moved = old or {}, moved or {}
-    with tempfile.TemporaryDirectory() as name:
-        root = Path(name).resolve()
+    with sample_project(old) as root:
         sources = [path for path in {**new, **old, **moved} if path.endswith(".cpp")]
         if in_one_batch:
             write(root, {"out/Unity/all.cxx": "".join(f'#include "{root / path}"\n' for path in sources)})
@@ -34,14 +65,12 @@ def lint(new, old=None, moved=None, in_one_batch=False):
                      "command": f"g++ -std=c++20 -Werror -Wno-maybe-uninitialized -I{root} -c {root / path}"}
                     for path in sources]
         write(root, {
-            **new, **old, **moved,
+            **new, **moved,
             "out/compile_commands.json": json.dumps(commands),
             "out/generated.py": PYTHON,
-            new_files.OLD_FILES: "".join(f"{path}\n" for path in ["origin", *old]),
             new_files.MOVED_FILES: "".join(f"{path} <- origin\n" for path in moved),
         })
-        with contextlib.redirect_stdout(io.StringIO()) as output:
-            return run.run_all(root, root / "out"), output.getvalue()
+        return run_in(root)
 
 
 def write(root, files):
@@ -70,8 +99,11 @@ class Faults(unittest.TestCase):
     def setUpClass(cls):
         scripts = {"app/python-script": "#!/usr/bin/env python3\n" + PYTHON,
                    "app/node-script": "#!/usr/bin/env node\n" + JAVASCRIPT + "export * from './old.mjs';\n"}
-        new = {**faulty("app/fresh"), **faulty("tests/sample"), **scripts, **IMPORTERS}
-        old = {**faulty("app/old"), "app/includer.cpp": '#include "app/fresh.hpp"\n'}
+        new = {**faulty("app/fresh"), **faulty("tests/sample"), **scripts, **IMPORTERS, **RUST,
+               "go/fresh.go": GO.replace("NAME", "Fresh"), "go/untidy.go": "package  app\n", "app/Fresh.java": JAVA,
+               "tests/compatibility/clients/0123abc/recorded.py": PYTHON}
+        old = {**faulty("app/old"), "go/go.mod": "module app\n", "go/old.go": GO.replace("NAME", "Old"),
+               "app/old.java": JAVA, "app/includer.cpp": '#include "app/fresh.hpp"\n'}
         cls.code, cls.output = lint(new, old, faulty("app/moved"))
 
     def assert_reported(self, path, line, rule):
@@ -83,7 +115,11 @@ class Faults(unittest.TestCase):
         self.assert_reported("app/fresh.mjs", 1, "no-debugger")
         self.assert_reported("app/fresh.mjs", 2, "TS2322")
         self.assert_reported("app/fresh.cpp", 1, "modernize-use-nullptr")
-        self.assertTrue(self.output.endswith("\n1 passed, 5 failed\n"), self.output)
+        self.assert_reported("go/fresh.go", 5, "wrong type")
+        self.assert_reported("go/untidy.go", 1, "gofmt")
+        self.assert_reported("app/Fresh.java", 1, "UnusedImports")
+        self.assert_reported("crate/src/main.rs", 2, "return")
+        self.assertTrue(self.output.endswith("\n1 passed, 8 failed\n"), self.output)
         self.assertEqual(self.code, 1)
 
     def test_a_header_that_only_an_old_source_includes_is_checked(self):
@@ -102,8 +138,8 @@ class Faults(unittest.TestCase):
         self.assert_reported("tests/sample.cpp", 1, "modernize-use-nullptr")
         self.assertNotRegex(self.output, r"tests/sample\.\w+:2:")
 
-    def test_old_moved_and_generated_files_are_not_reported(self):
-        self.assertNotRegex(self.output, r"app/old|app/moved|app/user|generated")
+    def test_old_moved_recorded_and_generated_files_are_not_reported(self):
+        self.assertNotRegex(self.output, r"/old|app/moved|app/user|generated|recorded")
 
 
 class Verdicts(unittest.TestCase):
@@ -113,19 +149,21 @@ class Verdicts(unittest.TestCase):
 
     def test_a_check_without_files_says_so_and_is_not_counted(self):
         code, output = lint({}, faulty("app/old"))
-        self.assertEqual((code, output.count(": no new "), output.splitlines()[-1]), (0, 5, "1 passed, 0 failed"))
+        self.assertEqual((code, output.count(": no files"), output.splitlines()[-1]), (0, 8, "1 passed, 0 failed"))
 
     def test_a_missing_or_crashing_tool_fails(self):
         for ending in (None, "exit 1", "kill -KILL $$"):
             with self.subTest(ending=ending), tempfile.TemporaryDirectory() as name:
                 folder = Path(name)
-                for program in ("clang-tidy", "node", "ruff", "mypy") if ending else ():
+                (folder / "git").symlink_to(shutil.which("git"))
+                programs = ("clang-tidy", "node", "ruff", "mypy", "gofmt", "go", "checkstyle", "cargo")
+                for program in programs if ending else ():
                     write(folder, {program: f"#!/bin/sh\n{ending}\n"})
                     (folder / program).chmod(0o755)
                 with (mock.patch.dict(os.environ, PATH=name),
                       mock.patch.multiple(tools, python_tool=folder.joinpath, node_modules=folder.absolute)):
-                    code, output = lint({"a.py": "", "a.js": "", "a.cpp": ""})
-                self.assertEqual((code, output.count(" could not run: ")), (1, 5), output)
+                    code, output = lint({"a.py": "", "a.js": "", "a.cpp": "", "a.go": "", "A.java": "", "a.rs": ""})
+                self.assertEqual((code, output.count(" could not run: ")), (1, 8), output)
 
     def test_a_defaulted_three_way_comparison_passes(self):
         source = "#include <compare>\nstruct A {\n  int a;\n  auto operator<=>(const A&) const = default;\n};\n"
@@ -148,34 +186,71 @@ class Verdicts(unittest.TestCase):
             self.assertEqual((code, output.count("clang-tidy could not run")), (1, 1), output)
 
 
-class Lists(unittest.TestCase):
+class FullCheck(unittest.TestCase):
     def setUp(self):
-        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        write(self.root, {"a.py": "", "b.py": ""})
+        self.root = self.enterContext(sample_project({}))
+        self.paths = ["a/one.cpp", "a/one.hpp", "a/two.cpp", "b/user.cpp"]
+        write(self.root, {"a/one.cpp": '#include "one.hpp"\n', "a/one.hpp": "", "a/two.cpp": "",
+                          "b/user.cpp": '#include "a/one.hpp"\n'})
+        full_check.record(self.root, commit(self.root))
 
-    def findings(self, old, moved, committed):
-        write(self.root, {new_files.OLD_FILES: old, new_files.MOVED_FILES: moved})
-        return list(new_files.record_findings(self.root, committed))
+    def unchecked(self):
+        return sorted(full_check.unchecked(self.root, self.paths))
 
-    def test_the_old_files_are_those_of_the_commit(self):
-        self.assertEqual(self.findings("a.py\n", "", {"a.py"}), [])
-        self.assertTrue(self.findings("a.py\nb.py\n", "", {"a.py"}))
-        self.assertTrue(self.findings("", "", {"a.py"}))
+    def test_a_change_counts_whether_it_is_committed_or_not(self):
+        self.assertEqual(self.unchecked(), [])
+        write(self.root, {"a/two.cpp": "int two;\n", "a/three.cpp": ""})
+        self.paths.append("a/three.cpp")
+        self.assertEqual(self.unchecked(), ["a/three.cpp", "a/two.cpp"])
+        commit(self.root)
+        commit(self.root)
+        self.assertEqual(self.unchecked(), ["a/three.cpp", "a/two.cpp"])
 
+    def test_a_changed_header_brings_the_files_that_include_it(self):
+        write(self.root, {"a/one.hpp": "int one();\n"})
+        self.assertEqual(self.unchecked(), ["a/one.cpp", "a/one.hpp", "b/user.cpp"])
+
+    def test_everything_is_checked_after_a_change_of_the_settings(self):
+        write(self.root, {".clang-tidy": ""})
+        self.assertEqual(self.unchecked(), self.paths)
+
+    def test_everything_is_checked_if_the_record_names_no_commit(self):
+        for text in ("0" * 40, ""):
+            full_check.record(self.root, text)
+            self.assertEqual(self.unchecked(), self.paths)
+        (self.root / full_check.RECORD).unlink()
+        self.assertEqual(self.unchecked(), self.paths)
+
+    def test_only_a_full_check_of_a_commit_that_passes_is_recorded(self):
+        def recorded_after(findings, is_full):
+            check = run.Check("sample", lambda *_: findings, ("C++",), is_slow=True)
+            with mock.patch.object(run, "CHECKS", [check]):
+                run_in(self.root, is_full)
+            return (self.root / full_check.RECORD).read_text(encoding="utf-8").strip()
+
+        before = tools.git(self.root, "rev-parse", "HEAD").strip()
+        head = commit(self.root)
+        self.assertEqual(recorded_after([], is_full=False), before)
+        self.assertEqual(recorded_after(["a finding"], is_full=True), before)
+        self.assertEqual(recorded_after([], is_full=True), head)
+        commit(self.root)
+        write(self.root, {"a/two.cpp": "int not_committed;\n"})
+        self.assertEqual(recorded_after([], is_full=True), head)
+
+
+class Lists(unittest.TestCase):
     def test_a_move_needs_an_old_origin_and_an_existing_file(self):
-        self.assertEqual(self.findings("a.py\n", "# comment\nb.py <- a.py\n", None), [])
-        for line in ("b.py\n", "b.py <- c.py\n", "c.py <- a.py\n"):
-            self.assertTrue(self.findings("a.py\n", line, None), line)
+        with sample_project({"a.py": ""}) as root:
+            write(root, {"b.py": "", new_files.MOVED_FILES: "# comment\nb.py <- a.py\n"})
+            self.assertEqual(list(new_files.findings_in_moves(root)), [])
+            for line in ("b.py\n", "b.py <- c.py\n", "c.py <- a.py\n"):
+                write(root, {new_files.MOVED_FILES: line})
+                self.assertTrue(list(new_files.findings_in_moves(root)), line)
 
-    def test_a_clone_may_lack_the_commit(self):
-        git = ["git", "-C", self.root]
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
-        with mock.patch.dict(os.environ, environment, clear=True):
-            subprocess.run([*git, "init", "--quiet"], check=True)
-            subprocess.run([*git, "add", "a.py"], check=True)
-            tree = subprocess.check_output([*git, "write-tree"], text=True).strip()
-            self.assertEqual(new_files.paths_of_commit(self.root, tree), {"a.py"})
-            self.assertIsNone(new_files.paths_of_commit(self.root, new_files.BASE_COMMIT))
+    def test_a_clone_without_the_base_commit_is_told_how_to_get_it(self):
+        with (sample_project({}) as root, mock.patch.object(new_files, "BASE_COMMIT", "0" * 40),
+              self.assertRaisesRegex(tools.ToolError, "git fetch --unshallow")):
+            new_files.find(root, root / "out")
 
     def test_which_paths_are_tests(self):
         for path in ("tests/run", "client/node/test/a.js", "client/python/tests/a.py", "client/go/testing/a.py",

@@ -1,4 +1,4 @@
-"""Finds clang-tidy, and installs the pinned tools from PyPI and npm on first use."""
+"""Runs the tools, and installs the pinned ones from PyPI and npm on first use."""
 import shutil
 import subprocess
 import sys
@@ -28,6 +28,15 @@ def execute(command, folder, exit_codes=(0,), environment=None):
 def failure(done):
     command = " ".join(map(str, done.args))
     return ToolError(f"`{command}` ended with {done.returncode}:\n{done.stdout}{done.stderr}".rstrip())
+
+
+def git(root, *arguments):
+    return execute(["git", "-c", "safe.directory=*", *arguments], root).stdout
+
+
+def git_paths(root, *arguments):
+    """Returns the paths that a command with the option -z prints."""
+    return set(git(root, *arguments).split("\0")) - {""}
 
 
 def clang_tidy():
