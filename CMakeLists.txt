@@ -77,6 +77,10 @@ if(CMAKE_UNITY_BUILD)
   # Several sources in one compilation: a local variable may then have the name of another file's helper.
   target_compile_options(muster_options INTERFACE -Wno-shadow)
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # g++ spends a tenth of its time collecting garbage while its heap is still small. This value is in KiB.
+  target_compile_options(muster_options INTERFACE --param=ggc-min-heapsize=524288)
+endif()
 if(MUSTER_FUZZ)
   target_compile_options(muster_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()

@@ -53,7 +53,8 @@ add_executable(muster_cli
   ${PROJECT_SOURCE_DIR}/proto/v1/nearest.cpp
   ${PROJECT_SOURCE_DIR}/proto/v1/read_time.cpp
 )
-muster_batches(muster_cli BATCH command_line.cpp document.cpp)
+muster_batches(muster_cli)
+set_source_files_properties(command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)  # CLI11 reads only a few words
 target_link_libraries(muster_cli PRIVATE
   muster_cli_register muster_client muster_options nlohmann_json::nlohmann_json CLI11::CLI11)
 target_link_options(muster_cli PRIVATE -Wl,-z,relro,-z,now)

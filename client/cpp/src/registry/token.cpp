@@ -10,7 +10,7 @@ namespace muster::registry {
 namespace {
 
 constexpr std::size_t token_bytes_max = 4096;
-constexpr std::size_t file_bytes_max = 2 * token_bytes_max;  // leaves room for white space
+constexpr std::size_t token_file_bytes_max = 2 * token_bytes_max;  // leaves room for white space
 constexpr const char* white_space = " \t\r\n";
 
 Result<std::string> token_in(std::string text, const std::string& setting) {
@@ -26,7 +26,7 @@ Result<std::string> token_in(std::string text, const std::string& setting) {
 Result<std::string> read_token(const Settings& settings) {
   if (!settings.token.empty()) return token_in(settings.token, "the setting token");
   if (settings.token_file.empty()) return std::string();
-  std::string text(file_bytes_max, '\0');
+  std::string text(token_file_bytes_max, '\0');
   std::FILE* file = std::fopen(settings.token_file.c_str(), "re");  // "e": started programs do not inherit it
   if (file == nullptr) {
     const std::string why = std::generic_category().message(errno);
