@@ -33,8 +33,10 @@ std::uint64_t for_seeds(std::uint64_t usual, const std::function<void(std::uint6
     return 1;
   }
   const std::uint64_t count = number_from("MUSTER_SIM_SEEDS").value_or(usual);
-  for (std::uint64_t seed = 1; seed <= count; ++seed) run_one(seed, run);
-  std::cout << count << " seeds passed: " << Catch::getResultCapture().getCurrentTestName() << '\n';
+  const std::uint64_t first = number_from("MUSTER_SIM_FIRST_SEED").value_or(1);
+  for (std::uint64_t step = 0; step < count; ++step) run_one(first + step, run);
+  std::cout << count << " seeds passed: " << Catch::getResultCapture().getCurrentTestName() << ", from seed " << first
+            << '\n';
   SUCCEED();
   return count;
 }
