@@ -17,7 +17,7 @@ set_tests_properties(client.python PROPERTIES LABELS unit TIMEOUT 60 ENVIRONMENT
 add_test(NAME client.go
   COMMAND sh -c "\"$0\" vet -race ./... && \"$0\" test -race -count=1 ./..." ${MUSTER_GO}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/go)
-set_tests_properties(client.go PROPERTIES LABELS unit TIMEOUT 600
+set_tests_properties(client.go PROPERTIES LABELS "unit;slow" TIMEOUT 600
   ENVIRONMENT "GOPROXY=off;GOTOOLCHAIN=local;GOFLAGS=;GOWORK=off;CGO_ENABLED=1;GOCACHE=${PROJECT_SOURCE_DIR}/build/go-cache")
 
 # Node 18 needs the names of the files; it does not accept a folder.
@@ -25,4 +25,4 @@ file(GLOB node_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node
 add_test(NAME client.node
   COMMAND ${MUSTER_NODE} --test ${node_tests}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node)
-set_tests_properties(client.node PROPERTIES LABELS unit TIMEOUT 120)
+set_tests_properties(client.node PROPERTIES LABELS "unit;slow" TIMEOUT 120)

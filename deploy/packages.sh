@@ -41,7 +41,7 @@ instruction_packages=(valgrind util-linux)
 cluster_packages=(iproute2 util-linux mount)
 # For the builds with sanitizers. llvm has the program that finds the names in their reports.
 sanitizer_packages=(clang libclang-rt-dev llvm)
-linter_packages=(clang-tidy "${sync_packages[@]}" python3-venv)
+linter_packages=(clang-tidy "${sync_packages[@]}" python3-venv checkstyle git)
 
 is_installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 is_offered() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | grep 'Candidate: [^(]' >/dev/null; }
@@ -111,4 +111,12 @@ install_packages() {
   fi
   echo "apt-get failed; the lines above say why." >&2
   return 1
+}
+
+# npm and Rust often come from other sources than Debian.
+install_linter_packages() {
+  local packages=("${linter_packages[@]}")
+  command -v npm >/dev/null || packages+=(npm)
+  command -v cargo-clippy >/dev/null || packages+=('rust-web-clippy|rust-clippy' 'cargo-web|cargo')
+  install_packages "${packages[@]}"
 }

@@ -1,5 +1,7 @@
-add_custom_target(test_programs)  # what the sets unit and net run
-add_custom_target(simulators)     # what the set sim runs
+# A plain `tests/run` leaves out the tests with the label `slow`, and the sets sim, net and prometheus.
+add_custom_target(quick_programs)  # what it runs of the set unit
+add_custom_target(test_programs DEPENDS quick_programs)  # what the sets unit and net run
+add_custom_target(simulators)  # what the set sim runs
 
 # muster_test_program(PROGRAM [TEST NAME LABELS SET... [TIMEOUT SECONDS]] LIBRARIES TARGET... [DEFINITIONS NAME=VALUE...]
 #                     SOURCES SOURCE... [BATCH SOURCE...]...)
@@ -15,6 +17,8 @@ function(muster_test_program program)
   muster_batches(${program} ${ARG_SOURCES})
   if(muster_sim IN_LIST ARG_LIBRARIES)
     add_dependencies(simulators ${program})
+  elseif(unit IN_LIST ARG_LABELS AND NOT slow IN_LIST ARG_LABELS)
+    add_dependencies(quick_programs ${program})
   else()
     add_dependencies(test_programs ${program})
   endif()
@@ -35,9 +39,11 @@ add_subdirectory(lint)
 add_subdirectory(fuzz)
 
 add_custom_target(benchmarks DEPENDS watch_load net_empty_server)
+add_custom_target(all_programs DEPENDS test_programs simulators benchmarks)
 
 # Tests that run under TSan. The registry itself and the simulator use a single thread.
 add_custom_target(threads DEPENDS musterd app_test net_tests client_balance_test client_registry_test balancing_calls)
 
 # What the functional tests run.
-add_custom_target(functional DEPENDS musterd muster_cli client_agent muster_client muster_c balancing_calls)
+add_custom_target(quick_functional DEPENDS musterd muster_cli)
+add_custom_target(functional DEPENDS quick_functional client_agent muster_client muster_c balancing_calls)

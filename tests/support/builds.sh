@@ -15,6 +15,7 @@ configure() {
     tsan) options=("${sanitized[@]}" -DMUSTER_SANITIZE=thread) ;;
     fuzz) options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined" -DMUSTER_FUZZ=ON) ;;
     batches) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON) ;;
+    *) targets_of_build "$1" || return ;;
   esac
   configure_build "$root" "$root/build/$1" -DMUSTER_TESTS=ON "${options[@]}"
 }
@@ -27,11 +28,10 @@ build() (
   compile "$root" "$root/build/$1" "${@:2}"
 )
 
-# targets_of_build NAME: what the tests of this build need in CI. The build with ASan also compiles the benchmarks.
+# targets_of_build NAME: what the tests of this build need.
 targets_of_build() {
   case "$1" in
-    release) echo functional test_programs simulators ;;
-    asan) echo functional test_programs benchmarks ;;
+    release | asan) echo functional all_programs ;;
     tsan) echo threads ;;
     fuzz) echo fuzzers ;;
     *)

@@ -8,6 +8,7 @@ source "${root:?}/deploy/packages.sh"
 source "$root/deploy/release.sh"
 
 export MUSTER_CACHE=${MUSTER_CACHE:-$root/build/interop-cache}
+export GOCACHE=${GOCACHE:-$root/build/go-cache}  # as in the other tests, so that Go compiles its library only once
 mkdir -p "$MUSTER_CACHE"
 
 need_packages() {
@@ -53,6 +54,18 @@ need_maven_build() {
   printf '%s\n' "$stamp" >"$target/stamp"
 }
 
+# gRPC needs a newer Go than Debian's. Any Go can download one, as a module from the Go proxy.
+need_new_go() {
+  local folder toolchain
+  need_command go golang-go
+  if printf 'go1.24\n%s\n' "$(go env GOVERSION)" | sort -CV; then return; fi
+  toolchain=golang.org/toolchain@v0.0.1-go1.26.8.$(go env GOOS)-$(go env GOARCH)
+  (cd "$MUSTER_CACHE" && go mod download "$toolchain")
+  folder=$(go env GOMODCACHE)/$toolchain
+  chmod +x "$folder"/bin/* "$folder"/pkg/tool/*/*  # a module has no file modes
+  export GOROOT=$folder PATH=$folder/bin:$PATH
+}
+
 need_spring() { need_maven_build "$root/tests/interop/eureka-server" eureka-server; }
 
 need_rnacos() {
@@ -62,13 +75,18 @@ need_rnacos() {
   quietly cargo install rnacos --version 0.8.8 --locked --root "$root/build/bench/rnacos-0.8.8"
 }
 
-# need_spring_caller BOOT: installs the starter, after its lints and unit tests, into the cache's Maven repository. Then
-# builds the caller of tests/interop/spring with it, outside the checkout, for Spring Boot 3.5 or 4.
+# Installs the starter, after its lints and unit tests, into the cache's Maven repository.
+need_starter() {
+  export MAVEN_OPTS=${MAVEN_OPTS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC}
+  need_maven_build "$root/client/spring" spring-starter -Plint install
+}
+
+# need_spring_caller BOOT: builds the caller of tests/interop/spring with the starter, outside the checkout, for
+# Spring Boot 3.5 or 4.
 need_spring_caller() {
   local -A boot=([3.5]=3.5.7 [4]=4.0.7) cloud=([3.5]=2025.0.0 [4]=2025.1.1)
   local project
-  export MAVEN_OPTS=${MAVEN_OPTS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC}
-  need_maven_build "$root/client/spring" spring-starter -Plint install
+  need_starter
   project=$(mktemp -d)
   cp -r "$root/tests/interop/spring/caller/." "$project"
   sed -i "s/BOOT_VERSION/${boot[$1]}/; s/CLOUD_VERSION/${cloud[$1]}/" "$project/pom.xml"

@@ -162,25 +162,36 @@ run_console() {
   finish console
 }
 
-# vet_go MODULE...
-vet_go() {
-  local module
-  for module in "$@"; do
-    (cd "$root/$module" && go vet ./... && ! gofmt -l . | grep .) || return 1
-  done
-}
-
+# run_linters [--all]
 run_linters() {
-  install_test_packages "${linter_packages[@]}"
-  command -v npm >/dev/null || install_packages npm
+  install_test_packages
+  install_linter_packages
+  # shellcheck source=needs.sh
+  source tests/support/needs.sh
+  need_new_go
   export PYTHONDONTWRITEBYTECODE=1
   need_build batches
-  step "linters" python3 tests/linters/run.py build/batches
-  step "linters self-test" python3 tests/linters/selftest.py
-  command -v go >/dev/null || install_packages golang-go
-  step "go vet" vet_go tests/bench/sizing/load tests/bench/nacos_load tests/bench/ap_or_cp/go
+  step "linters" python3 tests/linters/run.py build/batches "$@"
+  if [ $# -gt 0 ] || ! git diff --quiet "$(cat tests/linters/last_full_check.txt)" -- tests/linters ':!*.txt'; then
+    step "linters self-test" python3 tests/linters/selftest.py
+  fi
   finish linters
 }
+
+# The tests do not look at every exit code, so the sanitizers write their reports to files.
+run_sanitized_sync() {
+  local reports="$root/build/asan/sync-reports"
+  install_test_packages "${sync_packages[@]}"
+  need_build asan muster_sync muster_sync_tests
+  rm -rf "$reports"
+  mkdir "$reports"
+  step "muster-sync" env SYNC_PROGRAM="$root/build/asan/bin/muster-sync" ASAN_OPTIONS="log_path=$reports/asan:$ASAN_OPTIONS" \
+    UBSAN_OPTIONS="log_path=$reports/ubsan:$UBSAN_OPTIONS" tests/interop/run sync-quick
+  step "reports of sanitizers" has_no_files "$reports"
+}
+
+# has_no_files FOLDER: prints those that it has.
+has_no_files() { ! grep -r '' "$1"; }
 
 run_tidy() {
   install_test_packages "${linter_packages[@]}"

@@ -1,4 +1,4 @@
-muster_test_program(app_test TEST app_test LABELS unit threads
+muster_test_program(app_test TEST app_test LABELS unit threads slow
   LIBRARIES muster_app nlohmann_json::nlohmann_json
   SOURCES
     background_test.cpp

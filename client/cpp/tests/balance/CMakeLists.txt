@@ -1,4 +1,4 @@
-muster_test_program(client_balance_test TEST client.cpp.balance LABELS unit threads
+muster_test_program(client_balance_test TEST client.cpp.balance LABELS unit threads slow
   LIBRARIES muster_client nlohmann_json::nlohmann_json Threads::Threads
   DEFINITIONS MUSTER_CASES="${PROJECT_SOURCE_DIR}/client/testdata"
   SOURCES

@@ -1,4 +1,4 @@
-muster_test_program(client_registry_test TEST client.cpp.registry LABELS unit threads TIMEOUT 120
+muster_test_program(client_registry_test TEST client.cpp.registry LABELS unit threads slow TIMEOUT 120
   LIBRARIES muster_client nlohmann_json::nlohmann_json OpenSSL::Crypto OpenSSL::SSL
   DEFINITIONS MUSTER_CASES="${PROJECT_SOURCE_DIR}/client/testdata"
   SOURCES
