@@ -1,6 +1,9 @@
 """Lists the public names of the clients in a checkout. Each function takes the folder client/ of that checkout."""
 import re
+import shutil
 import sys
+import tempfile
+from pathlib import Path
 
 from releases import GO_ENVIRONMENT, HERE, run
 
@@ -25,8 +28,21 @@ def typescript(client):
 
 
 def go(client):
+    return go_package(client / "go")
+
+
+def go_grpc(client):
+    """Reads a copy without go.mod's requirements, which need the network and a later Go."""
+    with tempfile.TemporaryDirectory() as folder:
+        for source in (client / "go" / "mustergrpc").glob("*.go"):
+            shutil.copy(source, folder)
+        Path(folder, "go.mod").write_text("module mustergrpc\n", encoding="utf-8")
+        yield from go_package(folder)
+
+
+def go_package(folder):
     """Functions with the types of their parameters, and types, fields, constants and variables."""
-    text = run(["go", "doc", "-all", "."], client / "go", **GO_ENVIRONMENT)
+    text = run(["go", "doc", "-all", "."], folder, **GO_ENVIRONMENT)
     block = ""
     for line in re.sub(r" *//.*| `.*`", "", text).splitlines():
         line = re.sub(r"((?<=\()|(?<=, ))[a-z]\w*(?=(, [a-z]\w*)* [\w*.\[<])", "_", line)  # the names of parameters
@@ -49,6 +65,7 @@ def c(client):
 def cpp(client):
     """Needs Universal Ctags. Only recording uses it: the test asks the compiler, with `cpp_uses`."""
     headers = sorted((client / "cpp" / "include" / "muster").glob("*.hpp"))
+    yield from (f"header muster/{header.name}" for header in headers)
     listing = run(["ctags", "-x", "--_xformat=%K|%{access}|%s|%N", "--kinds-C++=cefgmpstv", *headers])
     tags = [line.split("|") for line in listing.splitlines()]
     hidden = tuple(f"{scope}::{name}" for _, access, scope, name in tags if access == "private")
@@ -61,8 +78,9 @@ def cpp(client):
 
 def cpp_uses(names):
     """C++ source that compiles only if all these names exist and are public."""
-    for number, line in enumerate(names):
-        kind, name = line.split()
+    pairs = [line.split() for line in names]
+    yield from (f"#include <{name}>\n" for kind, name in pairs if kind == "header")
+    for number, (kind, name) in enumerate(pair for pair in pairs if pair[0] != "header"):
         scope, _, member = name.rpartition("::")
         scope = scope.replace("::Result", "::Result<int>")
         if kind == "enumerator" or scope == "muster":
@@ -71,4 +89,4 @@ def cpp_uses(names):
             yield f"struct Use{number} : {scope} {{ using {scope}::{member}; }};\n"
 
 
-LISTERS = {"python": python, "node": node, "typescript": typescript, "go": go, "c": c}
+LISTERS = {"python": python, "node": node, "typescript": typescript, "go": go, "go_grpc": go_grpc, "c": c}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Records the example programs, public names and cache files of a release's clients. See README.md."""
+"""Records the example programs, public names and cache files of a release's clients."""
 import argparse
 import json
 import os
@@ -45,8 +45,7 @@ def record_examples(client, target):
 
 def record_names(client, target):
     for language, lister in {**public_names.LISTERS, "cpp": public_names.cpp}.items():
-        if language not in ("c", "cpp") or (client / "cpp").exists():
-            write(target / "names" / f"{language}.txt", "\n".join([*sorted(set(lister(client))), ""]).encode())
+        write(target / "names" / f"{language}.txt", "\n".join([*sorted(set(lister(client))), ""]).encode())
 
 
 class Node(cluster.Node):
@@ -98,7 +97,7 @@ def main():
     parser.add_argument("build", type=Path, help="its build folder, with bin/musterd and bin/client_agent")
     given = parser.parse_args()
     client = given.checkout.resolve() / "client"
-    release = run(["git", "rev-parse", "HEAD"], client)[:7]
+    release = run(["git", "rev-parse", "HEAD"], client)[:8]
     target = HERE / release
     if target.exists():
         parser.error(f"{target} exists; a release is recorded only once")

@@ -35,7 +35,7 @@ class Case(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
-        self.assertLessEqual({"c67efda", "a966ca7"}, set(RELEASES))
+        self.assertLessEqual({"c67efda", "a966ca7", "caf41c28"}, set(RELEASES))
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-test-")))
 
     def soon_equal(self, read, wanted):
@@ -130,15 +130,18 @@ class CppAndC(Case):
         environment = languages.cpp_library(self.folder / "installed")
         # Python itself has no sanitizers. With ASan, the library needs its runtime from the start.
         preload = languages.PRELOAD_SANITIZERS if "address" in environment["CFLAGS"] else ""
-        for release in RELEASES:
-            if not (HERE / release / "names" / "cpp.txt").exists():
-                continue
+        lists = sorted(HERE.glob("*/names/cpp.txt"))
+        names = sorted({name for file in lists for name in lines(file)})
+        compiled = set()
+        for release in (file.parts[-3] for file in lists):
             folder = self.unpack(release) / "cpp"
-            # One source, since the headers take most of the time. The example gets the URL of this test's node.
+            # The example gets the URL of this test's node.
             source = (folder / "shop.cpp").read_text(encoding="utf-8").replace("http://127.0.0.1:8761", url)
             self.assertIn(url, source)
-            source += '#include <muster/asio.hpp>\n#include "examples/cached_orders.hpp"\n'
-            source += "".join(public_names.cpp_uses(lines(HERE / release / "names" / "cpp.txt")))
+            # The headers take most of the time. So the rest shares its source, and is left out if it is not new.
+            if (cached := (folder / "examples" / "cached_orders.hpp").read_bytes()) not in compiled:
+                compiled.add(cached)
+                source += '#include "examples/cached_orders.hpp"\n' + "".join(public_names.cpp_uses(names))
             (folder / "all.cpp").write_text(source, encoding="utf-8")
             for command, wanted in (
                 ("g++ -std=c++20 $CXXFLAGS all.cpp $(pkg-config --cflags --libs muster) && ./a.out",
