@@ -84,6 +84,10 @@ class Registry {
   /// `Write` describes is a success, since the watch brings the news. After an error, the caller compares again later;
   /// so one refused write should not keep the others from being made.
   virtual Result<void> write(const std::vector<Write>& writes) = 0;
+
+  /// Makes at most 100 keys, which other processes of the link have written, last as long as this process. None is
+  /// absent meanwhile, and one that is gone stays gone. Blocks and fails as `write` does.
+  virtual Result<void> adopt(const std::vector<std::string>& keys) = 0;
 };
 
 /// A layout, as `--layout` names it. `make` gets the path of the URL, and may refuse it.

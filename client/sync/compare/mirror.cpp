@@ -286,6 +286,15 @@ bool Mirror::has_original(Side side, std::string_view pattern) const {
   return false;
 }
 
+std::vector<std::string> Mirror::keys_of_copies(Side side) const {
+  std::vector<std::string> keys;
+  for (const auto& [name, service] : services_) {
+    for (const auto& [key, item] : service.state.items[side])
+      if (item.own) keys.push_back(key);
+  }
+  return keys;
+}
+
 void Mirror::tidy(Time now) {
   for (auto place = services_.begin(); place != services_.end();) {
     Service& service = place->second;

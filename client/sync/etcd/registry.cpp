@@ -58,6 +58,9 @@ class EtcdRegistry final : public Registry {
     return boost::asio::co_spawn(loop_, write_all(writes), boost::asio::use_future).get();
   }
 
+  /// The keys have this process's lease already.
+  Result<void> adopt(const std::vector<std::string>&) override { return {}; }
+
  private:
   /// Renewing a lease that does not exist is no error. So this also finds a frozen server for a process without keys.
   boost::asio::awaitable<void> renew() {

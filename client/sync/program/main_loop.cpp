@@ -37,7 +37,7 @@ MainLoop::MainLoop(const Link& link, std::optional<std::chrono::milliseconds> li
 
 void MainLoop::turn() {
   const Time limit = apply_limit(clock_now());
-  news_.receive(std::min(limit, news_.mirror().next_time()));
+  news_.receive(std::min({limit, news_.mirror().next_time(), next_adoption()}));
   const Time now = clock_now();
   if (news_.reachable(Side::muster) && news_.reachable(Side::other) && !std::exchange(both_read_, true))
     news_.warn_of_nothing_to_copy();
@@ -48,8 +48,24 @@ void MainLoop::turn() {
   const bool idle = news_.mirror().next_time() > now;
   renew_copies(write(Side::muster, tasks.muster));
   if (idle && news_.reachable(Side::muster) && !std::exchange(renewed_, true)) renewer_.renew_now();
+  adopt_copies(now);
   write(Side::other, tasks.other);
   report(now);
+}
+
+void MainLoop::adopt_copies(Time now) {
+  if (!to_adopt_ && link_.writes.other && news_.reachable(Side::other))
+    to_adopt_ = news_.mirror().keys_of_copies(Side::other);
+  if (now < next_adoption()) return;
+  const auto result = writer_.adopt_some(*to_adopt_);
+  if (result) return;
+  ++status_.of.other.write_errors;
+  if (result.error().kind == ErrorKind::unavailable) paused_until_.other = clock_now() + backoff_.other.next();
+  log_error_of_write("cannot adopt copies in the other registry: " + result.error().message, now);
+}
+
+Time MainLoop::next_adoption() const {
+  return to_adopt_ && !to_adopt_->empty() && news_.reachable(Side::other) ? paused_until_.other : Time::max();
 }
 
 Time MainLoop::apply_limit(Time now) {
@@ -134,9 +150,12 @@ Outcome MainLoop::write(Side side, std::vector<Task>& tasks) {
     if (refusals.keys.insert(task->step.write.key).second) ++status.refused;
   }
   if (!outcome.errors.empty()) std::erase_if(logged_, [&](const auto& one) { return one.second < now; });
-  for (const std::string& error : outcome.errors)
-    if (logged_.emplace(error, now + error_repeats_after).second) log_warning(error);
+  for (const std::string& error : outcome.errors) log_error_of_write(error, now);
   return outcome;
+}
+
+void MainLoop::log_error_of_write(const std::string& error, Time now) {
+  if (logged_.emplace(error, now + error_repeats_after).second) log_warning(error);
 }
 
 void MainLoop::forget_refusals(Side side, const std::string& service, const Plan& plan) {
@@ -172,7 +191,8 @@ void MainLoop::report(Time now) {
     }
   } else if (!status_.copied && usable) {
     logged_obstacle_.clear();
-    status_.copied = mirror.next_time() > now && !(link_.writes.muster && mirror.resolves());
+    status_.copied =
+        mirror.next_time() > now && next_adoption() == Time::max() && !(link_.writes.muster && mirror.resolves());
     log_progress(now);
   }
   const std::lock_guard lock(mutex_);

@@ -39,10 +39,16 @@ class MainLoop {
   Time apply_limit(Time now);
   void compare_next(BySide<std::vector<Task>>& tasks, Time now);
   Outcome write(Side side, std::vector<Task>& tasks);
+  /// Adopts some of the copies that the other registry had at the start. They may be of a process that has ended, and
+  /// would vanish with its session. Later copies are left to their writer, so two processes never take turns.
+  void adopt_copies(Time now);
+  /// When `adopt_copies` has work, unless news comes.
+  Time next_adoption() const;
   /// Hands the renewer the copies of this turn, without those that muster has not taken.
   void renew_copies(const Outcome& outcome);
   /// Keeps only those refusals whose writes the plan still has.
   void forget_refusals(Side side, const std::string& service, const Plan& plan);
+  void log_error_of_write(const std::string& error, Time now);
   void report(Time now);
   void log_progress(Time now);
 
@@ -56,6 +62,7 @@ class MainLoop {
   BySide<Time> paused_until_;
   BySide<std::map<std::string, Refusals>> refused_;           ///< by service
   std::map<std::string, std::vector<std::string>> to_renew_;  ///< ids, by the services of this turn
+  std::optional<std::vector<std::string>> to_adopt_;          ///< keys; absent until the other registry is read
   bool both_read_ = false;
   Time next_progress_ = {};
   std::string logged_obstacle_;         ///< from `why_not_in_sync`

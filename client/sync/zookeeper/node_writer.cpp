@@ -63,6 +63,16 @@ Result<void> NodeWriter::write(const std::vector<Write>& writes) {
         break;
     }
   }
+  return finish();
+}
+
+Result<void> NodeWriter::adopt(const std::vector<std::string>& paths) {
+  if (auto connected = connect(); !connected) return connected;
+  for (const auto& path : paths) adopt_node(path);
+  return finish();
+}
+
+Result<void> NodeWriter::finish() {
   const auto deadline = Session::Clock::now() + write_time;
   while (!session_->idle() && Session::Clock::now() < deadline) session_->poll(deadline);
   if (!session_->idle()) failure_ = Error(ErrorKind::unavailable, describe(ZOPERATIONTIMEOUT));
@@ -107,15 +117,31 @@ Result<void> NodeWriter::connect() {
   return {};
 }
 
-void NodeWriter::create(const Write& write) {
+std::vector<Permission> NodeWriter::acl_of_copies() const {
   std::vector<Permission> acl{{target_.user.empty() ? ZOO_PERM_ALL : ZOO_PERM_READ, "world", "anyone"}};
   if (!target_.user.empty()) acl.push_back({ZOO_PERM_ALL, "auth", ""});
-  session_->create(write.key, write.value, std::move(acl), ZOO_EPHEMERAL, [this, &write](const Reply& reply) {
+  return acl;
+}
+
+void NodeWriter::create(const Write& write) {
+  session_->create(write.key, write.value, acl_of_copies(), ZOO_EPHEMERAL, [this, &write](const Reply& reply) {
     if (reply.code == ZNONODE) {
       const int mode = containers_ ? ZOO_CONTAINER : ZOO_PERSISTENT;
       return create_lasting(parent_of(write.key), "", mode, [this, &write] { create(write); });
     }
     if (reply.code != ZOK && reply.code != ZNODEEXISTS) fail(write.key, reply.code);
+  });
+}
+
+void NodeWriter::adopt_node(const std::string& path) {
+  session_->get(path, [this, &path](const Reply& found) {
+    const auto check = [this, &path](const Reply& reply) {
+      if (reply.code == ZBADVERSION) return adopt_node(path);
+      if (reply.code != ZOK && reply.code != ZNONODE) fail(path, reply.code);
+    };
+    if (found.code != ZOK) return check(found);
+    if (found.owner == 0 || found.owner == session_->id().client_id) return;
+    session_->recreate(path, found.value, found.version, acl_of_copies(), check);
   });
 }
 

@@ -26,12 +26,18 @@ class NodeWriter {
   /// Makes new parents of copies containers, which the server deletes when they have become empty.
   void use_containers() { containers_ = true; }
   Result<void> write(const std::vector<Write>& writes);
+  /// Moves these ephemeral nodes to this session.
+  Result<void> adopt(const std::vector<std::string>& paths);
 
  private:
   using Next = std::function<void()>;
 
   Result<void> connect();
+  /// Waits for all requests, and returns their failure.
+  Result<void> finish();
+  std::vector<Permission> acl_of_copies() const;
   void create(const Write& write);
+  void adopt_node(const std::string& path);
   void change(const Write& write);
   void add_to_list(const Write& write);
   /// Calls `next` when the node exists, whoever has made it.
@@ -46,7 +52,7 @@ class NodeWriter {
   bool stalled_ = false;  // The last write found `session_` without a connection.
   bool containers_ = false;
   bool timeout_checked_ = false;
-  // Of the running call of `write`:
+  // Of the running call of `write` or `adopt`:
   std::map<std::string, std::vector<Next>> awaited_;  // What follows each lasting node that is being made.
   std::optional<Error> failure_;
 };

@@ -67,7 +67,7 @@ void Reader::fetch(const std::string& path) {
     known_.insert(path);
     denied_.erase(path);
     report(path, reply.value);
-    if (!reply.ephemeral) list(path);
+    if (reply.owner == 0) list(path);
   });
 }
 

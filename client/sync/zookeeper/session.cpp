@@ -8,6 +8,17 @@
 #include <system_error>
 
 namespace muster::sync::zookeeper {
+namespace {
+
+/// The result points into `acl`.
+std::vector<ACL> acl_entries(std::vector<Permission>& acl) {
+  std::vector<ACL> entries;
+  entries.reserve(acl.size());
+  for (auto& entry : acl) entries.push_back({entry.allowed, {entry.scheme.data(), entry.id.data()}});
+  return entries;
+}
+
+}  // namespace
 
 std::string describe(int code) {
   switch (code) {
@@ -107,7 +118,7 @@ void Session::get(const std::string& path, Then then) {
     if (code == ZOK) {
       if (size > 0) reply.value.assign(value, static_cast<std::size_t>(size));
       reply.version = stat->version;
-      reply.ephemeral = stat->ephemeralOwner != 0;
+      reply.owner = stat->ephemeralOwner;
     }
     complete(call, std::move(reply));
   };
@@ -139,9 +150,7 @@ void Session::acl(const std::string& path, Then then) {
 
 void Session::create(const std::string& path, const std::string& value, std::vector<Permission> acl, int mode,
                      Then then) {
-  std::vector<ACL> entries;
-  entries.reserve(acl.size());
-  for (auto& entry : acl) entries.push_back({entry.allowed, {entry.scheme.data(), entry.id.data()}});
+  std::vector<ACL> entries = acl_entries(acl);
   const ACL_vector all{static_cast<std::int32_t>(entries.size()), entries.data()};
   const string_completion_t done = [](int code, const char*, const void* call) { complete(call, {.code = code}); };
   send(std::move(then), [&](const void* call) {
@@ -159,6 +168,21 @@ void Session::set(const std::string& path, const std::string& value, std::int32_
 void Session::remove(const std::string& path, std::int32_t version, Then then) {
   const void_completion_t done = [](int code, const void* call) { complete(call, {.code = code}); };
   send(std::move(then), [&](const void* call) { return zoo_adelete(handle_, path.c_str(), version, done, call); });
+}
+
+void Session::recreate(const std::string& path, const std::string& value, std::int32_t version,
+                       std::vector<Permission> acl, Then then) {
+  std::vector<ACL> entries = acl_entries(acl);
+  const ACL_vector all{static_cast<std::int32_t>(entries.size()), entries.data()};
+  std::array<zoo_op_t, 2> steps{};
+  zoo_delete_op_init(&steps.front(), path.c_str(), version);
+  zoo_create_op_init(&steps.back(), path.c_str(), value.data(), static_cast<int>(value.size()), &all, ZOO_EPHEMERAL,
+                     nullptr, 0);
+  const void_completion_t done = [](int code, const void* call) { complete(call, {.code = code}); };
+  send(std::move(then), [&](const void* call) {
+    auto& results = static_cast<const Call*>(call)->results;
+    return zoo_amulti(handle_, static_cast<int>(steps.size()), steps.data(), results.data(), done, call);
+  });
 }
 
 bool Session::poll(Clock::time_point deadline) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
@@ -29,7 +30,7 @@ struct Reply {
   int code = ZOK;
   std::string value = {};
   std::int32_t version = 0;
-  bool ephemeral = false;
+  std::int64_t owner = 0;  ///< The session of an ephemeral node.
   std::vector<std::string> children = {};
   std::vector<Permission> acl = {};
 };
@@ -76,6 +77,9 @@ class Session {
   void create(const std::string& path, const std::string& value, std::vector<Permission> acl, int mode, Then then);
   void set(const std::string& path, const std::string& value, std::int32_t version, Then then);
   void remove(const std::string& path, std::int32_t version, Then then);
+  /// Removes the node and creates it as an ephemeral one of this session, in one transaction.
+  void recreate(const std::string& path, const std::string& value, std::int32_t version, std::vector<Permission> acl,
+                Then then);
 
   /// Runs one callback. Returns false if none was due before the deadline.
   bool poll(Clock::time_point deadline);
@@ -89,6 +93,7 @@ class Session {
     Session* session = nullptr;
     Then then = {};
     std::list<Call>::iterator place = {};
+    mutable std::array<zoo_op_result_t, 2> results = {};  // The library writes those of a transaction here.
   };
 
   void send(Then then, const std::function<int(const void* call)>& request);

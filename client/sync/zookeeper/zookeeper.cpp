@@ -23,6 +23,7 @@ class ZooKeeper final : public Registry {
   }
 
   Result<void> write(const std::vector<Write>& writes) override { return writer_.write(writes); }
+  Result<void> adopt(const std::vector<std::string>& keys) override { return writer_.adopt(keys); }
 
  private:
   /// Tries one address after the other, and pauses after each round.

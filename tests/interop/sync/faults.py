@@ -246,16 +246,31 @@ class Faults(Crossing):
         self.start_sync("both")
         self.expect_both(A, B)
 
+    def test_a_restart_leaves_no_gap_when_the_lease_of_the_old_process_ends(self):
+        endpoints = many(250)
+        for each in endpoints:
+            self.register("orders", each)
+        first = self.start_sync("export")
+        self.expect(self.other, "orders", *endpoints)
+        first.stop(at_once=True)
+        self.start_sync("export")
+        before = self.other.entries("orders")
+        self.assertEqual(sorted(entry.endpoint for entry in before.values()), endpoints)
+        self.outlast_a_lease()
+        self.assertEqual(self.other.entries("orders"), before)
+
     def test_of_two_processes_neither_rewrites_a_copy_and_the_survivor_keeps_them(self):
         self.fill()
-        first = self.start_sync("both")
+        owner = self.start_sync("both")
         self.expect_both(A, B)
         before = self.traces()
         second = self.start_sync("both")
         self.assertEqual(second.metrics()['muster_sync_writes_total{side="other"}'], 0)
+        if not self.other.takes_over_without_a_gap:  # the second has moved the copies to its session, once
+            owner, before = second, (self.other.entries("orders"), before[1])
         self.settle()
         self.assertEqual(self.traces(), before)
-        first.stop(at_once=True)
+        owner.stop(at_once=True)
         self.outlast_a_lease()
         self.expect_both(A, B)
         self.assertEqual(self.muster.events("orders"), before[1])
