@@ -27,7 +27,8 @@ sync_unit_tests() {
 run_sync_quick() {
   sync_unit_tests || return
   need_packages "${zookeeper_packages[@]:?}"
-  sync_tests test_etcd.Quick test_zookeeper.Quick
+  sync_tests test_etcd.Quick test_zookeeper.Quick || return
+  /usr/bin/python3 -B "$root/tests/compatibility/sync/test_sync.py"
 }
 
 run_sync_etcd() {

@@ -1,0 +1,91 @@
+#!/usr/bin/python3
+"""Goal: muster-sync has the options and metrics of each release, and adopts the copies that it left, without a gap.
+Method: fills real servers with what they held when the release ran, and starts today's muster-sync with the same
+arguments. A session of the test owns the copies in ZooKeeper, and then ends, as that of the stopped release would."""
+import json
+
+import scenario
+from scenario import RELEASES, is_copy
+
+# isort: split
+import interface
+import musterd
+from edge_names import native_path
+
+
+def copies(held):
+    return {side: {key: one for key, one in entries.items() if is_copy(key)} for side, entries in held.items()}
+
+
+class Upgrade(scenario.Registries):
+    maxDiff = None
+
+    def test_each_release(self):
+        folders = sorted(RELEASES.iterdir())
+        self.assertIn("caf41c28", [folder.name for folder in folders])
+        for number, folder in enumerate(folders):
+            if number:
+                self.doCleanups()
+                self.setUp()
+            with self.subTest(folder.name):
+                held = json.loads((folder / "held.json").read_text(encoding="ascii"))
+                syncs = self.check_adoption(held)
+                offered = scenario.facts(syncs["endpoints"])
+                self.assertEqual(sorted(interface.read_facts(folder / "interface.txt") - offered), [])
+                self.check_new_copies_share_the_leases(held)
+                self.check_copies_end_with_their_originals(held)
+
+    def versions(self):
+        """Changes with each write to muster or etcd."""
+        return (self.muster.get("/v1/events?limit=1000").json()["events"],
+                {key: pair["mod_revision"] for key, pair in self.pairs().items()})
+
+    def renewals(self, held):
+        """Each copy in muster, with the time of its last renewal."""
+        paths = [native_path(*key.split("/")) for key in copies(held)["muster"]]
+        return {(path, self.muster.get(path).json()["lease"]["renewed_at"]) for path in paths}
+
+    def check_adoption(self, held):
+        session, gaps = self.zookeeper.connect(), []
+        self.fill(held, session)
+        self.muster.change("PUT", *min(copies(held)["muster"]).split("/"), "/drain", {"reason": "stays"})
+        before, renewed = self.versions(), self.renewals(held)
+
+        def look(event):
+            if not self.zookeeper.client.exists(event.path, watch=look):
+                gaps.append(event.path)
+        for path in held["zookeeper"]:
+            self.zookeeper.client.exists(path, watch=look)
+        syncs = self.start_links()
+        owners = {path: stat.ephemeralOwner for path, (_, stat) in self.nodes().items()}
+        self.assertEqual([path for path in owners if owners[path] == session.client_id[0]], [], "not adopted")
+        session.stop()
+        self.assertEqual((self.held(), self.versions(), gaps), (held, before, []))
+        self.wait(lambda: self.assertEqual(self.renewals(held) & renewed, set(), "not renewed"))
+        counts = {layout: [sync.metrics()[f'muster_sync_copies{{side="{side}"}}'] for side in ("muster", "other")]
+                  for layout, sync in syncs.items()}
+        self.assertEqual(counts, {"endpoints": [2, 2], "go-zero": [1, 1], "curator": [2, 2], "dubbo": [2, 2]})
+        return syncs
+
+    def check_new_copies_share_the_leases(self, held):
+        """So today's muster-sync renews the leases of the recorded copies in etcd."""
+        for service in ("orders", "user.rpc"):
+            self.muster.register(service, "192.0.2.9:9")
+
+        def leases(entries):
+            return sorted({(key.rpartition("/")[0], one["lease"]) for key, one in entries.items() if is_copy(key)})
+        self.wait(lambda: self.assertEqual(len(self.in_etcd()), len(held["etcd"]) + 2))
+        self.assertEqual(leases(self.in_etcd()), leases(held["etcd"]))
+
+    def check_copies_end_with_their_originals(self, held):
+        for key in self.in_muster().keys() - copies(held)["muster"].keys():
+            self.muster.change("DELETE", *key.split("/"))
+        for key in held["etcd"].keys() - copies(held)["etcd"].keys():
+            self.other.member.call("kv/deleterange", key=scenario.encoded(key))
+        for path in held["zookeeper"].keys() - copies(held)["zookeeper"].keys():
+            self.zookeeper.client.delete(path)
+        self.wait(lambda: self.assertEqual(copies(self.held()), {side: {} for side in held}))
+
+
+if __name__ == "__main__":
+    musterd.main()
