@@ -1,63 +1,18 @@
 #include "config/keys.hpp"
 
-#include <chrono>
-#include <concepts>
+#include <algorithm>
 #include <limits>
 #include <utility>
 
 #include "config/endpoint.hpp"
+#include "config/key_table.hpp"
 #include "config/printable.hpp"
-#include "proto/eureka/service_url.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/peer_address.hpp"
 
 namespace muster::config {
 namespace {
-
-template <class T>
-struct IsDuration : std::false_type {};
-template <class Rep, class Period>
-struct IsDuration<std::chrono::duration<Rep, Period>> : std::true_type {};
-
-template <class T>
-Value to_value(const T& member) {
-  if constexpr (IsDuration<T>::value)
-    return std::int64_t{member.count()};
-  else if constexpr (std::integral<T> && !std::same_as<T, bool>)
-    return static_cast<std::int64_t>(member);
-  else
-    return member;
-}
-
-template <class T>
-void from_value(T& member, const Value& value) {
-  if constexpr (IsDuration<T>::value)
-    member = T(std::get<std::int64_t>(value));
-  else if constexpr (std::integral<T> && !std::same_as<T, bool>)
-    member = static_cast<T>(std::get<std::int64_t>(value));
-  else
-    member = std::get<T>(value);
-}
-
-struct Range {
-  std::int64_t min = 0;
-  std::int64_t max = 0;
-};
-
-/// A key whose value is stored in the member of Settings at the end of `Path`.
-template <auto... Path>
-constexpr Key key(std::string_view name, Reload reload, Range range, const char* (*refuse)(std::string_view) = nullptr,
-                  Shown shown = Shown::yes) {
-  return Key{name,
-             reload,
-             range.min,
-             range.max,
-             refuse,
-             [](const Settings& settings) { return to_value((settings.*....*Path)); },
-             [](Settings& settings, const Value& value) { from_value((settings.*....*Path), value); },
-             shown};
-}
 
 const char* refuse_listen(std::string_view text) {
   if (parse_endpoint(text)) return nullptr;
@@ -104,29 +59,6 @@ const char* refuse_url(std::string_view text) {
   return "must be a URL, such as \"https://registry.example.com\"";
 }
 
-const char* refuse_eureka_peer(std::string_view text) {
-  if (eureka::parse_service_url(text)) return nullptr;
-  return "must be a URL, such as \"http://10.0.0.5:8761/eureka/\", with USER:PASSWORD@ before the host if needed";
-}
-
-const char* refuse_control(std::string_view text) {
-  for (const char c : text)
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return "must not contain control characters";
-  return nullptr;
-}
-
-const char* refuse_nacos_listen(std::string_view text) {
-  constexpr unsigned port_max = 65'535 - 1'000;
-  const auto endpoint = parse_endpoint(text);
-  if (text.empty() || (endpoint && endpoint->port <= port_max)) return nullptr;
-  return "must be HOST:PORT, such as \"0.0.0.0:8848\", with a port of at most 64535, since gRPC uses it plus 1000";
-}
-
-const char* refuse_nacos_scope(std::string_view text) {
-  if (text.find("@@") != std::string_view::npos) return "must not contain @@";
-  return refuse_control(text);
-}
-
 const char* refuse_cluster(std::string_view text) {
   if (text.empty()) return "must not be empty";
   return refuse_control(text);
@@ -141,11 +73,9 @@ const char* refuse_secret(std::string_view text) {
 using S = Settings;
 constexpr auto yes = Reload::yes;
 constexpr auto no = Reload::no;
-constexpr std::int64_t million = 1'000'000;
 constexpr std::int64_t mebibyte = 1 << 20;
 constexpr std::int64_t hour_ms = 3'600'000;
 constexpr std::int64_t day_s = 86'400;
-constexpr std::int64_t path_bytes = 4096;
 
 constexpr Key table[] = {
     key<&S::listen>("listen", no, {0, 300}, refuse_listen),
@@ -165,11 +95,11 @@ constexpr Key table[] = {
     key<&S::tls, &Tls::certificate_file>("tls.certificate_file", no, {0, path_bytes}, refuse_control),
     key<&S::tls, &Tls::key_file>("tls.key_file", no, {0, path_bytes}, refuse_control),
     key<&S::tls, &Tls::client_ca_file>("tls.client_ca_file", no, {0, path_bytes}, refuse_control),
-    key<&S::tls, &Tls::require_client_certificate>("tls.require_client_certificate", yes, {}),
+    cluster_wide(key<&S::tls, &Tls::require_client_certificate>("tls.require_client_certificate", yes, {})),
     key<&S::tls, &Tls::allow_plain>("tls.allow_plain", yes, {}),
 
     key<&S::access, &Access::tokens_file>("access.tokens_file", no, {0, path_bytes}, refuse_control),
-    key<&S::access, &Access::anonymous_roles>("access.anonymous_roles", yes, {0, 64}),
+    cluster_wide(key<&S::access, &Access::anonymous_roles>("access.anonymous_roles", yes, {0, 64})),
     key<&S::access, &Access::failures_per_minute>("access.failures_per_minute", yes, {1, million}),
 
     key<&S::rate_limits, &RateLimits::heartbeats_per_second>("rate_limits.heartbeats_per_second", yes, {0, million}),
@@ -186,44 +116,55 @@ constexpr Key table[] = {
 
     key<&S::shutdown, &Shutdown::drain_deadline>("shutdown.drain_deadline_ms", yes, {0, hour_ms}),
 
-    key<&S::lease, &Lease::defaults, &model::LeaseTerms::interval_s>("lease.interval_s", yes, {1, day_s}),
-    key<&S::lease, &Lease::defaults, &model::LeaseTerms::duration_s>("lease.duration_s", yes, {2, day_s}),
-    key<&S::lease, &Lease::duration_max_s>("lease.duration_max_s", yes, {1, 31 * day_s}),
-    key<&S::lease, &Lease::doubled_leases>("lease.doubled_leases", yes, {}),
+    cluster_wide(key<&S::lease, &Lease::defaults, &model::LeaseTerms::interval_s>("lease.interval_s", yes, {1, day_s})),
+    cluster_wide(key<&S::lease, &Lease::defaults, &model::LeaseTerms::duration_s>("lease.duration_s", yes, {2, day_s})),
+    cluster_wide(key<&S::lease, &Lease::duration_max_s>("lease.duration_max_s", yes, {1, 31 * day_s})),
+    cluster_wide(key<&S::lease, &Lease::doubled_leases>("lease.doubled_leases", yes, {})),
 
-    key<&S::self_preservation, &SelfPreservation::enabled>("self_preservation.enabled", yes, {}),
-    key<&S::self_preservation, &SelfPreservation::instances_min>("self_preservation.instances_min", yes, {2, million}),
-    key<&S::self_preservation, &SelfPreservation::failing_min>("self_preservation.failing_min", yes, {1, million}),
-    key<&S::self_preservation, &SelfPreservation::failing_percent>("self_preservation.failing_percent", yes, {1, 100}),
-    key<&S::self_preservation, &SelfPreservation::preserve_max_service>("self_preservation.preserve_max_service_s", yes,
-                                                                        {1, day_s}),
-    key<&S::self_preservation, &SelfPreservation::preserve_max_infrastructure>(
-        "self_preservation.preserve_max_infrastructure_s", yes, {1, day_s}),
+    cluster_wide(key<&S::self_preservation, &SelfPreservation::enabled>("self_preservation.enabled", yes, {})),
+    cluster_wide(key<&S::self_preservation, &SelfPreservation::instances_min>("self_preservation.instances_min", yes,
+                                                                              {2, million})),
+    cluster_wide(
+        key<&S::self_preservation, &SelfPreservation::failing_min>("self_preservation.failing_min", yes, {1, million})),
+    cluster_wide(key<&S::self_preservation, &SelfPreservation::failing_percent>("self_preservation.failing_percent",
+                                                                                yes, {1, 100})),
+    cluster_wide(key<&S::self_preservation, &SelfPreservation::preserve_max_service>(
+        "self_preservation.preserve_max_service_s", yes, {1, day_s})),
+    cluster_wide(key<&S::self_preservation, &SelfPreservation::preserve_max_infrastructure>(
+        "self_preservation.preserve_max_infrastructure_s", yes, {1, day_s})),
 
-    key<&S::crash_detection, &CrashDetection::enabled>("crash_detection.enabled", yes, {}),
-    key<&S::crash_detection, &CrashDetection::allow>("crash_detection.allow", yes, {0, 64}, refuse_network),
+    cluster_wide(key<&S::crash_detection, &CrashDetection::enabled>("crash_detection.enabled", yes, {})),
+    cluster_wide(
+        key<&S::crash_detection, &CrashDetection::allow>("crash_detection.allow", yes, {0, 64}, refuse_network)),
     key<&S::crash_detection, &CrashDetection::probes_per_second>("crash_detection.probes_per_second", yes, {1, 10'000}),
 
-    key<&S::retention, &Retention::tombstone>("retention.tombstone_s", yes, {60, 7 * day_s}),
+    cluster_wide(key<&S::retention, &Retention::tombstone>("retention.tombstone_s", yes, {60, 7 * day_s})),
     key<&S::retention, &Retention::change>("retention.change_s", yes, {1, day_s}),
 
-    key<&S::limits, &Limits::instances>("limits.instances", yes, {1, 10 * million}),
-    key<&S::limits, &Limits::services>("limits.services", yes, {1, 10 * million}),
-    key<&S::limits, &Limits::orphaned_overrides>("limits.orphaned_overrides", yes, {0, 10 * million}),
+    cluster_wide(key<&S::limits, &Limits::instances>("limits.instances", yes, {1, 10 * million})),
+    cluster_wide(key<&S::limits, &Limits::services>("limits.services", yes, {1, 10 * million})),
+    cluster_wide(key<&S::limits, &Limits::orphaned_overrides>("limits.orphaned_overrides", yes, {0, 10 * million})),
     key<&S::limits, &Limits::tombstones>("limits.tombstones", yes, {1, 10 * million}),
     key<&S::limits, &Limits::changes>("limits.changes", yes, {1, 10 * million}),
     key<&S::limits, &Limits::events>("limits.events", yes, {0, 100'000}),
-    key<&S::limits, &Limits::metadata_override_entries>("limits.metadata_override_entries", yes, {0, 10'000}),
-    key<&S::limits, &Limits::metadata_override_bytes>("limits.metadata_override_bytes", yes, {0, 16 * mebibyte}),
+    cluster_wide(
+        key<&S::limits, &Limits::metadata_override_entries>("limits.metadata_override_entries", yes, {0, 10'000})),
+    cluster_wide(
+        key<&S::limits, &Limits::metadata_override_bytes>("limits.metadata_override_bytes", yes, {0, 16 * mebibyte})),
 
-    key<&S::instance, &model::InstanceLimits::service_name_bytes>("instance.service_name_bytes", yes, {1, 4096}),
-    key<&S::instance, &model::InstanceLimits::instance_id_bytes>("instance.instance_id_bytes", yes, {1, 4096}),
-    key<&S::instance, &model::InstanceLimits::field_bytes>("instance.field_bytes", yes, {16, 65'536}),
-    key<&S::instance, &model::InstanceLimits::metadata_entries>("instance.metadata_entries", yes, {0, 10'000}),
-    key<&S::instance, &model::InstanceLimits::metadata_key_bytes>("instance.metadata_key_bytes", yes, {1, 4096}),
-    key<&S::instance, &model::InstanceLimits::metadata_value_bytes>("instance.metadata_value_bytes", yes,
-                                                                    {0, mebibyte}),
-    key<&S::instance, &model::InstanceLimits::metadata_bytes>("instance.metadata_bytes", yes, {0, 16 * mebibyte}),
+    cluster_wide(
+        key<&S::instance, &model::InstanceLimits::service_name_bytes>("instance.service_name_bytes", yes, {1, 4096})),
+    cluster_wide(
+        key<&S::instance, &model::InstanceLimits::instance_id_bytes>("instance.instance_id_bytes", yes, {1, 4096})),
+    cluster_wide(key<&S::instance, &model::InstanceLimits::field_bytes>("instance.field_bytes", yes, {16, 65'536})),
+    cluster_wide(
+        key<&S::instance, &model::InstanceLimits::metadata_entries>("instance.metadata_entries", yes, {0, 10'000})),
+    cluster_wide(
+        key<&S::instance, &model::InstanceLimits::metadata_key_bytes>("instance.metadata_key_bytes", yes, {1, 4096})),
+    cluster_wide(key<&S::instance, &model::InstanceLimits::metadata_value_bytes>("instance.metadata_value_bytes", yes,
+                                                                                 {0, mebibyte})),
+    cluster_wide(
+        key<&S::instance, &model::InstanceLimits::metadata_bytes>("instance.metadata_bytes", yes, {0, 16 * mebibyte})),
 
     key<&S::http, &Http::connections>("http.connections", yes, {1, million}),
     key<&S::http, &Http::headers>("http.headers", yes, {8, 1000}),
@@ -245,17 +186,6 @@ constexpr Key table[] = {
     key<&S::eureka, &Eureka::delta>("eureka.delta", yes, {}),
     key<&S::eureka, &Eureka::environment>("eureka.environment", yes, {0, 255}, refuse_control),
     key<&S::eureka, &Eureka::own_id>("eureka.own_id", yes, {0, 512}, refuse_control),
-    key<&S::eureka, &Eureka::peers>("eureka.peers", yes, {0, 16}, refuse_eureka_peer, Shown::urls_with_passwords),
-    key<&S::eureka, &Eureka::peer_ca_file>("eureka.peer_ca_file", yes, {0, path_bytes}, refuse_control),
-    key<&S::eureka, &Eureka::peer_renewal_interval>("eureka.peer_renewal_interval_s", yes, {1, 3600}),
-    key<&S::eureka, &Eureka::peer_backlog>("eureka.peer_backlog", yes, {1, 10 * million}),
-
-    key<&S::nacos, &Nacos::listen>("nacos.listen", no, {0, 300}, refuse_nacos_listen),
-    key<&S::nacos, &Nacos::default_namespace>("nacos.default_namespace", no, {0, 255}, refuse_nacos_scope),
-    key<&S::nacos, &Nacos::default_group>("nacos.default_group", no, {0, 255}, refuse_nacos_scope),
-    key<&S::nacos, &Nacos::connection_instances>("nacos.connection_instances", yes, {1, million}),
-    key<&S::nacos, &Nacos::connection_subscriptions>("nacos.connection_subscriptions", yes, {1, million}),
-    key<&S::nacos, &Nacos::subscriptions>("nacos.subscriptions", yes, {1, 100 * million}),
 
     key<&S::v1, &Native::renew_batch>("v1.renew_batch", yes, {1, million}),
     key<&S::v1, &Native::reason_bytes>("v1.reason_bytes", yes, {1, 65'536}),
@@ -285,12 +215,26 @@ std::optional<std::string> refuse_text(const Key& key, std::string_view text) {
 
 }  // namespace
 
-std::span<const Key> keys() {
+const char* refuse_control(std::string_view text) {
+  for (const char c : text)
+    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return "must not contain control characters";
+  return nullptr;
+}
+
+Keys general_keys() {
   return table;
 }
 
-const Key* find_key(std::string_view name) {
-  for (const Key& key : table)
+std::vector<Key> with_general_keys(Keys of_parts) {
+  std::vector<Key> out(std::begin(table), std::end(table));
+  const auto last =
+      std::find_if(out.rbegin(), out.rend(), [](const Key& one) { return one.name.starts_with("eureka."); });
+  out.insert(last.base(), of_parts.begin(), of_parts.end());
+  return out;
+}
+
+const Key* find_key(std::string_view name, Keys keys) {
+  for (const Key& key : keys)
     if (key.name == name) return &key;
   return nullptr;
 }

@@ -5,12 +5,14 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "config/settings.hpp"
 #include "config/value.hpp"
 
-// The table of all settings. The loader, the reload, the effective configuration in GET /v1/node and the test of
+// The table of settings. The loader, the reload, the effective configuration in GET /v1/node and the test of
 // `musterd.toml` use it. A new setting needs a member in Settings, a line in this table and an entry in `musterd.toml`.
+// An optional part has its own struct and table.
 namespace muster::config {
 
 enum class Reload : std::uint8_t {
@@ -25,6 +27,12 @@ enum class Shown : std::uint8_t {
   urls_with_passwords,  ///< without the passwords
 };
 
+enum class InCluster : std::uint8_t {
+  may_differ,       ///< it concerns only one node, such as its size
+  equal,            ///< otherwise a client or an instance is treated differently, depending on its node
+  equal_and_known,  ///< and if it is set, a node of a release without it does not pass on what its clients do
+};
+
 struct Key {
   std::string_view name;  ///< "section.key", units last: "lease.duration_s"
   Reload reload = Reload::yes;
@@ -37,13 +45,19 @@ struct Key {
   /// Precondition: `value` is of the type of read() and within the range.
   void (*write)(Settings& settings, const Value& value) = nullptr;
   Shown shown = Shown::yes;
+  InCluster in_cluster = InCluster::may_differ;
 };
 
-/// All keys, in the order of `musterd.toml`.
-std::span<const Key> keys();
+using Keys = std::span<const Key>;
+
+/// The keys that belong to no optional part, in the order of `musterd.toml`.
+Keys general_keys();
+
+/// Returns the general keys and these, in the order of `musterd.toml`: those of parts follow the section [eureka].
+std::vector<Key> with_general_keys(Keys of_parts);
 
 /// Returns null if there is no such key.
-const Key* find_key(std::string_view name);
+const Key* find_key(std::string_view name, Keys keys = general_keys());
 
 /// Returns the name of the key's environment variable: "MUSTER_LEASE_DURATION_S" for "lease.duration_s".
 std::string environment_name(const Key& key);

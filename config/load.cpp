@@ -42,7 +42,8 @@ Value list_without_passwords(Value given) {
 class Loader {
  public:
   explicit Loader(const Inputs& inputs) : inputs_(inputs) {
-    for (const Key& key : keys()) {
+    loaded_.keys = inputs.keys;
+    for (const Key& key : inputs.keys) {
       loaded_.sources.emplace(key.name, Source{});
       accepted_.emplace(key.name, Accepted{&key, &key});
     }
@@ -98,9 +99,9 @@ class Loader {
     const auto found = accepted_.find(entry.name);
     const Key* key = found == accepted_.end() ? nullptr : found->second.key;
     const auto* other = std::get_if<OtherType>(&entry.value);
-    if (other != nullptr && other->name == table_type && is_section(entry.name)) return;
+    if (other != nullptr && other->name == table_type && is_section(entry.name, inputs_.keys)) return;
     if (key == nullptr) {
-      problems_.push_back(source.where + ": " + unknown_key(entry.name));
+      problems_.push_back(source.where + ": " + unknown_key(entry.name, inputs_.keys));
     } else if (other != nullptr) {
       problems_.push_back(source.where + ": " + entry.name + " is " + other->name + ", but must be " +
                           range_text(*key));
@@ -114,14 +115,14 @@ class Loader {
     for (const auto& [key_name, candidate] : accepted_)
       if (environment_name(*candidate.key) == name) key = candidate.key;
     if (key == nullptr) {
-      problems_.push_back("environment: " + unknown_variable(name));
+      problems_.push_back("environment: " + unknown_variable(name, inputs_.keys));
       return;
     }
     set(*key, text, Source{Source::Kind::environment, name});
   }
 
   void read_flag(const Inputs::Flag& flag) {
-    const Key* key = find_key(flag.key);
+    const Key* key = find_key(flag.key, inputs_.keys);
     if (key == nullptr)
       problems_.push_back("flag " + flag.flag + ": no key " + config::quoted(flag.key));
     else

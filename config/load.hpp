@@ -36,6 +36,7 @@ struct Inputs {
     Value value;
   };
   std::vector<Flag> flags;
+  Keys keys = general_keys();  ///< all that may be set; they must outlive the result
 };
 
 /// Where a value came from.
@@ -55,6 +56,7 @@ struct Loaded {
   Settings settings;
   std::map<std::string, Source, std::less<>> sources;  ///< every key has one
   std::vector<std::string> warnings = {};              ///< about deprecated keys and doubtful values
+  Keys keys = general_keys();                          ///< those of Inputs
 };
 
 /// One sentence for each problem. It names the place, the key, the value and what is allowed. The list is never empty.

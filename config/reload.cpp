@@ -5,7 +5,7 @@ namespace muster::config {
 Reloaded reload(const Loaded& running, const Loaded& read) {
   Reloaded out;
   out.effective = read;
-  for (const Key& key : keys()) {
+  for (const Key& key : read.keys) {
     const Value before = key.read(running.settings);
     const Value after = key.read(read.settings);
     if (before == after) continue;

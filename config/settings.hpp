@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "config/part_settings.hpp"
 #include "proto/model/instance.hpp"
 #include "proto/model/limits.hpp"
 
@@ -122,19 +123,6 @@ struct Eureka {
   bool delta = true;
   std::string environment = "production";
   std::string own_id;
-  std::vector<std::string> peers;
-  std::string peer_ca_file;
-  std::chrono::seconds peer_renewal_interval{30};
-  std::size_t peer_backlog = 100'000;
-};
-
-struct Nacos {
-  std::string listen;
-  std::string default_namespace = "public";
-  std::string default_group = "DEFAULT_GROUP";
-  std::size_t connection_instances = 10'000;
-  std::size_t connection_subscriptions = 10'000;
-  std::size_t subscriptions = 500'000;
 };
 
 struct Native {
@@ -170,9 +158,9 @@ struct Settings {
   model::InstanceLimits instance;
   Http http;
   Eureka eureka;
-  Nacos nacos;
   Native v1;
   Metrics metrics;
+  PartSettings parts;
 };
 
 }  // namespace muster::config

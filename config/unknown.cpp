@@ -4,7 +4,6 @@
 #include <optional>
 #include <vector>
 
-#include "config/keys.hpp"
 #include "config/nearest.hpp"
 #include "config/value.hpp"
 #include "proto/model/ascii.hpp"
@@ -20,40 +19,40 @@ std::string_view section_of(std::string_view name) {
   return dot == std::string_view::npos ? std::string_view{} : name.substr(0, dot);
 }
 
-std::vector<std::string> sections() {
+std::vector<std::string> sections(Keys keys) {
   std::vector<std::string> out;
-  for (const Key& key : keys()) {
+  for (const Key& key : keys) {
     const std::string_view section = section_of(key.name);
     if (!section.empty() && (out.empty() || out.back() != section)) out.emplace_back(section);
   }
   return out;
 }
 
-std::optional<std::string> nearest_key(std::string_view name) {
+std::optional<std::string> nearest_key(std::string_view name, Keys keys) {
   std::vector<std::string> names;
-  for (const Key& key : keys()) names.emplace_back(key.name);
+  for (const Key& key : keys) names.emplace_back(key.name);
   return nearest(name, names);
 }
 
-std::string keys_in(std::string_view section) {
+std::string keys_in(std::string_view section, Keys keys) {
   std::string out;
-  for (const Key& key : keys())
+  for (const Key& key : keys)
     if (section_of(key.name) == section)
       out.append(out.empty() ? "" : ", ").append(key.name.substr(section.size() + 1));
   return out;
 }
 
-std::string variables_in(std::string_view section) {
+std::string variables_in(std::string_view section, Keys keys) {
   std::string out;
-  for (const Key& key : keys())
+  for (const Key& key : keys)
     if (section_of(key.name) == section) out.append(out.empty() ? "" : ", ").append(environment_name(key));
   return out;
 }
 
 /// Converts "MUSTER_LEASE_DURATION" to "lease.duration". The underscore becomes a dot only after the name of a section.
-std::string key_text(std::string_view variable) {
+std::string key_text(std::string_view variable, Keys keys) {
   std::string text = model::to_lower(variable.substr(variable.find('_') + 1));
-  for (const std::string& section : sections())
+  for (const std::string& section : sections(keys))
     if (text.starts_with(section) && std::string_view(text).substr(section.size()).starts_with('_'))
       text[section.size()] = '.';
   return text;
@@ -61,34 +60,37 @@ std::string key_text(std::string_view variable) {
 
 }  // namespace
 
-bool is_section(std::string_view name) {
-  const auto all = sections();
+bool is_section(std::string_view name, Keys keys) {
+  const auto all = sections(keys);
   return std::find(all.begin(), all.end(), name) != all.end();
 }
 
-std::string unknown_key(std::string_view name) {
-  if (is_section(name)) {
+std::string unknown_key(std::string_view name, Keys keys) {
+  if (is_section(name, keys)) {
     const std::string section(name);
     return config::quoted(name) + " is a section and takes no value of its own: write its keys below a line [" +
-           section + "]; they are " + keys_in(name);
+           section + "]; they are " + keys_in(name, keys);
   }
   const std::string unknown = "unknown key " + config::quoted(name) + "; ";
-  if (const auto key = nearest_key(name)) return unknown + "did you mean " + config::quoted(*key) + "?";
+  if (const auto key = nearest_key(name, keys)) return unknown + "did you mean " + config::quoted(*key) + "?";
   if (name.find('.') == std::string_view::npos)
-    if (const auto section = nearest(name, sections())) return unknown + "did you mean the section [" + *section + "]?";
+    if (const auto section = nearest(name, sections(keys)))
+      return unknown + "did you mean the section [" + *section + "]?";
   const std::string_view section = section_of(name);
-  if (is_section(section)) return unknown + "the keys in [" + std::string(section) + "] are " + keys_in(section);
+  if (is_section(section, keys))
+    return unknown + "the keys in [" + std::string(section) + "] are " + keys_in(section, keys);
   return unknown + std::string(where_all_are);
 }
 
-std::string unknown_variable(std::string_view name) {
-  const std::string text = key_text(name);
-  if (is_section(text)) return config::quoted(name) + " names a section; its variables are " + variables_in(text);
+std::string unknown_variable(std::string_view name, Keys keys) {
+  const std::string text = key_text(name, keys);
+  if (is_section(text, keys))
+    return config::quoted(name) + " names a section; its variables are " + variables_in(text, keys);
   const std::string unknown = "unknown variable " + config::quoted(name) + "; ";
-  if (const auto key = nearest_key(text))
-    return unknown + "did you mean " + config::quoted(environment_name(*find_key(*key))) + "?";
+  if (const auto key = nearest_key(text, keys))
+    return unknown + "did you mean " + config::quoted(environment_name(*find_key(*key, keys))) + "?";
   const std::string_view section = section_of(text);
-  if (is_section(section)) return unknown + "the variables of its section are " + variables_in(section);
+  if (is_section(section, keys)) return unknown + "the variables of its section are " + variables_in(section, keys);
   return unknown + std::string(where_all_are);
 }
 

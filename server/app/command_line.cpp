@@ -2,6 +2,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <list>
 #include <optional>
 #include <span>
 #include <utility>
@@ -10,6 +11,8 @@
 
 #include "config/as_meant.hpp"
 #include "config/printable.hpp"
+#include "server/app/all_keys.hpp"
+#include "server/app/parts.hpp"
 #include "server/app/token_command.hpp"
 #include "server/app/version.hpp"
 
@@ -28,13 +31,21 @@ constexpr const char* footer =
     "     or --check-config found problems\n"
     "  2  it could not start; the last line of its output says why";
 
+/// What was given for a flag of an optional part: `text`, or `list` if its key is a list.
+struct PartFlag {
+  const bridges::Flag* flag = nullptr;
+  std::optional<std::string> text = {};
+  config::Texts list = {};
+};
+
 /// Filled in by CLI11. Missing flags stay empty.
 struct Parsed {
   std::string config;
   bool check_config = false;
-  std::optional<std::string> listen, nacos_listen, data_dir, log_level, tls_cert, tls_key, tokens_file;
-  std::vector<std::string> peers, eureka_peers;
+  std::optional<std::string> listen, data_dir, log_level, tls_cert, tls_key, tokens_file;
+  std::vector<std::string> peers;
   std::optional<bool> insecure;
+  std::list<PartFlag> of_parts;  ///< CLI11 keeps references to them
 };
 
 /// Rewrites the value in `--flag=VALUE` to true or false. Returns what is wrong, or an empty text. The words of CLI11,
@@ -50,6 +61,25 @@ std::string to_true_or_false(std::string& text) {
   return {};
 }
 
+std::string title() {
+  std::vector<std::string_view> clients;
+  for (const bridges::PartKind& kind : Parts::kinds())
+    if (!kind.clients.empty()) clients.push_back(kind.clients);
+  std::string out = "musterd: a service registry for Eureka";
+  for (std::size_t i = 0; i < clients.size(); ++i)
+    out.append(i + 1 < clients.size() ? ", " : " and ").append(clients[i]);
+  return out + " clients and plain HTTP";
+}
+
+void define_part_flag(CLI::App& app, PartFlag& parsed) {
+  const bridges::Flag& flag = *parsed.flag;
+  const config::Value type = config::default_value(*config::find_key(flag.key, all_keys()));
+  CLI::Option* const option = std::holds_alternative<config::Texts>(type)
+                                  ? app.add_option(flag.name, parsed.list, flag.help)->allow_extra_args(false)
+                                  : app.add_option(flag.name, parsed.text, flag.help);
+  option->type_name(flag.value_name);
+}
+
 void define(CLI::App& app, Parsed& parsed) {
   app.set_version_flag("--version", std::string("musterd ") + version());
   app.footer(footer);
@@ -58,13 +88,8 @@ void define(CLI::App& app, Parsed& parsed) {
   app.add_option("--peer", parsed.peers, "A node of the cluster; repeat it for each node. May include this node")
       ->type_name("URL")
       ->allow_extra_args(false);
-  app.add_option("--eureka-peer", parsed.eureka_peers,
-                 "A Java Eureka server to exchange instances with; repeat it for each server")
-      ->type_name("URL")
-      ->allow_extra_args(false);
-  app.add_option("--nacos-listen", parsed.nacos_listen,
-                 "Serve Nacos clients: HTTP here, and gRPC at the port plus 1000")
-      ->type_name("HOST:PORT");
+  for (const bridges::PartKind& kind : Parts::kinds())
+    for (const bridges::Flag& flag : kind.flags) define_part_flag(app, parsed.of_parts.emplace_back(PartFlag{&flag}));
   app.add_option("--config", parsed.config, "Configuration file; also set by the variable MUSTER_CONFIG")
       ->type_name("FILE")
       ->envname("MUSTER_CONFIG");
@@ -106,12 +131,13 @@ CommandLine command_line_of(Parsed parsed) {
   out.config_path = std::move(parsed.config);
   out.check_config = parsed.check_config;
   if (parsed.listen) out.flags.push_back({"listen", "--listen", *parsed.listen});
-  if (parsed.nacos_listen) out.flags.push_back({"nacos.listen", "--nacos-listen", *parsed.nacos_listen});
   if (parsed.data_dir) out.flags.push_back({"data_dir", "--data-dir", *parsed.data_dir});
   if (parsed.log_level) out.flags.push_back({"log.level", "--log-level", *parsed.log_level});
   if (!parsed.peers.empty()) out.flags.push_back({"cluster.peers", "--peer", std::move(parsed.peers)});
-  if (!parsed.eureka_peers.empty())
-    out.flags.push_back({"eureka.peers", "--eureka-peer", std::move(parsed.eureka_peers)});
+  for (auto& [flag, text, list] : parsed.of_parts) {
+    if (text) out.flags.push_back({std::string(flag->key), flag->name, *text});
+    if (!list.empty()) out.flags.push_back({std::string(flag->key), flag->name, std::move(list)});
+  }
   if (parsed.tls_cert) out.flags.push_back({"tls.certificate_file", "--tls-cert", *parsed.tls_cert});
   if (parsed.tls_key) out.flags.push_back({"tls.key_file", "--tls-key", *parsed.tls_key});
   if (parsed.tokens_file) out.flags.push_back({"access.tokens_file", "--tokens-file", *parsed.tokens_file});
@@ -142,7 +168,7 @@ void print_mistake(std::string message, std::span<const char* const> arguments) 
 }  // namespace
 
 std::variant<CommandLine, ExitCode> parse_command_line(int argc, const char* const* argv) {
-  CLI::App app("musterd: a service registry for Eureka and Nacos clients and plain HTTP");
+  CLI::App app(title());
   Parsed parsed;
   define(app, parsed);
   NewToken wanted;
@@ -169,6 +195,7 @@ std::variant<config::Loaded, config::Problems> load_configuration(const CommandL
   }
   inputs.environment = config::environment(environment);
   inputs.flags = command_line.flags;
+  inputs.keys = all_keys();
   return config::load(inputs);
 }
 

@@ -6,6 +6,7 @@
 #include "config/value.hpp"
 #include "proto/model/ascii.hpp"
 #include "server/api/access/roles.hpp"
+#include "server/app/all_keys.hpp"
 
 namespace muster::app {
 namespace {
@@ -27,7 +28,8 @@ std::string exposure_problem(const config::Settings& settings, std::string_view 
     if (!tokens) return "access.anonymous_roles needs access.tokens_file: without it, every client has all roles";
   }
   if (!exposed_by.empty() && !settings.insecure && strangers_may_write(settings.access))
-    return std::string(exposed_by) + ": " + std::get<std::string>(config::find_key(exposed_by)->read(settings)) +
+    return std::string(exposed_by) + ": " +
+           std::get<std::string>(config::find_key(exposed_by, all_keys())->read(settings)) +
            " can be reached from other machines, and clients can write without authentication. " +
            (tokens ? "Leave only read in access.anonymous_roles"
                    : "Set --tokens-file (see `musterd token new --help`)") +

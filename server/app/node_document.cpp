@@ -28,7 +28,7 @@ Json value_of(const config::Value& value) {
 
 Json configuration_of(const config::Loaded& loaded) {
   Json out = Json::object();
-  for (const config::Key& key : config::keys()) {
+  for (const config::Key& key : loaded.keys) {
     Json one = Json::object();
     one["value"] = value_of(config::shown(key, key.read(loaded.settings)));
     one["source"] = config::to_string(loaded.sources.find(key.name)->second);

@@ -3,43 +3,54 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/app/all_keys.hpp"
 #include "server/app/nacos/part.hpp"
 #include "server/bridges/eureka/bridge.hpp"
 
 namespace muster::app {
-namespace {
 
-std::vector<bridges::PartKind> part_kinds() {
-  return {bridges::eureka::Bridge::kind(), nacos::part_kind()};
+const std::vector<bridges::PartKind>& Parts::kinds() {
+  static const std::vector<bridges::PartKind> all{
+      bridges::eureka::Bridge::kind(),
+      nacos::part_kind(),
+  };
+  return all;
 }
 
-}  // namespace
+config::Keys all_keys() {
+  static const std::vector<config::Key> all = [] {
+    std::vector<config::Key> of_parts;
+    for (const bridges::PartKind& kind : Parts::kinds())
+      of_parts.insert(of_parts.end(), kind.keys.begin(), kind.keys.end());
+    return config::with_general_keys(of_parts);
+  }();
+  return all;
+}
+
+std::vector<bridges::PartKind> Parts::configured(const config::Settings& settings) {
+  std::vector<bridges::PartKind> out;
+  for (const bridges::PartKind& kind : kinds())
+    if (kind.is_configured(settings)) out.push_back(kind);
+  return out;
+}
 
 std::string Parts::problem_of(const config::Settings& settings) {
-  for (const bridges::PartKind& kind : part_kinds())
-    if (kind.problem_of && kind.is_configured(settings))
+  for (const bridges::PartKind& kind : configured(settings))
+    if (kind.problem_of)
       if (std::string problem = kind.problem_of(settings); !problem.empty()) return problem;
   return {};
 }
 
-std::vector<bridges::PartKind> Parts::listening(const config::Settings& settings) {
-  std::vector<bridges::PartKind> out;
-  for (const bridges::PartKind& kind : part_kinds())
-    if (!kind.listen_key.empty() && kind.is_configured(settings)) out.push_back(kind);
-  return out;
-}
-
 core::Import Parts::import_at_start(const config::Settings& settings) {
-  const auto imports = [&](const bridges::PartKind& kind) { return kind.imports && kind.is_configured(settings); };
-  return std::ranges::any_of(part_kinds(), imports) ? core::Import::pending : core::Import::none;
+  const bool imports = std::ranges::any_of(configured(settings), &bridges::PartKind::imports);
+  return imports ? core::Import::pending : core::Import::none;
 }
 
-Parts::Parts(bridges::Surroundings surroundings)
-    : surroundings_(std::move(surroundings)), parts_(part_kinds().size()) {}
+Parts::Parts(bridges::Surroundings surroundings) : surroundings_(std::move(surroundings)), parts_(kinds().size()) {}
 
 void Parts::configure(const config::Settings& settings) {
   auto part = parts_.begin();
-  for (const bridges::PartKind& kind : part_kinds()) {
+  for (const bridges::PartKind& kind : kinds()) {
     if (!kind.is_configured(settings))
       part->reset();
     else if (!*part)

@@ -14,9 +14,10 @@ namespace muster::app {
 /// The optional parts of the daemon that are configured. Each member asks all of them: see bridges::Part.
 class Parts {
  public:
+  /// All kinds, whether they are configured or not.
+  static const std::vector<bridges::PartKind>& kinds();
+  static std::vector<bridges::PartKind> configured(const config::Settings& settings);
   static std::string problem_of(const config::Settings& settings);
-  /// The configured parts that have a PartKind::listen_key.
-  static std::vector<bridges::PartKind> listening(const config::Settings& settings);
   static core::Import import_at_start(const config::Settings& settings);
 
   explicit Parts(bridges::Surroundings surroundings);

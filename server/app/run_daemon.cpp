@@ -37,7 +37,7 @@ ExitCode check(const config::Loaded& loaded) {
     print_problems({refused.what()});
     return exit_failed;
   }
-  for (const config::Key& key : config::keys())
+  for (const config::Key& key : loaded.keys)
     std::printf("%s = %s  # %s\n", std::string(key.name).c_str(),
                 config::to_toml(config::shown(key, key.read(loaded.settings))).c_str(),
                 config::to_string(loaded.sources.find(key.name)->second).c_str());

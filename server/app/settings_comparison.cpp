@@ -4,45 +4,22 @@
 #include <string_view>
 #include <utility>
 
-#include "config/keys.hpp"
+#include "server/app/all_keys.hpp"
 #include "server/net/peers/handshake.hpp"
 
 namespace muster::app {
-namespace {
-
-/// Whether a client or an instance is treated differently, depending on its node, if the setting differs. Settings that
-/// only size one node are left out.
-bool is_cluster_wide(std::string_view name) {
-  constexpr std::string_view prefixes[] = {"lease.",
-                                           "self_preservation.",
-                                           "instance.",
-                                           "crash_detection.enabled",
-                                           "crash_detection.allow",
-                                           "retention.tombstone_s",
-                                           "limits.instances",
-                                           "limits.services",
-                                           "limits.orphaned_overrides",
-                                           "limits.metadata_override_",
-                                           "eureka.peers",
-                                           "eureka.peer_renewal_interval_s",
-                                           "nacos.default_",
-                                           "access.anonymous_roles",
-                                           "tls.require_client_certificate"};
-  return std::ranges::any_of(prefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
-}
-
-}  // namespace
 
 void SettingsComparison::set_own(const config::Settings& settings, const api::Tokens* tokens) {
   values_["access.tokens_file"] = tokens != nullptr ? tokens->fingerprint() : std::string();
-  for (const config::Key& key : config::keys()) {
-    if (!is_cluster_wide(key.name)) continue;
+  needed_.clear();
+  for (const config::Key& key : all_keys()) {
+    if (key.in_cluster == config::InCluster::may_differ) continue;
+    if (key.in_cluster == config::InCluster::equal_and_known && key.read(settings) != config::default_value(key))
+      needed_.emplace_back(key.name);
     config::Value value = config::shown(key, key.read(settings));  // not even a digest of a password is sent
     if (auto* const list = std::get_if<config::Texts>(&value)) std::sort(list->begin(), list->end());
     values_[std::string(key.name)] = config::to_toml(value);
   }
-  needed_.clear();
-  if (!settings.eureka.peers.empty()) needed_.emplace_back("eureka.peers");
   for (auto& [origin, peer] : peers_) update(peer);
 }
 

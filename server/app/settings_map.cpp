@@ -1,6 +1,7 @@
 #include "server/app/settings_map.hpp"
 
 #include "server/api/browser_check.hpp"
+#include "server/app/parts.hpp"
 
 namespace muster::app {
 namespace {
@@ -54,7 +55,6 @@ net::Limits net_limits(const config::Settings& settings) {
   out.header_bytes = settings.http.header_bytes;
   out.headers = settings.http.headers;
   out.body_bytes = settings.http.body_bytes;
-  if (!settings.eureka.peers.empty()) out.large_body_bytes = api::eureka::batch_bytes_max;
   out.request_bytes = settings.http.request_bytes;
   out.unsent_bytes = settings.http.unsent_bytes;
   out.header_timeout = settings.http.header_timeout;
@@ -63,6 +63,8 @@ net::Limits net_limits(const config::Settings& settings) {
   out.write_timeout = settings.http.write_timeout;
   out.stream_timeout = settings.http.stream_timeout;
   out.plain_beside_tls = settings.tls.allow_plain;
+  for (const bridges::PartKind& kind : Parts::configured(settings))
+    if (kind.adjust_limits) kind.adjust_limits(out);
   return out;
 }
 
@@ -81,8 +83,6 @@ api::eureka::Settings eureka_settings(const config::Settings& settings) {
   out.delta = settings.eureka.delta;
   out.environment = settings.eureka.environment;
   out.own_id = settings.eureka.own_id;
-  if (!settings.eureka.peers.empty())
-    out.native_interval_s = static_cast<std::uint32_t>(settings.eureka.peer_renewal_interval.count());
   return out;
 }
 
@@ -113,7 +113,10 @@ api::AccessSettings access_settings(const config::Settings& settings) {
 }
 
 api::Apis::Settings api_settings(const config::Settings& settings) {
-  return {filter_settings(settings), eureka_settings(settings), v1_settings(settings)};
+  api::Apis::Settings out{filter_settings(settings), eureka_settings(settings), v1_settings(settings)};
+  for (const bridges::PartKind& kind : Parts::configured(settings))
+    if (kind.adjust_apis) kind.adjust_apis(settings, out);
+  return out;
 }
 
 }  // namespace muster::app

@@ -7,7 +7,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
-#include "config/keys.hpp"
+#include "server/app/all_keys.hpp"
 #include "server/app/audit.hpp"
 #include "server/app/exposure.hpp"
 #include "server/app/parts.hpp"
@@ -19,7 +19,7 @@ namespace {
 
 /// Such as "listen: 127.0.0.1:8761".
 std::string named_setting(const config::Settings& settings, std::string_view key) {
-  return std::string(key) + ": " + std::get<std::string>(config::find_key(key)->read(settings));
+  return std::string(key) + ": " + std::get<std::string>(config::find_key(key, all_keys())->read(settings));
 }
 
 /// Finds an address that is not of this host, and a port that needs privileges. The port may be in use: by the node
@@ -38,7 +38,7 @@ void check_binding(const std::string& setting, const ListenAddress& listen) {
 }
 
 ListenAddress listen_address_of(const config::Settings& settings, std::string_view key) {
-  auto resolved = resolve_listen(key, std::get<std::string>(config::find_key(key)->read(settings)));
+  auto resolved = resolve_listen(key, std::get<std::string>(config::find_key(key, all_keys())->read(settings)));
   if (const auto* problem = std::get_if<std::string>(&resolved)) throw StartRefused(*problem);
   return std::get<ListenAddress>(std::move(resolved));
 }
@@ -64,7 +64,8 @@ void check_ports_differ(const config::Settings& settings, const ListenAddress& l
 void read_addresses(const config::Settings& settings, StartInputs& out) {
   out.listen = listen_address_of(settings, "listen");
   std::vector<std::pair<std::string_view, ListenAddress>> all{{"listen", out.listen}};
-  for (const bridges::PartKind& kind : Parts::listening(settings)) {
+  for (const bridges::PartKind& kind : Parts::configured(settings)) {
+    if (kind.listen_key.empty()) continue;
     const ListenAddress part = listen_address_of(settings, kind.listen_key);
     check_ports_differ(settings, out.listen, kind, part);
     out.part_addresses[kind.listen_key] = {part.address, part.port};
@@ -106,7 +107,7 @@ StartInputs read_start_inputs(const config::Settings& settings) {
 
 std::string next_start_problem(const config::Settings& settings) {
   std::error_code ignored;
-  for (const config::Key& key : config::keys())
+  for (const config::Key& key : all_keys())
     if (key.name.ends_with("_file") && std::filesystem::is_fifo(std::get<std::string>(key.read(settings)), ignored))
       return {};
   try {

@@ -13,7 +13,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "config/endpoint.hpp"
-#include "config/settings.hpp"
+#include "config/keys.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/api/apis.hpp"
 #include "server/net/server.hpp"
@@ -61,11 +61,30 @@ class Part {
   virtual std::vector<std::string> warnings() const { return {}; }
 };
 
+/// An option of the command line that sets a key. It may be repeated if the key is a list.
+struct Flag {
+  const char* name;  ///< "--dns-listen"
+  std::string_view key;
+  const char* value_name;  ///< for --help: "HOST:PORT"
+  const char* help;
+};
+
+/// What the daemon knows of a part, also while it is not configured. Only the first three members are required.
 struct PartKind {
+  /// Of static lifetime. They write a struct of the part, which it reads with `settings.parts.get<T>()`.
+  config::Keys keys;
   bool (*is_configured)(const config::Settings& settings) = nullptr;
-  /// Returns why the node must not start, such as a file that cannot be read, or an empty text. Any thread. Optional.
-  std::string (*problem_of)(const config::Settings& settings) = nullptr;
   std::unique_ptr<Part> (*make)(const Surroundings& surroundings) = nullptr;
+  std::vector<Flag> flags = {};
+  std::string_view clients = {};  ///< whose clients it serves, for the first line of --help
+
+  // The following members count only while the part is configured.
+
+  /// Returns why the node must not start, such as a file that cannot be read, or an empty text. Any thread.
+  std::string (*problem_of)(const config::Settings& settings) = nullptr;
+  /// Change what the listener and the general APIs are given, at the start and at each reload.
+  void (*adjust_limits)(net::Limits& limits) = nullptr;
+  void (*adjust_apis)(const config::Settings& settings, api::Apis::Settings& apis) = nullptr;
   bool imports = false;  ///< a node that starts with this part waits for Part::import()
   /// The setting with the HOST:PORT at which the part serves clients, if it does. It is checked as `listen` is.
   std::string_view listen_key = {};

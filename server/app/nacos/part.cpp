@@ -4,16 +4,13 @@
 
 #include "server/api/nacos/nacos_api.hpp"
 #include "server/api/v1/watch_clients.hpp"
+#include "server/app/nacos/settings.hpp"
 #include "server/app/start_inputs.hpp"
 #include "server/net/ports.hpp"
 #include "server/net/server.hpp"
 
 namespace muster::app::nacos {
 namespace {
-
-constexpr std::string_view nacos_listen_key = "nacos.listen";
-/// Clients add it to the port that they are given.
-constexpr std::uint16_t grpc_port_offset = 1000;
 
 class NacosPart final : public bridges::Part {
  public:
@@ -46,7 +43,7 @@ class NacosPart final : public bridges::Part {
 };
 
 void NacosPart::listen() {
-  const config::Endpoint& place = surroundings_.listen_addresses.at(nacos_listen_key);
+  const config::Endpoint& place = surroundings_.listen_addresses.at(listen_key);
   try {
     ports_ = surroundings_.server.listen({.address = place.host,
                                           .port = place.port,
@@ -55,7 +52,7 @@ void NacosPart::listen() {
                                           .refuse = api::nacos::plain_text_error,
                                           .service = api_.grpc_service()});
   } catch (const net::CannotListen& error) {
-    throw StartRefused(std::string(nacos_listen_key) + ": " + error.what());
+    throw StartRefused(std::string(listen_key) + ": " + error.what());
   }
   surroundings_.inform("nacos address=" + place.host + " http_port=" + std::to_string(ports_->http_port()) +
                        " grpc_port=" + std::to_string(ports_->grpc_port()));
@@ -95,26 +92,32 @@ std::vector<bridges::Metric> NacosPart::metrics() const {
 }  // namespace
 
 api::nacos::Settings api_settings(const config::Settings& settings) {
+  const auto& own = settings.parts.get<Settings>();
   api::nacos::Settings out;
-  if (!settings.nacos.default_namespace.empty()) out.shared.namespace_id = settings.nacos.default_namespace;
-  if (!settings.nacos.default_group.empty()) out.shared.group = settings.nacos.default_group;
+  if (!own.default_namespace.empty()) out.shared.namespace_id = own.default_namespace;
+  if (!own.default_group.empty()) out.shared.group = own.default_group;
   out.instance = settings.instance;
   out.body_bytes_max = settings.http.inflated_body_bytes;
   out.depth_max = settings.http.body_depth;
-  out.connection_instances_max = settings.nacos.connection_instances;
+  out.connection_instances_max = own.connection_instances;
   out.instances_max = settings.limits.instances;
-  out.connection_subscriptions_max = settings.nacos.connection_subscriptions;
-  out.subscriptions_max = settings.nacos.subscriptions;
+  out.connection_subscriptions_max = own.connection_subscriptions;
+  out.subscriptions_max = own.subscriptions;
   return out;
 }
 
 bridges::PartKind part_kind() {
-  return {.is_configured = [](const config::Settings& settings) { return !settings.nacos.listen.empty(); },
-          .make = [](const bridges::Surroundings& surroundings) -> std::unique_ptr<bridges::Part> {
-            return std::make_unique<NacosPart>(surroundings);
-          },
-          .listen_key = nacos_listen_key,
-          .grpc_port_offset = grpc_port_offset};
+  return {
+      .keys = keys,
+      .is_configured = [](const config::Settings& settings) { return !settings.parts.get<Settings>().listen.empty(); },
+      .make = [](const bridges::Surroundings& surroundings) -> std::unique_ptr<bridges::Part> {
+        return std::make_unique<NacosPart>(surroundings);
+      },
+      .flags = {{"--nacos-listen", listen_key, "HOST:PORT",
+                 "Serve Nacos clients: HTTP here, and gRPC at the port plus 1000"}},
+      .clients = "Nacos",
+      .listen_key = listen_key,
+      .grpc_port_offset = grpc_port_offset};
 }
 
 }  // namespace muster::app::nacos

@@ -7,14 +7,27 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
 #include "server/api/gateway_names.hpp"
+#include "server/bridges/eureka/settings.hpp"
 
 namespace muster::bridges::eureka {
 namespace {
 
 constexpr std::size_t logged_strangers_max = 32;
 
-std::string authorities_problem(const config::Settings& settings, const std::string& reason) {
-  return "eureka.peer_ca_file " + settings.eureka.peer_ca_file + " " + reason;
+std::string authorities_problem(const Settings& settings, const std::string& reason) {
+  return "eureka.peer_ca_file " + settings.ca_file + " " + reason;
+}
+
+std::string problem_of_ca_file(const config::Settings& all) {
+  const auto& settings = all.parts.get<Settings>();
+  if (settings.ca_file.empty()) return {};
+  const auto loaded = load_authorities(settings.ca_file);
+  const auto* const reason = std::get_if<std::string>(&loaded);
+  return reason != nullptr ? authorities_problem(settings, *reason) : std::string();
+}
+
+void show_renewal_interval(const config::Settings& all, api::Apis::Settings& apis) {
+  apis.eureka.native_interval_s = static_cast<std::uint32_t>(all.parts.get<Settings>().renewal_interval.count());
 }
 
 /// Whether other programs are likely to have this port too.
@@ -25,17 +38,16 @@ bool is_common_port(unsigned port) {
 }  // namespace
 
 PartKind Bridge::kind() {
-  return {.is_configured = [](const config::Settings& settings) { return !settings.eureka.peers.empty(); },
-          .problem_of =
-              [](const config::Settings& settings) {
-                if (settings.eureka.peer_ca_file.empty()) return std::string();
-                const auto loaded = load_authorities(settings.eureka.peer_ca_file);
-                const auto* const reason = std::get_if<std::string>(&loaded);
-                return reason != nullptr ? authorities_problem(settings, *reason) : std::string();
-              },
+  return {.keys = keys,
+          .is_configured = [](const config::Settings& all) { return !all.parts.get<Settings>().peers.empty(); },
           .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
             return std::make_unique<Bridge>(surroundings);
           },
+          .flags = {{"--eureka-peer", "eureka.peers", "URL",
+                     "A Java Eureka server to exchange instances with; repeat it for each server"}},
+          .problem_of = problem_of_ca_file,
+          .adjust_limits = [](net::Limits& limits) { limits.large_body_bytes = api::eureka::batch_bytes_max; },
+          .adjust_apis = show_renewal_interval,
           .imports = true};
 }
 
@@ -67,9 +79,10 @@ Bridge::~Bridge() {
 }
 
 /// A server that stays in the list keeps its backlog, also if its password changes.
-void Bridge::configure(const config::Settings& settings) {
+void Bridge::configure(const config::Settings& all) {
+  const auto& settings = all.parts.get<Settings>();
   std::list<Peer> listed;
-  for (const std::string& text : settings.eureka.peers) {
+  for (const std::string& text : settings.peers) {
     const auto url = muster::eureka::parse_service_url(text);
     const auto is_same = [&](const Peer& peer) { return peer.url.text() == url->text(); };
     if (!url || std::ranges::any_of(listed, is_same)) continue;
@@ -78,12 +91,12 @@ void Bridge::configure(const config::Settings& settings) {
     else
       listed.emplace_back(*this, *url);
     listed.back().url = *url;
-    listed.back().sender.set_backlog_max(settings.eureka.peer_backlog);
+    listed.back().sender.set_backlog_max(settings.backlog);
   }
   peers_.swap(listed);
-  forwarder_.set_interval(settings.eureka.peer_renewal_interval);
+  forwarder_.set_interval(settings.renewal_interval);
   if (std::ranges::none_of(peers_, [](const Peer& peer) { return peer.url.tls; })) return;
-  auto loaded = load_authorities(settings.eureka.peer_ca_file);
+  auto loaded = load_authorities(settings.ca_file);
   if (const auto* const reason = std::get_if<std::string>(&loaded))
     surroundings_.warn(authorities_problem(settings, *reason) +
                        (authorities_ ? ". The earlier certificates stay in use" : ". HTTPS peers are left out"));

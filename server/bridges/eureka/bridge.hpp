@@ -22,7 +22,7 @@ class Bridge final : public Part, public api::eureka::JavaServers {
   Bridge(const Bridge&) = delete;
   Bridge& operator=(const Bridge&) = delete;
 
-  void configure(const config::Settings& settings) override;
+  void configure(const config::Settings& all) override;
   void drain(std::chrono::milliseconds deadline, std::function<void()> done) override;
   core::Import import() const override;
   void describe(v1::JsonWriter& out) const override;

@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "server/app/command_line.hpp"
+#include "server/app/parts.hpp"
 
 using namespace muster::app;
 
@@ -38,6 +39,18 @@ TEST_CASE("every flag sets its key, and the flag is reported as the source") {
   CHECK(loaded.settings.log.level == "debug");
   for (const char* key : {"listen", "data_dir", "cluster.peers", "insecure", "log.level"})
     CHECK(loaded.sources.find(key)->second.kind == muster::config::Source::Kind::flag);
+}
+
+TEST_CASE("each flag of an optional part sets a key of that part") {
+  for (const muster::bridges::PartKind& kind : Parts::kinds())
+    for (const muster::bridges::Flag& flag : kind.flags) {
+      INFO(flag.name);
+      CHECK(muster::config::find_key(flag.key, kind.keys) != nullptr);
+      const auto line = std::get<CommandLine>(parse({flag.name, "a value"}));
+      REQUIRE(line.flags.size() == 1);
+      CHECK(line.flags[0].key == flag.key);
+      CHECK(line.flags[0].flag == flag.name);
+    }
 }
 
 TEST_CASE("a file that cannot be read is a problem that names the flag") {

@@ -25,7 +25,7 @@ TEST_CASE("the node's document shows its id, its state and its configuration") {
   CHECK(document["role"] == "single");
   CHECK(document["started"] == "2025-10-09T08:53:20Z");
   CHECK(document["port"] == 8761);
-  CHECK(document["config"].size() == config::keys().size());
+  CHECK(document["config"].size() == loaded.keys.size());
   CHECK(document["config"]["data_dir"]["value"] == "/a\"b");
   CHECK(document["config"]["data_dir"]["source"] == "file m.toml:1");
   CHECK(document["config"]["data_dir"]["reloadable"] == false);

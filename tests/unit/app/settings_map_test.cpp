@@ -2,7 +2,7 @@
 // compare the defaults, then change each key.
 #include <catch2/catch.hpp>
 
-#include "config/keys.hpp"
+#include "server/app/all_keys.hpp"
 #include "server/app/nacos/part.hpp"
 #include "server/app/settings_map.hpp"
 
@@ -89,7 +89,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
   const auto fingerprint = [](const config::Settings& settings) {
     const core::Settings core = app::core_settings(settings, {});
     const net::Limits net = app::net_limits(settings);
-    const api::eureka::Settings eureka = app::eureka_settings(settings);
+    const api::eureka::Settings eureka = app::api_settings(settings).eureka;
     const api::v1::Settings v1 = app::v1_settings(settings);
     const api::FilterSettings filter = app::filter_settings(settings);
     const api::nacos::Settings nacos = app::nacos::api_settings(settings);
@@ -120,8 +120,8 @@ TEST_CASE("every key changes the settings of a part of the program") {
     add(net.idle_timeout.count()), add(net.write_timeout.count());
     add(eureka.body_bytes_max), add(eureka.depth_max), add(eureka.delta), add(eureka.native_interval_s);
     config::Settings bridged = settings;
-    bridged.eureka.peers = {"http://10.0.0.1/"};
-    add(app::eureka_settings(bridged).native_interval_s);
+    config::find_key("eureka.peers", app::all_keys())->write(bridged, config::Texts{"http://10.0.0.1/"});
+    add(app::api_settings(bridged).eureka.native_interval_s);
     add(v1.body_bytes_max), add(v1.depth_max), add(v1.renew_batch_max), add(v1.reason_bytes_max);
     add(v1.watch.per_identity_max), add(v1.watch.names_max);
     add(v1.watch.watchers_max), add(v1.watch.services_max), add(net.stream_timeout.count());
@@ -129,7 +129,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     return out;
   };
   const std::string defaults = fingerprint({});
-  for (const config::Key& key : config::keys()) {
+  for (const config::Key& key : app::all_keys()) {
     if (acts_itself(key.name)) continue;
     INFO(key.name);
     config::Settings settings;

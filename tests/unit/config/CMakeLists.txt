@@ -1,5 +1,5 @@
 muster_test_program(config_test TEST config_test LABELS unit
-  LIBRARIES muster_config
+  LIBRARIES muster_app  # for the keys of the optional parts
   DEFINITIONS MUSTER_MANUAL="${PROJECT_SOURCE_DIR}/config/musterd.toml"
   SOURCES
     bounded_file_test.cpp

@@ -6,23 +6,25 @@
 
 #include "config/endpoint.hpp"
 #include "config/keys.hpp"
+#include "server/app/all_keys.hpp"
 
 using namespace muster::config;
+using muster::app::all_keys;
 
 TEST_CASE("every key has its own name and variable") {
   std::set<std::string> names, variables;
-  for (const Key& key : keys()) {
+  for (const Key& key : all_keys()) {
     INFO(key.name);
     CHECK(names.insert(std::string(key.name)).second);
     CHECK(variables.insert(environment_name(key)).second);
-    CHECK(find_key(key.name) == &key);
+    CHECK(find_key(key.name, all_keys()) == &key);
     CHECK_FALSE(refusal(key, default_value(key)).has_value());
   }
   CHECK(environment_name(*find_key("lease.duration_s")) == "MUSTER_LEASE_DURATION_S");
 }
 
 TEST_CASE("each key writes its own member and nothing else") {
-  for (const Key& key : keys()) {
+  for (const Key& key : all_keys()) {
     INFO(key.name);
     Settings settings;
     Value other = key.read(settings);
@@ -31,12 +33,13 @@ TEST_CASE("each key writes its own member and nothing else") {
     if (auto* text = std::get_if<std::string>(&other)) *text += "x";
     if (auto* texts = std::get_if<Texts>(&other)) texts->push_back("http://a:1");
     key.write(settings, other);
-    for (const Key& any : keys()) CHECK((any.read(settings) == (any.name == key.name ? other : default_value(any))));
+    for (const Key& any : all_keys())
+      CHECK((any.read(settings) == (any.name == key.name ? other : default_value(any))));
   }
 }
 
 TEST_CASE("a number at the edge of its range is accepted, and the next one outside is refused") {
-  for (const Key& key : keys()) {
+  for (const Key& key : all_keys()) {
     if (!std::holds_alternative<std::int64_t>(default_value(key))) continue;
     INFO(key.name);
     CHECK(key.min <= std::get<std::int64_t>(default_value(key)));

@@ -3,8 +3,10 @@
 #include <catch2/catch.hpp>
 
 #include "config/load.hpp"
+#include "server/app/all_keys.hpp"
 
 using namespace muster::config;
+using muster::app::all_keys;
 
 namespace {
 
@@ -37,7 +39,7 @@ std::string source(const Loaded& loaded, const char* key) {
 TEST_CASE("without any source every key has its default, and the default is reported as the source") {
   const Loaded loaded = good({});
   CHECK(loaded.settings.listen == "127.0.0.1:8761");
-  CHECK(loaded.sources.size() == keys().size());
+  CHECK(loaded.sources.size() == general_keys().size());
   for (const auto& [key, from] : loaded.sources) CHECK(to_string(from) == "default");
 }
 
@@ -316,10 +318,10 @@ TEST_CASE("variables of container platforms and of muster's clients are ignored"
 
   std::vector<std::string> ours;
   std::vector<const char*> pointers;
-  for (const Key& key : keys()) ours.push_back(environment_name(key) + "=x");
+  for (const Key& key : all_keys()) ours.push_back(environment_name(key) + "=x");
   for (const std::string& variable : ours) pointers.push_back(variable.c_str());
   pointers.push_back(nullptr);
-  CHECK(environment(pointers.data()).size() == keys().size());
+  CHECK(environment(pointers.data()).size() == all_keys().size());
 }
 
 TEST_CASE("a file that cannot be read is refused with the reason") {

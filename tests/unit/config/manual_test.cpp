@@ -7,8 +7,10 @@
 
 #include "config/load.hpp"
 #include "config/toml_file.hpp"
+#include "server/app/all_keys.hpp"
 
 using namespace muster::config;
+using muster::app::all_keys;
 
 namespace {
 
@@ -64,6 +66,7 @@ std::string unit(std::string_view name) {
 
 TEST_CASE("musterd.toml changes no setting as long as all its keys are comments") {
   Inputs inputs;
+  inputs.keys = all_keys();
   inputs.file = std::get<File>(read_file(MUSTER_MANUAL));
   const auto loaded = load(inputs);
   REQUIRE(std::holds_alternative<Loaded>(loaded));
@@ -74,22 +77,23 @@ TEST_CASE("musterd.toml has every key in the order of the table, with its defaul
   const Manual manual = read_manual();
   std::vector<std::string> documented, known;
   for (const auto& [name, key] : manual.keys) documented.push_back(name);
-  for (const Key& key : keys()) known.emplace_back(key.name);
+  for (const Key& key : all_keys()) known.emplace_back(key.name);
   CHECK(documented == known);
   for (const auto& [name, key] : manual.keys) {
     INFO(name);
-    REQUIRE(find_key(name) != nullptr);
-    CHECK(key.value == to_toml(default_value(*find_key(name))));
+    REQUIRE(find_key(name, all_keys()) != nullptr);
+    CHECK(key.value == to_toml(default_value(*find_key(name, all_keys()))));
   }
 }
 
 TEST_CASE("musterd.toml with every key enabled loads, and equals the defaults") {
   Inputs inputs;
+  inputs.keys = all_keys();
   inputs.file = File{"musterd.toml", read_manual().switched_on};
   const auto result = load(inputs);
   if (const auto* problems = std::get_if<Problems>(&result)) FAIL(problems->front());
   const Loaded& loaded = std::get<Loaded>(result);
-  for (const Key& key : keys()) {
+  for (const Key& key : all_keys()) {
     INFO(key.name);
     CHECK(key.read(loaded.settings) == default_value(key));
     CHECK(loaded.sources.find(key.name)->second.kind == Source::Kind::file);
@@ -100,7 +104,7 @@ TEST_CASE("each key in musterd.toml has its own comment, and the facts of the ta
   std::set<std::string> comments;
   for (const auto& [name, documented] : read_manual().keys) {
     INFO(name << ": " << documented.comment);
-    const Key& key = *find_key(name);
+    const Key& key = *find_key(name, all_keys());
     CHECK_FALSE(documented.comment.empty());
     CHECK(comments.insert(documented.comment).second);
     const std::string reload = key.reload == Reload::yes ? "; on reload." : "; on restart.";

@@ -3,12 +3,14 @@
 
 #include "config/keys.hpp"
 #include "config/nearest.hpp"
+#include "server/app/all_keys.hpp"
 
 using namespace muster::config;
+using muster::app::all_keys;
 
 TEST_CASE("the nearest key is suggested") {
   std::vector<std::string> names;
-  for (const Key& key : keys()) names.emplace_back(key.name);
+  for (const Key& key : all_keys()) names.emplace_back(key.name);
   CHECK(nearest("lease.duraton_s", names) == "lease.duration_s");
   CHECK(nearest("lease.duration", names) == "lease.duration_s");
   CHECK(nearest("lease.inetrval_s", names) == "lease.interval_s");
@@ -24,7 +26,7 @@ TEST_CASE("the nearest key is suggested") {
 
 TEST_CASE("a word that resembles no key gives no suggestion") {
   std::vector<std::string> names;
-  for (const Key& key : keys()) names.emplace_back(key.name);
+  for (const Key& key : all_keys()) names.emplace_back(key.name);
   for (const char* far :
        {"", "a", "foo", "lease", "lease.foo", "self_preservation.foo", "http.keep", "a.b", "colour"}) {
     INFO(far);
