@@ -25,6 +25,10 @@ const char* refuse_level(std::string_view text) {
   return "must be one of trace, debug, info, warn, error";
 }
 
+const char* refuse_matching(std::string_view text) {
+  return text == "auto" || text == "whole" || text == "by_parts" ? nullptr : "must be one of auto, whole, by_parts";
+}
+
 const char* refuse_peer(std::string_view text) {
   const auto parsed = model::parse_peer_address(model::split_peer_addresses(text).front());
   const auto* error = std::get_if<model::PeerAddressError>(&parsed);
@@ -100,6 +104,8 @@ constexpr Key table[] = {
 
     key<&S::access, &Access::tokens_file>("access.tokens_file", no, {0, path_bytes}, refuse_control),
     cluster_wide(key<&S::access, &Access::anonymous_roles>("access.anonymous_roles", yes, {0, 64})),
+    // Nodes compare its effective value.
+    key<&S::access, &Access::pattern_matching>("access.pattern_matching", yes, {0, 8}, refuse_matching),
     key<&S::access, &Access::failures_per_minute>("access.failures_per_minute", yes, {1, million}),
 
     key<&S::rate_limits, &RateLimits::heartbeats_per_second>("rate_limits.heartbeats_per_second", yes, {0, million}),

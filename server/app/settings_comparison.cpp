@@ -1,16 +1,32 @@
 #include "server/app/settings_comparison.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include "server/app/all_keys.hpp"
+#include "server/app/settings_map.hpp"
 #include "server/net/peers/handshake.hpp"
 
 namespace muster::app {
+namespace {
+
+// Release 0.2.0 compares the partial fingerprint of the tokens, under the name of the setting. So the whole one needs a
+// name that it ignores. Operators see only the first name.
+constexpr const char* tokens_name = "access.tokens_file";
+constexpr const char* whole_tokens_name = "access.tokens_file.whole";
+constexpr const char* matching_name = "access.pattern_matching";
+
+}  // namespace
 
 void SettingsComparison::set_own(const config::Settings& settings, const api::Tokens* tokens) {
-  values_["access.tokens_file"] = tokens != nullptr ? tokens->fingerprint() : std::string();
+  values_.clear();
+  values_[tokens_name] = tokens != nullptr ? tokens->partial_fingerprint() : std::string();
+  if (tokens != nullptr) {  // otherwise there are no patterns to match
+    values_[whole_tokens_name] = tokens->fingerprint();
+    values_[matching_name] = access_settings(settings).matching == api::Matching::by_parts ? "by_parts" : "whole";
+  }
   needed_.clear();
   for (const config::Key& key : all_keys()) {
     if (key.in_cluster == config::InCluster::may_differ) continue;
@@ -66,13 +82,14 @@ std::map<model::Origin, peer::SettingDigests> SettingsComparison::take_unsent() 
 
 /// A setting that only one of the two versions knows does not count.
 std::vector<std::string> SettingsComparison::differing(const Peer& peer) {
-  std::vector<std::string> out;
-  if (!peer.received) return out;
+  if (!peer.received) return {};
+  std::set<std::string> names;
   for (const auto& [name, digest] : peer.own.digests) {
     const auto other = peer.received->digests.find(name);
-    if (other != peer.received->digests.end() && other->second != digest) out.push_back(name);
+    if (other != peer.received->digests.end() && other->second != digest)
+      names.insert(name == whole_tokens_name ? tokens_name : name);
   }
-  return out;
+  return {names.begin(), names.end()};
 }
 
 std::map<model::Origin, std::vector<std::string>> SettingsComparison::differences() const {

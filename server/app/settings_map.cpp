@@ -1,5 +1,7 @@
 #include "server/app/settings_map.hpp"
 
+#include <algorithm>
+
 #include "server/api/browser_check.hpp"
 #include "server/app/parts.hpp"
 
@@ -11,6 +13,12 @@ std::vector<model::IpNetwork> networks(const std::vector<std::string>& texts) {
   for (const std::string& text : texts)
     if (const auto network = model::parse_ip_network(text)) out.push_back(*network);
   return out;
+}
+
+api::Matching pattern_matching(const config::Settings& settings) {
+  const std::string& wanted = settings.access.pattern_matching;
+  const bool has_such_names = std::ranges::any_of(Parts::configured(settings), &bridges::PartKind::names_have_parts);
+  return wanted == "by_parts" || (wanted == "auto" && has_such_names) ? api::Matching::by_parts : api::Matching::whole;
 }
 
 }  // namespace
@@ -103,6 +111,7 @@ api::v1::Settings v1_settings(const config::Settings& settings) {
 api::AccessSettings access_settings(const config::Settings& settings) {
   api::AccessSettings out;
   for (const std::string& role : settings.access.anonymous_roles) out.anonymous.add(role);
+  out.matching = pattern_matching(settings);
   out.require_certificate = settings.tls.require_client_certificate;
   out.failures_per_minute = settings.access.failures_per_minute;
   const config::RateLimits& rates = settings.rate_limits;

@@ -13,6 +13,7 @@ from secured import SOON_S, SecuredTest
 from test_cluster_peers import Nodes
 
 OLD, NEW = "the old secret of this cluster", "the new secret of this cluster"
+SECRET = f'[cluster]\nsecret = "{OLD}"\n'
 
 
 class ClusterTest(Nodes, SecuredTest):
@@ -164,6 +165,42 @@ class Differences(ClusterTest):
         second.write_config(config + "[lease]\ndoubled_leases = true\n")
         self.reload(second)
         self.differ(nodes, ["lease.doubled_leases"])
+
+    def pair(self, *second_options, credentials=None):
+        first = self.node(config=SECRET, credentials=credentials).start()
+        return first, self.node(*second_options, peers=[first.address], config=SECRET, credentials=credentials)
+
+    def test_tokens_differ_if_only_one_file_gives_the_role_replicate(self):
+        first, second = self.pair(credentials=self.credentials)
+        copy = self.write("copy", (self.folder / "tokens").read_text() + "java cert:java read replicate\n")
+        second.options[second.options.index("--tokens-file") + 1] = str(copy)
+        nodes = first, second.start()
+        for roles, names in ("read replicate", []), ("read", ["access.tokens_file"]):
+            self.credentials.lines["java"] = f"java cert:java {roles}"
+            self.credentials.write()
+            self.differ(nodes, names)
+
+    def test_nodes_show_that_they_match_patterns_differently_until_the_setting_agrees(self):
+        token = {"Authorization": "Bearer " + self.credentials.token("shop", "register:shop-*")}
+        first, second = self.pair("--nacos-listen", "127.0.0.1:0", credentials=self.credentials)
+        nodes = first, second.start()
+
+        def allowed():
+            target = "/v1/services/shop-dev@@g@@pay/instances/a"
+            return [node.request("PUT", target, token, {"port": 9}).status != 403 for node in nodes]
+
+        self.assertEqual(allowed(), [True, False])
+        self.differ(nodes, ["access.pattern_matching"])
+        for at_first, at_second, allows in ("by_parts", "auto", False), ("auto", "whole", True):
+            for node, value in (first, at_first), (second, at_second):
+                node.write_config(SECRET + f'[access]\npattern_matching = "{value}"\n')
+                self.reload(node)
+            self.assertEqual(allowed(), [allows, allows])
+            self.differ(nodes, [])
+
+    def test_without_tokens_it_does_not_matter_how_patterns_match(self):
+        first, second = self.pair("--nacos-listen", "127.0.0.1:0")
+        self.differ((first, second.start()), [])
 
 
 if __name__ == "__main__":

@@ -117,7 +117,7 @@ std::optional<Problem> Access::check_vips(const Request& request, const model::I
   std::size_t without_role = 0;
   for (std::string name; std::getline(names >> std::ws, name, ',');) {
     name.erase(name.find_last_not_of(" \t") + 1);  // some clients trim the names
-    if (name.empty() || (identity && identity->roles.allow(Role::register_, name, matching_))) continue;
+    if (name.empty() || (identity && identity->roles.allow(Role::register_, name, settings_.matching))) continue;
     if (++without_role <= free_vips_max && !is_risky_vip(name) && !tokens_->claim(name) &&
         !sources_.has_instances(name))
       continue;
@@ -133,8 +133,8 @@ bool Access::has_role(const Request& request, Role role, std::string_view servic
   if (settings_.require_certificate && !request.connection->certificate_names) return false;
   if (!tokens_) return true;
   const Identity* const identity = identity_of(*request.connection);
-  return (identity && identity->roles.allow(role, service, matching_)) ||
-         settings_.anonymous.allow(role, service, matching_);
+  return (identity && identity->roles.allow(role, service, settings_.matching)) ||
+         settings_.anonymous.allow(role, service, settings_.matching);
 }
 
 bool Access::will_have_role(Request head, Role role) {
@@ -147,7 +147,7 @@ std::optional<Problem> Access::describe(const Request& request, Standing& out) {
   Connection& connection = *request.connection;
   if (settings_.require_certificate && !connection.certificate_names) return refuse_without_certificate(request);
   out.checked = tokens_ != nullptr;
-  out.matching = matching_;
+  out.matching = settings_.matching;
   const Identity* const identity = tokens_ ? identity_of(connection) : nullptr;
   const bool has_token = tokens_ && !connection.login->authorization.empty();
   if (has_token && !identity) return refuse(request, Role::read, {}, /*may_ask_to_wait=*/true);
@@ -204,8 +204,8 @@ const Identity* Access::identity_of(Connection& connection) {
 bool Access::allows(Connection& connection, Role role, std::string_view service) {
   if (!tokens_) return true;
   const Identity* const identity = identity_of(connection);
-  if (identity && identity->roles.allow(role, service, matching_)) return true;
-  if (!settings_.anonymous.allow(role, service, matching_)) return false;
+  if (identity && identity->roles.allow(role, service, settings_.matching)) return true;
+  if (!settings_.anonymous.allow(role, service, settings_.matching)) return false;
   if (connection.login && !std::exchange(connection.login->counted, true)) ++counts_.anonymous;
   return true;
 }

@@ -46,6 +46,7 @@ struct AccessSettings {
   unsigned failures_per_minute = 60;                        ///< for each address and reason
   std::array<unsigned, traffic_names.size()> per_second{};  ///< for each identity, by Traffic; 0 means no limit
   bool limit_without_tokens = false;
+  Matching matching = Matching::whole;  ///< for all APIs, since they share the services
 };
 
 /// Counts since the start, for /metrics.
@@ -81,8 +82,6 @@ class Access {
   Access(AccessSettings settings, Sources sources);
 
   void reconfigure(AccessSettings settings) { settings_ = std::move(settings); }
-  /// For an API whose names have parts. It applies to all APIs, since they share the services.
-  void set_matching(Matching matching) { matching_ = matching; }
   /// The tokens apply from the next request on, also on open connections.
   void set_tokens(std::shared_ptr<const Tokens> tokens);
 
@@ -129,7 +128,6 @@ class Access {
   RateLimiter warnings_;
   AccessCounts counts_;
   ClientAddresses client_addresses_;
-  Matching matching_ = Matching::whole;
   bool warned_of_password_ = false;
 };
 

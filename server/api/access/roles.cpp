@@ -63,6 +63,16 @@ bool Roles::add(std::string_view role) {
   return true;
 }
 
+std::vector<std::string> Roles::texts() const {
+  const auto& [reads, operates, replicates, registers] = *this;  // does not compile if a member is missing here
+  std::vector<std::string> out;
+  if (reads) out.push_back(role_text(Role::read));
+  if (operates) out.push_back(role_text(Role::operate));
+  if (replicates) out.push_back(role_text(Role::replicate));
+  for (const std::string& pattern : registers) out.push_back(role_text(Role::register_, pattern));
+  return out;
+}
+
 bool Roles::may_register(std::string_view service, Matching matching) const {
   const auto matches = matching == Matching::by_parts && has_three_parts(service) ? matches_by_parts : matches_pattern;
   return std::any_of(patterns_.begin(), patterns_.end(),

@@ -33,6 +33,8 @@ class Roles {
   bool allow(Role role, std::string_view service = {}, Matching matching = Matching::whole) const;
   /// In the form of model::service_key().
   const std::vector<std::string>& patterns() const { return patterns_; }
+  /// All roles, as the tokens file has them.
+  std::vector<std::string> texts() const;
 
  private:
   bool may_register(std::string_view service, Matching matching) const;

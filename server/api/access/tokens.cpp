@@ -161,6 +161,23 @@ const Identity* Tokens::find_certificate(std::span<const CertificateName> names)
 
 std::string Tokens::fingerprint() const {
   std::set<std::string> lines;
+  const auto add_roles = [&](const std::string& proof, const Identity& identity) {
+    for (const std::string& role : identity.roles.texts())
+      lines.insert(proof + "\n" + identity.name + " " + role + "\n");
+  };
+  for (const auto& [index, hashed] : by_hash_) add_roles(hashed.hash, hashed.identity);
+  for (const auto& [name, identity] : by_certificate_) {
+    // Of names that differ only in letter case, the first line also gets all other spellings.
+    const bool is_first = spellings_.at(model::to_lower(name)) == name;
+    add_roles((is_first ? "cert:" : "later cert:") + name, identity);
+  }
+  std::string all;
+  for (const std::string& line : lines) all += line;
+  return token_hash(all);
+}
+
+std::string Tokens::partial_fingerprint() const {
+  std::set<std::string> lines;
   const auto add_line = [&](const std::string& proof, const Identity& identity) {
     const Roles& roles = identity.roles;
     std::string line = proof + "\n" + identity.name + (roles.allow(Role::read) ? " read" : "") +

@@ -37,8 +37,10 @@ class Tokens {
   const Identity* find_certificate(std::span<const CertificateName> names) const;
   /// Whether any line has a pattern other than `*` that matches this name.
   bool claim(std::string_view name) const { return claimed_.matches(name); }
-  /// A hash of all lines. It does not depend on how they are written, or on the order of lines and roles.
+  /// A hash of all that the file says. It does not depend on how lines are written, or on an order that has no effect.
   std::string fingerprint() const;
+  /// The fingerprint as release 0.2.0 makes it. It leaves out `replicate` and the order of certificate names.
+  std::string partial_fingerprint() const;
   std::size_t size() const { return by_hash_.size() + by_certificate_.size(); }
 
  private:

@@ -17,7 +17,6 @@ class NacosPart final : public bridges::Part {
   explicit NacosPart(const bridges::Surroundings& surroundings)
       : surroundings_(surroundings),
         api_(surroundings.registry, surroundings.apis.access(), surroundings.apis.new_slot(), {}, surroundings.warn) {
-    surroundings.apis.access().set_matching(api::Matching::by_parts);
     api_.on_poll([this](const api::Request& request, std::string_view service) {
       const api::Registry& registry = surroundings_.registry;
       polls_.note(service, api::v1::watch_client_of(request), core::Monotonic{0},
@@ -116,6 +115,7 @@ bridges::PartKind part_kind() {
       .flags = {{"--nacos-listen", listen_key, "HOST:PORT",
                  "Serve Nacos clients: HTTP here, and gRPC at the port plus 1000"}},
       .clients = "Nacos",
+      .names_have_parts = true,
       .listen_key = listen_key,
       .grpc_port_offset = grpc_port_offset};
 }

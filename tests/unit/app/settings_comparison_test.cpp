@@ -5,6 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "server/app/all_keys.hpp"
+#include "server/net/peers/handshake.hpp"
 
 namespace muster {
 namespace {
@@ -63,6 +64,40 @@ TEST_CASE_METHOD(ComparingNodes, "only what changes the results of clients count
   CHECK(differing().empty());
 }
 
+TEST_CASE_METHOD(ComparingNodes, "all that a tokens file says counts, under one name") {
+  const std::string first = "a cert:Shop read\n", second = "b cert:shop register:x\n";
+  use_tokens(here, first + second);
+  use_tokens(there, first + "b cert:shop REGISTER:X,register:x");
+  CHECK(differing().empty());
+  for (const std::string& text :
+       {first + "c cert:shop register:x", first + "b cert:shoP register:x", first + "b cert:shop register:y",
+        first + "b cert:shop register:x read", first + "b cert:shop register:x operate",
+        first + "b cert:shop register:x replicate", first + second + "c " + api::token_hash("c") + " replicate",
+        second + first}) {  // the first of the two gets the name SHOP
+    INFO(text);
+    use_tokens(there, text);
+    CHECK(differing() == std::vector<std::string>{"access.tokens_file"});
+  }
+}
+
+TEST_CASE_METHOD(ComparingNodes, "release 0.2.0 gets the fingerprint that it makes itself, and sends no matching") {
+  const std::string text =
+      std::string("a cert:a register:y operate read register:x") + GENERATE(as<std::string>{}, "", " replicate");
+  const std::string key(peer::Code{}.size(), '\0');
+  const peer::Code code =
+      net::keyed_digest(key, "access.tokens_file=" + api::token_hash("cert:a\na read operate register:x register:y\n"));
+  std::uint64_t digest = 0;
+  for (std::size_t i = 0; i < sizeof digest; ++i) digest = digest << 8 | code[i];
+  config::Settings settings;
+  settings.access.pattern_matching = GENERATE(as<std::string>{}, "whole", "by_parts");
+  use_tokens(here, text, settings);
+  CHECK(here.take_unsent().at(other).digests.at("access.tokens_file") == digest);
+  here.receive(other, {{{"access.tokens_file", digest}}});
+  CHECK(here.differences().at(other).empty());
+  use_tokens(here, text + " register:z", settings);
+  CHECK(here.differences().at(other) == std::vector<std::string>{"access.tokens_file"});
+}
+
 TEST_CASE_METHOD(ComparingNodes, "a difference gets one warning, once it has lasted") {
   const auto at = [](int seconds) { return app::SettingsComparison::Time(std::chrono::seconds(seconds)); };
   use_tokens(there, "c cert:c read");
@@ -85,7 +120,7 @@ TEST_CASE_METHOD(ComparingNodes, "a difference gets one warning, once it has las
 
 TEST_CASE_METHOD(ComparingNodes, "the digests of the same settings differ from link to link") {
   there.link_up(other, "", peer::Code{1});
-  CHECK(differing().size() == here.take_unsent().at(other).digests.size());
+  CHECK(differing().size() + 1 == here.take_unsent().at(other).digests.size());  // the tokens have two digests
 }
 
 }  // namespace muster
