@@ -1,7 +1,5 @@
 #include "server/api/apis.hpp"
 
-#include <stdexcept>
-
 #include "server/api/v1/watcher_list.hpp"
 
 namespace muster::api {
@@ -36,11 +34,6 @@ peer::Watchers Apis::watchers_of(const v1::WatchersQuery& query) const {
   peer::Watchers out = native_api_.watchers_of(query);
   for (const WatcherSource& source : watcher_sources_) out = v1::join_watchers(out, source(query.service), query.limit);
   return out;
-}
-
-std::size_t Apis::new_slot() {
-  if (next_slot_ == core::Bodies::slots) throw std::logic_error("all cache slots are taken: raise core::Bodies::slots");
-  return next_slot_++;
 }
 
 void Apis::reconfigure(Settings settings) {

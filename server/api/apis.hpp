@@ -52,8 +52,8 @@ class Apis {
   /// `prefix`, or none if that is empty. `name` labels its counts. Both texts are of static lifetime. Returns the API
   /// with its counter and filter, for a port of its own.
   CountedApi& mount(std::string_view name, std::string_view prefix, Handler& api);
-  /// Returns a slot of core::Bodies that no other API uses. Throws std::logic_error if none is left.
-  std::size_t new_slot();
+  /// Returns a slot of core::Bodies that no other API uses.
+  std::size_t new_slot() { return next_slot_++; }
   /// Lists the watchers of a service for a mounted API. It fills only `rows`, in any order, and `truncated`.
   using WatcherSource = std::function<peer::Watchers(const std::string& service)>;
   void add_watchers(WatcherSource source) { watcher_sources_.push_back(std::move(source)); }

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -63,10 +64,10 @@ struct ContentHash {
 using StatusCounts = std::array<std::size_t, model::status_count>;
 
 /// Encoded bodies attached to an immutable view. Any thread may fill a slot, and the first value stays. The core does
-/// not know the meaning of the slots: `server/api` numbers them.
+/// not know the meaning of the slots: `server/api` numbers them. Only a slot that is used takes memory.
 class Bodies {
  public:
-  static constexpr std::size_t slots = 11;
+  static constexpr std::size_t slots = std::numeric_limits<std::size_t>::max();  ///< the only number that is no slot
   using Value = std::shared_ptr<const void>;
 
   Value find(std::size_t slot) const;
@@ -75,7 +76,7 @@ class Bodies {
 
  private:
   mutable std::mutex mutex_;
-  mutable std::array<Value, slots> values_;
+  mutable std::map<std::size_t, Value> values_;
 };
 
 /// Up to `instances_max` neighbouring instances in the order (service, id). Segments are encoded one by one, and
