@@ -25,7 +25,7 @@ bool readable(std::string_view text) {
   return text.find('\0') == std::string_view::npos && model::valid_utf8(text);
 }
 
-bool add_parameter(std::vector<std::pair<std::string, std::string>>& query, std::string_view raw) {
+bool add_parameter(Query& query, std::string_view raw, bool only_text) {
   if (raw.empty()) return true;
   const auto equals = raw.find('=');
   if (is_ascii_without<'%', '+'>(raw)) {  // as nearly every parameter is
@@ -36,7 +36,8 @@ bool add_parameter(std::vector<std::pair<std::string, std::string>>& query, std:
   std::optional<std::string> key = percent_decode(raw.substr(0, equals), true);
   std::optional<std::string> value =
       equals == std::string_view::npos ? std::string() : percent_decode(raw.substr(equals + 1), true);
-  if (!key || !value || !readable(*key) || !readable(*value)) return false;
+  if (!key || !value) return false;
+  if (only_text && (!readable(*key) || !readable(*value))) return false;
   query.emplace_back(std::move(*key), std::move(*value));
   return true;
 }
@@ -71,9 +72,12 @@ std::optional<std::string_view> Target::parameter(std::string_view key) const {
   });
   if (mark == std::string_view::npos) return parsed;
   parsed.query.reserve(4);
-  if (!split(target.substr(mark + 1), '&', [&](std::string_view raw) { return add_parameter(parsed.query, raw); }))
-    return std::nullopt;
+  if (!parse_query(target.substr(mark + 1), /*only_text=*/true, parsed.query)) return std::nullopt;
   return parsed;
+}
+
+bool parse_query(std::string_view text, bool only_text, Query& query) {
+  return split(text, '&', [&](std::string_view raw) { return add_parameter(query, raw, only_text); });
 }
 
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {

@@ -1,6 +1,6 @@
 #include "server/api/v1/target.hpp"
 
-#include "server/api/uri.hpp"
+#include <utility>
 
 namespace muster::api::v1 {
 namespace {
@@ -29,22 +29,6 @@ bool split_path(std::string_view path, std::vector<std::string>& segments) {
   }
 }
 
-bool split_query(std::string_view query, Query& out) {
-  while (!query.empty()) {
-    const auto end = query.find('&');
-    const std::string_view pair = query.substr(0, end);
-    query.remove_prefix(end == std::string_view::npos ? query.size() : end + 1);
-    if (pair.empty()) continue;
-    const auto equals = pair.find('=');
-    auto name = percent_decode(pair.substr(0, equals), /*plus_is_space=*/true);
-    auto value = percent_decode(equals == std::string_view::npos ? std::string_view{} : pair.substr(equals + 1),
-                                /*plus_is_space=*/true);
-    if (!name || !value) return false;
-    out.emplace_back(std::move(*name), std::move(*value));
-  }
-  return true;
-}
-
 }  // namespace
 
 std::variant<Target, Problem> split_target(std::string_view target) {
@@ -53,7 +37,8 @@ std::variant<Target, Problem> split_target(std::string_view target) {
   const auto mark = target.find('?');
   Target out;
   if (!split_path(target.substr(0, mark), out.segments)) return bad_escape("path");
-  if (mark != std::string_view::npos && !split_query(target.substr(mark + 1), out.query)) return bad_escape("query");
+  if (mark != std::string_view::npos && !parse_query(target.substr(mark + 1), /*only_text=*/false, out.query))
+    return bad_escape("query");
   return out;
 }
 

@@ -2,16 +2,13 @@
 
 #include <string>
 #include <string_view>
-#include <utility>
 #include <variant>
 #include <vector>
 
 #include "server/api/problem.hpp"
+#include "server/api/uri.hpp"
 
 namespace muster::api::v1 {
-
-/// Names and values of a query in the order sent; '+' is a space.
-using Query = std::vector<std::pair<std::string, std::string>>;
 
 /// A target of the native API. Names are percent-encoded, slashes too, and `;` has no meaning.
 struct Target {

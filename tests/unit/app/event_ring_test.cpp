@@ -247,7 +247,7 @@ TEST_CASE("filters for instances leave out preservations, and the other way roun
   add(ring, "a");
   add_preservation(ring, core::ScopeKind::zone, "z");
   add_preservation(ring, core::ScopeKind::home, "n", false);
-  const auto found = [&](const api::v1::Query& parameters) {
+  const auto found = [&](const api::Query& parameters) {
     api::v1::EventQuery query;
     REQUIRE_FALSE(api::v1::read_event_query(parameters, query));
     return numbers(read(ring, query));

@@ -2,6 +2,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "server/api/nacos/parameters.hpp"
 #include "tests/unit/api/nacos/fixture.hpp"
 
 namespace muster::test::nacos {
@@ -38,6 +39,17 @@ TEST_CASE("query and form are merged, and read leniently") {
   CHECK(write_orders(node, "DELETE", "clusterName=DEFAULT").body == "ok");
   CHECK(node.hosts("Orders").empty());
   CHECK(write_orders(node, "DELETE").body == "ok");
+}
+
+TEST_CASE("names are not decoded, empty values are skipped, and a value with a wrong escape stays as it is") {
+  const api::nacos::Parameters parameters("a=&a&a=1&a=2&b=x+y%2B&c=x+y%&%64=1", " e=1 &a=3");
+  CHECK(parameters.text("a") == "1");
+  CHECK(parameters.text("b") == "x y+");
+  CHECK(parameters.text("c") == "x+y%");
+  CHECK(parameters.text("d").empty());
+  CHECK(parameters.text("%64") == "1");
+  CHECK(parameters.text("e") == "1");
+  CHECK_FALSE(parameters.failure());
 }
 
 TEST_CASE("wrong parameters are named") {

@@ -99,7 +99,7 @@ TEST_CASE("readers that select the same instances share one job, whatever their 
   HeldBackground background;
   api::v1::Watches watches(fixture.registry, background, fixture.settings.watch, fixture.settings.instance);
   api::v1::ListReads reads(fixture.registry, background, watches);
-  const auto read = [&](api::v1::Query query) {
+  const auto read = [&](api::Query query) {
     auto exchange = std::make_shared<api::v1::Exchange>();
     exchange->request.caller = std::make_shared<const core::Caller>();
     exchange->responder = &reader;

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "server/api/content.hpp"
+#include "server/api/v1/target.hpp"
 #include "tests/unit/api/v1/fixture.hpp"
 
 // Goal: the native API uses HTTP correctly: paths, methods, content types, encodings, origins and the parameter `w`.
@@ -112,6 +113,17 @@ TEST_CASE("impossible names are refused with the reason") {
   CHECK(json_of(answer)["field"] == field);
   CHECK(fixture.put("/v1/services/" + std::string(256, 's') + "/instances/a").status == 400);
   CHECK(fixture.put("/v1/services/a/instances/" + std::string(513, 'i')).status == 400);
+}
+
+TEST_CASE("a query keeps repeated and empty names, and bytes that are not text") {
+  const auto split = api::v1::split_target("/v1?a=1&a=2&e=&f&g+%68=a%2Bb+c%26&h=x=y&&=z?w&%FF=%00&#i=%");
+  const api::Query expected{{"a", "1"},        {"a", "2"},   {"e", ""},   {"f", ""},
+                            {"g h", "a+b c&"}, {"h", "x=y"}, {"", "z?w"}, {"\xFF", std::string(1, '\0')}};
+  CHECK(std::get<api::v1::Target>(split).query == expected);
+  for (const char* target : {"/v1?a=%", "/v1?a=%4", "/v1?%0g=1", "/v1?a=1&%"}) {
+    INFO(target);
+    CHECK(std::get<api::Problem>(api::v1::split_target(target)).in == "query");
+  }
 }
 
 TEST_CASE("a target may begin with two slashes") {
