@@ -6,7 +6,6 @@
 #include <memory>
 #include <mutex>
 #include <span>
-#include <string_view>
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -16,22 +15,6 @@
 
 namespace muster::api::v1 {
 namespace {
-
-enum class TermField : std::uint8_t { status, zone, vip, metadata };
-
-std::uint64_t term_of(TermField field, std::string_view value) {
-  // The field must not be the seed: with seeds that differ in few bits, short values get each other's hashes.
-  const std::uint64_t parts[] = {static_cast<std::uint64_t>(field), XXH3_64bits(value.data(), value.size())};
-  return XXH3_64bits(parts, sizeof parts);
-}
-
-std::uint64_t term_of(model::Status status) {
-  return term_of(TermField::status, model::to_string(status));
-}
-
-std::uint64_t metadata_term(std::string_view key, std::string_view value) {
-  return XXH3_64bits_withSeed(value.data(), value.size(), term_of(TermField::metadata, key));
-}
 
 SegmentRows rows_of(const core::Slice& slice) {
   return ~SegmentRows() >> (core::Segment::instances_max - (slice.end - slice.begin)) << slice.begin;
@@ -54,10 +37,10 @@ struct SegmentIndex {
       const core::Entry& entry = *slice.segment->entries[row];
       document.open(entry);
       hashes[row] = core::hash_of(entry);
-      rows[term_of(entry.visible)].set(row);
+      rows[term_of(TermField::status, model::to_string(entry.visible))].set(row);
       rows[term_of(TermField::zone, document.zone())].set(row);
       for (const std::string& vip : document.vip_keys()) rows[term_of(TermField::vip, vip)].set(row);
-      for (const auto& [key, value] : document.all_metadata()) rows[metadata_term(key, value)].set(row);
+      for (const auto& [key, value] : document.all_metadata()) rows[term_of(TermField::metadata, value, key)].set(row);
     }
     covered |= rows_of(slice);
   }
@@ -81,20 +64,29 @@ const std::string& first_id(const core::Slice& slice) {
 
 }  // namespace
 
+std::uint64_t term_of(TermField field, std::string_view value, std::string_view key) {
+  // The field must not be the seed: with seeds that differ in few bits, short values get each other's hashes.
+  const std::uint64_t parts[] = {static_cast<std::uint64_t>(field), XXH3_64bits(value.data(), value.size()),
+                                 key.empty() ? 0 : XXH3_64bits(key.data(), key.size())};
+  return XXH3_64bits(parts, sizeof parts);
+}
+
+void add_one_of(Conditions& conditions, TermField field, const std::vector<std::string>& values) {
+  if (values.empty()) return;
+  std::vector<std::uint64_t>& terms = conditions.emplace_back();
+  for (const std::string& value : values) terms.push_back(term_of(field, value));
+  std::sort(terms.begin(), terms.end());
+}
+
 Selector::Selector(const Filter& filter) {
   if (filter.by_status) {
     std::vector<std::uint64_t>& terms = conditions_.emplace_back();
-    for (std::size_t status = 0; status < filter.statuses.size(); ++status)
-      if (filter.statuses[status]) terms.push_back(term_of(static_cast<model::Status>(status)));
+    for (std::size_t at = 0; at < filter.statuses.size(); ++at)
+      if (filter.statuses[at]) terms.push_back(term_of(TermField::status, to_string(static_cast<model::Status>(at))));
   }
-  const auto add_one_of = [this](TermField field, const std::vector<std::string>& values) {
-    if (values.empty()) return;
-    std::vector<std::uint64_t>& terms = conditions_.emplace_back();
-    for (const std::string& value : values) terms.push_back(term_of(field, value));
-  };
-  add_one_of(TermField::zone, filter.zones);
-  add_one_of(TermField::vip, filter.vips);
-  for (const auto& [key, value] : filter.metadata) conditions_.emplace_back().push_back(metadata_term(key, value));
+  add_one_of(conditions_, TermField::zone, filter.zones);
+  add_one_of(conditions_, TermField::vip, filter.vips);
+  for (const auto& [key, value] : filter.metadata) conditions_.push_back({term_of(TermField::metadata, value, key)});
 }
 
 SegmentRows Selector::select(const core::Slice& slice, core::ContentHash& hash) const {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/api/v1/parameters.hpp"
@@ -16,6 +17,18 @@ namespace muster::api::v1 {
 
 /// Instances of a segment, by their position in it.
 using SegmentRows = std::bitset<core::Segment::instances_max>;
+
+enum class TermField : std::uint8_t { status, zone, vip, metadata, id, host, gateway };
+
+/// A hash of a field and its value. `key` is that of a metadata entry. Values are not compared: among ten million
+/// terms, a value meets a wrong one once in 10^12 searches, and who forges one could as well register the value itself.
+std::uint64_t term_of(TermField field, std::string_view value, std::string_view key = {});
+
+/// An instance must have one term of each list.
+using Conditions = std::vector<std::vector<std::uint64_t>>;
+
+/// Adds the sorted terms of `values` as one condition, unless there are none.
+void add_one_of(Conditions& conditions, TermField field, const std::vector<std::string>& values);
 
 /// Some instances of a view.
 struct Selection {
@@ -50,8 +63,7 @@ class Selector {
   /// Adds the hashes of the instances that pass to `hash`.
   SegmentRows select(const core::Slice& slice, core::ContentHash& hash) const;
 
-  /// An instance must have one term of each. A term is the hash of a field and its value.
-  std::vector<std::vector<std::uint64_t>> conditions_;
+  Conditions conditions_;
 };
 
 /// The entity tag of a request that waits: a hash of the instances that pass its filter, without lease states. Lists

@@ -30,24 +30,18 @@ class InstanceSearch {
   std::size_t first_row_after_cursor(const core::Segment& segment) const;
 
   const InstanceQuery& query_;
-  std::vector<std::vector<std::uint64_t>> conditions_;  ///< a match has one term of each
+  Conditions conditions_;
   Findings findings_;
   std::array<std::vector<FoundInstance>, instance_healths.size()> by_rank_;
 };
 
 InstanceSearch::InstanceSearch(const InstanceQuery& query) : query_(query) {
-  const auto add_one_of = [this](ExactField field, const std::vector<std::string>& values) {
-    if (values.empty()) return;
-    std::vector<std::uint64_t>& terms = conditions_.emplace_back();
-    for (const std::string& value : values) terms.push_back(exact_term(field, value));
-    std::sort(terms.begin(), terms.end());
-  };
-  add_one_of(ExactField::id, query.ids);
-  add_one_of(ExactField::host, query.hosts);
-  add_one_of(ExactField::zone, query.filter.zones);
-  add_one_of(ExactField::gateway, query.gateways);
+  add_one_of(conditions_, TermField::id, query.ids);
+  add_one_of(conditions_, TermField::host, query.hosts);
+  add_one_of(conditions_, TermField::zone, query.filter.zones);
+  add_one_of(conditions_, TermField::gateway, query.gateways);
   for (const auto& [key, value] : query.filter.metadata)
-    conditions_.emplace_back().push_back(exact_term(ExactField::metadata, value, key));
+    conditions_.push_back({term_of(TermField::metadata, value, key)});
 }
 
 bool InstanceSearch::passes(const InstanceFacts& facts) const {

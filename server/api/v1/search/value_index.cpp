@@ -1,9 +1,6 @@
 #include "server/api/v1/search/value_index.hpp"
 
-#include <xxhash.h>
-
 #include <algorithm>
-#include <array>
 #include <bitset>
 #include <string>
 
@@ -20,12 +17,6 @@ std::string host_key(std::string_view name) {
   return address ? model::to_string(*address) : folded(name);
 }
 
-std::uint64_t exact_term(ExactField field, std::string_view value, std::string_view key) {
-  const std::array<std::uint64_t, 3> parts{static_cast<std::uint64_t>(field), XXH3_64bits(value.data(), value.size()),
-                                           key.empty() ? 0 : XXH3_64bits(key.data(), key.size())};
-  return XXH3_64bits(parts.data(), sizeof parts);
-}
-
 ValueIndex::ValueIndex(const core::Segment& segment) {
   prefetch(segment);
   InstanceDocument document;
@@ -34,16 +25,15 @@ ValueIndex::ValueIndex(const core::Segment& segment) {
   for (const core::EntryPtr& entry : segment.entries) {
     document.open(*entry);
     const model::PayloadView& payload = document.payload();
-    terms_.push_back(exact_term(ExactField::id, entry->id));
+    terms_.push_back(term_of(TermField::id, entry->id));
     addresses_.push_back(model::parse_ip_address(payload.address));
-    terms_.push_back(exact_term(ExactField::zone, document.zone()));
+    terms_.push_back(term_of(TermField::zone, document.zone()));
     for (const std::string_view name : {payload.address, payload.host_name})
-      terms_.push_back(exact_term(ExactField::host, host_key(name)));
-    for (const auto& [key, value] : document.all_metadata())
-      terms_.push_back(exact_term(ExactField::metadata, value, key));
+      terms_.push_back(term_of(TermField::host, host_key(name)));
+    for (const auto& [key, value] : document.all_metadata()) terms_.push_back(term_of(TermField::metadata, value, key));
     if (const std::string_view gateway = core::gateway_of(entry->record); !gateway.empty()) {
-      terms_.push_back(exact_term(ExactField::gateway, gateway));
-      if (gateway != server_gateway) terms_.push_back(exact_term(ExactField::gateway, "*"));
+      terms_.push_back(term_of(TermField::gateway, gateway));
+      if (gateway != server_gateway) terms_.push_back(term_of(TermField::gateway, "*"));
     }
     ends_.push_back(static_cast<std::uint32_t>(terms_.size()));
   }

@@ -12,19 +12,14 @@
 
 namespace muster::api::v1 {
 
-/// `host` is both the address and the host name, as host_key() returns them. An instance that renews
-/// through a gateway also has "*".
-enum class ExactField : std::uint8_t { id, host, zone, metadata, gateway };
-
 /// Returns the form in which names of hosts are compared: folded, and an IP address in its usual spelling.
 std::string host_key(std::string_view name);
 
-/// A hash of a field and its value. `key` is that of a metadata entry. Values are not compared: among ten million
-/// terms, a value meets a wrong one once in 10^12 searches, and who forges one could as well register the value itself.
-std::uint64_t exact_term(ExactField field, std::string_view value, std::string_view key = {});
-
 /// The terms of all instances of a segment, side by side in memory. Unlike the index of a Selector, it covers every
 /// service and values that occur once, so it must be quick to build. Immutable.
+///
+/// `host` is both the address and the host name, as host_key() returns them. An instance that renews through a gateway
+/// also has the gateway "*".
 class ValueIndex {
  public:
   explicit ValueIndex(const core::Segment& segment);
