@@ -34,7 +34,6 @@ add_library(muster_core STATIC
   probe.cpp
   probe_obstacle.cpp
   record.cpp
-  record_times.cpp
   records.cpp
   replication.cpp
   rules.cpp

@@ -7,9 +7,9 @@
 #include "server/core/lease_terms.hpp"
 #include "server/core/metadata_undo.hpp"
 #include "server/core/node_impl.hpp"
-#include "server/core/record_times.hpp"
 #include "server/core/rules.hpp"
 #include "server/core/status_rules.hpp"
+#include "server/core/write_times.hpp"
 
 // Executes registrations.
 namespace muster::core {

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "server/core/record_times.hpp"
 #include "server/core/rules.hpp"
 #include "server/core/write_times.hpp"
 

@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <memory>
 #include <string>
@@ -11,7 +12,6 @@
 
 #include "server/core/hybrid_clock.hpp"
 #include "server/core/probe_obstacle.hpp"
-#include "server/core/record_times.hpp"
 #include "server/core/status_rules.hpp"
 
 namespace muster::core {
@@ -24,6 +24,12 @@ constexpr std::string_view written_prefix = "at.";
 /// These have the version of a write that has repeated a status. The value is the time of the first such write.
 constexpr std::string_view reported_extension = "since.reported";
 constexpr std::string_view overridden_extension = "since.override";
+/// Its value is `registered_ms` and `up_since_ms`, with a comma between them.
+constexpr std::string_view times_extension = "times";
+
+/// A version that is at most this far ahead of the wall clock counts as the time of its write. So small differences
+/// between clocks need no extension.
+constexpr WallMs version_lead_max_ms = 100;
 
 WallMs version_ms(const Version& version) {
   return static_cast<WallMs>(HybridClock::physical_ms(version));
@@ -37,6 +43,26 @@ WallMs stored_time(std::string_view text, WallMs if_damaged) {
   WallMs time_ms = if_damaged;
   std::from_chars(text.data(), text.data() + text.size(), time_ms);
   return std::clamp<WallMs>(time_ms, 0, version_ms({model::clock_max, {}}));
+}
+
+std::string format_times(const Times& times) {
+  constexpr std::size_t digits_max = 20;
+  std::array<char, 2 * digits_max + 1> text{};
+  char* at = std::to_chars(text.data(), text.data() + digits_max, times.registered_ms).ptr;
+  *at++ = ',';
+  return {text.data(), std::to_chars(at, at + digits_max, times.up_since_ms).ptr};
+}
+
+/// Leaves `times` as it is if the text is damaged.
+void parse_times(std::string_view text, Times& times) {
+  const char* const end = text.data() + text.size();
+  WallMs registered_ms = 0, up_since_ms = 0;
+  const auto first = std::from_chars(text.data(), end, registered_ms);
+  if (first.ec != std::errc{} || first.ptr == end || std::from_chars(first.ptr + 1, end, up_since_ms).ec != std::errc{})
+    return;
+  const WallMs latest_ms = version_ms({model::clock_max, {}});
+  times.registered_ms = std::clamp<WallMs>(registered_ms, 0, latest_ms);
+  times.up_since_ms = std::clamp<WallMs>(up_since_ms, 0, latest_ms);
 }
 
 WallMs status_since(const Record& record, std::string_view extension, const Version& version) {
@@ -117,6 +143,36 @@ void date_writes(Record& record, const Record& before, std::uint64_t written_unt
   if (registration.reported != Status::up && is_new(registration.version) && is_live(before) &&
       before.registration->reported == registration.reported)
     set_extension(record, reported_extension, {registration.version, std::to_string(reported_since(before))});
+}
+
+void read_times(const Record& record, Times& times) {
+  const Registration& registration = *record.registration;
+  times.registered_ms = version_ms(registration.version);
+  times.up_since_ms = registration.reported == Status::up ? times.registered_ms : 0;
+  const MetadataOverride* stored = find_extension(record, times_extension);
+  if (stored && stored->value && stored->version >= registration.version) parse_times(*stored->value, times);
+  if (times.up_since_ms == 0 && visible_status(record) == Status::up)
+    times.up_since_ms =
+        time_of_write(record, std::max(registration.version, record.override_ ? record.override_->version : Version{}));
+}
+
+void write_times(Record& record, const Times& times, const Version& version) {
+  Times stored;
+  read_times(record, stored);
+  if (stored.registered_ms == times.registered_ms && stored.up_since_ms == times.up_since_ms) return;
+  set_extension(record, times_extension, {version, format_times(times)});
+}
+
+WallMs time_of_own_write(const Version& version, WallMs now_ms) {
+  return version_ms(version) - now_ms <= version_lead_max_ms ? version_ms(version) : now_ms;
+}
+
+WallMs time_of_content(const Record& record, WallMs now_ms) {
+  Record content = record;
+  content.home = {};
+  content.extensions.reset();
+  content.tombstone.reset();
+  return std::min(time_of_write(record, newest(content)), now_ms);
 }
 
 }  // namespace muster::core
