@@ -64,6 +64,14 @@ struct EmptyTexts {
   static unsigned bit(OptionalText text) { return 1u << static_cast<unsigned>(text); }
 };
 
+/// How the client of an instance chooses the node for its renewals. Every node needs this to judge a lease during a
+/// split. The values are part of the packed format, so they never change.
+enum class NodeChoice : std::uint8_t {
+  sticky = 1,           ///< it stays with a node as long as that responds
+  avoids_isolated = 2,  ///< it also leaves a node that announces an isolation
+  any = 3,              ///< it ignores an isolation, but may pick another node for each renewal
+};
+
 /// What a client registers. It has the fields of both APIs, so that each API can show everything that was registered
 /// through the other. Strings are UTF-8. An empty string means that the field is absent, except in metadata values.
 /// `docs/native-api.md` lists all fields with their defaults and their names in each API.
@@ -90,7 +98,10 @@ struct Instance {
   Metadata data_center_metadata;      ///< only Amazon's data center has metadata
   bool coordinating = false;          ///< the value that the client sent; it is never shown
   Metadata metadata;                  ///< in the order in which it was registered; keys are unique
-  bool native = false;                ///< whether it was registered through the native API
+  /// False if a Eureka client has registered it. Otherwise the Eureka API completes its fields. This is for showing the
+  /// instance, and says nothing about the habits of its client.
+  bool native = false;
+  NodeChoice node_choice = NodeChoice::sticky;
   EmptyTexts empty_texts;
 
   bool operator==(const Instance&) const = default;

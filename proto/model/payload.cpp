@@ -1,5 +1,6 @@
 #include "proto/model/payload.hpp"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cassert>
@@ -40,6 +41,8 @@ constexpr std::uint64_t flag_id_given = 1;
 constexpr std::uint64_t flag_coordinating = 2;
 constexpr std::uint64_t flag_other_api = 4;  // looks_native() is wrong about this instance
 constexpr unsigned empty_texts_shift = 3;
+constexpr unsigned node_choice_shift = 19;  // 0 if usual_node_choice() is right about this instance
+constexpr std::uint64_t node_choice_mask = 7;
 
 /// Tells from the fields which API an instance came through, because earlier releases did not store that. The native
 /// API always sets the id and both VIP addresses, and has no default for the secure port or the URLs. Eureka's clients
@@ -52,10 +55,23 @@ bool looks_native(const Fields& fields) {
          (fields.home_page_url.empty() || fields.status_page_url.empty());
 }
 
+/// The rule for the instances of 0.2.0 and earlier, which did not store it. Like looks_native(), this is part of the
+/// format. The Nacos API has always added the metadata `nacos-name`, with the same text as the VIP address.
+template <typename Fields>
+NodeChoice usual_node_choice(const Fields& fields) {
+  if (!fields.native) return NodeChoice::sticky;
+  const auto is_nacos_name = [&fields](const auto& entry) {
+    return entry.first == std::string_view("nacos-name") && entry.second == fields.vip_address;
+  };
+  return std::ranges::any_of(fields.metadata, is_nacos_name) ? NodeChoice::any : NodeChoice::avoids_isolated;
+}
+
 std::uint64_t flags_of(const Instance& instance) {
+  const bool usual = instance.node_choice == usual_node_choice(instance);
   return (instance.id_given ? flag_id_given : 0) | (instance.coordinating ? flag_coordinating : 0) |
          (instance.native != looks_native(instance) ? flag_other_api : 0) |
-         std::uint64_t{instance.empty_texts.bits} << empty_texts_shift;
+         std::uint64_t{instance.empty_texts.bits} << empty_texts_shift |
+         (usual ? 0 : static_cast<std::uint64_t>(instance.node_choice) << node_choice_shift);
 }
 
 struct TextField {
@@ -223,6 +239,8 @@ void apply_flags(std::uint64_t flags, PayloadView& view) {
   view.coordinating = (flags & flag_coordinating) != 0;
   view.native = looks_native(view) != ((flags & flag_other_api) != 0);
   view.empty_texts.bits = static_cast<std::uint16_t>(flags >> empty_texts_shift);
+  const auto choice = static_cast<NodeChoice>(flags >> node_choice_shift & node_choice_mask);
+  view.node_choice = choice >= NodeChoice::sticky && choice <= NodeChoice::any ? choice : usual_node_choice(view);
 }
 
 bool read_country(std::string_view field, PayloadView& view) {

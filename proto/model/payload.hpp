@@ -57,6 +57,7 @@ struct PayloadView {
   bool id_given = true;
   bool coordinating = false;
   bool native = false;
+  NodeChoice node_choice = NodeChoice::sticky;
   EmptyTexts empty_texts;
   Port port;
   Port secure_port;

@@ -77,7 +77,7 @@ struct Override {
   std::string reason;
   std::string by;
   std::int64_t until_ms = 0;      ///< 0 if it has no end
-  bool ends_with_cancel = false;  ///< set by Eureka's PUT status
+  bool ends_with_cancel = false;  ///< false for a drain
   /// Set if the node removed the override itself, for example because it expired, or restored it after that. It is then
   /// the version of the override that was removed. So a later override that the node had not received yet stays. Zero
   /// if a caller made this write.

@@ -193,7 +193,9 @@ OrFailure<MappedHost> to_instance(Host host, const ServiceName& name, const mode
   if (!host.enabled) out.status = model::Status::out_of_service;
 
   model::Instance& instance = out.instance;
-  instance.native = true;
+  instance.native = true;  // the Eureka API must complete its fields
+  // Over HTTP, Java's client picks a node at random for each request. No response tells of an isolation.
+  instance.node_choice = model::NodeChoice::any;
   instance.host_name = host.ip;
   instance.address = std::move(host.ip);
   if (host.cluster != default_cluster) instance.zone = std::move(host.cluster);

@@ -40,12 +40,12 @@ struct CommandFields {
     action("set_status", command.key).text("status", model::to_string(command.status));
   }
   void operator()(const core::SetOverride& command) const {
-    action(command.api == core::Api::native ? "drain" : "override", command.key)
+    action(command.kind == core::OverrideKind::drain ? "drain" : "override", command.key)
         .text("status", model::to_string(command.value))
         .text_or_null("reason", config::without_passwords(command.reason));
   }
   void operator()(const core::ClearOverride& command) const {
-    action(command.api == core::Api::native ? "undrain" : "clear_override", command.key);
+    action(command.kind == core::OverrideKind::drain ? "undrain" : "clear_override", command.key);
   }
   void operator()(const core::PatchMetadata& command) const {
     action("patch_metadata", command.key).key("keys").open_array();

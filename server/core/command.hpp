@@ -14,8 +14,31 @@
 
 namespace muster::core {
 
-/// The API through which a command came. Some rules differ between them.
-enum class Api : std::uint8_t { native, eureka };
+// Clients of different APIs have different habits. An API states them as rules in each command, so the core never asks
+// which API it serves. The one rule that is needed later, and at every node, is stored: see model::NodeChoice.
+
+struct RegistrationRules {
+  /// A number that the lease request lacks is the default, if that fits. Without this rule it follows from the other.
+  bool prefers_default_terms = false;
+  /// A registration without `dirty_ms` counts as dated now. Without this rule it continues the live incarnation.
+  bool always_dated = false;
+  /// A stopping client registers once more right after its cancel, as DOWN. That is ignored.
+  bool registers_after_cancel = false;
+  /// The client also changes its metadata by registering. So a changed value replaces what was patched.
+  bool replaces_patches = false;
+};
+
+struct RenewalRules {
+  /// The response announces an isolation of this node, and the client then goes to another node.
+  bool leaves_if_isolated = false;
+  /// The lease is not renewed while the visible status is UNKNOWN.
+  bool needs_known_status = false;
+};
+
+enum class OverrideKind : std::uint8_t {
+  drain,   ///< outlives its instance, and can be changed while that is gone
+  status,  ///< ends with its instance, and may replace the reported status: see status_rules.hpp
+};
 
 /// The client that sent a request. Requests of one connection may share it, or have different ones: a proxy forwards
 /// requests of several clients.
@@ -29,7 +52,6 @@ struct Caller {
   /// The client keeps its connection while it runs. So the end of the connection is a signal for crash detection at
   /// once, and not only after two renewals.
   bool keeps_connection = false;
-  bool stays_if_isolated = false;  ///< nothing tells the client to leave an isolated node, whatever its commands say
 
   /// The name that people see in events and in `override.by`: the identity, or the address if there is none.
   const std::string& name() const { return identity.empty() ? address : identity; }
@@ -42,10 +64,10 @@ struct Register {
   model::Payload payload = {};
   Status reported = Status::up;
   model::LeaseRequest lease = {};
-  std::optional<Incarnation> incarnation = {};  ///< native API: sent by the client
-  std::optional<std::int64_t> dirty_ms = {};    ///< Eureka API: lastDirtyTimestamp, which becomes the incarnation
-  std::optional<Status> override_ = {};  ///< Eureka API: overriddenStatus unless UNKNOWN; ignored if an override is set
-  Api api = Api::native;
+  std::optional<Incarnation> incarnation = {};  ///< chosen by the client
+  std::optional<std::int64_t> dirty_ms = {};    ///< when the client last changed its data; becomes the incarnation
+  std::optional<Status> override_ = {};         ///< of the kind `status`; ignored if an override is set
+  RegistrationRules rules = {};
   bool only_if_unknown = false;  ///< from a gateway: ignored if the instance is live, or has ended lately
   /// Gives the instance an incarnation above all known ones, even if nothing else has changed. Renewals and cancels
   /// that name an earlier one are then ignored. No effect if `incarnation` is set.
@@ -55,25 +77,25 @@ struct Register {
 /// A heartbeat.
 struct Renew {
   Key key = {};
-  /// Eureka API: the client's dirty timestamp, which is compared with the stored one. If the stored one is newer and
-  /// arrived more than a minute ago, the clock of the client was set back. Then the result is unknown_instance, so that
-  /// the client registers again.
+  /// The client's dirty timestamp, which is compared with the stored one. If the stored one is newer and arrived more
+  /// than a minute ago, the clock of the client was set back. Then the result is unknown_instance, so that the client
+  /// registers again.
   std::optional<std::int64_t> dirty_ms = {};
-  Api api = Api::native;
-  bool from_server = false;  ///< Eureka API: forwarded by another server
-  /// Native API: renews only this incarnation. If the node only knows an earlier one, the result is unknown_instance.
+  RenewalRules rules = {};
+  bool from_server = false;  ///< forwarded by another server
+  /// Renews only this incarnation. If the node only knows an earlier one, the result is unknown_instance.
   std::optional<Incarnation> incarnation = {};
 };
 
-/// Many heartbeats by the rules of the native API. Outcome::items has one result for each, in order.
+/// Many heartbeats. Outcome::items has one result for each, in order.
 struct RenewMany {
   std::vector<Key> keys = {};
+  RenewalRules rules = {};
 };
 
 struct Cancel {
   Key key = {};
-  std::optional<Incarnation> incarnation = {};  ///< native API: cancels only this incarnation or an older one
-  Api api = Api::native;
+  std::optional<Incarnation> incarnation = {};  ///< cancels only this incarnation or an older one
 };
 
 /// Sets the status that the instance itself reports. Does not renew the lease, since any client may send this command.
@@ -84,30 +106,29 @@ struct SetStatus {
   std::optional<Incarnation> incarnation = {};
 };
 
-/// Sets the status by an operator's decision. Draining sets OUT_OF_SERVICE. The Eureka API has its own rules: see
-/// status_rules.hpp.
+/// Sets the status by an operator's decision. Draining sets OUT_OF_SERVICE.
 struct SetOverride {
   Key key = {};
   Status value = Status::out_of_service;
   std::string reason = {};
   std::string by = {};
   std::optional<std::chrono::seconds> ttl = {};
-  std::optional<std::int64_t> dirty_ms = {};  ///< Eureka API: raises the stored dirty timestamp
-  Api api = Api::native;
+  std::optional<std::int64_t> dirty_ms = {};  ///< raises the stored dirty timestamp
+  OverrideKind kind = OverrideKind::drain;
 };
 
+/// Removes the override, of whichever kind it is.
 struct ClearOverride {
   Key key = {};
   std::optional<std::int64_t> dirty_ms = {};
-  Api api = Api::native;
-  std::optional<Status> status = {};  ///< Eureka API: the status afterwards, if the override came through that API
+  OverrideKind kind = OverrideKind::drain;  ///< the kind that the caller means to remove
+  std::optional<Status> status = {};        ///< the status afterwards, if the override was of the kind `status`
 };
 
 /// Sets metadata keys, or removes those without a value.
 struct PatchMetadata {
   Key key = {};
   std::map<std::string, std::optional<std::string>> changes = {};
-  Api api = Api::native;
 };
 
 /// Brings back the registered values of metadata keys that were patched. See metadata_undo.hpp.
@@ -134,11 +155,11 @@ enum class Result : std::uint8_t {
   ok,
   created,           ///< registered; the instance was not live before
   unchanged,         ///< executed, but the content did not change, as after an equal registration or a renewal
-  ignored_as_late,   ///< its dirty timestamp or incarnation shows a late retransmission; Eureka still answers 204
+  ignored_as_late,   ///< its dirty timestamp or incarnation shows a late retransmission
   unknown_instance,  ///< the instance has no live record
-  unknown_status,    ///< Eureka API: heartbeat of an instance whose visible status is UNKNOWN; the lease is not renewed
-  client_is_newer,   ///< Eureka API: renewed, but the client has a newer dirty timestamp and must register again
-  client_is_older,   ///< Eureka API: renewed; the client has an older dirty timestamp
+  unknown_status,    ///< not renewed: see RenewalRules::needs_known_status
+  client_is_newer,   ///< renewed, but the client has a newer dirty timestamp and must register again
+  client_is_older,   ///< renewed; the client has an older dirty timestamp
   cancelled,         ///< this incarnation was cancelled
   replaced,  ///< another host has registered this id, and the heartbeat seems to come from the earlier one; not renewed
   limit_reached,  ///< Outcome::limit names the setting

@@ -4,7 +4,7 @@
 
 namespace muster::core {
 
-GrantedLease grant(const model::LeaseRequest& asked, Api api, const LeaseSettings& settings) {
+GrantedLease grant(const model::LeaseRequest& asked, const RegistrationRules& rules, const LeaseSettings& settings) {
   const std::uint64_t longest = settings.duration_max_s;
   std::uint64_t interval = settings.defaults.interval_s;
   std::uint64_t duration = settings.defaults.duration_s;
@@ -13,13 +13,13 @@ GrantedLease grant(const model::LeaseRequest& asked, Api api, const LeaseSetting
   if (asked.duration_s) {
     duration = std::clamp<std::uint64_t>(*asked.duration_s, 1, longest);
     if (!asked.interval_s) {
-      if (api == Api::native || duration < 2 * interval) interval = std::max<std::uint64_t>(duration / 3, 1);
+      if (!rules.prefers_default_terms || duration < 2 * interval) interval = std::max<std::uint64_t>(duration / 3, 1);
     } else if (duration < 2 * interval && !settings.doubled) {
       duration = 2 * interval;
       raised = true;
     }
   } else if (asked.interval_s) {
-    duration = api == Api::native ? 3 * interval : std::max(duration, 2 * interval);
+    duration = rules.prefers_default_terms ? std::max(duration, 2 * interval) : 3 * interval;
   }
   if (duration > longest) {
     duration = longest;

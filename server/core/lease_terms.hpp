@@ -13,11 +13,11 @@ struct GrantedLease {
 /// Returns the lease terms for a registration:
 /// * Both numbers given: as requested, but the duration is at least two intervals. Eureka silently doubles each lease,
 ///   so a shorter duration works there.
-/// * Only a duration: the interval is a third of it. In the Eureka API it is the default interval, if two of them fit.
-/// * Only an interval: in the native API three intervals; in the Eureka API the default duration, or two intervals if
-///   that is more.
+/// * Only a duration: the interval is a third of it. With `prefers_default_terms` it is the default interval, if two
+///   of them fit.
+/// * Only an interval: three intervals. With that rule the default duration, or two intervals if that is more.
 ///
 /// Both are at least 1 s.
-GrantedLease grant(const model::LeaseRequest& asked, Api api, const LeaseSettings& settings);
+GrantedLease grant(const model::LeaseRequest& asked, const RegistrationRules& rules, const LeaseSettings& settings);
 
 }  // namespace muster::core

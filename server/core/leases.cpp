@@ -11,7 +11,7 @@ constexpr Monotonic forwarding_delay{150'000};
 constexpr Monotonic doubt{1'000'000};
 /// After this many renewals in a row through the same other node, the client has moved there. A load balancer that
 /// picks one of three nodes at random does this once in 30,000 times.
-constexpr unsigned forwards_max = 10;
+constexpr std::uint8_t forwards_max = 10;
 constexpr Monotonic home_check_period{1'000'000};
 
 Monotonic seconds(std::uint64_t s) {
@@ -22,6 +22,12 @@ Monotonic seconds(std::uint64_t s) {
 bool is_copy(const model::PayloadView& view) {
   return std::any_of(view.metadata.begin(), view.metadata.end(),
                      [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
+}
+
+/// Whether the client may renew at other nodes although this isolated one responds to it. One that avoids isolated
+/// nodes also leaves if a read or a stream tells it.
+bool may_renew_elsewhere(const Slot& slot) {
+  return avoids_isolated_nodes(slot) || (slot.scopes.node_choice == NodeChoice::any && slot.roams > 0);
 }
 
 }  // namespace
@@ -43,7 +49,10 @@ void Leases::renew(Slot& slot, bool leaves_if_isolated) {
   const bool sent_away = leaves_if_isolated && membership_.announces_isolation();
   slot.renewed_here = time_.monotonic();
   slot.forwarded_by = 0;
+  if (slot.roams > 0) --slot.roams;
+  if (slot.lease != LeaseState::ok && time_.running() > late_at(slot)) slot.roams = forwards_max;
   if (!is_home(slot)) {
+    slot.roams = forwards_max;
     if (!is_unreachable(slot.entry->record) && forward(slot)) return;  // do not wait for the home to end the finding
     // The client goes on to the other nodes. If it dies there, a new home would void their eviction when the links are
     // back. If it stays, Node::Impl::defend() undoes their eviction.
@@ -91,8 +100,7 @@ void Leases::schedule(Slot& slot) {
 
 void Leases::suspect(Slot& slot) {
   if (slot.lease != LeaseState::ok) return;
-  // A client also leaves if a read or a stream tells it of the isolation.
-  if (self_preservation_.isolated() && slot.scopes.native) slot.sent_away = true;
+  if (self_preservation_.isolated() && may_renew_elsewhere(slot)) slot.sent_away = true;
   self_preservation_.set_failing(slot, true);
   states_.set(slot, LeaseState::late);
   schedule(slot);
@@ -222,6 +230,7 @@ void Leases::receive(const model::Origin& peer, const Renewals& message) {
     slot->renewed_here = time_.monotonic() - age;
     slot->forwarded_by = peer.node;
     slot->forwards = forwards;
+    slot->roams = forwards_max;
     if (forwards < forwards_max || !membership_.linked(peer)) {
       schedule(*slot);
     } else {
@@ -253,16 +262,17 @@ void Leases::update_scopes(Slot& slot, const Record* before) {
   model::unpack(*record.registration->payload, view);
   const std::string_view zone = zone_of(record, view);
   const bool copy = is_copy(view);
-  if (before && slot.scopes.all && slot.scopes.native == view.native && copy == (slot.scopes.service == nullptr) &&
+  if (before && slot.scopes.all && slot.scopes.node_choice == view.node_choice &&
+      copy == (slot.scopes.service == nullptr) &&
       zone == (slot.scopes.zone ? std::string_view(slot.scopes.zone->name) : std::string_view()) &&
       model::addresses_in(*before->registration->payload).address == view.address)
     return;
   const bool home_silent = slot.scopes.failing && slot.scopes.home_silent;
   if (slot.scopes.all) self_preservation_.leave(slot);
   if (copy)
-    self_preservation_.join_as_copy(slot, view.native);
+    self_preservation_.join_as_copy(slot, view.node_choice);
   else
-    self_preservation_.join(slot, view.address, zone, view.native);
+    self_preservation_.join(slot, view.address, zone, view.node_choice);
   self_preservation_.set_home(slot, home_name(slot));
   if (slot.lease != LeaseState::ok) self_preservation_.set_failing(slot, true, home_silent);
 }

@@ -26,8 +26,10 @@ namespace muster::core {
 /// * If this node is the home, the lease lasts for its duration after the last renewal.
 /// * If another node is the home, its beacons renew the lease. If they stop, the instance has one lease and two
 ///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node.
-/// * An isolated node sends native clients away, and does not learn that they renew elsewhere. So it preserves their
-///   leases. If it expects at most one peer, it may be the only survivor: such a lease then gets one further term.
+/// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves their leases.
+///   If it expects at most one peer, it may be the only survivor: such a lease then gets one further term.
+/// * It also preserves the lease of a client with NodeChoice::any, if that has lately renewed at another node or left
+///   out a renewal here.
 ///
 /// While an instance is live, its slot has a timer or is preserved. Terms are counted in running time.
 class Leases {

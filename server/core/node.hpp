@@ -137,7 +137,7 @@ struct Gauges {
   std::size_t waiting_changes = 0;   ///< changes of other nodes that wait for earlier ones
   std::size_t unconfirmed = 0;       ///< replies that wait for a peer
   bool isolated = false;             ///< fewer than half of the other nodes are reachable
-  bool announces_isolation = false;  ///< this has lasted for three seconds, so the native API sends its clients away
+  bool announces_isolation = false;  ///< this has lasted for three seconds, so responses may send clients away
 };
 
 /// What is known about another node, for operators and metrics. Times are spans until now.

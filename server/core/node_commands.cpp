@@ -79,7 +79,7 @@ Outcome Node::Impl::gone_or_unknown(const Slot* slot) const {
 }
 
 Result Node::Impl::renew(const Renew& command) {
-  const auto& [key, dirty_ms, api, from_server, incarnation] = command;
+  const auto& [key, dirty_ms, rules, from_server, incarnation] = command;
   Slot* slot = records.find(key);
   const bool later_incarnation =
       slot && incarnation && *incarnation > std::max(slot->incarnation, fenced(slot->entry->record));
@@ -91,7 +91,7 @@ Result Node::Impl::renew(const Renew& command) {
   if (slot->via_gateway && incarnation) return unknown();
   if (incarnation && *incarnation < slot->incarnation) return Result::ignored_as_late;
   if (slot->entry->visible == Status::unknown) {
-    if (api == Api::eureka) return Result::unknown_status;
+    if (rules.needs_known_status) return Result::unknown_status;
     if (is_reported_status_replaced(slot->entry->record)) return unknown();  // a registration tells its own status
   }
   if (const OtherHosts::Host* other = slot->other_hosts ? sender_of(*slot, command, hash_of_caller(caller)) : nullptr) {
@@ -103,12 +103,11 @@ Result Node::Impl::renew(const Renew& command) {
   if (via_gateway || slot->via_gateway) note_gateway(*slot);
   crashes.renewed(*slot, caller, /*registered=*/false);
   const bool was_home = leases.is_home(*slot);
-  leases.renew(*slot, leaves_if_isolated(api));
+  leases.renew(*slot, rules.leaves_if_isolated);
   if (!was_home && leases.is_home(*slot)) crashes.became_home(*slot, caller);
   if (!dirty_ms || *dirty_ms == slot->dirty_ms) return Result::unchanged;
   if (*dirty_ms > slot->dirty_ms) return Result::client_is_newer;
-  const bool stepped_back =
-      api == Api::eureka && !from_server && time.running() - slot->dirty_received >= retransmission;
+  const bool stepped_back = !from_server && time.running() - slot->dirty_received >= retransmission;
   return stepped_back ? unknown() : Result::client_is_older;
 }
 
@@ -123,7 +122,7 @@ Outcome Node::Impl::execute(const Renew& command) {
 Outcome Node::Impl::execute(const RenewMany& command) {
   Outcome out;
   out.items.reserve(command.keys.size());
-  for (const Key& key : command.keys) out.items.push_back(renew(Renew{key}));
+  for (const Key& key : command.keys) out.items.push_back(renew(Renew{.key = key, .rules = command.rules}));
   return out;
 }
 
@@ -222,7 +221,7 @@ void Node::Impl::write_metadata(Slot& slot, Record record) {
 Outcome Node::Impl::execute(const SetOverride& command) {
   Slot* slot = records.find(command.key);
   const bool orphaned = slot && !slot->live && override_value(slot->entry->record);
-  if (!slot || (!slot->live && (!orphaned || command.api == Api::eureka))) return gone_or_unknown(slot);
+  if (!slot || (!slot->live && (!orphaned || command.kind == OverrideKind::status))) return gone_or_unknown(slot);
   auto override_ = std::make_shared<Override>();
   override_->value = command.value;
   override_->reason = command.reason;
@@ -230,18 +229,18 @@ Outcome Node::Impl::execute(const SetOverride& command) {
   if (command.ttl)
     override_->until_ms =
         time.wall_ms() + std::chrono::milliseconds(std::min(*command.ttl, model::override_ttl_max)).count();
-  if (command.api == Api::eureka) return answer(set_eureka_status(*slot, command, *override_), *slot);
+  if (command.kind == OverrideKind::status) return answer(override_status(*slot, command, *override_), *slot);
   prepare_drain(*slot);
   return answer(overrides.put(*slot, std::move(override_)) ? Result::ok : Result::unchanged, *slot);
 }
 
 Outcome Node::Impl::execute(const ClearOverride& command) {
   Slot* slot = records.find(command.key);
-  if (!slot || (!slot->live && (!override_value(slot->entry->record) || command.api == Api::eureka)))
+  if (!slot || (!slot->live && (!override_value(slot->entry->record) || command.kind == OverrideKind::status)))
     return gone_or_unknown(slot);
   if (override_value(slot->entry->record)) raise_dirty(*slot, command.dirty_ms);
-  if (slot->live && has_eureka_override(slot->entry->record)) {
-    clear_eureka_status(*slot, command);
+  if (slot->live && has_status_override(slot->entry->record)) {
+    clear_status_override(*slot, command);
     return answer(Result::ok, *slot);
   }
   if (!override_value(slot->entry->record) && settings.peers == 0) return answer(Result::unchanged, *slot);

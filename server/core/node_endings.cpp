@@ -58,7 +58,7 @@ void Node::Impl::remove(Slot& slot, const Tombstone& tombstone) {
   ended.tombstone = std::make_shared<const Tombstone>(std::move(named));
   record = merge(record, ended);
   if (via_gateway) mark_gateway_cancel(record, tombstone.cancelled);
-  const bool ends = has_eureka_override(record);
+  const bool ends = has_status_override(record);
   const bool full = overrides.orphaned().size() >= settings.limits.orphaned_overrides;  // existing ones are kept
   if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
   end(slot, std::move(record), cause);

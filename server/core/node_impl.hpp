@@ -41,7 +41,7 @@ inline Incarnation incarnation_of(std::int64_t dirty_ms) {
 /// * node_events.cpp: messages from peers, and the passing of time
 /// * node_registration.cpp, node_commands.cpp: commands
 /// * node_gateway.cpp: commands that another registry passes on
-/// * node_status.cpp: statuses that are set through the Eureka API
+/// * node_status.cpp: overrides of the kind `status`
 /// * node_endings.cpp: evicts instances, and forgets them
 /// * node_store.cpp: installs records of other nodes
 /// * node_views.cpp, node_updates.cpp: what operators and readers see
@@ -116,8 +116,6 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   bool is_explained(const std::string& home) const;
   OwnState own_state() const;
 
-  /// Only responses of the native API announce an isolation.
-  bool leaves_if_isolated(Api api) const { return api == Api::native && !(caller && caller->stays_if_isolated); }
   /// Executes a command with the caller that is set.
   Outcome dispatch(const Command& command) {
     return std::visit([this](const auto& each) { return execute(each); }, command);
@@ -158,9 +156,9 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   Outcome answer(Result result, const Slot& slot) const;
 
   // node_status.cpp
-  Result set_eureka_status(Slot& slot, const SetOverride& command, Override override_);
+  Result override_status(Slot& slot, const SetOverride& command, Override override_);
   void repeat_status(Slot& slot);
-  void clear_eureka_status(Slot& slot, const ClearOverride& command);
+  void clear_status_override(Slot& slot, const ClearOverride& command);
   void write_status(Slot& slot, Override override_, std::optional<Status> reported);
   void prepare_drain(Slot& slot);
   void confirm_reported_status(Slot& slot);

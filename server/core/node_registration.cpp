@@ -23,14 +23,13 @@ constexpr Monotonic shutdown_max{3'000'000};
 /// cancel, the client runs and wants to be registered.
 bool is_part_of_shutdown(const Register& command, const Slot& slot, Monotonic running) {
   const auto& before = slot.entry->record.registration;
-  return command.api == Api::eureka && command.reported == Status::down && is_cancelled(slot.entry->record) &&
+  return command.rules.registers_after_cancel && command.reported == Status::down && is_cancelled(slot.entry->record) &&
          !slot.answered_unknown && running - slot.fenced_at < shutdown_max && before &&
          *before->payload == *command.payload;
 }
 
-/// Eureka clients change their metadata both by patches and by registrations. So if the registration of `record` has
-/// given a key another value than the payload `before`, the override of that key takes this value. If it has removed
-/// a key whose override only repeated its value, the key is removed.
+/// If the registration of `record` has given a key another value than the payload `before`, the override of that key
+/// takes this value. If it has removed a key whose override only repeated its value, the key is removed.
 void follow_changed_metadata(Record& record, std::string_view before) {
   model::PayloadView old_payload, new_payload;
   model::unpack(before, old_payload);
@@ -109,12 +108,12 @@ Outcome Node::Impl::execute(const Register& command) {
     out.limit = std::move(*limit);
     return out;
   }
-  const GrantedLease lease = grant(command.lease, command.api, settings.lease);
+  const GrantedLease lease = grant(command.lease, command.rules, settings.lease);
   Slot& slot = known ? *known : records.slot(command.key);
   ++counters.registrations;
   Outcome out;
   if (slot.live && only_renews(command, slot, lease.terms)) {
-    if (command.api == Api::eureka) {
+    if (command.rules.always_dated) {
       const std::int64_t dirty = command.dirty_ms.value_or(time.wall_ms());
       note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
       if (command.dirty_ms) replicate_dirty(slot, dirty);
@@ -123,7 +122,7 @@ Outcome Node::Impl::execute(const Register& command) {
     if (via_gateway || slot.via_gateway) note_gateway(slot);
     slot.caller = sender;
     slot.renewed_once = false;
-    leases.renew(slot, leaves_if_isolated(command.api));
+    leases.renew(slot, avoids_isolated_nodes(slot));
     crashes.renewed(slot, caller, /*registered=*/true);
     out = answer(Result::unchanged, slot);
   } else {
@@ -144,11 +143,11 @@ void Node::Impl::replicate_dirty(Slot& slot, std::int64_t dirty_ms) {
   records.replace_quietly(slot, std::move(record));
 }
 
-/// A client that sends no incarnation, or only Eureka's timestamp, gets one above all that were received or cancelled
+/// A client that sends no incarnation, or only a dirty timestamp, gets one above all that were received or cancelled
 /// here. So a new registration is new, whatever the clock of the client shows.
 Incarnation Node::Impl::incarnation_for(const Register& command, const Slot& slot, const Version& version) const {
   if (command.incarnation) return *command.incarnation;
-  const bool same = command.dirty_ms ? *command.dirty_ms == slot.dirty_ms : command.api == Api::native;
+  const bool same = command.dirty_ms ? *command.dirty_ms == slot.dirty_ms : !command.rules.always_dated;
   if (slot.live && same && !command.new_incarnation) return slot.entry->record.registration->incarnation;
   // Versions never go back, so this incarnation stays new even after the cancel is forgotten.
   const Incarnation given = command.dirty_ms ? incarnation_of(*command.dirty_ms) : HybridClock::physical_ms(version);
@@ -177,7 +176,7 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
                           : std::min(std::max(registration.incarnation, outranked + 1), model::incarnation_max);
   set_home(record, {registration.version, settings.origin});
   // The node that ended the instance may not have known this override, or may run an earlier version.
-  if (!was_live && has_eureka_override(record)) clear_override(record, records.next_version(record));
+  if (!was_live && has_status_override(record)) clear_override(record, records.next_version(record));
   if (command.override_ && !override_value(record)) {
     auto override_ = std::make_shared<Override>();
     override_->version = records.next_version(record);
@@ -191,7 +190,7 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
                    registration.dirty_ms);
   record.registration = std::move(registration);
   if (was_live && record.metadata_overrides) update_undone(record, record.registration->version);
-  if (was_live && command.api == Api::eureka && record.metadata_overrides)
+  if (was_live && command.rules.replaces_patches && record.metadata_overrides)
     follow_changed_metadata(record, *before.registration->payload);
   // Metadata that was patched before the instance ended is dropped.
   if (before.tombstone && (!was_live || !is_live(record)) && applies(Rule::old_metadata_ends))
@@ -211,7 +210,7 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
   crashes.written(slot, was_live ? &replaced->record : nullptr);
   overrides.update(slot);
   slot.renewed_once = false;
-  leases.renew(slot, leaves_if_isolated(command.api));
+  leases.renew(slot, avoids_isolated_nodes(slot));
   crashes.renewed(slot, caller, /*registered=*/true);
   return answer(was_live ? Result::ok : Result::created, slot);
 }

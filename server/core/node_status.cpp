@@ -4,7 +4,7 @@
 #include "server/core/node_impl.hpp"
 #include "server/core/status_rules.hpp"
 
-// Sets, removes and corrects statuses of the Eureka API. status_rules.hpp says how they are stored.
+// Sets, removes and corrects overrides of the kind `status`. status_rules.hpp says how they are stored.
 namespace muster::core {
 namespace {
 
@@ -15,11 +15,11 @@ std::optional<Status> replaced_status(const Record& record) {
 
 }  // namespace
 
-/// Sets the override of a live instance, or clears it if `override_` has no value. See set_eureka_override().
+/// Sets the override of a live instance, or clears it if `override_` has no value. See set_status_override().
 void Node::Impl::write_status(Slot& slot, Override override_, std::optional<Status> reported) {
   const Record& before = slot.entry->record;
   Record record = before;
-  set_eureka_override(record, std::move(override_), reported, records.next_version(record));
+  set_status_override(record, std::move(override_), reported, records.next_version(record));
   if (reported) record.registration->dirty_ms = slot.dirty_ms;  // peers take it from each new registration
   if (hides_crash(record)) uncover_crash(record, records.next_version(record));
   Cause cause = Cause::changed;
@@ -32,14 +32,14 @@ void Node::Impl::write_status(Slot& slot, Override override_, std::optional<Stat
   overrides.update(slot);
 }
 
-Result Node::Impl::set_eureka_status(Slot& slot, const SetOverride& command, Override override_) {
+Result Node::Impl::override_status(Slot& slot, const SetOverride& command, Override override_) {
   const Record& record = slot.entry->record;
   if (status_if_reachable(record) == command.value) {
     repeat_status(slot);
     return Result::unchanged;
   }
-  // A drain with this value is only hidden by the reported status. It must last longer than a Eureka status would.
-  if (override_value(record) == command.value && !has_eureka_override(record)) return Result::unchanged;
+  // A drain with this value is only hidden by the reported status. It must last longer than this override would.
+  if (override_value(record) == command.value && !has_status_override(record)) return Result::unchanged;
   const bool replaces = !can_be_overridden(record.registration->reported) || is_reported_status_replaced(record);
   raise_dirty(slot, command.dirty_ms);
   write_status(slot, std::move(override_), replaces ? std::optional(command.value) : std::nullopt);
@@ -53,7 +53,7 @@ void Node::Impl::repeat_status(Slot& slot) {
   if (settings.peers == 0) return;
   const Record& record = slot.entry->record;
   const Status status = status_if_reachable(record);
-  if (has_eureka_override(record) && override_value(record) == status) {
+  if (has_status_override(record) && override_value(record) == status) {
     Override again = *record.override_;
     again.ends = {};
     write_status(slot, std::move(again), replaced_status(record));
@@ -64,14 +64,14 @@ void Node::Impl::repeat_status(Slot& slot) {
 
 /// Without a status in the command, the reported one shows again. If that is lost, the status is UNKNOWN: the next
 /// heartbeat then makes the client register again.
-void Node::Impl::clear_eureka_status(Slot& slot, const ClearOverride& command) {
+void Node::Impl::clear_status_override(Slot& slot, const ClearOverride& command) {
   const Record& record = slot.entry->record;
   std::optional<Status> reported = command.status;
   if (!is_reported_status_replaced(record)) {
     if (reported == record.registration->reported) reported.reset();
   } else if (!reported) {
     // A deployment ends its drain after the new process has said that it is UP. That must not take it out of service.
-    const bool stays_up = command.api == Api::native && override_value(record) == Status::up;
+    const bool stays_up = command.kind == OverrideKind::drain && override_value(record) == Status::up;
     reported = stays_up ? Status::up : Status::unknown;
   }
   Override cleared;
@@ -83,7 +83,7 @@ void Node::Impl::clear_eureka_status(Slot& slot, const ClearOverride& command) {
 /// would stay so after the drain, with no override left to remove.
 void Node::Impl::prepare_drain(Slot& slot) {
   const Record& before = slot.entry->record;
-  if (!slot.live || !has_eureka_override(before) || replaced_status(before) != Status::out_of_service) return;
+  if (!slot.live || !has_status_override(before) || replaced_status(before) != Status::out_of_service) return;
   Record record = before;
   record.registration->version = records.next_version(record);
   record.registration->reported = Status::up;
@@ -107,7 +107,7 @@ void Node::Impl::correct_override(const Slot& slot, Record& record) {
     Override restored = *before.override_;
     restored.ends = record.override_->ends;  // it takes the place of the end, so that later overrides still win
     const bool same_registration = record.registration->version == before.override_->version;
-    set_eureka_override(record, std::move(restored), same_registration ? replaced_status(before) : std::nullopt,
+    set_status_override(record, std::move(restored), same_registration ? replaced_status(before) : std::nullopt,
                         records.next_version(record));
   } else if (before.registration && has_override_of_earlier_life(record) && !has_override_of_earlier_life(before)) {
     // Only as it happens: an upgrade must not put instances back into service.

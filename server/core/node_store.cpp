@@ -24,7 +24,7 @@ bool follows_forgotten_cancel(const Record& ended, const Record& news) {
 }
 
 bool has_other_drain(const Record& before, const Record& record) {
-  return override_value(before) && override_value(record) && !has_eureka_override(record) &&
+  return override_value(before) && override_value(record) && !has_status_override(record) &&
          before.override_->version != record.override_->version;
 }
 

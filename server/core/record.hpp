@@ -16,6 +16,7 @@ using model::Key;
 using model::LeaseState;
 using model::MetadataOverride;
 using model::MetadataOverrides;
+using model::NodeChoice;
 using model::Override;
 using model::Record;
 using model::Registration;

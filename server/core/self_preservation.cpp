@@ -32,8 +32,17 @@ bool is_of_copy(const Scopes& scopes) {
 }
 
 bool most_clients_may_have_stayed(const Scope& home) {
-  return (home.members - home.copies) * 2 > std::max(home.members_had, home.members_lately) ||
-         home.eureka_members * 2 > std::max(home.eureka_had, home.eureka_lately);
+  return home.clients.most_may_have_stayed() || home.sticky_clients.most_may_have_stayed() ||
+         home.any_node_clients.most_may_have_stayed();
+}
+
+/// `change` is 1 or -1.
+void count_client(Scope& home, const Scopes& scopes, int change) {
+  if (is_of_copy(scopes)) return;
+  const auto step = static_cast<std::size_t>(change);
+  home.clients.now += step;
+  if (scopes.node_choice == NodeChoice::sticky) home.sticky_clients.now += step;
+  if (scopes.node_choice == NodeChoice::any) home.any_node_clients.now += step;
 }
 
 Slot& slot_of(TimerHook& hook) {
@@ -61,9 +70,9 @@ Scope& SelfPreservation::scope(ScopeKind kind, std::string_view name) {
   return *place;
 }
 
-void SelfPreservation::join(Slot& slot, std::string_view address, std::string_view zone, bool native) {
+void SelfPreservation::join(Slot& slot, std::string_view address, std::string_view zone, NodeChoice choice) {
   assert(!slot.scopes.all);
-  slot.scopes.native = native;
+  slot.scopes.node_choice = choice;
   const std::string subnet = subnet_of(address);
   slot.scopes.address = static_cast<std::uint32_t>(XXH3_64bits(address.data(), address.size()));
   slot.scopes.service = &scope(ScopeKind::service, *slot.service->name);
@@ -77,9 +86,9 @@ void SelfPreservation::join(Slot& slot, std::string_view address, std::string_vi
   }
 }
 
-void SelfPreservation::join_as_copy(Slot& slot, bool native) {
+void SelfPreservation::join_as_copy(Slot& slot, NodeChoice choice) {
   assert(!slot.scopes.all);
-  slot.scopes.native = native;
+  slot.scopes.node_choice = choice;
   slot.scopes.all = &scope(ScopeKind::all, "copies");  // apart from the others, and never preserved
   ++slot.scopes.all->members;
   slot.scopes.all->addresses.add(slot.scopes.address, 1, 0);
@@ -142,15 +151,12 @@ void SelfPreservation::set_home(Slot& slot, std::string_view home) {
   if (place ? place->name == home : home.empty()) return;
   if (place && slot.scopes.preserving == place) stop_preserving(slot);
   if (place && slot.scopes.failing) count_failing(*place, slot, false);
-  const bool copy = is_of_copy(slot.scopes), eureka = !copy && !slot.scopes.native;
-  if (place && copy) --place->copies;
-  if (place && eureka) --place->eureka_members;
+  if (place) count_client(*place, slot.scopes, -1);
   count_out(place, slot.scopes.address);
   if (home.empty()) return;
   place = &scope(ScopeKind::home, home);
   ++place->members;
-  if (copy) ++place->copies;
-  if (eureka) ++place->eureka_members;
+  count_client(*place, slot.scopes, 1);
   if (slot.scopes.failing) count_failing(*place, slot, true);
 }
 
@@ -159,13 +165,11 @@ void SelfPreservation::update_homes(const std::function<bool(const std::string& 
     Scope& scope = *place->second;
     if (scope.kind != ScopeKind::home) break;
     scope.silent = !explained(scope.name);
-    const std::size_t originals = scope.members - scope.copies;
-    scope.members_lately = std::max(scope.members_lately, originals);
-    scope.eureka_lately = std::max(scope.eureka_lately, scope.eureka_members);
-    if (!scope.silent && now - scope.lately >= home_memory) {
-      scope.members_had = std::exchange(scope.members_lately, originals);
-      scope.eureka_had = std::exchange(scope.eureka_lately, scope.eureka_members);
-      scope.lately = now;
+    const bool next_period = !scope.silent && now - scope.lately >= home_memory;
+    if (next_period) scope.lately = now;
+    for (ClientCount* count : {&scope.clients, &scope.sticky_clients, &scope.any_node_clients}) {
+      count->lately = std::max(count->lately, count->now);
+      if (next_period) count->had = std::exchange(count->lately, count->now);
     }
   }
 }

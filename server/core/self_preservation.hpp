@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -40,6 +41,16 @@ class AddressCounts {
   std::size_t failing_ = 0;
 };
 
+/// Counts clients of one home node, to tell whether they have moved to other nodes since it became silent.
+struct ClientCount {
+  std::size_t now = 0;
+  /// The most that it had shortly before it became silent. Some clients move before this node notices the silence.
+  std::size_t had = 0;
+  std::size_t lately = 0;  ///< the most since Scope::lately
+
+  bool most_may_have_stayed() const { return now * 2 > std::max(had, lately); }
+};
+
 /// A group of leases that may fail together: those of a service, a subnet, a zone or a home node, or all leases.
 struct Scope {
   ScopeKind kind = ScopeKind::all;
@@ -50,15 +61,10 @@ struct Scope {
   /// The number of failing leases of each service. Only for subnets, zones and all. The keys point into the services.
   std::map<std::string_view, std::size_t> failing_services;
 
-  bool silent = false;     ///< the scope is a home node, and no messages arrive from it
-  std::size_t copies = 0;  ///< the members of a home node that are copies; the numbers below leave them out
-  /// The most leases that a home node had shortly before it became silent. Some clients move to another node before
-  /// this node notices the silence.
-  std::size_t members_had = 0;
-  std::size_t members_lately = 0;  ///< the most leases since `lately`
+  bool silent = false;  ///< the scope is a home node, and no messages arrive from it
+  /// The members of a home node without copies: all of them, and those with NodeChoice::sticky and NodeChoice::any.
+  ClientCount clients, sticky_clients, any_node_clients;
   Monotonic lately{0};
-  /// The same three numbers for only the leases of Eureka clients.
-  std::size_t eureka_members = 0, eureka_had = 0, eureka_lately = 0;
 
   // While its leases are preserved:
   bool preserved = false;
@@ -79,20 +85,20 @@ struct Scopes {
   Scope* zone = nullptr;
   Scope* home = nullptr;  ///< only if another node is the home, or this one preserves the lease as it is isolated
   Scope* all = nullptr;
-  Scope* preserving = nullptr;  ///< the scope that preserves the lease now
-  Monotonic preserved_at{0};    ///< when `preserving` began to do so
-  bool failing = false;         ///< counted as failing
-  bool home_silent = false;     ///< counted as failing only in the scope of its silent home node
-  bool native = false;          ///< the instance has registered through the native API
-  std::uint32_t address = 0;    ///< hash of the address of the instance
+  Scope* preserving = nullptr;                  ///< the scope that preserves the lease now
+  Monotonic preserved_at{0};                    ///< when `preserving` began to do so
+  bool failing = false;                         ///< counted as failing
+  bool home_silent = false;                     ///< counted as failing only in the scope of its silent home node
+  NodeChoice node_choice = NodeChoice::sticky;  ///< from the payload
+  std::uint32_t address = 0;                    ///< hash of the address of the instance
 };
 
 /// Decides whether leases expire because instances died or because the network is broken. A lease counts as failing as
 /// soon as it is late. If it expires, it counts for one more lease duration.
 ///
 /// * If a home node is silent, all its leases are preserved until half of them have renewed at other nodes. The home
-///   node may still be alive and receive their heartbeats. Only native clients leave a node that is alive but isolated,
-///   so half of its Eureka clients must have moved, too.
+///   node may still be alive and receive their heartbeats. Some clients leave it even then, which says nothing about
+///   the others. So half of those with NodeChoice::sticky must have moved too, and half of those with NodeChoice::any.
 /// * An isolated node cannot see renewals at other nodes. So it preserves the leases of all other home nodes, and those
 ///   that Leases puts into its own scope.
 /// * A subnet, a zone or the whole registry is preserved when at least half of its instances and half of its addresses
@@ -115,11 +121,11 @@ class SelfPreservation {
   void reconfigure(const SelfPreservationSettings& settings) { settings_ = settings; }
 
   /// Starts to count a lease; `zone` may be empty.
-  void join(Slot& slot, std::string_view address, std::string_view zone, bool native = false);
+  void join(Slot& slot, std::string_view address, std::string_view zone, NodeChoice choice = NodeChoice::sticky);
   /// Starts to count the lease of a copy from another registry. One program renews all copies, so their end says
   /// nothing about the network. They decide nothing for other leases, and only an isolated node preserves them: if
   /// their home node is silent, that program has either moved to another node or died.
-  void join_as_copy(Slot& slot, bool native);
+  void join_as_copy(Slot& slot, NodeChoice choice);
   /// Sets the home node of the lease. It is empty for this node. Precondition: join() was called.
   void set_home(Slot& slot, std::string_view home);
   /// Updates which home nodes are silent. `explained` returns true if a node is reachable or is known to have stopped.

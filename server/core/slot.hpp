@@ -69,8 +69,8 @@ struct Slot : TimerHook {
   Service* service = nullptr;
   bool live = false;
   LeaseState lease = LeaseState::ok;
-  bool renewed_once = false;  ///< Eureka doubles a lease after its first renewal
-  bool sent_away = false;     ///< since the last renewal, its client may have been told that this node is isolated
+  bool renewed_once = false;        ///< Eureka doubles a lease after its first renewal
+  bool sent_away = false;           ///< since the last renewal, its client may have left this isolated node
   std::uint32_t lease_since_s = 0;  ///< when `lease` last changed, by the wall clock
   Monotonic renewed{0};             ///< running time of the last renewal
   /// When the client last renewed, at this node or at a peer that forwarded the renewal. This is a time of the clock
@@ -89,10 +89,12 @@ struct Slot : TimerHook {
   Monotonic fenced_at{0};         ///< running time of the last cancel
   bool answered_unknown = false;  ///< a heartbeat since that cancel was answered with "not registered"
   bool via_gateway = false;       ///< it is live, and gateway_of() its record is not empty
-  std::uint32_t full_state = 0;   ///< the number of the last full state of a peer that contained it
-  std::uint64_t change = 0;       ///< revision of the last change
-  std::uint64_t key_hash = 0;     ///< the position in the content tree while the instance is live
-  std::uint64_t digest = 0;       ///< what it adds to the sums of the content tree while it is live
+  /// Above 0 if there was a sign that the client also renews at other nodes. Each renewal without one counts it down.
+  std::uint8_t roams = 0;
+  std::uint32_t full_state = 0;  ///< the number of the last full state of a peer that contained it
+  std::uint64_t change = 0;      ///< revision of the last change
+  std::uint64_t key_hash = 0;    ///< the position in the content tree while the instance is live
+  std::uint64_t digest = 0;      ///< what it adds to the sums of the content tree while it is live
   PortState port;
   /// Self-preservation counts the lease in these scopes while it is live, and for one lease duration after it expired.
   Scopes scopes;
@@ -105,5 +107,10 @@ struct Slot : TimerHook {
   friend class Tombstones;  // its map is ordered by this time, so nothing else may change it
   Monotonic ended_{0};
 };
+
+/// Precondition: the instance is live.
+inline bool avoids_isolated_nodes(const Slot& slot) {
+  return slot.scopes.node_choice == NodeChoice::avoids_isolated;
+}
 
 }  // namespace muster::core

@@ -20,7 +20,7 @@ bool returned_since(const Record& record, const Version& version) {
 
 }  // namespace
 
-bool has_eureka_override(const Record& record) {
+bool has_status_override(const Record& record) {
   return override_value(record) && record.override_->ends_with_cancel;
 }
 
@@ -38,7 +38,7 @@ bool is_reported_status_replaced(const Record& record) {
          record.override_->version == record.registration->version;
 }
 
-void set_eureka_override(Record& record, Override override_, std::optional<Status> reported, const Version& version) {
+void set_status_override(Record& record, Override override_, std::optional<Status> reported, const Version& version) {
   override_.version = version;
   override_.ends_with_cancel = true;
   record.override_ = std::make_shared<const Override>(std::move(override_));
@@ -59,11 +59,11 @@ void uncover_crash(Record& record, const Version& version) {
 }
 
 bool has_override_of_earlier_life(const Record& record) {
-  return has_eureka_override(record) && returned_since(record, first_set(*record.override_));
+  return has_status_override(record) && returned_since(record, first_set(*record.override_));
 }
 
 bool lost_override_to_void_eviction(const Record& before, const Record& after) {
-  if (!has_eureka_override(before) || !after.override_ || after.override_->value || !after.tombstone) return false;
+  if (!has_status_override(before) || !after.override_ || after.override_->value || !after.tombstone) return false;
   const Override& lost = *before.override_;
   const Override& end = *after.override_;
   return end.version == after.tombstone->evicted && (end.ends == lost.version || end.ends == first_set(lost)) &&

@@ -135,7 +135,7 @@ void date_writes(Record& record, const Record& before, std::uint64_t written_unt
       auto [name, date] = date_of("override", version, time_of_write(before, version), last);
       set_extension(record, name, std::move(date));
     }
-    if (is_new(version) && is_live(before) && has_eureka_override(before) && has_eureka_override(record) &&
+    if (is_new(version) && is_live(before) && has_status_override(before) && has_status_override(record) &&
         override_value(before) == override_value(record))
       set_extension(record, overridden_extension, {version, std::to_string(overridden_since(before))});
   }

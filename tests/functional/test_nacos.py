@@ -6,6 +6,7 @@ import json
 import socket
 import subprocess
 import unittest
+from urllib.parse import quote
 
 import cluster
 import http_exchange
@@ -118,6 +119,20 @@ class Clustered(unittest.TestCase):
         for client in clients:
             client.close()
         wait_for_hosts(subscriber, [(crashing, False), (running, True)])
+
+    def test_an_isolated_node_evicts_dead_instances_unless_their_clients_may_have_left_it(self):
+        node = self.nodes[0]
+        for other in self.nodes[1:]:
+            other.crash()
+        eventually(SOON_S, lambda: self.assertIn("muster-isolated", node.get("/v1/services").headers), "the isolation")
+        # The native client has the metadata of a Nacos instance, as if it had copied one.
+        native = {"lease": {"interval_s": 1, "duration_s": 2}, "metadata": {"nacos-name": "orders"}}
+        self.assertEqual(node.put("/v1/services/orders/instances/native", native).status, 201)
+        lease = json.dumps({"preserved.heart.beat.interval": "1000", "preserved.heart.beat.timeout": "4000"})
+        with http_exchange.Connection(ports(node)[0]) as connection:
+            target = f"/nacos/v1/ns/instance?serviceName=orders&ip=127.0.0.1&port=0&metadata={quote(lease)}"
+            self.assertEqual(connection.exchange("POST", target, {}).text, "ok")
+        eventually(SOON_S, lambda: self.assertEqual(node.ids("orders"), ["native"]), "the eviction")
 
 
 class Secured(secured.SecuredTest):

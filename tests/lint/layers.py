@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""Checks that each folder includes only files of allowed folders, and that the core uses no clock, socket or file."""
+"""Checks that each folder includes only files of allowed folders, that the core uses no clock, socket or file,
+and that its code names no API."""
 import re
 import sys
 
+import cpp_tokens
 import project
 
 # Files of the folder on the left may include only files of the folders on the right.
@@ -25,6 +27,8 @@ APIS = tuple({path.rpartition("/")[0] for path in project.files() if re.fullmatc
 CORE_HEADERS = ("boost/asio", "boost/beast", "spdlog/", "thread", "future", "fstream", "iostream", "filesystem",
                 "unistd.h", "sys/", "netinet/", "ctime", "time.h")
 CORE_WORDS = re.compile(r"::now\s*\(|\brandom_device\b|\bsleep_for\b|\bgetenv\b")
+# An API states the habits of its clients as rules: see server/core/command.hpp. Comments may name it.
+API_NAMES = re.compile(r"eureka|nacos|consul(?!t)|(?<![a-z])(?:native|api)(?![a-z])", re.IGNORECASE)
 SLOW_HEADERS = ("boost/beast", "nlohmann/json.hpp")  # expensive to compile: in .cpp files only
 INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>)')
 
@@ -54,6 +58,9 @@ def findings(path, text):
         for number, line in enumerate(text.splitlines(), 1):
             if CORE_WORDS.search(line.split("//")[0]):
                 yield f"{path}:{number}: the core must not read clocks, the environment or random numbers"
+        for token in cpp_tokens.tokens(text):
+            if API_NAMES.search(token.text):
+                yield f"{path}:{token.line}: the core must not ask which API was used; give it a rule: {token.text}"
 
 
 def _own_include(path, number, room, own):

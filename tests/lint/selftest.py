@@ -46,6 +46,13 @@ class Layers(unittest.TestCase):
             with self.subTest(path=path, include=include):
                 self.assertEqual(self.judge(path, f'#include "{include}"'), [])
 
+    def test_the_code_of_the_core_names_no_api(self):
+        for line in ("if (view.native) f();", "has_eureka_override(r);", "Api api;", 'find("nacos-name");'):
+            with self.subTest(line=line):
+                self.assertTrue(self.judge("server/core/a.cpp", line))
+                self.assertEqual(self.judge("server/api/a.cpp", line), [])
+        self.assertEqual(self.judge("server/core/a.cpp", "consult(alternative, rapid);  // as Eureka does"), [])
+
     def test_the_core_uses_no_clock_socket_or_file(self):
         for line in ("#include <thread>", "#include <boost/asio/io_context.hpp>", "#include <spdlog/spdlog.h>",
                      "#include <sys/socket.h>", "auto t = std::chrono::steady_clock::now();", "std::random_device r;"):

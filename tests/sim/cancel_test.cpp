@@ -3,6 +3,7 @@
 #include <numeric>
 #include <optional>
 
+#include "tests/sim/apis.hpp"
 #include "tests/sim/scenario_fleet.hpp"
 
 namespace muster::sim {
@@ -14,7 +15,7 @@ constexpr core::Incarnation first_incarnation = 1'000'000, second_incarnation = 
 
 /// What the rules expect for one key: the listed incarnation, and the newest cancelled one.
 struct Expected {
-  core::Api api = core::Api::native;
+  Api api = Api::native;
   core::Incarnation live = 0;  ///< 0 if the instance is not listed
   core::Incarnation fenced = 0;
 
@@ -22,27 +23,25 @@ struct Expected {
   /// incarnations.
   void registers(core::Incarnation incarnation) {
     if (refuses(incarnation) || incarnation < live) return;
-    live = api == core::Api::eureka ? std::max(incarnation, fenced + 1) : incarnation;
+    live = api == Api::eureka ? std::max(incarnation, fenced + 1) : incarnation;
   }
-  bool refuses(core::Incarnation incarnation) const {
-    return api == core::Api::native && live == 0 && incarnation <= fenced;
-  }
+  bool refuses(core::Incarnation incarnation) const { return api == Api::native && live == 0 && incarnation <= fenced; }
 
   void cancels() {
     if (live == 0) return;
     // A native cancel removes only the incarnation that it names. A cancel of the Eureka API removes any incarnation.
-    if (api == core::Api::native && live > first_incarnation) return;
+    if (api == Api::native && live > first_incarnation) return;
     fenced = live;
     live = 0;
   }
 };
 
-core::Command command_of(Delivery delivery, core::Api api, const core::Key& key) {
+core::Command command_of(Delivery delivery, Api api, const core::Key& key) {
   const auto dirty = [api](core::Incarnation incarnation) {
-    return api == core::Api::eureka ? std::optional(static_cast<std::int64_t>(incarnation)) : std::nullopt;
+    return api == Api::eureka ? std::optional(static_cast<std::int64_t>(incarnation)) : std::nullopt;
   };
   const auto native_incarnation = [api](core::Incarnation incarnation) {
-    return api == core::Api::native ? std::optional(incarnation) : std::nullopt;
+    return api == Api::native ? std::optional(incarnation) : std::nullopt;
   };
   const core::Incarnation incarnation = delivery == register_new ? second_incarnation : first_incarnation;
   switch (delivery) {
@@ -50,20 +49,21 @@ core::Command command_of(Delivery delivery, core::Api api, const core::Key& key)
     case register_late:
     case register_new: {
       core::Register command = registration(key);
-      command.api = api;
+      command.rules = registration_rules(api);
       command.incarnation = native_incarnation(incarnation);
       command.dirty_ms = dirty(incarnation);
       return command;
     }
     case renew:
-      return core::Renew{key, dirty(first_incarnation), api};
+      return core::Renew{key, dirty(first_incarnation), renewal_rules(api)};
     case status:
-      if (api == core::Api::native) return core::SetStatus{key, model::Status::down, first_incarnation};
-      return core::SetOverride{key, model::Status::down, "", "", std::nullopt, dirty(first_incarnation), api};
+      if (api == Api::native) return core::SetStatus{key, model::Status::down, first_incarnation};
+      return core::SetOverride{
+          key, model::Status::down, "", "", std::nullopt, dirty(first_incarnation), override_kind(api)};
     case metadata:
-      return core::PatchMetadata{key, {{"color", "blue"}}, api};
+      return core::PatchMetadata{key, {{"color", "blue"}}};
     case cancel:
-      return core::Cancel{key, native_incarnation(first_incarnation), api};
+      return core::Cancel{key, native_incarnation(first_incarnation)};
   }
   return core::ReadInstance{key};
 }
@@ -84,7 +84,7 @@ std::string describe(const std::array<int, deliveries>& order) {
 }
 
 /// Sends the requests to a new node in this order. Returns an empty string if the node followed the rules.
-std::string play(const std::array<int, deliveries>& order, core::Api api) {
+std::string play(const std::array<int, deliveries>& order, Api api) {
   core::Now now{Time(1h), SimClock::epoch_ms};
   core::Node node(default_settings(), now, 1);
   const core::Key key{"orders", "1"};
@@ -105,7 +105,7 @@ std::string play(const std::array<int, deliveries>& order, core::Api api) {
     if (delivery == register_new) expected.registers(second_incarnation);
     const core::Incarnation shown = listed(node, key);
     // In the Eureka API an equal registration changes nothing, so the listed incarnation may have the older timestamp.
-    const bool right = api == core::Api::native ? shown == expected.live : (shown != 0) == (expected.live != 0);
+    const bool right = api == Api::native ? shown == expected.live : (shown != 0) == (expected.live != 0);
     if (!right)
       return describe(order) + ": incarnation " + std::to_string(shown) + " is listed, not " +
              std::to_string(expected.live);
@@ -119,7 +119,7 @@ std::string play(const std::array<int, deliveries>& order, core::Api api) {
 // requests of one incarnation, its cancel, a late copy of its registration, and the registration of the next
 // incarnation. Send them in every possible order, through both APIs.
 TEST_CASE("a cancel raced by late writes gives the same result in every order") {
-  const core::Api api = GENERATE(core::Api::native, core::Api::eureka);
+  const Api api = GENERATE(Api::native, Api::eureka);
   std::array<int, deliveries> order{};
   std::iota(order.begin(), order.end(), 0);
   int played = 0;
@@ -141,7 +141,7 @@ TEST_CASE("a cancelled incarnation stays fenced after the next one expired") {
   core::Register second = first;
   second.incarnation = second_incarnation;
   world.ask(first);
-  world.ask(core::Cancel{key, first_incarnation, core::Api::native});
+  world.ask(core::Cancel{key, first_incarnation});
   world.ask(second);
   world.run_for(5s);
   REQUIRE_FALSE(world.lists(key));
@@ -157,7 +157,7 @@ TEST_CASE("a registration without an incarnation after a cancel is a new incarna
   core::Register far_ahead = registration(key);
   far_ahead.incarnation = model::incarnation_max - 1;
   world.ask(far_ahead);
-  world.ask(core::Cancel{key, std::nullopt, core::Api::native});
+  world.ask(core::Cancel{key});
   CHECK(world.ask(far_ahead).result == core::Result::cancelled);
   CHECK(world.ask(registration(key)).result == core::Result::created);
   CHECK(world.lists(key));
@@ -169,7 +169,7 @@ TEST_CASE("an older dirty timestamp is ignored within 60 seconds only") {
   World world(WorldOptions{});
   const core::Key key{"orders", "1"};
   core::Register newer = registration(key, {30, 300});
-  newer.api = core::Api::eureka;
+  newer.rules = registration_rules(Api::eureka);
   newer.dirty_ms = 2'000'000;
   core::Register older = newer;
   older.dirty_ms = 1'000'000;
@@ -188,14 +188,15 @@ TEST_CASE("an equal registration changes nothing") {
   World world(WorldOptions{});
   const core::Key key{"orders", "1"};
   core::Register command = registration(key);
-  command.api = GENERATE(core::Api::native, core::Api::eureka);
-  if (command.api == core::Api::eureka) command.dirty_ms = 1'000'000;
+  const Api api = GENERATE(Api::native, Api::eureka);
+  command.rules = registration_rules(api);
+  if (api == Api::eureka) command.dirty_ms = 1'000'000;
   world.ask(command);
   const core::ServiceViewPtr before = world.core().service("orders");
   const std::uint64_t revision = world.core().registry()->revision;
   for (int i = 1; i <= 5; ++i) {
     world.run_for(20s);
-    if (command.api == core::Api::eureka) command.dirty_ms = 1'000'000 + i;
+    if (api == Api::eureka) command.dirty_ms = 1'000'000 + i;
     CHECK(world.ask(command).result == core::Result::unchanged);
   }
   CHECK(world.core().service("orders")->revision == before->revision);

@@ -29,15 +29,15 @@ void SimClient::start() {
 void SimClient::cancel() {
   if (!alive()) return;
   kill();
-  core::Cancel command{options_.key, std::nullopt, options_.api};
-  if (options_.api == core::Api::native && options_.gives_incarnation) command.incarnation = incarnation_;
+  core::Cancel command{options_.key};
+  if (options_.api == Api::native && options_.gives_incarnation) command.incarnation = incarnation_;
   send(std::move(command));
 }
 
 void SimClient::set_status(model::Status status) {
   if (!alive() || status == status_) return;
   status_ = status;
-  if (options_.api == core::Api::eureka) {
+  if (options_.api == Api::eureka) {
     dirty_ms_ = std::max(dirty_ms_ + 1, clock_ms());
     register_now();
     return;
@@ -64,8 +64,8 @@ core::Register SimClient::registration() const {
   command.payload = payload_of(options_, metadata_);
   command.reported = status_;
   command.lease = options_.lease;
-  command.api = options_.api;
-  if (options_.api == core::Api::eureka)
+  command.rules = registration_rules(options_.api);
+  if (options_.api == Api::eureka)
     command.dirty_ms = dirty_ms_;
   else if (options_.gives_incarnation)
     command.incarnation = incarnation_;
@@ -95,8 +95,8 @@ void SimClient::renew() {
     register_now();
     return;
   }
-  core::Renew command{options_.key, std::nullopt, options_.api};
-  if (options_.api == core::Api::eureka) command.dirty_ms = dirty_ms_;
+  core::Renew command{options_.key, std::nullopt, renewal_rules(options_.api)};
+  if (options_.api == Api::eureka) command.dirty_ms = dirty_ms_;
   ask(std::move(command), [this](const core::Outcome& outcome) {
     const bool again = outcome.result == core::Result::unknown_instance ||
                        outcome.result == core::Result::unknown_status ||

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "server/core/command.hpp"
+#include "tests/sim/apis.hpp"
 #include "tests/sim/network.hpp"
 #include "tests/sim/sim_node.hpp"
 
@@ -13,7 +14,7 @@ namespace muster::sim {
 /// One instance of a service, as the world runs it.
 struct ClientOptions {
   core::Key key;
-  core::Api api = core::Api::native;
+  Api api = Api::native;
   std::string address = "10.0.0.1";
   std::string zone;
   model::LeaseRequest lease{10, 30};

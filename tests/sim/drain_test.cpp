@@ -58,8 +58,9 @@ TEST_CASE("an undrain restores the reported status at once") {
   world.ask(core::SetStatus{key, reported, std::nullopt});
   world.ask(drain());
   const core::ServiceViewPtr before = world.core().service("orders");
-  CHECK(world.ask(core::ClearOverride{key, std::nullopt, GENERATE(core::Api::native, core::Api::eureka)}).result ==
-        core::Result::ok);
+  CHECK(
+      world.ask(core::ClearOverride{key, std::nullopt, GENERATE(core::OverrideKind::drain, core::OverrideKind::status)})
+          .result == core::Result::ok);
   const core::ServiceViewPtr after = world.core().service("orders");
   CHECK(world.visible(key) == reported);
   CHECK(after->revision == before->revision + 1);
@@ -83,16 +84,16 @@ TEST_CASE("a drain does not hide that an instance is down") {
 TEST_CASE("an override set by the native API outlives a cancel, one set by the Eureka API does not") {
   World world(WorldOptions{});
   core::SetOverride command = drain();
-  command.api = GENERATE(core::Api::native, core::Api::eureka);
-  const bool stays = command.api == core::Api::native;
+  command.kind = GENERATE(core::OverrideKind::drain, core::OverrideKind::status);
+  const bool stays = command.kind == core::OverrideKind::drain;
   world.ask(registration(key));
   world.ask(command);
   CHECK(world.visible(key) == model::Status::out_of_service);
-  world.ask(core::Cancel{key, std::nullopt, core::Api::native});
+  world.ask(core::Cancel{key});
   world.run_for(23h);
   world.ask(registration(key));
   CHECK(world.visible(key) == (stays ? model::Status::out_of_service : model::Status::up));
-  world.ask(core::Cancel{key, std::nullopt, core::Api::native});
+  world.ask(core::Cancel{key});
   world.run_for(25h);
   CHECK(world.core().orphaned_overrides().empty());
   world.ask(registration(key));
@@ -111,7 +112,7 @@ TEST_CASE("orphaned overrides stay within their limit") {
     world.ask(registration(command.key));
     REQUIRE(world.ask(command).result == core::Result::ok);
   }
-  for (int i = 0; i < 10; ++i) world.ask(core::Cancel{{"orders", std::to_string(i)}, std::nullopt, core::Api::native});
+  for (int i = 0; i < 10; ++i) world.ask(core::Cancel{{"orders", std::to_string(i)}});
   CHECK(world.core().orphaned_overrides().size() == 3);
 }
 

@@ -2,6 +2,8 @@
 
 #include "tests/sim/scenario_fleet.hpp"
 
+#include "tests/sim/apis.hpp"
+
 namespace muster::sim {
 namespace {
 
@@ -68,7 +70,7 @@ TEST_CASE("a missed renewal makes an instance late and a renewal clears it") {
   CHECK(world.lease(key) == core::LeaseState::ok);
   world.run_for(400ms);
   CHECK(world.lease(key) == core::LeaseState::late);
-  world.ask(core::Renew{key, std::nullopt, core::Api::native});
+  world.ask(core::Renew{key, std::nullopt, renewal_rules(Api::native)});
   CHECK(world.lease(key) == core::LeaseState::ok);
 }
 
@@ -181,7 +183,7 @@ TEST_CASE("doubled leases last two durations after a renewal") {
   World world(options);
   world.ask(registration({"never-renewed", "1"}));
   world.ask(registration({"renewed", "1"}));
-  world.ask(core::Renew{{"renewed", "1"}, std::nullopt, core::Api::eureka});
+  world.ask(core::Renew{{"renewed", "1"}, std::nullopt, renewal_rules(Api::eureka)});
   world.run_for(31s);
   CHECK_FALSE(world.lists({"never-renewed", "1"}));
   CHECK(world.lists({"renewed", "1"}) == settings.lease.doubled);

@@ -41,7 +41,7 @@ ClientOptions deal_client(Random& random, std::size_t index) {
   static const std::vector<std::uint32_t> intervals{1, 5, 10, 30};
   ClientOptions options;
   options.key = {"service-" + std::to_string(random.below(6)), "instance-" + std::to_string(index)};
-  options.api = random.permille(500) ? core::Api::eureka : core::Api::native;
+  options.api = random.permille(500) ? Api::eureka : Api::native;
   options.address = "10.0." + std::to_string(random.below(4)) + "." + std::to_string(index % 250 + 1);
   options.zone = random.permille(300) ? "" : "zone-" + std::to_string(random.below(3));
   const std::uint32_t interval = random.pick(intervals);
@@ -96,7 +96,7 @@ class Faults {
  private:
   SimClient& client() { return world_.client(random_.below(world_.clients())); }
   model::Status status() { return static_cast<model::Status>(random_.below(model::status_count)); }
-  core::Api api() { return random_.permille(500) ? core::Api::eureka : core::Api::native; }
+  Api api() { return random_.permille(500) ? Api::eureka : Api::native; }
 
   /// Cuts the links of some clients, in one direction or both.
   void cut_some() {
@@ -134,13 +134,13 @@ class Faults {
     command.key = client().key();
     command.value = random_.permille(700) ? model::Status::out_of_service : status();
     command.reason = "maintenance";
-    command.api = api();
-    if (command.api == core::Api::native && random_.permille(500))
+    command.kind = override_kind(api());
+    if (command.kind == core::OverrideKind::drain && random_.permille(500))
       command.ttl = std::chrono::seconds(random_.between(1, 120));
     client().send(command);
   }
 
-  void clear_override() { client().send(core::ClearOverride{client().key(), std::nullopt, api()}); }
+  void clear_override() { client().send(core::ClearOverride{client().key(), std::nullopt, override_kind(api())}); }
 
   void patch() {
     if (random_.permille(250)) {
@@ -149,9 +149,9 @@ class Faults {
     }
     core::PatchMetadata command;
     command.key = client().key();
-    command.api = api();
+    const bool may_remove = api() == Api::native;
     command.changes["weight"] = std::to_string(random_.below(3));
-    if (command.api == core::Api::native && random_.permille(300)) command.changes["color"] = std::nullopt;
+    if (may_remove && random_.permille(300)) command.changes["color"] = std::nullopt;
     client().send(command);
   }
 

@@ -18,9 +18,9 @@ core::Incarnation as_incarnation(std::int64_t dirty_ms) {
 
 /// The terms of a lease. Supports only what the reference test requests: interval and duration, the duration alone, or
 /// neither.
-model::LeaseTerms granted(const model::LeaseRequest& asked, core::Api api, const model::LeaseTerms& defaults) {
+model::LeaseTerms granted(const model::LeaseRequest& asked, bool prefers_defaults, const model::LeaseTerms& defaults) {
   if (!asked.duration_s) return defaults;
-  if (!asked.interval_s && api == core::Api::eureka && *asked.duration_s >= 2 * defaults.interval_s)
+  if (!asked.interval_s && prefers_defaults && *asked.duration_s >= 2 * defaults.interval_s)
     return {defaults.interval_s, *asked.duration_s};
   if (!asked.interval_s) return {std::max(*asked.duration_s / 3, 1u), *asked.duration_s};
   return {*asked.interval_s, std::max(*asked.duration_s, 2 * *asked.interval_s)};
@@ -101,18 +101,18 @@ Result Reference::execute(const core::Register& command) {
     if (refused) return Result::ignored_as_late;
   } else if (row.fenced > 0) {
     if (command.incarnation && *command.incarnation <= row.fenced) return Result::cancelled;
-    if (command.api == core::Api::eureka && command.reported == Status::down && row.left_by_cancel &&
+    if (command.rules.registers_after_cancel && command.reported == Status::down && row.left_by_cancel &&
         !row.answered_unknown && now_.monotonic - row.cancelled_at < 3s && row.payload == *command.payload)
       return Result::ignored_as_late;
   }
-  const model::LeaseTerms terms = granted(command.lease, command.api, settings_.lease.defaults);
+  const model::LeaseTerms terms = granted(command.lease, command.rules.prefers_default_terms, settings_.lease.defaults);
   const bool equal = row.live && (!command.incarnation || *command.incarnation == row.incarnation) &&
                      row.reported == command.reported && row.terms == terms && row.payload == *command.payload &&
                      (!command.override_ || row.override_value);
   row.renewed = now_.monotonic;
   row.reported_replaced = false;
   if (equal) {
-    if (command.api == core::Api::eureka) {
+    if (command.rules.always_dated) {
       row.dirty_ms = command.dirty_ms.value_or(now_.wall_ms);
       row.dirty_received = now_.monotonic;
       row.newest = std::max(row.newest, as_incarnation(row.dirty_ms));
@@ -123,7 +123,7 @@ Result Reference::execute(const core::Register& command) {
   const core::Incarnation before = row.incarnation;
   if (command.incarnation)
     row.incarnation = *command.incarnation;
-  else if (!was_live || (command.api == core::Api::eureka && command.dirty_ms != row.dirty_ms))
+  else if (!was_live || (command.rules.always_dated && command.dirty_ms != row.dirty_ms))
     row.incarnation =
         std::max({as_incarnation(command.dirty_ms.value_or(now_.wall_ms)), row.fenced + 1, row.newest + 1});
   row.newest = was_live && row.incarnation == before ? std::max(row.newest, row.incarnation) : row.incarnation;
@@ -148,7 +148,7 @@ Result Reference::execute(const core::Renew& command) {
   Row* row = find(command.key);
   if (row != nullptr && !row->live) row->answered_unknown = true;
   if (row == nullptr || !row->live) return gone(row);
-  if (command.api == core::Api::eureka && row->visible() == Status::unknown) return Result::unknown_status;
+  if (command.rules.needs_known_status && row->visible() == Status::unknown) return Result::unknown_status;
   if (row->visible() == Status::unknown && row->reported_replaced) return Result::unknown_instance;
   if (command.dirty_ms && row->other_host_dirty_ms && command.dirty_ms == row->other_host_dirty_ms &&
       *command.dirty_ms != row->dirty_ms)
@@ -156,12 +156,12 @@ Result Reference::execute(const core::Renew& command) {
   row->renewed = now_.monotonic;
   if (!command.dirty_ms || *command.dirty_ms == row->dirty_ms) return Result::unchanged;
   if (*command.dirty_ms > row->dirty_ms) return Result::client_is_newer;
-  const bool long_ago = command.api == core::Api::eureka && now_.monotonic - row->dirty_received >= retransmission;
+  const bool long_ago = now_.monotonic - row->dirty_received >= retransmission;
   return long_ago ? Result::unknown_instance : Result::client_is_older;
 }
 
 Result Reference::execute(const core::RenewMany& command) {
-  for (const core::Key& key : command.keys) execute(core::Renew{key, std::nullopt, core::Api::native});
+  for (const core::Key& key : command.keys) execute(core::Renew{key, std::nullopt, command.rules});
   return Result::ok;
 }
 
@@ -185,9 +185,10 @@ Result Reference::execute(const core::SetStatus& command) {
 
 Result Reference::execute(const core::SetOverride& command) {
   Row* row = find(command.key);
-  const bool orphaned = row != nullptr && !row->live && row->override_value && command.api == core::Api::native;
+  const bool orphaned =
+      row != nullptr && !row->live && row->override_value && command.kind == core::OverrideKind::drain;
   if (row == nullptr || (!row->live && !orphaned)) return gone(row);
-  const bool of_eureka = command.api == core::Api::eureka;
+  const bool of_eureka = command.kind == core::OverrideKind::status;
   if (of_eureka && row->visible() == command.value) return Result::unchanged;
   if (of_eureka && row->override_value == command.value && !row->override_of_eureka) return Result::unchanged;
   receive_newer(*row, command.dirty_ms);
@@ -210,14 +211,16 @@ Result Reference::execute(const core::SetOverride& command) {
 
 Result Reference::execute(const core::ClearOverride& command) {
   Row* row = find(command.key);
-  const bool orphaned = row != nullptr && !row->live && row->override_value && command.api == core::Api::native;
+  const bool orphaned =
+      row != nullptr && !row->live && row->override_value && command.kind == core::OverrideKind::drain;
   if (row == nullptr || (!row->live && !orphaned)) return gone(row);
   if (!row->override_value) return Result::unchanged;
   receive_newer(*row, command.dirty_ms);
   if (row->override_of_eureka && command.status) {
     row->reported_replaced = row->reported_replaced || row->reported != *command.status;
     row->reported = *command.status;
-  } else if (row->reported_replaced && (command.api == core::Api::eureka || row->override_value != Status::up)) {
+  } else if (row->reported_replaced &&
+             (command.kind == core::OverrideKind::status || row->override_value != Status::up)) {
     row->reported = Status::unknown;
   }
   row->override_value.reset();

@@ -1,6 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "proto/model/payload.hpp"
+#include "tests/sim/apis.hpp"
 #include "tests/sim/reference.hpp"
 #include "tests/sim/schedule.hpp"
 #include "tests/sim/seeds.hpp"
@@ -24,14 +25,14 @@ class Commands {
         return registration();
       case 4:
       case 5:
-        return core::Renew{key(), dirty(), api_};
+        return core::Renew{key(), dirty(), renewal_rules(api_)};
       case 6:
         return core::RenewMany{{key(), key(), key()}};
       case 7:
       case 8:
-        return core::Cancel{key(), maybe_incarnation(), core::Api::native};
+        return core::Cancel{key(), maybe_incarnation()};
       case 9:
-        return core::Cancel{key(), std::nullopt, core::Api::eureka};
+        return core::Cancel{key()};
       case 10:
         return core::SetStatus{key(), status(), maybe_incarnation()};
       case 11:
@@ -52,8 +53,8 @@ class Commands {
 
   /// Chooses an API. For Eureka's API, usually returns a dirty timestamp, up to 90 s old or up to 5 s ahead.
   std::optional<std::int64_t> dirty() {
-    api_ = random_.permille(500) ? core::Api::eureka : core::Api::native;
-    if (api_ == core::Api::native || random_.permille(200)) return std::nullopt;
+    api_ = random_.permille(500) ? Api::eureka : Api::native;
+    if (api_ == Api::native || random_.permille(200)) return std::nullopt;
     return moment();
   }
   std::int64_t moment() { return wall_ms_ - random_.between(-5, 90) * 1000; }
@@ -66,8 +67,8 @@ class Commands {
     core::Register command;
     command.key = key();
     command.dirty_ms = dirty();
-    command.api = api_;
-    if (api_ == core::Api::native) command.incarnation = maybe_incarnation();
+    command.rules = registration_rules(api_);
+    if (api_ == Api::native) command.incarnation = maybe_incarnation();
     model::Instance instance;
     instance.address = "10.0.0." + std::to_string(random_.below(2));
     command.payload = model::pack(instance);
@@ -75,7 +76,7 @@ class Commands {
     const auto interval = static_cast<std::uint32_t>(random_.between(1, 20));
     if (random_.permille(800)) command.lease.duration_s = static_cast<std::uint32_t>(random_.between(1, 60));
     if (command.lease.duration_s && random_.permille(500)) command.lease.interval_s = interval;
-    if (api_ == core::Api::eureka && random_.permille(100)) command.override_ = model::Status::out_of_service;
+    if (api_ == Api::eureka && random_.permille(100)) command.override_ = model::Status::out_of_service;
     return command;
   }
 
@@ -85,22 +86,20 @@ class Commands {
     command.value = status();
     command.by = "ann";
     command.dirty_ms = dirty();
-    command.api = api_;
-    if (api_ == core::Api::native && random_.permille(500)) command.ttl = std::chrono::seconds(random_.between(1, 90));
+    command.kind = override_kind(api_);
+    if (api_ == Api::native && random_.permille(500)) command.ttl = std::chrono::seconds(random_.between(1, 90));
     return command;
   }
 
   core::ClearOverride clear_override() {
-    core::ClearOverride command{key(), dirty(), api_};
-    if (api_ == core::Api::eureka && random_.permille(500)) command.status = status();
+    core::ClearOverride command{key(), dirty(), override_kind(api_)};
+    if (api_ == Api::eureka && random_.permille(500)) command.status = status();
     return command;
   }
 
   core::PatchMetadata patch() {
     core::PatchMetadata command;
     command.key = key();
-    dirty();
-    command.api = api_;
     command.changes["color"] = std::to_string(random_.below(2));
     if (random_.permille(300)) command.changes["weight"] = std::nullopt;
     return command;
@@ -108,7 +107,7 @@ class Commands {
 
   Random random_;
   core::WallMs wall_ms_ = 0;
-  core::Api api_ = core::Api::native;
+  Api api_ = Api::native;
 };
 
 /// Describes the first difference between the node and the reference. Returns an empty string if they agree.

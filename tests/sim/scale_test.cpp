@@ -3,6 +3,7 @@
 #include <chrono>
 
 #include "server/core/node.hpp"
+#include "tests/sim/apis.hpp"
 #include "tests/sim/client.hpp"
 #include "tests/sim/clock.hpp"
 #include "tests/sim/world.hpp"
@@ -30,7 +31,7 @@ class Crowd {
   }
 
   void renew(std::size_t from, std::size_t to) {
-    for (std::size_t i = from; i < to; ++i) ask(core::Renew{key(i), std::nullopt, core::Api::native});
+    for (std::size_t i = from; i < to; ++i) ask(core::Renew{key(i), std::nullopt, renewal_rules(Api::native)});
   }
 
   /// Lets time pass, and wakes the node every 100 ms. Returns the number of evictions.

@@ -22,8 +22,8 @@ std::string number(const std::optional<core::Incarnation>& value) {
   return value ? std::to_string(*value) : "none";
 }
 
-std::string on(core::Api api, const core::Key& key) {
-  return (api == core::Api::eureka ? " (eureka) " : " ") + to_string(key);
+std::string on(core::OverrideKind kind, const core::Key& key) {
+  return (kind == core::OverrideKind::status ? " (status) " : " ") + to_string(key);
 }
 
 }  // namespace
@@ -32,21 +32,21 @@ std::string describe(const core::Command& command) {
   return std::visit(
       Overloaded{
           [](const core::Register& c) {
-            return "register" + on(c.api, c.key) + " " + std::string(to_string(c.reported)) +
+            return "register " + to_string(c.key) + " " + std::string(to_string(c.reported)) +
                    " incarnation=" + number(c.incarnation) + " dirty=" + number(c.dirty_ms);
           },
-          [](const core::Renew& c) { return "renew" + on(c.api, c.key) + " dirty=" + number(c.dirty_ms); },
+          [](const core::Renew& c) { return "renew " + to_string(c.key) + " dirty=" + number(c.dirty_ms); },
           [](const core::RenewMany& c) { return "renew many: " + std::to_string(c.keys.size()); },
-          [](const core::Cancel& c) { return "cancel" + on(c.api, c.key) + " incarnation=" + number(c.incarnation); },
+          [](const core::Cancel& c) { return "cancel " + to_string(c.key) + " incarnation=" + number(c.incarnation); },
           [](const core::SetStatus& c) {
             return "status " + to_string(c.key) + " " + std::string(to_string(c.status)) +
                    " incarnation=" + number(c.incarnation);
           },
           [](const core::SetOverride& c) {
-            return "override" + on(c.api, c.key) + " " + std::string(to_string(c.value));
+            return "override" + on(c.kind, c.key) + " " + std::string(to_string(c.value));
           },
-          [](const core::ClearOverride& c) { return "clear override" + on(c.api, c.key); },
-          [](const core::PatchMetadata& c) { return "patch metadata" + on(c.api, c.key); },
+          [](const core::ClearOverride& c) { return "clear override" + on(c.kind, c.key); },
+          [](const core::PatchMetadata& c) { return "patch metadata " + to_string(c.key); },
           [](const core::UndoMetadata& c) { return "undo metadata " + to_string(c.key); },
           [](const core::ReadInstance& c) { return "read " + to_string(c.key); },
           [](const core::ReleasePreservation& c) {

@@ -16,6 +16,7 @@ inline model::Instance unpacked_instance(std::string_view bytes) {
   out.id_given = view.id_given;
   out.coordinating = view.coordinating;
   out.native = view.native;
+  out.node_choice = view.node_choice;
   out.empty_texts = view.empty_texts;
   out.port = view.port;
   out.secure_port = view.secure_port;

@@ -8,6 +8,7 @@
 
 #include "proto/eureka/batch.hpp"
 #include "proto/model/service_name.hpp"
+#include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/entry_out.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/reads.hpp"
@@ -112,7 +113,7 @@ std::string RunningBatch::add(const BatchEntry& entry) {
   results_.push_back({entry.problem.empty() ? 200U : 500U});
   if (!entry.problem.empty()) return std::string(entry.problem);
   core::Key key{model::service_key(entry.app), entry.id};
-  constexpr core::Api api = core::Api::eureka;
+  constexpr core::OverrideKind kind = core::OverrideKind::status;
   switch (entry.action) {
     case BatchAction::register_:
       return entry.deleted ? std::string() : add_registration(entry);
@@ -120,15 +121,16 @@ std::string RunningBatch::add(const BatchEntry& entry) {
       add_heartbeat(key, entry);
       break;
     case BatchAction::cancel:
-      run(core::Cancel{.key = std::move(key), .api = api});
+      run(core::Cancel{.key = std::move(key)});
       break;
     case BatchAction::status_update:
-      run(core::SetOverride{.key = std::move(key), .value = entry.status.value_or(core::Status::unknown), .api = api});
+      run(core::SetOverride{
+          .key = std::move(key), .value = entry.status.value_or(core::Status::unknown), .kind = kind});
       break;
     case BatchAction::delete_override:
       // With UNKNOWN, Java says that it has lost the reported status. This node may still have it.
       run(core::ClearOverride{.key = std::move(key),
-                              .api = api,
+                              .kind = kind,
                               .status = entry.status == core::Status::unknown ? std::nullopt : entry.status});
       break;
   }
@@ -155,7 +157,7 @@ std::string RunningBatch::add_registration(const BatchEntry& entry) {
     // This is what the server was sent of an instance that renews here, after a change of metadata there.
     model::PayloadView sent;
     model::unpack(*command.payload, sent);
-    core::PatchMetadata patch{.key = command.key, .api = core::Api::eureka};
+    core::PatchMetadata patch{.key = command.key};
     for (const auto& item : sent.metadata)
       if (std::ranges::find(shown.metadata, item) == shown.metadata.end())
         patch.changes.emplace(item.first, std::string(item.second));
@@ -178,21 +180,21 @@ void RunningBatch::undo_replaced_metadata(const core::Record& record, const core
 /// A heartbeat also shows the override that the server has. That repairs a change which it has given up sending, or
 /// which was not yet in the list that this node copied.
 void RunningBatch::add_heartbeat(const core::Key& key, const BatchEntry& entry) {
-  constexpr core::Api api = core::Api::eureka;
+  constexpr core::OverrideKind kind = core::OverrideKind::status;
   const core::InstanceState known = registry_.core().instance(key);
   if (known.entry && entry.dirty_ms == known.dirty_ms && entry.status && entry.status != known.entry->visible &&
       follows_server(known.entry->record, registry_.wall_ms())) {
     const auto ignore = [](const core::Outcome&) {};
     const auto override_ = core::override_value(known.entry->record);
     if (entry.overridden == entry.status && entry.overridden != override_)
-      registry_.execute(gateway_, core::SetOverride{.key = key, .value = *entry.status, .api = api}, ignore);
+      registry_.execute(gateway_, core::SetOverride{.key = key, .value = *entry.status, .kind = kind}, ignore);
     else if (!entry.overridden && override_)
-      registry_.execute(gateway_, core::ClearOverride{.key = key, .api = api, .status = entry.status}, ignore);
+      registry_.execute(gateway_, core::ClearOverride{.key = key, .kind = kind, .status = entry.status}, ignore);
   }
   if (known.entry && entry.status && entry.overridden != core::override_value(known.entry->record) &&
       !core::is_override_of_gateway(known.entry->record) && !follows_server(known.entry->record, registry_.wall_ms()))
     servers_.on_lost_override(key);
-  run(core::Renew{.key = key, .dirty_ms = entry.dirty_ms, .api = api},
+  run(core::Renew{.key = key, .dirty_ms = entry.dirty_ms, .rules = renewal_rules},
       known.entry ? gateway_for(*known.entry->record.registration->payload) : gateway_);
 }
 

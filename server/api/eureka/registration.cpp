@@ -8,6 +8,7 @@
 #include "proto/eureka/read.hpp"
 #include "proto/model/service_name.hpp"
 #include "server/api/content.hpp"
+#include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/negotiate.hpp"
 
@@ -45,12 +46,13 @@ std::string what_is_wrong(const Registration& registration, std::string_view ser
 core::Register command_of(Registration&& registration, std::string service) {
   core::Register command;
   command.key = {std::move(service), std::move(registration.instance_id)};
+  registration.instance.node_choice = model::NodeChoice::sticky;
   command.payload = model::pack(registration.instance);
   command.reported = registration.status;
   command.lease = registration.lease;
   command.dirty_ms = registration.dirty_ms;
   if (registration.overridden != model::Status::unknown) command.override_ = registration.overridden;
-  command.api = core::Api::eureka;
+  command.rules = registration_rules;
   return command;
 }
 

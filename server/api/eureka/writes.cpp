@@ -5,6 +5,7 @@
 
 #include "proto/model/status.hpp"
 #include "server/api/conflict.hpp"
+#include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/reads.hpp"
 
@@ -93,7 +94,7 @@ void Writes::run(Exchange& exchange, core::Command command) {
 void Writes::renew(Exchange& exchange) {
   const DirtyTimestamp dirty = dirty_timestamp(exchange.target);
   if (!dirty.readable) return refuse(exchange, bad_timestamp);
-  core::Renew renew{std::move(exchange.key), dirty.ms, core::Api::eureka, is_replicated(exchange.request)};
+  core::Renew renew{std::move(exchange.key), dirty.ms, renewal_rules, is_replicated(exchange.request)};
   if (!renew.from_server)
     return registry_.execute(std::move(exchange.request.caller), std::move(renew), /*confirm=*/false,
                              outcome_callback(exchange));
@@ -113,7 +114,7 @@ void Writes::renew(Exchange& exchange) {
 }
 
 void Writes::cancel(Exchange& exchange) {
-  run(exchange, core::Cancel{std::move(exchange.key), std::nullopt, core::Api::eureka});
+  run(exchange, core::Cancel{std::move(exchange.key)});
 }
 
 void Writes::set_override(Exchange& exchange) {
@@ -125,7 +126,7 @@ void Writes::set_override(Exchange& exchange) {
   command.key = std::move(exchange.key);
   command.value = *value;
   command.dirty_ms = dirty.ms;
-  command.api = core::Api::eureka;
+  command.kind = core::OverrideKind::status;
   if (exchange.request.caller) command.by = exchange.request.caller->name();
   run(exchange, std::move(command));
 }
@@ -136,13 +137,12 @@ void Writes::clear_override(Exchange& exchange) {
   const auto status = model::parse_status(value.value_or(""));
   if (value && !status) return refuse(exchange, bad_status);
   if (!dirty.readable) return refuse(exchange, bad_timestamp);
-  run(exchange, core::ClearOverride{std::move(exchange.key), dirty.ms, core::Api::eureka, status});
+  run(exchange, core::ClearOverride{std::move(exchange.key), dirty.ms, core::OverrideKind::status, status});
 }
 
 void Writes::patch_metadata(Exchange& exchange) {
   core::PatchMetadata command;
   command.key = std::move(exchange.key);
-  command.api = core::Api::eureka;
   for (const auto& [name, value] : exchange.target.query) {
     if (const auto error = model::check_metadata_entry(name, value, settings_.instance))
       return respond_error(exchange, 400, error->field + " " + error->message);

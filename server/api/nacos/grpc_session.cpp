@@ -19,7 +19,6 @@ constexpr std::string_view deregistration = "deregisterInstance";
 core::CallerPtr connected_caller(const core::Caller& caller) {
   auto out = std::make_shared<core::Caller>(caller);
   out->keeps_connection = true;
-  out->stays_if_isolated = true;
   return out;
 }
 

@@ -44,19 +44,18 @@ Response beat_response(unsigned code, const core::EntryPtr& entry) {
   return nacos_response(nacos_json_type, std::move(text));
 }
 
-/// Follows the rules for a status that is set through the Eureka API. It ends with its instance, whereas a drain would
-/// also keep out the next process at this address.
+/// The override ends with its instance. A drain would also keep out the next process at this address.
 void add_status_command(const core::Entry& entry, bool enabled, std::vector<core::Command>& commands) {
   using core::Status;
-  constexpr core::Api rules = core::Api::eureka;
+  constexpr core::OverrideKind kind = core::OverrideKind::status;
   const core::Record& record = entry.record;
   const Status overridden = core::override_value(record).value_or(Status::up);
   if (!enabled)
-    commands.emplace_back(core::SetOverride{.key = entry.key(), .value = Status::out_of_service, .api = rules});
+    commands.emplace_back(core::SetOverride{.key = entry.key(), .value = Status::out_of_service, .kind = kind});
   else if (record.registration->reported == Status::out_of_service && !core::is_reported_status_replaced(record))
-    commands.emplace_back(core::SetOverride{.key = entry.key(), .value = Status::up, .api = rules});
+    commands.emplace_back(core::SetOverride{.key = entry.key(), .value = Status::up, .kind = kind});
   else if (overridden != Status::up && overridden != Status::down)
-    commands.emplace_back(core::ClearOverride{.key = entry.key(), .api = rules});
+    commands.emplace_back(core::ClearOverride{.key = entry.key(), .kind = kind});
 }
 
 /// One request, with a function for each route.
@@ -93,12 +92,6 @@ struct HttpCall : Exchange {
     return checked(naming.list_query(parameters.names(), std::string(parameters.text("clusters")), healthy_only));
   }
 
-  core::CallerPtr staying_caller() const {
-    auto caller = std::make_shared<core::Caller>(*request.caller);
-    caller->stays_if_isolated = true;
-    return caller;
-  }
-
   Done respond_ok() const {
     return [&shared = naming, &to = *responder](const std::optional<wire::Failure>& failure) {
       to.respond(failure ? counted_failure(shared, *failure) : nacos_response(nacos_text_type, "ok"));
@@ -110,7 +103,7 @@ struct HttpCall : Exchange {
     if (!service) return;
     auto command = registration(*service, parameters.host(naming.settings.depth_max));
     if (!command) return;
-    naming.registry.execute(staying_caller(), std::move(*command),
+    naming.registry.execute(request.caller, std::move(*command),
                             [done = respond_ok()](const core::Outcome& outcome) { done(write_failure(outcome)); });
   }
 
@@ -132,7 +125,7 @@ struct HttpCall : Exchange {
       if (!changes->empty()) commands.emplace_back(core::PatchMetadata{entry->key(), std::move(*changes)});
       if (update.enabled) add_status_command(*entry, *update.enabled, commands);
     }
-    naming.execute_all(staying_caller(), std::move(commands), respond_ok());
+    naming.execute_all(request.caller, std::move(commands), respond_ok());
   }
 
   void cancel_instance() {
@@ -140,7 +133,7 @@ struct HttpCall : Exchange {
     const auto service = service_to_write(Role::register_or_operate);
     if (!service) return;
     if (!address.ephemeral) return fail(naming.refuse_persistent(*request.caller));
-    naming.cancel(staying_caller(), naming.lists.named_by(*service, address), respond_ok());
+    naming.cancel(request.caller, naming.lists.named_by(*service, address), respond_ok());
   }
 
   /// Node's client never registers again, so a heartbeat that describes an unknown instance registers it.
@@ -162,7 +155,7 @@ struct HttpCall : Exchange {
       if (!again) return;
       command = std::move(*again);
     }
-    naming.registry.execute(staying_caller(), std::move(command),
+    naming.registry.execute(request.caller, std::move(command),
                             [&shared = naming, &to = *responder, known](const core::Outcome& outcome) {
                               if (const auto failure = write_failure(outcome))
                                 return to.respond(counted_failure(shared, *failure));

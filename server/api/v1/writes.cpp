@@ -19,6 +19,9 @@
 namespace muster::api::v1 {
 namespace {
 
+/// Each response of this API announces an isolation.
+constexpr core::RenewalRules native_renewal_rules{.leaves_if_isolated = true};
+
 void refuse(const Exchange& exchange, const Problem& problem) {
   exchange.respond(problem_response(problem));
 }
@@ -119,6 +122,7 @@ void Writes::register_instance(const ExchangePtr& exchange) {
   core::Register command;
   command.key = exchange->key;
   if (!context.id) command.key.id = pick_id(registration->instance);
+  registration->instance.node_choice = model::NodeChoice::avoids_isolated;
   command.payload = model::pack(registration->instance);
   command.reported = registration->status;
   command.lease = registration->lease;
@@ -157,7 +161,7 @@ void Writes::register_if_true(const ExchangePtr& exchange, core::Register comman
 void Writes::renew(Exchange& exchange) {
   std::optional<model::Incarnation> incarnation;
   if (const auto problem = read_incarnation(exchange.target.query, incarnation)) return refuse(exchange, *problem);
-  core::Renew command{std::move(exchange.key), std::nullopt, core::Api::native, false, incarnation};
+  core::Renew command{std::move(exchange.key), std::nullopt, native_renewal_rules, false, incarnation};
   // The callback captures only what the response needs, so that it needs no allocation.
   registry_.execute(
       std::move(exchange.request.caller), std::move(command), /*confirm=*/false,
@@ -178,7 +182,7 @@ void Writes::renew_many(const ExchangePtr& exchange) {
   auto read = muster::v1::read_renewals(*text, settings_.renew_batch_max, settings_.depth_max);
   auto* renewals = value_of(*exchange, read);
   if (renewals == nullptr) return;
-  core::RenewMany command;
+  core::RenewMany command{.rules = native_renewal_rules};
   for (const auto& [service, id] : *renewals) command.keys.push_back({model::service_key(service), id});
   for (const core::Key& key : command.keys)
     if (const auto problem = access_.check_service(exchange->request, Role::register_, key.service))
@@ -223,7 +227,7 @@ void Writes::cancel(const ExchangePtr& exchange) {
   WriteOptions options;
   if (const auto problem = read_write_options(exchange->target.query, /*with_incarnation=*/true, options))
     return refuse(*exchange, *problem);
-  core::Cancel command{exchange->key, options.incarnation, core::Api::native};
+  core::Cancel command{exchange->key, options.incarnation};
   auto done = [exchange, options](core::Outcome outcome) {
     if (const auto problem = outcome_problem(outcome)) return refuse(*exchange, *problem);
     Response response;
@@ -261,7 +265,7 @@ void Writes::undrain(const ExchangePtr& exchange) {
   WriteOptions options;
   if (const auto problem = read_write_options(exchange->target.query, /*with_incarnation=*/false, options))
     return refuse(*exchange, *problem);
-  run(exchange, core::ClearOverride{exchange->key, std::nullopt, core::Api::native}, options);
+  run(exchange, core::ClearOverride{exchange->key}, options);
 }
 
 void Writes::patch_metadata(const ExchangePtr& exchange) {
@@ -274,7 +278,7 @@ void Writes::patch_metadata(const ExchangePtr& exchange) {
   auto read = muster::v1::read_metadata_patch(*text, settings_.instance, settings_.depth_max);
   auto* changes = value_of(*exchange, read);
   if (changes == nullptr) return;
-  run(exchange, core::PatchMetadata{exchange->key, std::move(*changes), core::Api::native}, options);
+  run(exchange, core::PatchMetadata{exchange->key, std::move(*changes)}, options);
 }
 
 void Writes::undo_metadata(const ExchangePtr& exchange) {

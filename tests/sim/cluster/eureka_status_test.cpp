@@ -26,15 +26,17 @@ struct StatusCluster : Programs {
     command.incarnation.reset();
     command.dirty_ms = ++dirty_ms;
     command.reported = status;
-    command.api = core::Api::eureka;
+    command.rules = registration_rules(Api::eureka);
     return send(machine, command);
   }
-  core::Result renew(std::size_t machine) { return send(machine, core::Renew{key("0"), {}, core::Api::eureka}); }
-  core::Result set(std::size_t machine, Status status, core::Api api = core::Api::eureka) {
-    return send(machine, core::SetOverride{key("0"), status, "", "", {}, {}, api});
+  core::Result renew(std::size_t machine) {
+    return send(machine, core::Renew{key("0"), {}, renewal_rules(Api::eureka)});
   }
-  core::Result remove(std::size_t machine, std::optional<Status> status = {}, core::Api api = core::Api::eureka) {
-    return send(machine, core::ClearOverride{key("0"), {}, api, status});
+  core::Result set(std::size_t machine, Status status, Api api = Api::eureka) {
+    return send(machine, core::SetOverride{key("0"), status, "", "", {}, {}, override_kind(api)});
+  }
+  core::Result remove(std::size_t machine, std::optional<Status> status = {}, Api api = Api::eureka) {
+    return send(machine, core::ClearOverride{key("0"), {}, override_kind(api), status});
   }
   void expect(Status status, std::optional<Status> overridden) {
     for (const std::size_t i : cluster.members()) {
@@ -117,7 +119,7 @@ TEST_CASE("removing a Eureka status restores the registered one, or asks the cli
 }
 
 TEST_CASE("a Eureka status ends with a cancel or an eviction, and a drain does not") {
-  const core::Api api = GENERATE(core::Api::eureka, core::Api::native);
+  const Api api = GENERATE(Api::eureka, Api::native);
   StatusCluster all;
   all.register_as(0, Status::up);
   all.set(1, Status::out_of_service, api);
@@ -125,7 +127,7 @@ TEST_CASE("a Eureka status ends with a cancel or an eviction, and a drain does n
   all.cluster.run_for(20s);
   REQUIRE(all.listed_by_none("0"));
   CHECK(all.cluster.node(1).delta()->entries.at(0)->visible == Status::out_of_service);  // the last status
-  const bool drained = api == core::Api::native;
+  const bool drained = api == Api::native;
   for (const std::size_t i : all.cluster.members())
     CHECK(all.cluster.node(i).orphaned_overrides().size() == (drained ? 1u : 0u));
   all.register_as(2, Status::up);
@@ -243,13 +245,13 @@ TEST_CASE("DOWN that is set while an instance is unreachable lasts when it renew
 TEST_CASE("a drain stays if Eureka's status changes nothing, and its end takes no instance out of service") {
   StatusCluster all;
   all.register_as(0, Status::up);
-  all.set(1, Status::out_of_service, core::Api::native);
+  all.set(1, Status::out_of_service, Api::native);
   CHECK(all.set(2, Status::out_of_service) == core::Result::unchanged);
   all.send(0, cancel("0"));
   all.register_as(0, Status::starting);
   all.expect(Status::starting, Status::out_of_service);
   all.set(0, Status::up);
-  all.remove(1, {}, core::Api::native);
+  all.remove(1, {}, Api::native);
   all.expect(Status::up, {});
 }
 

@@ -17,7 +17,7 @@ TEST_CASE("if a link is silent, short leases are renewed through a third node be
     for (int beat = 0; beat < 80; ++beat) {
       if (beat == 4) fleet.cluster.cut_both(0, 1);  // node 2 reaches both
       for (std::size_t i : {0u, 1u})
-        fleet.cluster.machine(i).ask(core::Renew{key(std::to_string(i)), std::nullopt, core::Api::native});
+        fleet.cluster.machine(i).ask(core::Renew{key(std::to_string(i)), std::nullopt, renewal_rules(Api::native)});
       fleet.cluster.run_for(500ms);
     }
     CHECK(fleet.cluster.evictions() == 0);
@@ -193,11 +193,11 @@ TEST_CASE("a doubled lease is doubled at every node that renews it") {
     Fleet fleet(options);
     core::Register first = registration("a", 1, 5, 15);
     first.incarnation.reset();
-    first.api = core::Api::eureka;
+    first.rules = registration_rules(Api::eureka);
     first.dirty_ms = 1000;
     fleet.cluster.machine(0).ask(first);
     fleet.cluster.run_for(10s);
-    CHECK(fleet.cluster.machine(at).ask(core::Renew{key("a"), 1000, core::Api::eureka})->result ==
+    CHECK(fleet.cluster.machine(at).ask(core::Renew{key("a"), 1000, renewal_rules(Api::eureka)})->result ==
           core::Result::unchanged);
     fleet.cluster.run_for(25s);
     INFO(at);

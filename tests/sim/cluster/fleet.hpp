@@ -27,7 +27,7 @@ inline core::Register registration(const std::string& id, core::Incarnation inca
 }
 
 inline core::Cancel cancel(const std::string& id) {
-  return {key(id), std::nullopt, core::Api::native};
+  return {key(id)};
 }
 
 struct Fleet {

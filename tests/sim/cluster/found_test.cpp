@@ -84,7 +84,7 @@ TEST_CASE("a cut-off node that evicted an instance does not remove it at the nod
     options.seed = seed;
     Fleet fleet(options);
     Tenant& tenant = fleet.tenant("a", 0);
-    tenant.use_eureka_api();  // an isolated node would preserve the lease of a native client
+    tenant.use_api(Api::eureka);  // an isolated node would preserve the lease of a native client
     fleet.cluster.run_for(10s);
     fleet.cut_off(2);
     fleet.cluster.run_for(2s);
@@ -211,7 +211,7 @@ TEST_CASE("a renewal at another node just before the end of the lease keeps the 
     Fleet fleet;
     fleet.cluster.machine(0).ask(registration("a"));  // a lease of 15 s
     fleet.cluster.run_for(15s - before);
-    CHECK(fleet.cluster.machine(1).ask(core::Renew{key("a"), std::nullopt, core::Api::native})->result ==
+    CHECK(fleet.cluster.machine(1).ask(core::Renew{key("a"), std::nullopt, renewal_rules(Api::native)})->result ==
           core::Result::unchanged);
     fleet.cluster.run_for(5s);
     CHECK(fleet.cluster.evictions() == 0);
@@ -229,7 +229,7 @@ TEST_CASE(
   fleet.cluster.machine(0).ask(registration("a", 2));
   const auto renew = [&](std::size_t machine, core::Incarnation incarnation) {
     return fleet.cluster.machine(machine)
-        .ask(core::Renew{key("a"), std::nullopt, core::Api::native, false, incarnation})
+        .ask(core::Renew{key("a"), std::nullopt, renewal_rules(Api::native), false, incarnation})
         ->result;
   };
   // The client then registers here, so this node lists the instance from now on.

@@ -25,17 +25,18 @@ core::Register stamped(const std::string& id, std::int64_t dirty_ms) {
           .payload = model::pack(instance),
           .lease = {5, 15},
           .dirty_ms = dirty_ms,
-          .api = core::Api::eureka};
+          .rules = registration_rules(Api::eureka)};
 }
 
 core::Renew stamped_heartbeat(const std::string& id, std::int64_t dirty_ms) {
-  return {.key = key(id), .dirty_ms = dirty_ms, .api = core::Api::eureka};
+  return {.key = key(id), .dirty_ms = dirty_ms, .rules = renewal_rules(Api::eureka)};
 }
 
 core::Register native_registration(core::Incarnation incarnation) {
   model::Instance instance;
   instance.host_name = instance.address = "10.0.0.1";
   instance.native = true;
+  instance.node_choice = model::NodeChoice::avoids_isolated;
   return {.key = key("0"), .payload = model::pack(instance), .lease = {5, 15}, .incarnation = incarnation};
 }
 
@@ -77,8 +78,7 @@ struct UnreliableServer {
       for (const std::size_t i : cluster.members()) register_at(i, client);
     } else {
       client.runs = false;
-      for (const std::size_t i : cluster.members())
-        post(i, client, core::Cancel{key(client.id), {}, core::Api::eureka});
+      for (const std::size_t i : cluster.members()) post(i, client, core::Cancel{key(client.id)});
     }
   }
   void renew_all() {
@@ -113,7 +113,7 @@ struct UnreliableServer {
 TEST_CASE("a late copy of a registration does not bring back a cancelled instance") {
   GatewayCluster all;
   all.pass_on(stamped("0", 1000));
-  const core::Cancel end{key("0"), {}, core::Api::eureka};
+  const core::Cancel end{key("0")};
   GENERATE(true, false) ? all.pass_on(end) : static_cast<void>(all.send(1, end));
   all.cluster.run_for(5s);
   all.pass_on(stamped("0", 1000));
@@ -146,7 +146,7 @@ TEST_CASE("a native client repairs a late cancel of a gateway, and its own cance
   GatewayCluster all;
   const core::Renew heartbeat{.key = key("0"), .incarnation = 7};
   all.send(0, native_registration(7));
-  all.send(1, core::Cancel{key("0"), {}, core::Api::eureka}, java);
+  all.send(1, core::Cancel{key("0")}, java);
   REQUIRE(all.listed_by_none("0"));
   CHECK(all.send(0, heartbeat) == core::Result::unknown_instance);
   CHECK(all.send(2, native_registration(7)) == core::Result::created);
@@ -175,7 +175,7 @@ TEST_CASE("an instance that arrives drained is UP after the drain, also if its r
   all.pass_on(drained);
   REQUIRE(all.all_show("0", model::Status::out_of_service));
   SECTION("ended at the gateway") {
-    all.pass_on(core::ClearOverride{key("0"), 1000, core::Api::eureka, model::Status::up});
+    all.pass_on(core::ClearOverride{key("0"), 1000, core::OverrideKind::status, model::Status::up});
   }
   SECTION("ended here") {
     all.send(1, core::ClearOverride{key("0")});
@@ -192,12 +192,12 @@ TEST_CASE("every node knows whether an override came from a gateway, whatever it
       CHECK(core::is_override_of_gateway(all.cluster.node(i).instance(key("0")).entry->record) == of_gateway);
   };
   all.pass_on(stamped("0", 1000));
-  all.pass_on(core::SetOverride{.key = key("0"), .api = core::Api::eureka});
+  all.pass_on(core::SetOverride{.key = key("0"), .kind = core::OverrideKind::status});
   all_know(true);
   all.send(1, core::SetOverride{.key = key("0"), .by = "via deploy script"});
   all.pass_on(stamped_heartbeat("0", 1000));
   all_know(false);
-  all.pass_on(core::ClearOverride{.key = key("0"), .api = core::Api::eureka});
+  all.pass_on(core::ClearOverride{.key = key("0"), .kind = core::OverrideKind::status});
   all_know(true);
   expect_agreement(all.cluster);
 }

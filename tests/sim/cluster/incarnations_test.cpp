@@ -10,7 +10,7 @@ namespace {
 
 core::Register eureka(core::Register out, std::int64_t dirty, model::Status status = model::Status::up) {
   out.incarnation.reset();
-  out.api = core::Api::eureka;
+  out.rules = registration_rules(Api::eureka);
   out.dirty_ms = dirty;
   out.reported = status;
   return out;
@@ -39,7 +39,7 @@ TEST_CASE(
     "an instance that registers with an old timestamp after a cancel is listed by all nodes, until the next cancel") {
   Fleet fleet;
   const auto client = [](std::int64_t dirty) { return eureka(registration("a", 1, 600, 3000), dirty); };
-  const core::Cancel cancel_any{key("a"), std::nullopt, core::Api::eureka};
+  const core::Cancel cancel_any{key("a")};
   fleet.cluster.machine(0).ask(client(2000));
   fleet.cluster.run_for(1s);
   for (const std::int64_t dirty : {2000, 1000, 500}) {
@@ -62,7 +62,7 @@ TEST_CASE("behind a balancer a node requests a newer timestamp once, not at ever
   fleet.cluster.machine(1).ask(client(2000));  // the client has started again
   for (std::size_t beat = 0; beat < 9; ++beat) {
     fleet.cluster.run_for(5s);
-    CHECK(fleet.cluster.machine(beat % 3).ask(core::Renew{key("a"), 2000, core::Api::eureka})->result ==
+    CHECK(fleet.cluster.machine(beat % 3).ask(core::Renew{key("a"), 2000, renewal_rules(Api::eureka)})->result ==
           core::Result::unchanged);
   }
   CHECK_NOTHROW(expect_agreement(fleet.cluster));
@@ -78,7 +78,7 @@ TEST_CASE(
   fleet.cluster.machine(0).ask(client(2000, model::Status::starting));
   fleet.cluster.run_for(1s);
   fleet.cut_off(1);
-  fleet.cluster.machine(0).ask(core::Cancel{key("a"), std::nullopt, core::Api::eureka});
+  fleet.cluster.machine(0).ask(core::Cancel{key("a")});
   fleet.cluster.machine(1).ask(client(dirty, model::Status::up));
   fleet.cluster.heal_all();
   fleet.cluster.run_for(5s);
@@ -87,7 +87,7 @@ TEST_CASE(
     return;
   }
   CHECK(fleet.listed_by_none("a"));
-  CHECK(fleet.cluster.machine(1).ask(core::Renew{key("a"), dirty, core::Api::eureka})->result ==
+  CHECK(fleet.cluster.machine(1).ask(core::Renew{key("a"), dirty, renewal_rules(Api::eureka)})->result ==
         core::Result::cancelled);
   fleet.cluster.machine(1).ask(client(dirty, model::Status::up));
   fleet.cluster.run_for(1s);
@@ -120,7 +120,7 @@ TEST_CASE(
   fleet.cluster.run_for(1s);
   fleet.cluster.machine(1).pause();
   fleet.cluster.machine(1).ask(client(2000, model::Status::starting));
-  fleet.cluster.machine(0).ask(core::Cancel{key("a"), std::nullopt, core::Api::eureka});
+  fleet.cluster.machine(0).ask(core::Cancel{key("a")});
   fleet.cluster.run_for(90s);
   REQUIRE(fleet.cluster.machine(0).ask(client(1000, model::Status::up))->result == core::Result::created);
   fleet.cluster.run_for(1s);
@@ -161,7 +161,7 @@ TEST_CASE("nodes agree after a client's clock was set back to before an earlier 
   fleet.cluster.run_for(1s);
   fleet.cut_off(2);
   fleet.cluster.machine(2).ask(client(2'000'000));
-  fleet.cluster.machine(0).ask(core::Cancel{key("a"), std::nullopt, core::Api::eureka});
+  fleet.cluster.machine(0).ask(core::Cancel{key("a")});
   fleet.cluster.run_for(5s);
   fleet.cluster.heal_all();
   fleet.cluster.run_for(90s);
@@ -193,7 +193,7 @@ TEST_CASE("an older dirty timestamp is accepted minutes later, whichever node ha
   fleet.cluster.heal_all();
   for (int i = 0; i < 20; ++i) {
     fleet.cluster.run_for(30s);
-    const auto out = fleet.cluster.machine(1).ask(core::Renew{key("a"), 1'000'000, core::Api::eureka});
+    const auto out = fleet.cluster.machine(1).ask(core::Renew{key("a"), 1'000'000, renewal_rules(Api::eureka)});
     if (out->result == core::Result::unknown_instance) fleet.cluster.machine(1).ask(later);
   }
   for (std::size_t i = 0; i < 3; ++i) {

@@ -11,12 +11,22 @@ namespace {
 
 constexpr Time until_announced = 6s;
 
+/// The registration of a client that leaves an isolated node.
+core::Register leaving(const std::string& id, std::uint32_t interval_s = 5, std::uint32_t duration_s = 15) {
+  core::Register command = registration(id, 1, interval_s, duration_s);
+  model::Instance instance;
+  instance.node_choice = model::NodeChoice::avoids_isolated;
+  command.payload = model::pack(instance);
+  return command;
+}
+
 struct SplitFleet : Fleet {
   using Fleet::Fleet;
 
-  Tenant& client(const std::string& id, std::size_t home, core::Api api = core::Api::native) {
+  Tenant& client(const std::string& id, std::size_t home, Api api = Api::native) {
     Tenant& added = *tenants.emplace_back(std::make_unique<Tenant>(cluster, key(id), home));
-    api == core::Api::native ? added.avoid_isolated_nodes() : added.use_eureka_api();
+    added.use_api(api);
+    if (api == Api::native) added.avoid_isolated_nodes();
     added.start();
     return added;
   }
@@ -56,7 +66,7 @@ TEST_CASE("an isolated node keeps an instance that it has sent away for the time
   SplitFleet fleet(options);
   fleet.cluster.run_for(1s);
   fleet.isolate();
-  fleet.cluster.machine(0).ask(registration("a"));
+  fleet.cluster.machine(0).ask(leaving("a"));
   fleet.cluster.run_for(15s + 199s);
   CHECK(fleet.listed_by_isolated("a"));
   const auto shown = fleet.cluster.node(0).self_preservation(fleet.cluster.machine(0).now()).preservations;
@@ -70,11 +80,7 @@ TEST_CASE("an isolated node keeps an instance that it has sent away for the time
 TEST_CASE("an isolated node keeps an instance whose client has left before its next renewal") {
   SplitFleet fleet;
   fleet.cluster.run_for(1s);
-  core::Register command = registration("a", 1, 30, 90);
-  model::Instance instance;
-  instance.native = true;
-  command.payload = model::pack(instance);
-  fleet.cluster.machine(0).ask(command);
+  fleet.cluster.machine(0).ask(leaving("a", 30, 90));
   fleet.isolate();  // a read or a stream tells the client
   fleet.cluster.run_for(3min);
   CHECK(fleet.listed_by_isolated("a"));
@@ -82,7 +88,7 @@ TEST_CASE("an isolated node keeps an instance whose client has left before its n
 
 TEST_CASE("an isolated node evicts instances that it has not sent away") {
   SplitFleet fleet;
-  Tenant& eureka = fleet.client("eureka", 0, core::Api::eureka);
+  Tenant& eureka = fleet.client("eureka", 0, Api::eureka);
   Tenant& dead_before = fleet.client("before", 0);
   fleet.cluster.run_for(11s);
   dead_before.die();
@@ -101,7 +107,7 @@ TEST_CASE("the survivor of two nodes gives an instance that it has sent away one
   SplitFleet fleet(options);
   fleet.cluster.run_for(1s);
   fleet.isolate();
-  fleet.cluster.machine(0).ask(registration("a"));
+  fleet.cluster.machine(0).ask(leaving("a"));
   fleet.cluster.run_for(29s);
   CHECK(fleet.listed_by_isolated("a"));
   fleet.cluster.run_for(2s);
@@ -110,7 +116,7 @@ TEST_CASE("the survivor of two nodes gives an instance that it has sent away one
 
 TEST_CASE("an isolated node keeps the instances of another node, also if most of its clients have come to it") {
   SplitFleet fleet;
-  for (int i = 0; i < 4; ++i) fleet.client(std::to_string(i), 1, core::Api::eureka);
+  for (int i = 0; i < 4; ++i) fleet.client(std::to_string(i), 1, Api::eureka);
   fleet.cluster.run_for(10s);
   fleet.isolate();
   for (std::size_t i = 1; i < 4; ++i) fleet.tenants[i]->move(0);
@@ -121,12 +127,58 @@ TEST_CASE("an isolated node keeps the instances of another node, also if most of
 TEST_CASE("the other nodes keep the Eureka clients of an isolated node, also if all its native clients have left") {
   SplitFleet fleet;
   fleet.clients(6, 0);
-  fleet.client("eureka", 0, core::Api::eureka);
+  fleet.client("eureka", 0, Api::eureka);
   fleet.cluster.run_for(10s);
   fleet.isolate();
   fleet.cluster.run_for(2min);
   CHECK(fleet.cluster.evictions() == 0);
   CHECK(fleet.listed_by_all("eureka"));
+}
+
+TEST_CASE("an isolated node evicts a dead Nacos instance") {
+  SplitFleet fleet;
+  Tenant& nacos = fleet.client("nacos", GENERATE(0u, 1u), Api::nacos);
+  fleet.cluster.run_for(10s);
+  nacos.move(0);
+  fleet.cluster.run_for(2min);  // long enough to show that it stays there
+  fleet.isolate();
+  fleet.cluster.run_for(10s);
+  nacos.die();
+  fleet.cluster.run_for(16s);
+  CHECK_FALSE(fleet.listed_by_isolated("nacos"));
+}
+
+TEST_CASE("the other nodes keep the Nacos clients of an isolated node, also if all its native clients have left") {
+  SplitFleet fleet;
+  fleet.clients(6, 0);
+  fleet.client("nacos", 0, Api::nacos);
+  fleet.cluster.run_for(10s);
+  fleet.isolate();
+  fleet.cluster.run_for(2min);
+  CHECK(fleet.cluster.evictions() == 0);
+  CHECK(fleet.listed_by_all("nacos"));
+}
+
+TEST_CASE(
+    "an isolated node keeps Nacos clients that pick nodes at random, and the others a Eureka client beside them") {
+  ClusterOptions options;
+  options.seed = GENERATE(1u, 2u, 3u, 4u);
+  SplitFleet fleet(options);
+  for (int i = 0; i < 6; ++i) fleet.client(std::to_string(i), 0, Api::nacos).roam();
+  fleet.client("eureka", 0, Api::eureka);
+  fleet.cluster.run_for(1min);
+  // A lease that is late before the isolation is announced is not kept, whatever its client.
+  for (const auto& tenant : fleet.tenants) tenant->stop_roaming_at(0);
+  fleet.cluster.run_for(6s);
+  fleet.isolate();
+  for (std::size_t i = 0; i < 6; ++i) fleet.tenants[i]->roam();
+  fleet.cluster.run_for(5min);
+  CHECK(fleet.cluster.machine(0).changes().size() == fleet.tenants.size());  // each came, and none went
+  CHECK(fleet.listed_by_all("eureka"));
+  fleet.cluster.heal_all();
+  fleet.cluster.run_for(1min);
+  for (const auto& tenant : fleet.tenants) CHECK(fleet.listed_by_all(tenant->key().id));
+  expect_agreement(fleet.cluster);
 }
 
 TEST_CASE("an instance that ends after an isolated node has sent it away does not come back with that node") {
@@ -166,7 +218,7 @@ TEST_CASE("an instance that was sent away and has arrived nowhere is evicted one
   SplitFleet fleet;
   fleet.cluster.run_for(1s);
   fleet.isolate();
-  fleet.cluster.machine(0).ask(registration("a"));
+  fleet.cluster.machine(0).ask(leaving("a"));
   fleet.cluster.run_for(1min);
   fleet.cluster.heal_all();
   fleet.cluster.run_for(17s);
@@ -177,7 +229,7 @@ TEST_CASE("an isolated node keeps an instance that it has sent away when it come
   SplitFleet fleet;
   fleet.cluster.run_for(1s);
   fleet.isolate();
-  fleet.cluster.machine(0).ask(registration("a"));
+  fleet.cluster.machine(0).ask(leaving("a"));
   fleet.cluster.run_for(GENERATE(1s, 60s));
   fleet.cluster.machine(0).expect_peers(1);
   fleet.cluster.run_for(2min);
@@ -186,7 +238,7 @@ TEST_CASE("an isolated node keeps an instance that it has sent away when it come
   fleet.cluster.heal_all();  // with its links, the lower count holds
   fleet.cluster.run_for(10s);
   fleet.isolate();
-  fleet.cluster.machine(0).ask(registration("b"));
+  fleet.cluster.machine(0).ask(leaving("b"));
   fleet.cluster.run_for(31s);
   CHECK_FALSE(fleet.listed_by_isolated("b"));
 }
@@ -197,9 +249,9 @@ TEST_CASE("an isolated node counts the time limit for each instance that it has 
   SplitFleet fleet(options);
   fleet.cluster.run_for(1s);
   fleet.isolate();
-  fleet.cluster.machine(0).ask(registration("early"));
+  fleet.cluster.machine(0).ask(leaving("early"));
   fleet.cluster.run_for(60s);
-  fleet.cluster.machine(0).ask(registration("late"));
+  fleet.cluster.machine(0).ask(leaving("late"));
   fleet.cluster.run_for(15s + 41s);
   CHECK_FALSE(fleet.listed_by_isolated("early"));
   fleet.cluster.run_for(58s);

@@ -46,7 +46,7 @@ TEST_CASE("a late lease is shown at the other nodes within 300 ms, until it is r
   REQUIRE(late_here > Time{0});
   REQUIRE(late_there > Time{0});
   CHECK(late_there - late_here <= 300ms);
-  fleet.cluster.machine(0).ask(core::Renew{key("a"), std::nullopt, core::Api::native});
+  fleet.cluster.machine(0).ask(core::Renew{key("a"), std::nullopt, renewal_rules(Api::native)});
   fleet.cluster.run_for(300ms);
   for (std::size_t i : {0u, 1u, 2u}) CHECK(state(fleet, i, key("a")) == core::LeaseState::ok);
 }
@@ -63,7 +63,7 @@ TEST_CASE(
     for (int k = 0; k < 50; ++k) {
       core::Key each = key(std::to_string(k));
       each.service = "service-" + std::to_string(k % 5);
-      fleet.cluster.machine(0).ask(core::Renew{each, std::nullopt, core::Api::native});
+      fleet.cluster.machine(0).ask(core::Renew{each, std::nullopt, renewal_rules(Api::native)});
     }
   }
   CHECK(fleet.cluster.node(1).registry()->size == 50);

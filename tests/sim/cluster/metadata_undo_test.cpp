@@ -31,7 +31,7 @@ void check_weight_everywhere(Fleet& fleet, const std::string& weight) {
 
 void override_weight(Fleet& fleet) {
   fleet.cluster.machine(0).ask(weighted_registration("100"));
-  fleet.cluster.machine(0).ask(core::PatchMetadata{key("a"), {{"weight", "5"}}, core::Api::native});
+  fleet.cluster.machine(0).ask(core::PatchMetadata{key("a"), {{"weight", "5"}}});
   check_weight_everywhere(fleet, "5");
 }
 
@@ -69,7 +69,7 @@ TEST_CASE("an override that is set after an undo at another node stays") {
   fleet.cut_off(2);
   fleet.cluster.machine(0).ask(core::UndoMetadata{key("a"), {}});
   fleet.cluster.run_for(1s);
-  fleet.cluster.machine(2).ask(core::PatchMetadata{key("a"), {{"weight", "100"}}, core::Api::native});
+  fleet.cluster.machine(2).ask(core::PatchMetadata{key("a"), {{"weight", "100"}}});
   check_weight_everywhere(fleet, "100");
   fleet.cluster.machine(0).ask(weighted_registration("70"));
   check_weight_everywhere(fleet, "100");

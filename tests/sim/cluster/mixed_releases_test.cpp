@@ -40,8 +40,8 @@ core::Register lasting_registration(const core::Key& of) {
 /// Leaves a drain whose instance is gone.
 void leave_drain(Machine& machine, const core::Key& of) {
   machine.ask(lasting_registration(of));
-  machine.ask(core::SetOverride{of, model::Status::out_of_service, "deploy", "", {}, {}, core::Api::native});
-  machine.ask(core::Cancel{of, std::nullopt, core::Api::native});
+  machine.ask(core::SetOverride{of, model::Status::out_of_service, "deploy", ""});
+  machine.ask(core::Cancel{of});
 }
 
 core::PeerView view_of_old_machine(Cluster& cluster) {
@@ -127,7 +127,7 @@ TEST_CASE("a peer does not confirm a write that was withheld from it") {
 
   leave_drain(fleet.cluster.machine(0), withheld_key("gone"));
   withheld_at = 0;
-  fleet.cluster.machine(0).ask_confirmed(core::ClearOverride{withheld_key("gone"), {}, core::Api::native},
+  fleet.cluster.machine(0).ask_confirmed(core::ClearOverride{withheld_key("gone")},
                                          [&](const core::Outcome& outcome) { withheld_at = outcome.nodes; });
   fleet.cluster.run_for(1s);
   CHECK(withheld_at == 1);
@@ -158,7 +158,7 @@ TEST_CASE("a withheld drain without an instance shows, and arrives after the upg
   cluster.run_for(1s);
   CHECK(view_of_old_machine(cluster).withheld.records == 2);
   cluster.cut_both(0, 1);
-  cluster.machine(1).ask(core::ClearOverride{withheld_key("ends"), {}, core::Api::native});
+  cluster.machine(1).ask(core::ClearOverride{withheld_key("ends")});
   cluster.run_for(10s);  // machine 0 now counts that write as known, through the earlier release
   cluster.heal_all();
   install_release(cluster, old_machine, Dialect::extensible);
@@ -249,7 +249,7 @@ TEST_CASE("random writes and cuts beside an earlier release lose nothing") {
       if (random.permille(100)) cluster.heal_all();
       cluster.run_for(Time{random.between(0, 1'000'000)});
       wanted[of] = random.permille(700);
-      if (!wanted[of]) machine.ask(core::Cancel{of, std::nullopt, core::Api::native});
+      if (!wanted[of]) machine.ask(core::Cancel{of});
     }
     cluster.heal_all();
     cluster.run_for(15s);

@@ -13,7 +13,6 @@ core::SetOverride drain(const std::string& id, std::chrono::seconds ttl, const c
   out.key = key(id);
   out.value = model::Status::out_of_service;
   out.reason = reason;
-  out.api = core::Api::native;
   out.ttl = ttl;
   return out;
 }
@@ -48,7 +47,7 @@ TEST_CASE("a drain that is ended at a node that does not know it yet does not co
   fleet.cut_off(2);
   fleet.cluster.machine(0).ask(drain("a", 3600s, "deploy"));
   fleet.cluster.run_for(1s);
-  REQUIRE(fleet.cluster.machine(2).ask(core::ClearOverride{key("a"), std::nullopt, core::Api::native}));
+  REQUIRE(fleet.cluster.machine(2).ask(core::ClearOverride{key("a")}));
   fleet.cluster.run_for(5s);
   fleet.cluster.heal_all();
   fleet.cluster.run_for(10s);
@@ -88,7 +87,7 @@ TEST_CASE("a cancel that ends an old drain does not end a later drain") {
   Fleet fleet;
   fleet.cluster.machine(0).ask(registration("a", 1, 600, 3000));
   core::SetOverride eureka = drain("a", 3600s, "eureka");
-  eureka.api = core::Api::eureka;
+  eureka.kind = core::OverrideKind::status;
   eureka.ttl.reset();
   fleet.cluster.machine(0).ask(eureka);
   fleet.cluster.run_for(1s);
@@ -114,7 +113,7 @@ TEST_CASE("a cancel and the end of a drain leave nothing behind, whichever a nod
     fleet.cluster.run_for(1s);
     fleet.cluster.machine(1).ask(cancel("a"));
     fleet.cluster.run_for(std::chrono::seconds(10 + round * 5));
-    fleet.cluster.machine(2).ask(core::ClearOverride{key("a"), std::nullopt, core::Api::native});
+    fleet.cluster.machine(2).ask(core::ClearOverride{key("a")});
     fleet.cluster.run_for(3s);
   }
   fleet.cluster.run_for(2h);
@@ -155,7 +154,7 @@ TEST_CASE("instances that a metadata override has moved to a zone are preserved 
     command.payload = model::pack(instance);
     fleet.cluster.machine(0).ask(command);
     fleet.cluster.run_for(20ms);
-    fleet.cluster.machine(patching_node).ask(core::PatchMetadata{command.key, {{"zone", "new"}}, core::Api::native});
+    fleet.cluster.machine(patching_node).ask(core::PatchMetadata{command.key, {{"zone", "new"}}});
   }
   fleet.cluster.run_for(17s);
   const auto shown = fleet.cluster.node(0).self_preservation(fleet.cluster.machine(0).now()).preservations;

@@ -281,20 +281,20 @@ void RandomCluster::oversee(const core::Key& key, Machine& machine) {
     case 0: {
       core::SetOverride drain;
       drain.key = key;
-      drain.api = random_.permille(500) ? core::Api::native : core::Api::eureka;
-      if (drain.api == core::Api::eureka) drain.value = static_cast<model::Status>(random_.below(4));
+      drain.kind = random_.permille(500) ? core::OverrideKind::drain : core::OverrideKind::status;
+      if (drain.kind == core::OverrideKind::status) drain.value = static_cast<model::Status>(random_.below(4));
       if (random_.permille(300)) drain.ttl = std::chrono::seconds(random_.between(1, 30));
       machine.ask(drain);
       break;
     }
     case 1:
-      machine.ask(core::ClearOverride{key, std::nullopt, core::Api::native});
+      machine.ask(core::ClearOverride{key});
       break;
     case 2:
       if (const auto value = random_.below(9); value < 3)
         machine.ask(core::UndoMetadata{key, {}});
       else
-        machine.ask(core::PatchMetadata{key, {{"a", number(value)}}, core::Api::native});
+        machine.ask(core::PatchMetadata{key, {{"a", number(value)}}});
       break;
     default:
       machine.ask(core::SetStatus{key, static_cast<model::Status>(random_.below(4)), std::nullopt});

@@ -19,7 +19,7 @@ TEST_CASE("a write at one node is at all others within a few milliseconds") {
     CHECK(fleet.listed_by_all(id));
   }
   fleet.cluster.machine(0).ask(core::SetStatus{key("1"), model::Status::down, std::nullopt});
-  fleet.cluster.machine(1).ask(core::PatchMetadata{key("1"), {{"a", "b"}}, core::Api::native});
+  fleet.cluster.machine(1).ask(core::PatchMetadata{key("1"), {{"a", "b"}}});
   fleet.cluster.machine(2).ask(core::SetOverride{key("1"), model::Status::out_of_service, "deploy", "", {}, {}, {}});
   fleet.cluster.machine(2).ask(cancel("0"));
   fleet.cluster.run_for(5ms);
@@ -83,8 +83,7 @@ TEST_CASE("a node that starts without data gets all records, also tombstones") {
   Fleet fleet;
   for (int i = 0; i < 1000; ++i) fleet.cluster.machine(0).ask(registration(std::to_string(i), 1, 60, 300));
   fleet.cluster.run_for(1s);
-  for (int i = 0; i < 100; ++i)
-    fleet.cluster.machine(1).ask(core::Cancel{key(std::to_string(i)), std::nullopt, core::Api::native});
+  for (int i = 0; i < 100; ++i) fleet.cluster.machine(1).ask(core::Cancel{key(std::to_string(i))});
   fleet.cluster.run_for(1s);
   fleet.cluster.machine(2).kill();
   fleet.cluster.run_for(1s);
@@ -149,7 +148,8 @@ TEST_CASE("a lease does not move between nodes behind a balancer, but follows a 
     for (int turn = 1; turn <= 180; ++turn) {  // half an hour of renewals, three times as often as needed
       fleet.cluster.run_for(10s);
       for (int i = 0; i < count; ++i)
-        fleet.cluster.machine(machine_of(turn + i)).ask(core::Renew{key(std::to_string(i)), {}, core::Api::native});
+        fleet.cluster.machine(machine_of(turn + i))
+            .ask(core::Renew{key(std::to_string(i)), {}, renewal_rules(Api::native)});
     }
     return (fleet.cluster.sent().messages_of<peer::Changes>() - before) / 2;  // each change is sent to two peers
   };
@@ -188,8 +188,7 @@ TEST_CASE("deleted instances do not come back with a node that was away, even af
   fleet.cluster.cut_both(2, 0);
   fleet.cluster.cut_both(2, 1);
   fleet.cluster.run_for(5s);
-  for (int i = 0; i < 4; ++i)
-    fleet.cluster.machine(1).ask(core::Cancel{key(std::to_string(i)), std::nullopt, core::Api::native});
+  for (int i = 0; i < 4; ++i) fleet.cluster.machine(1).ask(core::Cancel{key(std::to_string(i))});
   fleet.cluster.machine(2).ask(registration("new", 1, 600, 3000));
   fleet.cluster.run_for(60s);
   CHECK(fleet.cluster.node(2).registry()->size == 6);

@@ -54,7 +54,7 @@ TEST_CASE("an instance that renews at a cut-off node stays, even if the other no
   options.settings.self_preservation.enabled = false;
   Fleet fleet(options);
   for (int i = 0; i < 40; ++i) fleet.tenant(std::to_string(i), 0);
-  fleet.cluster.machine(0).ask(core::PatchMetadata{key("1"), {{"rack", "7"}}, core::Api::native});
+  fleet.cluster.machine(0).ask(core::PatchMetadata{key("1"), {{"rack", "7"}}});
   fleet.cluster.run_for(10s);
   fleet.cut_off(0);
   fleet.cluster.run_for(cut);

@@ -113,7 +113,7 @@ void a_lease_moves_during_a_cut() {
 void metadata_of_an_earlier_incarnation() {
   Fleet fleet;
   fleet.cluster.machine(0).ask(registration("a", 1));
-  fleet.cluster.machine(0).ask(core::PatchMetadata{key("a"), {{"color", "blue"}}, core::Api::native});
+  fleet.cluster.machine(0).ask(core::PatchMetadata{key("a"), {{"color", "blue"}}});
   fleet.cluster.machine(0).ask(cancel("a"));
   fleet.cluster.machine(0).ask(registration("a", 2));
   fleet.cluster.run_for(1s);

@@ -37,7 +37,7 @@ bool all_ready(Fleet& fleet) {
 }
 
 core::Result renew(Fleet& fleet, std::size_t machine, const std::string& id) {
-  return fleet.cluster.machine(machine).ask(core::Renew{key(id), std::nullopt, core::Api::native})->result;
+  return fleet.cluster.machine(machine).ask(core::Renew{key(id), std::nullopt, renewal_rules(Api::native)})->result;
 }
 
 }  // namespace
@@ -237,7 +237,7 @@ TEST_CASE("patched metadata does not return if the node that cancelled the insta
   Fleet fleet(options);
   Machine& first = fleet.cluster.machine(0);
   first.ask(registration("a", 1, 600, 3000));
-  first.ask(core::PatchMetadata{key("a"), {{"color", "old"}}, core::Api::native});
+  first.ask(core::PatchMetadata{key("a"), {{"color", "old"}}});
   first.ask(cancel("a"));
   fleet.cluster.run_for(1s);
   fleet.cut_off(0);

@@ -24,6 +24,7 @@ void Tenant::renew_later() {
 /// Asks the home node. If it does not respond, asks the others. The first node that responds becomes the home node.
 std::optional<core::Outcome> Tenant::ask(const core::Command& command) {
   if (witness_) witness_->asked(command);
+  if (roams_) home_ = cluster_.random().below(cluster_.size());
   std::optional<core::Outcome> of_isolated;  // used only if no other node responds
   for (std::size_t tries = 0; tries < cluster_.size(); ++tries) {
     auto outcome = cluster_.machine(home_).ask(command);
@@ -41,9 +42,11 @@ bool Tenant::register_instance() {
   model::Instance instance;
   instance.host_name = instance.address = "10.0.0." + std::to_string(std::hash<std::string>{}(key_.id) % 250);
   instance.metadata = {{"text", payload_}};
-  instance.native = avoids_isolated_;
+  instance.native = avoids_isolated_ || api_ == Api::nacos;
+  if (avoids_isolated_) instance.node_choice = model::NodeChoice::avoids_isolated;
+  if (api_ == Api::nacos) instance.node_choice = model::NodeChoice::any;
   core::Register command;
-  command.api = api_;
+  command.rules = registration_rules(api_);
   command.key = key_;
   command.payload = model::pack(instance);
   command.lease = {interval_s, duration_s};
@@ -56,11 +59,11 @@ bool Tenant::register_instance() {
 void Tenant::act() {
   if (!running_) return;
   if (!wants_) {
-    if (cancel_due_ && ask(core::Cancel{key_, incarnation_, core::Api::native})) cancel_due_ = false;
+    if (cancel_due_ && ask(core::Cancel{key_, incarnation_})) cancel_due_ = false;
     return;
   }
   if (registered_) {
-    const auto outcome = ask(core::Renew{key_, std::nullopt, api_, false, incarnation_});
+    const auto outcome = ask(core::Renew{key_, std::nullopt, renewal_rules(api_), false, incarnation_});
     if (!outcome) return;
     registered_ = outcome->result != core::Result::unknown_instance && outcome->result != core::Result::cancelled;
     // The node may know only of the cancel of an earlier incarnation. Continue as the next one.

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "tests/sim/apis.hpp"
 #include "tests/sim/cluster/cluster.hpp"
 
 namespace muster::sim {
@@ -29,8 +30,14 @@ class Tenant {
   void report_to(Witness& witness) { witness_ = &witness; }
   /// Makes the program behave as muster's clients do: it prefers nodes that are not isolated. Call it before start().
   void avoid_isolated_nodes() { avoids_isolated_ = true; }
-  /// Makes the program use the Eureka API, whose responses do not announce an isolation.
-  void use_eureka_api() { api_ = core::Api::eureka; }
+  /// Only responses of the native API announce an isolation. Call it before start().
+  void use_api(Api api) { api_ = api; }
+  /// Makes the program pick a node at random for each request.
+  void roam() { roams_ = true; }
+  void stop_roaming_at(std::size_t home) {
+    roams_ = false;
+    home_ = home;
+  }
   /// Makes the program renew periodically from now on.
   void start();
   /// Sends the request that is due: a registration, a renewal or a cancel.
@@ -61,8 +68,9 @@ class Tenant {
   std::size_t home_;
   core::Incarnation incarnation_ = 1;
   std::string payload_ = "one";
-  core::Api api_ = core::Api::native;
+  Api api_ = Api::native;
   bool avoids_isolated_ = false;
+  bool roams_ = false;
   bool running_ = true;
   bool wants_ = true;
   bool may_register_ = true;

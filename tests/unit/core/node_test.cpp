@@ -73,7 +73,7 @@ TEST_CASE("a cleared override is remembered, even when its change has left the l
   world.send(drain("a"));
   world.send(Cancel{{"orders", "a"}});
   world.pass(150s);  // the tombstone is forgotten; the override is not, and its change is still in the log
-  world.send(ClearOverride{{"orders", "a"}, std::nullopt, Api::native});
+  world.send(ClearOverride{{"orders", "a"}});
   world.pass(40s);  // the change has left the log
   const Snapshot snapshot = world.node.snapshot();
   REQUIRE(snapshot.state.dead.size() == 1);
@@ -120,9 +120,9 @@ TEST_CASE("an override of the Eureka API ends with the cancel") {
   World world;
   world.send(eureka("a", 1000));
   SetOverride command = drain("a");
-  command.api = Api::eureka;
+  command.kind = OverrideKind::status;
   world.send(command);
-  world.send(Cancel{{"orders", "a"}, {}, Api::eureka});
+  world.send(Cancel{{"orders", "a"}});
   CHECK(world.node.orphaned_overrides().empty());
   world.send(eureka("a", 1001));
   CHECK(world.read("a").state.entry->visible == Status::up);

@@ -9,12 +9,15 @@
 
 #include <catch2/catch.hpp>
 
+#include "server/api/eureka/client_rules.hpp"
 #include "server/core/node.hpp"
 
 // A node on a clock that the test moves, and short forms of its commands.
 namespace muster::core::test {
 
 using namespace std::chrono_literals;
+using api::eureka::registration_rules;
+using api::eureka::renewal_rules;
 
 struct World {
   static constexpr WallMs start_ms = 1'800'000'000'000;
@@ -61,7 +64,7 @@ inline Register registration(const std::string& id) {
 
 inline Register eureka(const std::string& id, std::int64_t dirty_ms) {
   Register command = registration(id);
-  command.api = Api::eureka;
+  command.rules = registration_rules;
   command.dirty_ms = dirty_ms;
   return command;
 }

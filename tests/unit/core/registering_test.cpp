@@ -22,14 +22,14 @@ TEST_CASE("an older dirty timestamp is ignored for a minute; later it means that
 TEST_CASE("heartbeats compare dirty timestamps as Eureka does") {
   World world;
   world.send(eureka("a", 2000));
-  CHECK(world.send(Renew{{"orders", "a"}, 2000, Api::eureka}).result == Result::unchanged);
-  CHECK(world.send(Renew{{"orders", "a"}, 2001, Api::eureka}).result == Result::client_is_newer);
-  CHECK(world.send(Renew{{"orders", "a"}, 1999, Api::eureka}).result == Result::client_is_older);
+  CHECK(world.send(Renew{{"orders", "a"}, 2000, renewal_rules}).result == Result::unchanged);
+  CHECK(world.send(Renew{{"orders", "a"}, 2001, renewal_rules}).result == Result::client_is_newer);
+  CHECK(world.send(Renew{{"orders", "a"}, 1999, renewal_rules}).result == Result::client_is_older);
   Register unknown = eureka("a", 3000);
   unknown.reported = Status::unknown;
   world.send(unknown);
-  CHECK(world.send(Renew{{"orders", "a"}, 3000, Api::eureka}).result == Result::unknown_status);
-  CHECK(world.send(Renew{{"orders", "a"}, {}, Api::native}).result == Result::unchanged);
+  CHECK(world.send(Renew{{"orders", "a"}, 3000, renewal_rules}).result == Result::unknown_status);
+  CHECK(world.send(Renew{{"orders", "a"}, {}, RenewalRules{}}).result == Result::unchanged);
 }
 
 TEST_CASE("a cancel blocks its incarnation, but not the next one") {
@@ -62,19 +62,19 @@ TEST_CASE("a cancelled instance registers again in the Eureka API, whatever its 
   const std::int64_t dirty_ms = GENERATE(999, 1000, 1001);
   World world;
   const Incarnation cancelled = world.send(eureka("a", 1000)).state.entry->record.registration->incarnation;
-  world.send(Cancel{{"orders", "a"}, {}, Api::eureka});
+  world.send(Cancel{{"orders", "a"}});
   const Outcome again = world.send(eureka("a", dirty_ms));
   CHECK(again.result == Result::created);
   CHECK(again.state.entry->record.registration->incarnation > cancelled);
   CHECK(again.state.dirty_ms == dirty_ms);
-  CHECK(world.send(Renew{{"orders", "a"}, dirty_ms, Api::eureka}).result == Result::unchanged);
+  CHECK(world.send(Renew{{"orders", "a"}, dirty_ms, renewal_rules}).result == Result::unchanged);
 }
 
 TEST_CASE(
     "after its own cancel Spring registers as DOWN; this is not listed, unless the node asked the client to register") {
   World world;
   world.send(eureka("a", 1000));
-  world.send(Cancel{{"orders", "a"}, {}, Api::eureka});
+  world.send(Cancel{{"orders", "a"}});
   Register down = eureka("a", 2000);
   down.reported = Status::down;
   Register other = down;
@@ -83,11 +83,11 @@ TEST_CASE(
   elsewhere.address = elsewhere.host_name = "10.0.0.2";
   other.payload = model::pack(elsewhere);
   world.send(eureka("b", 1000));
-  world.send(Cancel{{"orders", "b"}, {}, Api::eureka});
+  world.send(Cancel{{"orders", "b"}});
   CHECK(world.send(other).result == Result::created);  // the client has started again
   CHECK(world.send(down).result == Result::ignored_as_late);
   CHECK_FALSE(world.read("a").state.entry);
-  CHECK(world.send(Renew{{"orders", "a"}, 2000, Api::eureka}).result == Result::cancelled);
+  CHECK(world.send(Renew{{"orders", "a"}, 2000, renewal_rules}).result == Result::cancelled);
   CHECK(world.send(down).result == Result::created);
   CHECK(world.read("a").state.entry->visible == Status::down);
 }
@@ -99,14 +99,14 @@ TEST_CASE("only registrations and heartbeats renew a lease") {
   world.send(command);
   SetOverride other;
   other.key = command.key;
-  other.api = Api::eureka;
+  other.kind = OverrideKind::status;
   for (int i = 0; i < 8; ++i) {
     world.pass(10s);
     other.value = i % 2 == 0 ? Status::out_of_service : Status::down;
     world.send(other);
     world.send(SetStatus{command.key, i % 2 == 0 ? Status::starting : Status::up, {}});
-    world.send(PatchMetadata{command.key, {{"round", std::to_string(i)}}, Api::eureka});
-    world.send(ClearOverride{command.key, {}, Api::eureka});
+    world.send(PatchMetadata{command.key, {{"round", std::to_string(i)}}});
+    world.send(ClearOverride{command.key, {}, OverrideKind::status});
   }
   REQUIRE(world.read("a").state.entry);
   world.pass(11s);
@@ -124,7 +124,7 @@ TEST_CASE("if two hosts have the same id, the heartbeats of the replaced host do
     return command;
   };
   const auto beat = [&](std::int64_t dirty_ms) {
-    return Renew{{"orders", "a"}, stamped ? std::optional(dirty_ms) : std::nullopt, Api::eureka};
+    return Renew{{"orders", "a"}, stamped ? std::optional(dirty_ms) : std::nullopt, renewal_rules};
   };
   World world;
   world.send(from("10.0.0.1", 1000), stamped ? "" : "10.0.0.1");
@@ -161,12 +161,12 @@ TEST_CASE("if four hosts have the same id, none renews another") {
   for (int host = 0; host < 4; ++host) world.send(from(host));
   for (int i = 0; i < 4; ++i) {
     for (int host = 0; host < 3; ++host)
-      CHECK(world.send(Renew{{"orders", "a"}, 1000 + host, Api::eureka}).result == Result::replaced);
+      CHECK(world.send(Renew{{"orders", "a"}, 1000 + host, renewal_rules}).result == Result::replaced);
     world.pass(10s);
   }
   CHECK(world.conflicts.size() == 1);
   world.pass(10s);
-  CHECK(world.send(Renew{{"orders", "a"}, 1001, Api::eureka}).result == Result::unknown_instance);
+  CHECK(world.send(Renew{{"orders", "a"}, 1001, renewal_rules}).result == Result::unknown_instance);
 }
 
 TEST_CASE("an instance that is taken for a host with the same id registers again before its lease ends") {
@@ -197,7 +197,7 @@ TEST_CASE("a host whose own address changes is still the same host") {
     instance.address = instance.host_name = address;
     command.payload = model::pack(instance);
     world.send(command, "10.0.0.1");
-    CHECK(world.send(Renew{{"orders", "a"}, {}, Api::eureka}, "10.0.0.1").result == Result::unchanged);
+    CHECK(world.send(Renew{{"orders", "a"}, {}, renewal_rules}, "10.0.0.1").result == Result::unchanged);
   }
   CHECK(world.conflicts.empty());
 }

@@ -54,7 +54,8 @@ TEST_CASE("a packed empty instance stays empty") {
   CHECK(unpacked_instance(*pack(instance)) == instance);
 }
 
-TEST_CASE("a packed instance keeps its API and its empty texts, whatever its other fields suggest") {
+TEST_CASE(
+    "a packed instance keeps its API, its choice of nodes and its empty texts, whatever its other fields suggest") {
   Instance like_native;
   like_native.vip_address = like_native.secure_vip_address = "orders";
   like_native.secure_port = {};
@@ -63,13 +64,16 @@ TEST_CASE("a packed instance keeps its API and its empty texts, whatever its oth
       for (const OptionalText text : {OptionalText::instance_id, OptionalText::home_page_url, OptionalText::sid}) {
         instance.native = native;
         instance.empty_texts.set(text, !native);
-        CHECK(unpacked_instance(*pack(instance)) == instance);
+        for (const NodeChoice choice : {NodeChoice::sticky, NodeChoice::avoids_isolated, NodeChoice::any}) {
+          instance.node_choice = choice;
+          CHECK(unpacked_instance(*pack(instance)) == instance);
+        }
       }
     }
   }
 }
 
-TEST_CASE("usual registrations of both APIs have the bytes that earlier releases wrote") {
+TEST_CASE("usual registrations of all APIs have the bytes that earlier releases wrote") {
   using namespace std::string_literals;
   // The format, flags, port 1, a disabled secure port, country 1, both VIP addresses, and the data center.
   const auto bytes = [](char secure_port) {
@@ -78,8 +82,12 @@ TEST_CASE("usual registrations of both APIs have the bytes that earlier releases
   const std::string native = bytes(0), eureka = bytes(2);
   CHECK(unpacked_instance(native).native);
   CHECK_FALSE(unpacked_instance(eureka).native);
-  CHECK(*pack(unpacked_instance(native)) == native);
-  CHECK(*pack(unpacked_instance(eureka)) == eureka);
+  const std::string nacos = native + "\23\15\12nacos-name\1v", other_name = native + "\23\15\12nacos-name\1w";
+  CHECK(unpacked_instance(native).node_choice == NodeChoice::avoids_isolated);
+  CHECK(unpacked_instance(eureka).node_choice == NodeChoice::sticky);
+  CHECK(unpacked_instance(nacos).node_choice == NodeChoice::any);
+  CHECK(unpacked_instance(other_name).node_choice == NodeChoice::avoids_isolated);
+  for (const std::string& each : {native, eureka, nacos, other_name}) CHECK(*pack(unpacked_instance(each)) == each);
 }
 
 TEST_CASE("equal instances have equal bytes, and different ones do not") {
