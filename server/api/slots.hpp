@@ -2,9 +2,7 @@
 
 #include <cstddef>
 
-#include "server/core/view.hpp"
-
-// Which API uses which slot for the encoded bodies that are cached in views (core::Bodies has a fixed number of slots).
+// Which API uses which slot for the encoded bodies that are cached in views.
 namespace muster::api {
 
 /// core::Segment::bodies: the Eureka API has one slot for each form (format, shape, compressed or not). The native API
@@ -25,6 +23,5 @@ inline constexpr std::size_t service_v1_slices = 9;
 inline constexpr std::size_t first_free_slot = 10;
 
 static_assert(segment_v1_facts < first_free_slot && service_v1_slices < first_free_slot);
-static_assert(first_free_slot <= core::Bodies::slots);
 
 }  // namespace muster::api

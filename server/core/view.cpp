@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include <cassert>
 
 #include "proto/model/hex.hpp"
 
@@ -38,13 +37,11 @@ std::string ContentHash::hex() const {
 }
 
 Bodies::Value Bodies::find(std::size_t slot) const {
-  assert(slot < slots);
   const std::lock_guard lock(mutex_);
   return values_[slot];
 }
 
 Bodies::Value Bodies::put(std::size_t slot, Value value) const {
-  assert(slot < slots);
   const std::lock_guard lock(mutex_);
   if (!values_[slot]) values_[slot] = std::move(value);
   return values_[slot];

@@ -3,7 +3,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -67,7 +66,6 @@ using StatusCounts = std::array<std::size_t, model::status_count>;
 /// not know the meaning of the slots: `server/api` numbers them. Only a slot that is used takes memory.
 class Bodies {
  public:
-  static constexpr std::size_t slots = std::numeric_limits<std::size_t>::max();  ///< the only number that is no slot
   using Value = std::shared_ptr<const void>;
 
   Value find(std::size_t slot) const;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdint>
 
 #include "proto/model/service_name.hpp"
 #include "server/api/content.hpp"
@@ -15,7 +16,7 @@ namespace {
 /// Without Cache-Control, a caching proxy would serve old lists.
 constexpr std::string_view vary_header =
     "Vary: Accept, Accept-Encoding, X-Eureka-Accept\r\nCache-Control: no-cache\r\n";
-constexpr std::size_t uncached = core::Bodies::slots;
+constexpr std::size_t uncached = SIZE_MAX;
 /// In registries up to this size, the loop itself searches for an id. This takes some tens of microseconds.
 constexpr std::size_t searched_here_max = 5000;
 
