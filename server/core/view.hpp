@@ -23,7 +23,7 @@ namespace muster::core {
 /// Eureka's actionType: the kind of the last change.
 enum class Action : std::uint8_t { added, modified, deleted };
 
-/// Times of an instance. `registered_ms` and `up_since_ms` are read from the record: see record_times.hpp. The others
+/// Times of an instance. `registered_ms` and `up_since_ms` are read from the record: see write_times.hpp. The others
 /// are by the clock of this node.
 struct Times {
   WallMs registered_ms = 0;  ///< start of the present lease
