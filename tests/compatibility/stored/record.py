@@ -110,16 +110,9 @@ def write_crashed(daemon):
     musterd.eventually(30, down, "the crash")
 
 
-def has_flag(flag):
-    return flag in subprocess.check_output([musterd.binary(), "--help"], text=True)
-
-
 def with_access(folder):
-    """Makes a tokens file. Returns its token and the settings, or nothing if the release has no tokens."""
-    if not has_flag("--tokens-file"):
-        return None, ""
-    names = ["read", "register:*", "operate", *["replicate"] * has_flag("--eureka-peer")]
-    roles = [word for role in names for word in ("--role", role)]
+    """Makes a tokens file. Returns its token and the settings."""
+    roles = [word for role in ("read", "register:*", "operate", "replicate") for word in ("--role", role)]
     token = subprocess.check_output([musterd.binary(), "token", "new", "admin", *roles, "--file", folder / "tokens"],
                                     text=True).strip()
     return token, (f'[access]\ntokens_file = "{folder}/tokens"\nanonymous_roles = ["read"]\n'
@@ -141,40 +134,34 @@ class Release(musterd.Daemon):
 
 def record(folder):
     token, access = with_access(folder)
-    is_recent = has_flag("--nacos-listen")
     with contextlib.ExitStack() as stack:
-        options, config = since_0_2.start_neighbours(stack, CONFIG) if is_recent else ([], CONFIG)
+        options, config = since_0_2.start_neighbours(stack, CONFIG)
         clients = stack.enter_context(contextlib.ExitStack())  # they outlast the daemon
         daemon = Release(*options, config=config + access, data_dir=str(folder / "data"))
         daemon.token = token
         stack.enter_context(daemon)
         gone = {key: lambda key=key: expect(daemon.delete(native_path(*key)), 204)
                 for key in write_ordinary(daemon) + write_edges(daemon)}
-        if is_recent:
-            gone |= since_0_2.write(daemon, LEASE)
-            # After a restart, versions are ahead of the time, so an extension dates each write.
-            daemon.stop()
-            daemon.process.stderr.close()
-            daemon.start()
-            expect(register(daemon, "marks", "after-a-restart"), 201)
-            expect(daemon.put(native_path("marks", "after-a-restart") + "/drain", {"reason": "dated"}), 200)
+        gone |= since_0_2.write(daemon, LEASE)
+        # After a restart, versions are ahead of the time, so an extension dates each write.
+        daemon.stop()
+        daemon.process.stderr.close()
+        daemon.start()
+        expect(register(daemon, "marks", "after-a-restart"), 201)
+        expect(daemon.put(native_path("marks", "after-a-restart") + "/drain", {"reason": "dated"}), 200)
         shown = {"node": daemon.get("/v1/peers").json()["node"], "boot": daemon.get("/v1/peers").json()["boot"]}
-        if token:  # the same release added watches and crash detection
-            write_crashed(daemon)
-            if is_recent:
-                since_0_2.write_nacos_grpc(daemon, clients.enter_context(nacos_port.connect(daemon)))
-            shown.update(token=token, cursor=cursor_of(daemon))
+        write_crashed(daemon)
+        since_0_2.write_nacos_grpc(daemon, clients.enter_context(nacos_port.connect(daemon)))
+        shown.update(token=token, cursor=cursor_of(daemon))
         shown["cancelled"] = [[*key, daemon.get(native_path(*key)).json()["incarnation"]] for key in gone]
         for cancel in gone.values():
             cancel()
         shown["overrides"] = daemon.get("/v1/overrides").json()["overrides"]
         shown["instances"] = list(edge_names.native_instances(daemon).values())
-        if is_recent:
-            shown |= since_0_2.shown(daemon)
+        shown |= since_0_2.shown(daemon)
     for path in [folder / "data" / "lock", *sorted(folder.glob("data/snapshot-*"))[:-1]]:
         path.unlink()
-    if is_recent:
-        since_0_2.check_extensions(*folder.glob("data/snapshot-*"))
+    since_0_2.check_extensions(*folder.glob("data/snapshot-*"))
     lines = [f'"{name}": ' + re.sub(r'\}, (\{"(?:service|instanceId)")', r"},\n\1", json.dumps(value))
              for name, value in shown.items()]
     (folder / "shown.json").write_text("{" + ",\n".join(lines) + "}\n", encoding="ascii")
