@@ -33,7 +33,7 @@ class Coverage(unittest.TestCase):
     def test_every_part_of_interop_runs(self):
         parts = set(re.findall(r"(?m)^  ([a-z-]+) ", output_of("tests/interop/run", "help").stdout))
         run = {part for step in self.steps if step[1] == "interop" for part in step[2:]}
-        larger_parts = {"starter": "starter-all", "nacos-quick": "nacos"}
+        larger_parts = {"starter": "starter-all"}
         self.assertEqual({larger_parts.get(part, part) for part in parts}, run)
 
     def test_every_set_of_cpp_runs_with_sanitizers(self):
