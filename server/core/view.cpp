@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-
 #include "proto/model/hex.hpp"
 
 namespace muster::core {
@@ -38,13 +37,15 @@ std::string ContentHash::hex() const {
 
 Bodies::Value Bodies::find(std::size_t slot) const {
   const std::lock_guard lock(mutex_);
-  return values_[slot];
+  const auto found = values_.find(slot);
+  return found == values_.end() ? nullptr : found->second;
 }
 
 Bodies::Value Bodies::put(std::size_t slot, Value value) const {
   const std::lock_guard lock(mutex_);
-  if (!values_[slot]) values_[slot] = std::move(value);
-  return values_[slot];
+  Value& stored = values_[slot];
+  if (!stored) stored = std::move(value);
+  return stored;
 }
 
 }  // namespace muster::core
