@@ -79,7 +79,7 @@ Speed make_calls(Balancer& balancer, const Usage& usage, const std::vector<std::
   std::uint64_t calls = 0;
   for (Time now = begin; now < begin + length; now = Clock::now()) {
     for (int i = 0; i < batch; ++i, ++calls) {
-      const Time call_time = usage.passes_time ? now + i * 50ns : Time();
+      const Time call_time = now + i * 50ns;
       Call call = balancer.call({.policy = usage.policy, .key = keys[calls % keys.size()], .now = call_time});
       call.end(Outcome::success, call_time);
     }

@@ -11,9 +11,8 @@ namespace muster::balancing {
 struct Usage {
   Policy policy = Policy::automatic;
   std::size_t endpoints = 1000;
-  int threads = 1;          ///< Each makes one call after another. They share the balancer.
-  bool passes_time = true;  ///< The program passes the time. Else the balancer reads the clock twice for each call.
-  bool changes = false;     ///< Meanwhile, another thread replaces an endpoint ten times per second.
+  int threads = 1;       ///< Each makes one call after another. They share the balancer.
+  bool changes = false;  ///< Meanwhile, another thread replaces an endpoint ten times per second.
 };
 
 struct Speed {
