@@ -29,8 +29,8 @@ enum class Shown : std::uint8_t {
 
 enum class InCluster : std::uint8_t {
   may_differ,       ///< it concerns only one node, such as its size
-  equal,            ///< otherwise a client or an instance is treated differently, depending on its node
-  equal_and_known,  ///< and if it is set, a node of a release without it does not pass on what its clients do
+  equal,            ///< if it differs, clients or instances are treated differently, depending on their node
+  equal_and_known,  ///< as `equal`; while it is set, a peer whose release lacks the key is reported too
 };
 
 struct Key {

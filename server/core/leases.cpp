@@ -24,10 +24,10 @@ bool is_copy(const model::PayloadView& view) {
                      [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
 }
 
-/// Whether the client may renew at other nodes although this isolated one responds to it. One that avoids isolated
-/// nodes also leaves if a read or a stream tells it.
+/// Whether the client may be renewing at other nodes while this one is isolated. It can also learn of the isolation
+/// from a read or a stream, so the responses to its renewals do not decide this.
 bool may_renew_elsewhere(const Slot& slot) {
-  return avoids_isolated_nodes(slot) || (slot.scopes.node_choice == NodeChoice::any && slot.roams > 0);
+  return avoids_isolated_nodes(slot) || (slot.scopes.node_choice == NodeChoice::any && slot.roaming_renewals_left > 0);
 }
 
 }  // namespace
@@ -49,10 +49,10 @@ void Leases::renew(Slot& slot, bool leaves_if_isolated) {
   const bool sent_away = leaves_if_isolated && membership_.announces_isolation();
   slot.renewed_here = time_.monotonic();
   slot.forwarded_by = 0;
-  if (slot.roams > 0) --slot.roams;
-  if (slot.lease != LeaseState::ok && time_.running() > late_at(slot)) slot.roams = forwards_max;
+  if (slot.roaming_renewals_left > 0) --slot.roaming_renewals_left;
+  if (slot.lease != LeaseState::ok && time_.running() > late_at(slot)) slot.roaming_renewals_left = forwards_max;
   if (!is_home(slot)) {
-    slot.roams = forwards_max;
+    slot.roaming_renewals_left = forwards_max;
     if (!is_unreachable(slot.entry->record) && forward(slot)) return;  // do not wait for the home to end the finding
     // The client goes on to the other nodes. If it dies there, a new home would void their eviction when the links are
     // back. If it stays, Node::Impl::defend() undoes their eviction.
@@ -230,7 +230,7 @@ void Leases::receive(const model::Origin& peer, const Renewals& message) {
     slot->renewed_here = time_.monotonic() - age;
     slot->forwarded_by = peer.node;
     slot->forwards = forwards;
-    slot->roams = forwards_max;
+    slot->roaming_renewals_left = forwards_max;
     if (forwards < forwards_max || !membership_.linked(peer)) {
       schedule(*slot);
     } else {

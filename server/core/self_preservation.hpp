@@ -44,7 +44,7 @@ class AddressCounts {
 /// Counts clients of one home node, to tell whether they have moved to other nodes since it became silent.
 struct ClientCount {
   std::size_t now = 0;
-  /// The most that it had shortly before it became silent. Some clients move before this node notices the silence.
+  /// The most that the home node had shortly before it became silent. Some move before this node notices the silence.
   std::size_t had = 0;
   std::size_t lately = 0;  ///< the most since Scope::lately
 

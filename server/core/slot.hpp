@@ -89,8 +89,8 @@ struct Slot : TimerHook {
   Monotonic fenced_at{0};         ///< running time of the last cancel
   bool answered_unknown = false;  ///< a heartbeat since that cancel was answered with "not registered"
   bool via_gateway = false;       ///< it is live, and gateway_of() its record is not empty
-  /// Above 0 if there was a sign that the client also renews at other nodes. Each renewal without one counts it down.
-  std::uint8_t roams = 0;
+  /// For this many more renewals, the client counts as one that also renews at other nodes.
+  std::uint8_t roaming_renewals_left = 0;
   std::uint32_t full_state = 0;  ///< the number of the last full state of a peer that contained it
   std::uint64_t change = 0;      ///< revision of the last change
   std::uint64_t key_hash = 0;    ///< the position in the content tree while the instance is live
