@@ -172,7 +172,7 @@ run_linters() {
   export PYTHONDONTWRITEBYTECODE=1
   need_build batches
   step "linters" python3 tests/linters/run.py build/batches "$@"
-  if [ $# -gt 0 ] || ! git diff --quiet "$(cat tests/linters/last_full_check.txt)" -- tests/linters ':!*.txt'; then
+  if [ $# -gt 0 ] || ! git diff --quiet "$(cat tests/linters/last_full_check.txt)" -- tests/linters ':!*/last_full_check.txt'; then
     step "linters self-test" python3 tests/linters/selftest.py
   fi
   finish linters
