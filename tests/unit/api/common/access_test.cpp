@@ -245,7 +245,7 @@ TEST_CASE("a mounted API is counted, filtered and guarded, under its prefix and 
   CHECK(node.apis.counts().front() == std::pair(std::string_view("other"), api::CountedApi::Counts{0, 0, 2, 0, 3, 0}));
   const std::size_t slot = node.apis.new_slot();
   CHECK(slot >= api::first_free_slot);
-  CHECK_THROWS(node.apis.new_slot());
+  CHECK(node.apis.new_slot() > slot);
 }
 
 }  // namespace muster::test
