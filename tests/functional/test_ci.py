@@ -40,6 +40,12 @@ class Coverage(unittest.TestCase):
         self.assertEqual({step[2] for step in self.steps if step[1] == "sanitized"},
                          {"unit", "net", "sim", "functional", "prometheus", "sync"})
 
+    def test_wrong_arguments_start_no_set(self):
+        for words in ("bogus", "sanitized bogus", "sanitized demo", "all unit", "demo --help", "sanitized sync x"):
+            done = output_of("tests/run", *words.split())
+            self.assertEqual(done.returncode, 2, words)
+            self.assertRegex(done.stdout, r"^There is no set|takes no arguments")
+
     def test_the_paths_of_each_group_exist(self):
         script = "group() { echo $3; }; source .ci/groups.sh"
         for path in output_of("bash", "-c", script).stdout.split():
