@@ -142,6 +142,12 @@ bool CrashDetector::can_accuse(const Slot& slot) const {
   return can_decide() && (slot.port.open_in == round_ || !applies(Rule::refusal_after_success));
 }
 
+/// A node that is cut off can accuse nobody, but an open port may keep a lease there.
+bool CrashDetector::is_worth_probing(const Slot& slot) const {
+  const bool cut_off = !can_decide() || membership_.announces_isolation();
+  return can_accuse(slot) || (cut_off && slot.lease != LeaseState::ok && Leases::depends_on_port(slot));
+}
+
 /// Whether the settings allow connections to this target of the instance. They may have changed since the first one.
 bool CrashDetector::may_connect(const Slot& slot, const ProbeTarget& target) const {
   const Caller caller{slot.port.own_address ? target.address : std::string()};
@@ -153,8 +159,8 @@ bool CrashDetector::may_connect(const Slot& slot, const ProbeTarget& target) con
 /// Returns the end if the instance must not be suspected.
 CrashDetector::Checks::iterator CrashDetector::begin_check(Slot& slot) {
   const Record& record = slot.entry->record;
-  if (!slot.live || !leases_.is_home(slot) || !can_accuse(slot) || slot.port.check != 0 || is_unreachable(record) ||
-      !should_listen(record) || checks_.size() >= checks_max)
+  if (!slot.live || !leases_.is_home(slot) || !is_worth_probing(slot) || slot.port.check != 0 ||
+      is_unreachable(record) || !should_listen(record) || checks_.size() >= checks_max)
     return checks_.end();
   const auto target = target_of(*record.registration->payload, slot.port.second_port);
   return target && may_connect(slot, *target) ? check_of(slot, *target) : checks_.end();
@@ -252,6 +258,8 @@ void CrashDetector::evaluate(Checks::iterator place) {
   Check& check = place->second;
   const bool complete = check.here && check.there;
   const bool connected = check.here == ProbeResult::connected;
+  if (connected || (check.step == Step::deciding && check.here == ProbeResult::refused))
+    leases_.port_probed(*slot, connected);
   switch (check.step) {
     case Step::opening:
       if (complete) evaluate_opening(place, *slot);
@@ -336,7 +344,7 @@ void CrashDetector::resume(Checks::iterator place) {
   const Check& check = place->second;
   if (check.step == Step::queued) return probe(place, Step::suspected, 1, false);
   if (check.step == Step::waiting)
-    return slot->lease != LeaseState::ok && can_accuse(*slot) ? check_late(place, *slot) : drop(place);
+    return slot->lease != LeaseState::ok && is_worth_probing(*slot) ? check_late(place, *slot) : drop(place);
   if (!check.there) choose_witness();
   drop(place);
 }

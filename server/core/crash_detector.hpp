@@ -132,6 +132,7 @@ class CrashDetector {
   void suspect(Slot& slot);
   void check_late(Checks::iterator place, Slot& slot);
   bool can_accuse(const Slot& slot) const;
+  bool is_worth_probing(const Slot& slot) const;
   bool may_connect(const Slot& slot, const ProbeTarget& target) const;
   Checks::iterator begin_check(Slot& slot);
   Checks::iterator check_of(Slot& slot, ProbeTarget target);

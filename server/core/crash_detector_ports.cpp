@@ -38,9 +38,10 @@ bool CrashDetector::may_open() const {
 /// no request of the instance caused this; an earlier one has then shown whether it calls from its own address.
 void CrashDetector::learn_port(Slot& slot, const Caller* caller) {
   PortState& port = slot.port;
-  if (port.failures >= failures_max || port.check != 0 || !should_listen(slot.entry->record) || !can_decide()) return;
+  if (port.failures >= failures_max || port.check != 0 || !should_listen(slot.entry->record)) return;
   const auto target = target_of(*slot.entry->record.registration->payload, port.second_port);
   if (target && caller) port.own_address = calls_from(*caller, *target);
+  if (!can_decide()) return;
   const bool allowed = target && may_connect(slot, *target);
   if (allowed && !may_open()) return queue_opening(slot);
   port.queued = false;

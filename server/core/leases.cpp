@@ -1,6 +1,7 @@
 #include "server/core/leases.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace muster::core {
 namespace {
@@ -102,6 +103,16 @@ void Leases::suspect(Slot& slot) {
   if (slot.lease != LeaseState::ok) return;
   if (self_preservation_.isolated() && may_renew_elsewhere(slot)) slot.sent_away = true;
   self_preservation_.set_failing(slot, true);
+  states_.set(slot, LeaseState::late);
+  schedule(slot);
+}
+
+void Leases::port_probed(Slot& slot, bool open) {
+  if (slot.lease == LeaseState::ok || !self_preservation_.isolated() || !depends_on_port(slot)) return;
+  const bool was_open = std::exchange(slot.sent_away, open);
+  if (open || !was_open || slot.lease != LeaseState::preserved) return;
+  self_preservation_.stop_preserving(slot);
+  self_preservation_.set_home(slot, {});
   states_.set(slot, LeaseState::late);
   schedule(slot);
 }
@@ -300,6 +311,8 @@ SelfPreservation::Progress Leases::pass_time() {
 }
 
 Monotonic Leases::end(Slot& slot, Cause cause) {
+  // If its client returns, it was renewing at other nodes.
+  if (cause == Cause::expired && self_preservation_.isolated()) slot.roaming_renewals_left = forwards_max;
   self_preservation_.stop_preserving(slot);
   states_.set(slot, LeaseState::ok);
   if (cause == Cause::expired && slot.scopes.failing) return seconds(slot.entry->record.registration->lease.duration_s);

@@ -29,7 +29,7 @@ namespace muster::core {
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves their leases.
 ///   If it expects at most one peer, it may be the only survivor: such a lease then gets one further term.
 /// * It also preserves the lease of a client with NodeChoice::any, if that has lately renewed at another node or left
-///   out a renewal here.
+///   out a renewal here, or if its port is open.
 ///
 /// While an instance is live, its slot has a timer or is preserved. Terms are counted in running time.
 class Leases {
@@ -43,6 +43,13 @@ class Leases {
   void renew(Slot& slot, bool leaves_if_isolated = false);
   /// Makes the lease late before its time, because the instance may have crashed. Precondition: this node is the home.
   void suspect(Slot& slot);
+  /// Whether only an open port can show that the client of this late lease has gone on to other nodes.
+  static bool depends_on_port(const Slot& slot) {
+    return slot.scopes.node_choice == NodeChoice::any && slot.roaming_renewals_left == 0;
+  }
+  /// Call it when the port of an instance has accepted a connection, or has refused several. Precondition: this node is
+  /// the home.
+  void port_probed(Slot& slot, bool open);
   /// Writes that this node is the home. This also ends the finding that the instance is unreachable. If another node
   /// was the home, call renew() afterwards.
   void become_home(Slot& slot) { set_home(slot, settings_.origin); }

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "tests/sim/cluster/fleet.hpp"
+#include "tests/sim/cluster/program.hpp"
 
 // Goal: no node drops an instance because an isolated node has sent its client away, and dead instances still leave.
 // Method: node 0 is cut off from its peers, while clients reach all nodes.
@@ -146,6 +146,54 @@ TEST_CASE("an isolated node evicts a dead Nacos instance") {
   nacos.die();
   fleet.cluster.run_for(16s);
   CHECK_FALSE(fleet.listed_by_isolated("nacos"));
+}
+
+TEST_CASE("an isolated node keeps a Nacos instance that has left it without a sign, while its port is open") {
+  Programs all;
+  Program& program = *all.programs[0];
+  program.node_choice = model::NodeChoice::any;
+  const bool starts_before = GENERATE(true, false);
+  if (starts_before) program.start();
+  all.cluster.run_for(12s);
+  all.cut_off(0);
+  all.cluster.run_for(GENERATE(Time{0}, Time{10s}));
+  if (!starts_before) program.start();
+  program.move(1);
+  all.cluster.run_for(5min);
+  CHECK(all.cluster.machine(0).changes().size() == 1);  // it came, and never went
+  CHECK(all.status(0, "0") == model::Status::up);
+  program.kill();
+  all.cluster.run_for(35s);  // probes are up to 30 s apart
+  CHECK_FALSE(lists(all.cluster.machine(0), key("0")));
+}
+
+TEST_CASE("an isolated node evicts a Nacos instance whose port is closed or silent") {
+  Programs all;
+  Program& program = *all.programs[0];
+  program.node_choice = model::NodeChoice::any;
+  program.start();
+  all.cluster.run_for(12s);
+  all.cut_off(0);
+  all.cluster.run_for(10s);
+  program.behind_proxy = GENERATE(true, false);
+  program.kill();
+  all.cluster.run_for(16s);
+  CHECK_FALSE(lists(all.cluster.machine(0), key("0")));
+}
+
+TEST_CASE("an isolated node keeps a Nacos instance that has returned after an eviction, also without probes") {
+  SplitFleet fleet;
+  fleet.cluster.run_for(1s);
+  fleet.isolate();
+  Tenant& nacos = fleet.client("nacos", 0, Api::nacos);
+  fleet.cluster.run_for(6s);
+  nacos.move(1);
+  fleet.cluster.run_for(20s);
+  nacos.move(0);
+  fleet.cluster.run_for(6s);
+  nacos.move(1);
+  fleet.cluster.run_for(1min);
+  CHECK(fleet.listed_by_isolated("nacos"));
 }
 
 TEST_CASE("the other nodes keep the Nacos clients of an isolated node, also if all its native clients have left") {

@@ -51,6 +51,7 @@ void Program::act() {
   model::Instance instance;
   instance.host_name = instance.address = address_;
   instance.port = {target().port, true};
+  instance.node_choice = node_choice;
   if (closed_plain_port != 0) instance.secure_port = std::exchange(instance.port, {closed_plain_port, true});
   core::Register command;
   command.key = key(id_);
