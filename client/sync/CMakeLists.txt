@@ -46,6 +46,7 @@ add_library(muster_sync_core STATIC
   muster_side/events.cpp
   muster_side/renewer.cpp
   muster_side/watcher.cpp
+  program/adoption.cpp
   program/host_names.cpp
   program/link_name.cpp
   program/main_loop.cpp
@@ -65,7 +66,8 @@ add_library(muster_sync_core STATIC
 muster_batches(muster_sync_core)
 target_link_libraries(muster_sync_core PUBLIC muster_sync_base)
 muster_sync_test(sync_core_test muster_sync_core
-  tests/compare_test.cpp tests/events_test.cpp tests/target_test.cpp tests/two_processes_test.cpp)
+  tests/adoption_test.cpp tests/compare_test.cpp tests/events_test.cpp tests/target_test.cpp
+  tests/two_processes_test.cpp)
 
 add_executable(muster_sync main.cpp program/options.cpp program/status_server.cpp)
 muster_batches(muster_sync BATCH program/options.cpp BATCH program/status_server.cpp)

@@ -85,9 +85,10 @@ class Registry {
   /// so one refused write should not keep the others from being made.
   virtual Result<void> write(const std::vector<Write>& writes) = 0;
 
-  /// Makes at most 100 keys, which other processes of the link have written, last as long as this process. None is
-  /// absent meanwhile, and one that is gone stays gone. Blocks and fails as `write` does.
-  virtual Result<void> adopt(const std::vector<std::string>& keys) = 0;
+  /// Makes those of at most 100 keys last as long as this process, whose writer no longer answers. A key that is gone
+  /// stays gone. Returns whether it has moved a key: no read misses such a key, but a watch reports its deletion, so a
+  /// caller's cache lacks it for the time of one read. Blocks and fails as `write` does.
+  virtual Result<bool> adopt(const std::vector<std::string>& keys) = 0;
 };
 
 /// A layout, as `--layout` names it. `make` gets the path of the URL, and may refuse it.

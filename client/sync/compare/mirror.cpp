@@ -286,11 +286,12 @@ bool Mirror::has_original(Side side, std::string_view pattern) const {
   return false;
 }
 
-std::vector<std::string> Mirror::keys_of_copies(Side side) const {
-  std::vector<std::string> keys;
+std::vector<std::vector<std::string>> Mirror::keys_of_copies(Side side) const {
+  std::vector<std::vector<std::string>> keys;
   for (const auto& [name, service] : services_) {
+    auto& of_service = keys.emplace_back();
     for (const auto& [key, item] : service.state.items[side])
-      if (item.own) keys.push_back(key);
+      if (item.own) of_service.push_back(key);
   }
   return keys;
 }

@@ -60,7 +60,8 @@ class Mirror {
   bool has_original(Side side, std::string_view pattern) const;
   bool exports_held() const { return link_.writes.other && !above_services_.empty(); }
   std::size_t copies(Side side) const { return copies_[side]; }
-  std::vector<std::string> keys_of_copies(Side side) const;
+  /// One list for each service.
+  std::vector<std::vector<std::string>> keys_of_copies(Side side) const;
   /// The entries of this side that cannot be read or copied.
   std::size_t skipped(Side side) const { return skipped_[side] + (side == Side::other ? unreadable_.size() : 0); }
 

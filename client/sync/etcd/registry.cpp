@@ -59,7 +59,7 @@ class EtcdRegistry final : public Registry {
   }
 
   /// The keys have this process's lease already.
-  Result<void> adopt(const std::vector<std::string>&) override { return {}; }
+  Result<bool> adopt(const std::vector<std::string>&) override { return false; }
 
  private:
   /// Renewing a lease that does not exist is no error. So this also finds a frozen server for a process without keys.

@@ -48,24 +48,29 @@ void MainLoop::turn() {
   const bool idle = news_.mirror().next_time() > now;
   renew_copies(write(Side::muster, tasks.muster));
   if (idle && news_.reachable(Side::muster) && !std::exchange(renewed_, true)) renewer_.renew_now();
-  adopt_copies(now);
   write(Side::other, tasks.other);
+  adopt_copies(now);
   report(now);
 }
 
 void MainLoop::adopt_copies(Time now) {
-  if (!to_adopt_ && link_.writes.other && news_.reachable(Side::other))
-    to_adopt_ = news_.mirror().keys_of_copies(Side::other);
+  if (!adoption_ && link_.writes.other && both_read_)
+    adoption_.emplace(news_.mirror().keys_of_copies(Side::other), std::chrono::seconds(link_.lease_s));
   if (now < next_adoption()) return;
-  const auto result = writer_.adopt_some(*to_adopt_);
-  if (result) return;
+  const auto moved = writer_.adopt(adoption_->batch());
+  if (!moved && moved.error().kind == ErrorKind::unavailable) {
+    paused_until_.other = clock_now() + backoff_.other.next();
+  } else {
+    adoption_->finish_batch(!moved || *moved, clock_now());  // a part of a refused batch may have moved
+  }
+  if (moved) return;
   ++status_.of.other.write_errors;
-  if (result.error().kind == ErrorKind::unavailable) paused_until_.other = clock_now() + backoff_.other.next();
-  log_error_of_write("cannot adopt copies in the other registry: " + result.error().message, now);
+  log_error_of_write("cannot adopt copies in the other registry: " + moved.error().message, now);
 }
 
 Time MainLoop::next_adoption() const {
-  return to_adopt_ && !to_adopt_->empty() && news_.reachable(Side::other) ? paused_until_.other : Time::max();
+  if (!adoption_ || !news_.reachable(Side::muster) || !news_.reachable(Side::other)) return Time::max();
+  return std::max(adoption_->next_time(), paused_until_.other);
 }
 
 Time MainLoop::apply_limit(Time now) {

@@ -10,6 +10,7 @@
 
 #include "client/sync/backoff.hpp"
 #include "client/sync/muster_side/renewer.hpp"
+#include "client/sync/program/adoption.hpp"
 #include "client/sync/program/news.hpp"
 #include "client/sync/program/status.hpp"
 #include "client/sync/program/writer.hpp"
@@ -39,8 +40,9 @@ class MainLoop {
   Time apply_limit(Time now);
   void compare_next(BySide<std::vector<Task>>& tasks, Time now);
   Outcome write(Side side, std::vector<Task>& tasks);
-  /// Adopts some of the copies that the other registry had at the start. They may be of a process that has ended, and
-  /// would vanish with its session. Later copies are left to their writer, so two processes never take turns.
+  /// Adopts some of the copies that were there when both sides had first been read. They may be of a process that has
+  /// ended, and would vanish with its session. It rests while a side cannot be read: an owner of version 0.2.0 never
+  /// answers, and may be the only process that works.
   void adopt_copies(Time now);
   /// When `adopt_copies` has work, unless news comes.
   Time next_adoption() const;
@@ -62,7 +64,7 @@ class MainLoop {
   BySide<Time> paused_until_;
   BySide<std::map<std::string, Refusals>> refused_;           ///< by service
   std::map<std::string, std::vector<std::string>> to_renew_;  ///< ids, by the services of this turn
-  std::optional<std::vector<std::string>> to_adopt_;          ///< keys; absent until the other registry is read
+  std::optional<Adoption> adoption_;                          ///< absent until both sides are read
   bool both_read_ = false;
   Time next_progress_ = {};
   std::string logged_obstacle_;         ///< from `why_not_in_sync`

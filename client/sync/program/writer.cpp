@@ -10,8 +10,6 @@
 namespace muster::sync {
 namespace {
 
-constexpr std::size_t writes_max = 100;  // of one call to the other registry
-
 Outcome send_to_muster(Connection& connection, std::span<const Task> tasks, bool in_a_hurry) {
   Outcome outcome;
   std::string forbidden;  // muster slows down a client that is refused often
@@ -57,13 +55,6 @@ Outcome Writer::write(Side side, std::span<const Task> tasks, bool in_a_hurry) {
   return side == Side::muster ? write_muster(tasks, in_a_hurry) : write_other(tasks);
 }
 
-Result<void> Writer::adopt_some(std::vector<std::string>& keys) {
-  const auto first = keys.end() - static_cast<std::ptrdiff_t>(std::min(keys.size(), writes_max));
-  auto result = other_.adopt(std::vector<std::string>(first, keys.end()));
-  if (result || result.error().kind != ErrorKind::unavailable) keys.erase(first, keys.end());
-  return result;
-}
-
 Outcome Writer::write_muster(std::span<const Task> tasks, bool in_a_hurry) {
   constexpr std::size_t share_min = 16;  // fewer are not worth a thread
   const std::size_t share = std::max(share_min, tasks.size() / connections_.size() + 1);
@@ -86,6 +77,7 @@ Outcome Writer::write_muster(std::span<const Task> tasks, bool in_a_hurry) {
 }
 
 Outcome Writer::write_other(std::span<const Task> tasks) {
+  constexpr std::size_t writes_max = 100;
   Outcome outcome;
   while (!tasks.empty() && !outcome.unavailable) {
     const auto batch = tasks;

@@ -35,8 +35,7 @@ class Writer {
   /// muster delays each refusal of a client that it refuses often. So a caller `in_a_hurry` gets the tasks that follow
   /// a refused service back as untried.
   Outcome write(Side side, std::span<const Task> tasks, bool in_a_hurry);
-  /// Adopts some of these keys of the other registry. Removes them from `keys`, unless the registry is unavailable.
-  Result<void> adopt_some(std::vector<std::string>& keys);
+  Result<bool> adopt(const std::vector<std::string>& keys) { return other_.adopt(keys); }
 
  private:
   Outcome write_muster(std::span<const Task> tasks, bool in_a_hurry);

@@ -13,6 +13,10 @@ namespace {
 
 constexpr std::chrono::seconds connect_time{2};
 constexpr std::chrono::seconds write_time{5};
+// The copies of an ended process must move before its session expires, so a short session shortens the wait.
+constexpr std::chrono::milliseconds answer_time_max{3000};
+constexpr int answer_times_in_a_session = 4;
+constexpr std::chrono::milliseconds answer_interval{20};
 // A server closes the connection for a request above its jute.maxbuffer, which is just under 1 MiB by default.
 constexpr std::size_t node_bytes_max = 1'000'000;
 
@@ -63,20 +67,79 @@ Result<void> NodeWriter::write(const std::vector<Write>& writes) {
         break;
     }
   }
-  return finish();
+  await_replies();
+  return take_failure();
 }
 
-Result<void> NodeWriter::adopt(const std::vector<std::string>& paths) {
-  if (auto connected = connect(); !connected) return connected;
-  for (const auto& path : paths) adopt_node(path);
-  return finish();
+Result<bool> NodeWriter::adopt(std::vector<std::string> paths) {
+  if (auto connected = connect(); !connected) return connected.error();
+  bool moved = false;
+  while (!paths.empty() && !session_failed()) {
+    std::map<std::int64_t, Foreign> to_ask;
+    for (const auto& path : std::exchange(paths, {})) {
+      const auto check = [&, path](const Reply& reply) {
+        if (reply.code == ZBADVERSION) return paths.push_back(path);
+        if (reply.code != ZOK && reply.code != ZNONODE) return fail(path, reply.code);
+        moved = moved || reply.code == ZOK;
+      };
+      session_->get(path, [&, path, check](const Reply& found) {
+        if (found.code != ZOK) return check(found);
+        if (found.owner == 0 || found.owner == session_id_) return;
+        if (const auto ended = owner_has_ended_.find(found.owner); ended == owner_has_ended_.end()) {
+          to_ask.emplace(found.owner, Foreign{path, found});
+          paths.push_back(path);
+        } else if (ended->second) {
+          session_->recreate(path, found.value, found.version, acl_of_copies(target_), check);
+        }
+      });
+    }
+    if (await_replies()) ask_owners(std::move(to_ask));
+  }
+  if (auto result = take_failure(); !result) return result.error();
+  return moved;
 }
 
-Result<void> NodeWriter::finish() {
+void NodeWriter::ask_owners(std::map<std::int64_t, Foreign> nodes) {
+  const auto give_up = [&](std::int64_t owner, int code) {
+    const auto asked = nodes.extract(owner);
+    if (code == ZNONODE) return;
+    fail(asked.mapped().path, code);
+    if (!concerns_session(code)) owner_has_ended_[owner] = false;  // It cannot be asked, so it may live.
+  };
+  for (const auto& [session, node] : nodes) {
+    session_->set(node.path, node.found.value, node.found.version, [&, owner = session](const Reply& reply) {
+      // If another write came first, that is answered too.
+      if (reply.code != ZOK && reply.code != ZBADVERSION) give_up(owner, reply.code);
+    });
+  }
+  if (!await_replies()) return;
+  const auto deadline =
+      Session::Clock::now() + std::min(answer_time_max, session_->timeout() / answer_times_in_a_session);
+  while (await_replies() && !nodes.empty()) {
+    session_->poll(Session::Clock::now() + answer_interval);
+    const bool is_late = Session::Clock::now() >= deadline;
+    for (const auto& [session, node] : nodes) {
+      session_->get(node.path, [&, is_late, owner = session](const Reply& found) {
+        if (found.code != ZOK) return give_up(owner, found.code);
+        if (found.owner != owner) return give_up(owner, ZNONODE);
+        const bool has_answered = found.acl_version != nodes.at(owner).found.acl_version;
+        if (!has_answered && !is_late) return;
+        owner_has_ended_[owner] = !has_answered;
+        nodes.erase(owner);
+      });
+    }
+  }
+}
+
+bool NodeWriter::await_replies() {
   const auto deadline = Session::Clock::now() + write_time;
   while (!session_->idle() && Session::Clock::now() < deadline) session_->poll(deadline);
   if (!session_->idle()) failure_ = Error(ErrorKind::unavailable, describe(ZOPERATIONTIMEOUT));
   session_->forget();
+  return !session_failed();
+}
+
+Result<void> NodeWriter::take_failure() {
   awaited_.clear();
   const auto failure = std::exchange(failure_, std::nullopt);
   if (failure) return *failure;
@@ -110,6 +173,7 @@ Result<void> NodeWriter::connect() {
       return Error(ErrorKind::unavailable, "no server accepts the session");
     }
   }
+  session_id_ = session_->id().client_id;
   if (!std::exchange(timeout_checked_, true) && session_->timeout() != target_.lease) {
     log_warning("ZooKeeper grants sessions of " + std::to_string(session_->timeout().count()) +
                 " ms, so the copies there have that lease");
@@ -117,31 +181,13 @@ Result<void> NodeWriter::connect() {
   return {};
 }
 
-std::vector<Permission> NodeWriter::acl_of_copies() const {
-  std::vector<Permission> acl{{target_.user.empty() ? ZOO_PERM_ALL : ZOO_PERM_READ, "world", "anyone"}};
-  if (!target_.user.empty()) acl.push_back({ZOO_PERM_ALL, "auth", ""});
-  return acl;
-}
-
 void NodeWriter::create(const Write& write) {
-  session_->create(write.key, write.value, acl_of_copies(), ZOO_EPHEMERAL, [this, &write](const Reply& reply) {
+  session_->create(write.key, write.value, acl_of_copies(target_), ZOO_EPHEMERAL, [this, &write](const Reply& reply) {
     if (reply.code == ZNONODE) {
       const int mode = containers_ ? ZOO_CONTAINER : ZOO_PERSISTENT;
       return create_lasting(parent_of(write.key), "", mode, [this, &write] { create(write); });
     }
     if (reply.code != ZOK && reply.code != ZNODEEXISTS) fail(write.key, reply.code);
-  });
-}
-
-void NodeWriter::adopt_node(const std::string& path) {
-  session_->get(path, [this, &path](const Reply& found) {
-    const auto check = [this, &path](const Reply& reply) {
-      if (reply.code == ZBADVERSION) return adopt_node(path);
-      if (reply.code != ZOK && reply.code != ZNONODE) fail(path, reply.code);
-    };
-    if (found.code != ZOK) return check(found);
-    if (found.owner == 0 || found.owner == session_->id().client_id) return;
-    session_->recreate(path, found.value, found.version, acl_of_copies(), check);
   });
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -26,18 +28,31 @@ class NodeWriter {
   /// Makes new parents of copies containers, which the server deletes when they have become empty.
   void use_containers() { containers_ = true; }
   Result<void> write(const std::vector<Write>& writes);
-  /// Moves these ephemeral nodes to this session.
-  Result<void> adopt(const std::vector<std::string>& paths);
+  /// Moves those of these ephemeral nodes to this session whose owner does not answer. Returns whether it moved any.
+  Result<bool> adopt(std::vector<std::string> paths);
+  /// 0 until the first write. Any thread may read it.
+  const std::atomic<std::int64_t>& session_id() const { return session_id_; }
 
  private:
   using Next = std::function<void()>;
+  /// A node of another session, as it was read.
+  struct Foreign {
+    std::string path = {};
+    Reply found = {};
+  };
 
   Result<void> connect();
-  /// Waits for all requests, and returns their failure.
-  Result<void> finish();
-  std::vector<Permission> acl_of_copies() const;
+  /// Waits for all requests. Returns false if the session has failed.
+  bool await_replies();
+  bool session_failed() const { return failure_ && failure_->kind == ErrorKind::unavailable; }
+  /// Ends a call of `write` or `adopt`.
+  Result<void> take_failure();
   void create(const Write& write);
-  void adopt_node(const std::string& path);
+  /// Finds out whether these sessions have a living process, and notes it in `owner_has_ended_`. The question is a
+  /// write of the same data to the node. The answer is a write of the same ACL, which no caller hears and which needs
+  /// no node or permission of its own. A session stays unknown if its node goes meanwhile. Later versions must keep
+  /// both signals.
+  void ask_owners(std::map<std::int64_t, Foreign> nodes);
   void change(const Write& write);
   void add_to_list(const Write& write);
   /// Calls `next` when the node exists, whoever has made it.
@@ -49,7 +64,9 @@ class NodeWriter {
 
   const Target& target_;
   std::unique_ptr<Session> session_;
-  bool stalled_ = false;  // The last write found `session_` without a connection.
+  std::atomic<std::int64_t> session_id_ = 0;
+  std::map<std::int64_t, bool> owner_has_ended_;  // By session.
+  bool stalled_ = false;                          // The last write found `session_` without a connection.
   bool containers_ = false;
   bool timeout_checked_ = false;
   // Of the running call of `write` or `adopt`:

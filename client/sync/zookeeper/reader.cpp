@@ -15,8 +15,8 @@ constexpr std::chrono::milliseconds stop_interval{100};
 
 }  // namespace
 
-std::string Reader::follow(const std::string& address, const Target& target, const std::stop_token& stop) {
-  auto opened = Session::open({address}, reader_timeout, target,
+std::string Reader::follow(const std::string& address, const std::stop_token& stop) {
+  auto opened = Session::open({address}, reader_timeout, target_,
                               [this](int event, int state, const std::string& path) { on_event(event, state, path); });
   if (!opened) return opened.error().message;
   session_ = std::move(*opened);
@@ -67,7 +67,9 @@ void Reader::fetch(const std::string& path) {
     known_.insert(path);
     denied_.erase(path);
     report(path, reply.value);
-    if (reply.owner == 0) list(path);
+    if (reply.owner == 0) return list(path);
+    // Any write to a copy of this process may be the question whether it lives.
+    if (reply.owner == own_session_ && reply.version != 0) session_->set_acl(path, acl_of_copies(target_), nullptr);
   });
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,12 +20,16 @@ namespace muster::sync::zookeeper {
 ///
 /// Its session owns no nodes, and ends with the connection. After a reconnect, the library would send all watches in
 /// one packet, which a server refuses above 1 MB: a large tree would never be connected again.
+///
+/// It also answers `NodeWriter::ask_owners` of other processes, since the main thread may be waiting for muster.
 class Reader {
  public:
-  Reader(const Layout& layout, Observer& observer) : layout_(layout), observer_(observer) {}
+  /// `own_session` is the one that owns this process's copies. The arguments outlive the reader.
+  Reader(const Target& target, const Layout& layout, Observer& observer, const std::atomic<std::int64_t>& own_session)
+      : target_(target), layout_(layout), observer_(observer), own_session_(own_session) {}
 
   /// Tells the observer all nodes, and then their changes, until it is stopped or fails. Returns why it failed.
-  std::string follow(const std::string& address, const Target& target, const std::stop_token& stop);
+  std::string follow(const std::string& address, const std::stop_token& stop);
 
  private:
   void on_event(int event, int state, const std::string& path);
@@ -34,8 +40,10 @@ class Reader {
   void report(const std::string& path, std::optional<std::string> value);
   bool is_root(const std::string& path) const;
 
+  const Target& target_;
   const Layout& layout_;
   Observer& observer_;
+  const std::atomic<std::int64_t>& own_session_;
   std::unique_ptr<Session> session_;
   std::set<std::string> known_;   // Each of these nodes has a watch or an open request, or is denied.
   std::set<std::string> denied_;  // An ACL forbids to read or watch them, so they are tried again and again.

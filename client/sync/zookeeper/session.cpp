@@ -20,6 +20,12 @@ std::vector<ACL> acl_entries(std::vector<Permission>& acl) {
 
 }  // namespace
 
+std::vector<Permission> acl_of_copies(const Target& target) {
+  std::vector<Permission> acl{{target.user.empty() ? ZOO_PERM_ALL : ZOO_PERM_READ, "world", "anyone"}};
+  if (!target.user.empty()) acl.push_back({ZOO_PERM_ALL, "auth", ""});
+  return acl;
+}
+
 std::string describe(int code) {
   switch (code) {
     case ZCONNECTIONLOSS:
@@ -118,6 +124,7 @@ void Session::get(const std::string& path, Then then) {
     if (code == ZOK) {
       if (size > 0) reply.value.assign(value, static_cast<std::size_t>(size));
       reply.version = stat->version;
+      reply.acl_version = stat->aversion;
       reply.owner = stat->ephemeralOwner;
     }
     complete(call, std::move(reply));
@@ -163,6 +170,15 @@ void Session::set(const std::string& path, const std::string& value, std::int32_
   send(std::move(then), [&](const void* call) {
     return zoo_aset(handle_, path.c_str(), value.data(), static_cast<int>(value.size()), version, done, call);
   });
+}
+
+void Session::set_acl(const std::string& path, std::vector<Permission> acl, Then then) {
+  constexpr int any_version = -1;
+  std::vector<ACL> entries = acl_entries(acl);
+  ACL_vector all{static_cast<std::int32_t>(entries.size()), entries.data()};
+  const void_completion_t done = [](int code, const void* call) { complete(call, {.code = code}); };
+  send(std::move(then),
+       [&](const void* call) { return zoo_aset_acl(handle_, path.c_str(), any_version, &all, done, call); });
 }
 
 void Session::remove(const std::string& path, std::int32_t version, Then then) {

@@ -30,10 +30,14 @@ struct Reply {
   int code = ZOK;
   std::string value = {};
   std::int32_t version = 0;
+  std::int32_t acl_version = 0;
   std::int64_t owner = 0;  ///< The session of an ephemeral node.
   std::vector<std::string> children = {};
   std::vector<Permission> acl = {};
 };
+
+/// Anyone may read a copy. Its writer may do everything, also to its ACL.
+std::vector<Permission> acl_of_copies(const Target& target);
 
 /// Explains a code of the library.
 std::string describe(int code);
@@ -76,6 +80,8 @@ class Session {
   void acl(const std::string& path, Then then);
   void create(const std::string& path, const std::string& value, std::vector<Permission> acl, int mode, Then then);
   void set(const std::string& path, const std::string& value, std::int32_t version, Then then);
+  /// No watch reports this.
+  void set_acl(const std::string& path, std::vector<Permission> acl, Then then);
   void remove(const std::string& path, std::int32_t version, Then then);
   /// Removes the node and creates it as an ephemeral one of this session, in one transaction.
   void recreate(const std::string& path, const std::string& value, std::int32_t version, std::vector<Permission> acl,

@@ -23,7 +23,7 @@ class ZooKeeper final : public Registry {
   }
 
   Result<void> write(const std::vector<Write>& writes) override { return writer_.write(writes); }
-  Result<void> adopt(const std::vector<std::string>& keys) override { return writer_.adopt(keys); }
+  Result<bool> adopt(const std::vector<std::string>& keys) override { return writer_.adopt(keys); }
 
  private:
   /// Tries one address after the other, and pauses after each round.
@@ -36,8 +36,8 @@ class ZooKeeper final : public Registry {
       if (!addresses) observer.unreachable(addresses.error().message);
       for (const auto& address : addresses ? *addresses : std::vector<std::string>()) {
         const auto began = Session::Clock::now();
-        Reader reader(layout, observer);
-        auto why = reader.follow(address, target_, stop);
+        Reader reader(target_, layout, observer, writer_.session_id());
+        auto why = reader.follow(address, stop);
         if (stop.stop_requested()) return;
         observer.unreachable(std::move(why));
         if (Session::Clock::now() - began > steady_time) backoff.reset();

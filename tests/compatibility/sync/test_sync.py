@@ -1,8 +1,11 @@
 #!/usr/bin/python3
-"""Goal: muster-sync has the options and metrics of each release, and adopts the copies that it left, without a gap.
+"""Goal: muster-sync has the options and metrics of each release, and adopts the copies that it left, one by one.
 Method: fills real servers with what they held when the release ran, and starts today's muster-sync with the same
-arguments. A session of the test owns the copies in ZooKeeper, and then ends, as that of the stopped release would."""
+arguments. A session of the test owns the copies in ZooKeeper, and then ends, as that of the stopped release would.
+A caller with a cache follows them."""
 import json
+import posixpath
+from collections import Counter
 
 import scenario
 from scenario import RELEASES, is_copy
@@ -10,6 +13,7 @@ from scenario import RELEASES, is_copy
 # isort: split
 import interface
 import musterd
+from caching_caller import CachingCaller
 from edge_names import native_path
 
 
@@ -46,21 +50,19 @@ class Upgrade(scenario.Registries):
         return {(path, self.muster.get(path).json()["lease"]["renewed_at"]) for path in paths}
 
     def check_adoption(self, held):
-        session, gaps = self.zookeeper.connect(), []
+        session = self.zookeeper.connect()
         self.fill(held, session)
         self.muster.change("PUT", *min(copies(held)["muster"]).split("/"), "/drain", {"reason": "stays"})
         before, renewed = self.versions(), self.renewals(held)
-
-        def look(event):
-            if not self.zookeeper.client.exists(event.path, watch=look):
-                gaps.append(event.path)
-        for path in held["zookeeper"]:
-            self.zookeeper.client.exists(path, watch=look)
+        caller = self.enterContext(CachingCaller(self.zookeeper.ports[0], held["zookeeper"]))
         syncs = self.start_links()
         owners = {path: stat.ephemeralOwner for path, (_, stat) in self.nodes().items()}
         self.assertEqual([path for path in owners if owners[path] == session.client_id[0]], [], "not adopted")
         session.stop()
-        self.assertEqual((self.held(), self.versions(), gaps), (held, before, []))
+        self.assertEqual((self.held(), self.versions()), (held, before))
+        self.assertEqual(sorted(caller.catch_up().deleted), sorted(copies(held)["zookeeper"]), "each moves once")
+        for parent, count in Counter(map(posixpath.dirname, held["zookeeper"])).items():
+            self.assertGreaterEqual(caller.fewest[parent], count - 1, f"the caller lacked several of {parent} at once")
         self.wait(lambda: self.assertEqual(self.renewals(held) & renewed, set(), "not renewed"))
         counts = {layout: [sync.metrics()[f'muster_sync_copies{{side="{side}"}}'] for side in ("muster", "other")]
                   for layout, sync in syncs.items()}

@@ -266,8 +266,8 @@ class Faults(Crossing):
         before = self.traces()
         second = self.start_sync("both")
         self.assertEqual(second.metrics()['muster_sync_writes_total{side="other"}'], 0)
-        if not self.other.takes_over_without_a_gap:  # the second has moved the copies to its session, once
-            owner, before = second, (self.other.entries("orders"), before[1])
+        if not self.other.takes_over_without_a_gap:  # the second has asked the owner, by one write of the same data
+            before = self.other.entries("orders"), before[1]
         self.settle()
         self.assertEqual(self.traces(), before)
         owner.stop(at_once=True)

@@ -5,6 +5,7 @@ import urllib.parse
 
 import faults
 import harness
+from caching_caller import CachingCaller
 from faults import A, B, C, D, many
 from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl, make_digest_acl
@@ -195,6 +196,97 @@ class OneServer(ZooKeeperTest):
             sorted(name.strip() for name in self.other.client.get(path)[0].decode().split(",")), wanted))
         self.wait(lambda: self.assertEqual(sorted(urllib.parse.urlsplit(urllib.parse.unquote(name)).netloc for name in
                                                   self.other.children("/dubbo/a.Greeter/providers")), many(20)))
+
+
+class Adoption(ZooKeeperTest):
+    """Judges by what a caller with a cache sees while processes start and stop."""
+
+    def export(self, counts, *options, **named):
+        """Starts the owner of that many copies of each service, and `self.caller`."""
+        for service, count in counts.items():
+            for endpoint in many(count):
+                self.register(service, endpoint)
+        owner = self.start_sync("export", *options, **named)
+        self.follow(counts)
+        return owner
+
+    def follow(self, counts):
+        for service, count in counts.items():
+            self.expect(self.other, service, *many(count))
+        paths = [path for service in counts for path in self.other.entries(service)]
+        self.caller = self.enterContext(CachingCaller(self.other.ports[0], paths))
+
+    def owners(self):
+        return {self.other.client.exists(path).ephemeralOwner for path in self.caller.paths}
+
+    def give_to_a_silent_session(self, paths):
+        """Like a process of version 0.2.0, the new owner answers no question."""
+        session = self.other.connect()
+        for path in paths:
+            move = session.transaction()
+            move.delete(path)
+            move.create(path, session.get(path)[0], ephemeral=True)
+            self.assertEqual(move.commit(), [True, path])
+
+    def test_a_restart_never_empties_a_service_with_several_copies(self):
+        counts = {"two": 2, "five": 5, "many": 250}
+        first = self.export(counts, lease_s=30)
+        old = self.owners()
+        first.stop(at_once=True)
+        self.start_sync("export", lease_s=30)
+        self.assertEqual(self.owners() & old, set())
+        self.caller.catch_up()
+        for service, count in counts.items():
+            self.assertGreaterEqual(self.caller.fewest[f"/services/{service}"], count / 2, service)
+        self.assertEqual(sorted(self.caller.deleted), sorted(self.caller.cached))
+
+    def test_the_start_and_stop_of_a_second_process_delete_nothing(self):
+        login = {"variables": {"SYNC_PASSWORD": "s3cret"}}
+        for options, named in (((), {}), (("--user", "bridge"), login)):
+            with self.subTest(options):
+                owner = self.export({"orders": 5}, *options, **named)
+                for _ in range(2):
+                    self.assertEqual(self.start_sync("export", *options, **named).stop(), 0)
+                self.outlast_a_lease()
+                self.assertEqual(self.caller.catch_up().deleted, [])
+                owner.stop()
+                self.expect(self.other, "orders")
+
+    def test_an_owner_that_cannot_read_muster_keeps_its_copies(self):
+        cable = self.cable(self.muster.port)
+        owner = self.export({"orders": 5}, muster_port=cable.port)
+        cable.cut()
+        self.expect_metric(owner, 'muster_sync_reachable{side="muster"}', 0)
+        self.start_sync("export")
+        self.assertEqual(self.caller.catch_up().deleted, [])
+
+    def test_an_owner_that_may_not_be_asked_keeps_its_copies(self):
+        self.export({"orders": 5}, "--user", "bridge", variables={"SYNC_PASSWORD": "s3cret"})
+        self.expect_output(self.start_sync("export"), "cannot adopt copies")
+        self.assertEqual(self.caller.catch_up().deleted, [])
+
+    def test_a_process_takes_nothing_until_it_can_read_muster(self):
+        self.export({"orders": 5}).stop()
+        self.give_to_a_silent_session(self.caller.paths)
+        self.follow({"orders": 5})
+        old = self.owners()
+        cable = self.cable(self.muster.port)
+        cable.cut()
+        second = self.launch_sync("export", muster_port=cable.port)
+        self.expect_output(second, "has read zookeeper")
+        self.outlast_a_lease()
+        self.assertEqual(self.caller.catch_up().deleted, [])
+        cable.heal()
+        second.wait_ready()
+        self.assertEqual(self.owners() & old, set())
+
+    def test_of_two_owners_only_the_silent_one_loses_its_copies(self):
+        self.export({"orders": 6})
+        silent = sorted(self.caller.paths)[1::2]
+        self.give_to_a_silent_session(silent)
+        self.follow({"orders": 6})
+        self.start_sync("export")
+        self.assertEqual(sorted(self.caller.catch_up().deleted), silent)
 
 
 class Passwords(ZooKeeperTest):
