@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "server/core/replication.hpp"
+
 namespace muster::sim {
 namespace {
 
@@ -32,9 +34,9 @@ void RoamingReader::poll(Machine& machine) {
   if (!update) return;
   if (lacking_ && !node.is_behind(*lacking_)) lacking_.reset();
   may_be_old_ = lost || lacking_ || node.gauges().isolated;
+  known_ = node.known();
   apply(*update);
   revision_ = update->revision;
-  known_ = node.known();
   expect_equal(node);
 }
 
@@ -91,7 +93,13 @@ void RoamingReader::apply(const core::Key& key, const core::Record& record, bool
   const bool comparable = core::is_live(record) == listed;
   if (known != copy_.end() && comparable && !may_be_old_ && is_older(known->second.record, record))
     violated(key, "got an older state of");
-  copy_[key] = {record, listed};
+  copy_[key] = {record, listed, core::lacking(record, known_).has_value()};
+}
+
+/// A node shows the writes of a transfer before it counts them as known. The next node cannot tell from the cursor that
+/// the reader has them, so the reader keeps them. Once that node knows them, or their boot is settled, both must agree.
+bool RoamingReader::is_ahead(const Known& known, const core::Node& node) {
+  return known.is_beyond_cursor && core::lacking(known.record, node.known());
 }
 
 void RoamingReader::expect_equal(core::Node& node) const {
@@ -102,14 +110,19 @@ void RoamingReader::expect_equal(core::Node& node) const {
   for (const core::SegmentPtr& segment : node.registry()->segments) {
     for (const core::EntryPtr& entry : segment->entries) {
       if (!follows(*entry->service)) continue;
-      ++count;
       const auto known = copy_.find(entry->key());
+      if (known != copy_.end() && is_ahead(known->second, node)) continue;
+      ++count;
       if (known == copy_.end() || !known->second.listed) violated(entry->key(), "lacks");
       if (!core::same_content(known->second.record, entry->record)) violated(entry->key(), "has an old copy of");
     }
   }
-  for (const auto& [key, known] : copy_)
-    if (known.listed && !node.service(key.service)) violated(key, "still lists");
+  for (const auto& [key, known] : copy_) {
+    if (known.listed && is_ahead(known, node))
+      ++count;
+    else if (known.listed && !node.service(key.service))
+      violated(key, "still lists");
+  }
   if (count != ids().size()) throw std::runtime_error("a reader that moves between nodes lists too many instances\n");
 }
 

@@ -30,12 +30,14 @@ class RoamingReader {
   struct Known {
     core::Record record;
     bool listed = false;
+    bool is_beyond_cursor = false;  ///< it has a write that its node had applied, but not yet counted as known
   };
 
   std::optional<core::Update> next(Machine& machine);
   bool may_know_lost_writes(const core::Node& node) const;
   void apply(const core::Update& update);
   void apply(const core::Key& key, const core::Record& record, bool listed);
+  static bool is_ahead(const Known& known, const core::Node& node);
   void expect_equal(core::Node& node) const;
 
   const core::FollowedServices services_;
