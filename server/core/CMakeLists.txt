@@ -39,6 +39,7 @@ add_library(muster_core STATIC
   rules.cpp
   running_time.cpp
   self_preservation.cpp
+  send_away.cpp
   startup.cpp
   status_rules.cpp
   successors.cpp

@@ -16,6 +16,7 @@ muster_test_program(unit_core TEST unit_core LABELS unit
     record_test.cpp
     records_test.cpp
     running_time_test.cpp
+    send_away_test.cpp
     startup_test.cpp
     timer_wheel_test.cpp
     tombstones_test.cpp
