@@ -9,7 +9,7 @@ void Confirmations::await(RequestId id, Outcome outcome, Key key) {
   const std::uint64_t clock = replication_.written_until();
   outcome.asked_a_peer = true;
   outbox_.send_all(Changes{self_, clock, clock, true, {}});
-  waiting_.push_back({{id, std::move(outcome)}, clock, time_.running() + confirmation_patience, std::move(key)});
+  waiting_.push_back({{id, std::move(outcome)}, clock, time_.awake() + confirmation_patience, std::move(key)});
 }
 
 /// A command that only renewed a record of another node is confirmed once the peer knows the write of that node, too.
@@ -35,7 +35,7 @@ std::vector<Reply> Confirmations::receive(const model::Origin& peer, const peer:
 
 std::vector<Reply> Confirmations::pass_time() {
   std::vector<Reply> out;
-  while (!waiting_.empty() && waiting_.front().deadline <= time_.running()) {
+  while (!waiting_.empty() && waiting_.front().deadline <= time_.awake()) {
     out.push_back(std::move(waiting_.front().reply));
     waiting_.pop_front();
   }

@@ -115,14 +115,14 @@ void Membership::send_beacon(const model::Origin& to, Link& link, const OwnState
   }
 }
 
-void Membership::pass_time(const OwnState& own, std::size_t expected, Monotonic now) {
+void Membership::pass_time(const OwnState& own, std::size_t expected, Monotonic now, Monotonic awake) {
   isolated_since_ = isolated(expected, now) ? std::optional(isolated_since_.value_or(now)) : std::nullopt;
   announces_isolation_ = isolated_since_ && now - *isolated_since_ >= isolation_patience;
   // The first counts after a start may include this node itself.
   const bool cut_off = isolated_since_ && (announces_isolation_ || !members_.empty());
   most_expected_ = cut_off ? std::max(most_expected_, expected) : expected;
-  if (now < next_beacon_) return;
-  next_beacon_ = now + beacon_period;
+  if (awake < next_beacon_) return;
+  next_beacon_ = awake + beacon_period;
   ++tick_;
   for (auto& [peer, link] : links_) send_beacon(peer, link, own, now);
   // If all expected nodes are linked, a silent member has probably returned with another id, as nodes without a data

@@ -80,8 +80,8 @@ class Membership {
   /// peer, as a beacon does.
   void confirm(const model::Origin& peer, Monotonic since);
   /// Sends the beacons that are due. Forgets members that were away for too long. If `expected` other nodes are linked,
-  /// also forgets members that were silent for `replaced_after`.
-  void pass_time(const OwnState& own, std::size_t expected, Monotonic now);
+  /// also forgets members that were silent for `replaced_after`. Beacons go by `awake`, since running time may stand.
+  void pass_time(const OwnState& own, std::size_t expected, Monotonic now, Monotonic awake);
   /// Sends a complete beacon at once, on a new link.
   void send_first_beacon(const model::Origin& peer, const OwnState& own, Monotonic now);
 
@@ -135,7 +135,7 @@ class Membership {
   std::map<model::Origin, Link> links_;
   std::map<std::uint64_t, Member> members_;  ///< by node id; kept when their links end
   std::uint64_t tick_ = 0;
-  Monotonic next_beacon_{0};
+  Monotonic next_beacon_{0};  ///< in awake time
   std::optional<Monotonic> isolated_since_;
   bool announces_isolation_ = false;
   std::size_t most_expected_ = 0;

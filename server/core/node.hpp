@@ -67,7 +67,13 @@ struct ConnectionClosed {
   bool by_client = true;  ///< false if this node closed it
 };
 
-using Event = std::variant<Request, Timer, PeerUp, PeerDown, PeerMessage, ConnectionClosed, Probed>;
+/// The node has fallen behind, or has caught up. It is behind if requests or messages have waited for a second while it
+/// was working, or if it drops some. No lease ends meanwhile. See RunningTime.
+struct Backlog {
+  bool behind = false;
+};
+
+using Event = std::variant<Request, Timer, PeerUp, PeerDown, PeerMessage, ConnectionClosed, Probed, Backlog>;
 
 struct Reply {
   RequestId id = 0;
@@ -123,7 +129,7 @@ struct Counters {
   std::uint64_t comparisons = 0;  ///< comparisons that began
   std::uint64_t defended = 0;     ///< evictions by other nodes that were undone because the instance renews here
   CrashCounters crashes;
-  std::uint64_t pauses = 0;  ///< how often the node itself was stopped, which extended its leases
+  std::uint64_t pauses = 0;  ///< how often the node itself was stopped for a second or more, which extended its leases
 };
 
 struct Gauges {
@@ -138,6 +144,7 @@ struct Gauges {
   std::size_t unconfirmed = 0;       ///< replies that wait for a peer
   bool isolated = false;             ///< fewer than half of the other nodes are reachable
   bool announces_isolation = false;  ///< this has lasted for three seconds, so responses may send clients away
+  bool behind = false;               ///< see Backlog
 };
 
 /// What is known about another node, for operators and metrics. Times are spans until now.
@@ -169,8 +176,8 @@ struct Snapshot {
 /// The registry of one node, as a pure machine: no I/O, clock, thread or log. The daemon and the simulator run the same
 /// code. Call it only on the registry loop. The views that it returns may be used on any thread.
 ///
-/// If handle() is called long after a wake-up was due, the node was stopped. Then all leases are extended by that time,
-/// and none expires before renewals that waited had a chance to arrive.
+/// If handle() is called a second after a wake-up was due, the node was paused. Then all leases are extended by that
+/// time, and none expires before renewals that waited had a chance to arrive.
 class Node {
  public:
   Node(Settings settings, Now now, std::uint64_t seed);

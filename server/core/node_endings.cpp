@@ -8,7 +8,7 @@
 namespace muster::core {
 
 void Node::Impl::expire() {
-  wheel.advance(time.running(), [this](TimerHook& hook) { on_timer(static_cast<Slot&>(hook)); });
+  wheel.advance(time.read_until(), [this](TimerHook& hook) { on_timer(static_cast<Slot&>(hook)); });
   const auto progress = leases.pass_time();
   const std::uint64_t self = settings.origin.node;
   for (const Preservation& preservation : progress.began)

@@ -25,7 +25,7 @@ void Node::Impl::on(Timer) {
   crashes.pass_time();
   leases.states().pass_time();
   anti_entropy.pass_time(time.running());
-  membership.pass_time(own_state(), settings.peers, time.running());
+  membership.pass_time(own_state(), settings.peers, time.running(), time.awake());
   cluster_preservation.pass_time(time.now());
   watch_nodes();
   time.sleep();
@@ -120,7 +120,7 @@ void Node::Impl::update_startup() {
   view.refused = settings.refused;
   view.restored = was_restored;
   view.import = settings.import;
-  view.progress = replication.progressed();
+  view.progress = time.awake_at(replication.progressed());
   for (const auto& [node, member] : membership.members()) {
     if (!member.linked) continue;
     const bool merged = replication.merged(member.origin);
@@ -128,7 +128,7 @@ void Node::Impl::update_startup() {
     view.merged += merged ? 1 : 0;
     view.ready_merged = view.ready_merged || (merged && member.ready);
   }
-  startup.advance(view, time.running());
+  startup.advance(view, time.awake());
 }
 
 /// Whether this node knows what happened to a home node. If so, the leases of the home node are evaluated one by one.

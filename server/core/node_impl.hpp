@@ -110,6 +110,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   void on(PeerMessage received);
   void on(ConnectionClosed closed) { crashes.connection_closed(closed.connection, closed.by_client); }
   void on(const Probed& probed) { crashes.receive(probed); }
+  void on(Backlog backlog) { time.set_behind(backlog.behind, settings.self_preservation.preserve_max_infrastructure); }
   void apply_beacon(const model::Origin& peer, const peer::Beacon& beacon);
   void reply(std::vector<Reply> replies);
   void update_startup();

@@ -22,6 +22,7 @@ Gauges Node::Impl::gauges() const {
   out.changes = records.log().size();
   out.isolated = membership.isolated(settings.peers, time.running());
   out.announces_isolation = membership.announces_isolation();
+  out.behind = time.behind();
   out.waiting_changes = replication.waiting();
   out.unconfirmed = confirmations.size();
   return out;

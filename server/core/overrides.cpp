@@ -72,17 +72,17 @@ void Overrides::update(Slot& slot) {
   set_due(slot, end, until(slot, end));
 }
 
-/// Returns the end that the operator set, in running time.
+/// Returns the end that the operator set, in awake time.
 Monotonic Overrides::until(const Override& override_) const {
   if (override_.until_ms == 0) return none;
   const WallMs now = time_.wall_ms();
   const WallMs latest = now + std::chrono::milliseconds(model::override_ttl_max).count();
-  return time_.running() + std::chrono::milliseconds(std::clamp(override_.until_ms, now, latest) - now);
+  return time_.awake() + std::chrono::milliseconds(std::clamp(override_.until_ms, now, latest) - now);
 }
 
 /// Returns the time at which the override of the slot ends.
-Monotonic Overrides::until(const Slot& slot, const End& end) {
-  return slot.live ? end.until : std::min<Monotonic>(end.until, slot.ended() + orphaned_memory);
+Monotonic Overrides::until(const Slot& slot, const End& end) const {
+  return slot.live ? end.until : std::min<Monotonic>(end.until, time_.awake_at(slot.ended()) + orphaned_memory);
 }
 
 void Overrides::set_due(Slot& slot, End& end, Monotonic due) {
@@ -93,13 +93,14 @@ void Overrides::set_due(Slot& slot, End& end, Monotonic due) {
 }
 
 Slot* Overrides::next_due() {
-  const Monotonic now = time_.running();
+  const Monotonic now = time_.awake();
   while (!dues_.empty() && dues_.begin()->first.first <= now) {
     Slot& slot = *dues_.begin()->second;
     End& end = ends_.at(&slot);
     const auto home = membership_.members().find(end.version.origin.node);
     const bool others_end_it = home != membership_.members().end() &&
-                               now - home->second.last_message <= home_silence_max && until(slot, end) >= now - overdue;
+                               time_.running() - home->second.last_message <= home_silence_max &&
+                               until(slot, end) >= now - overdue;
     if (!others_end_it) return &slot;
     set_due(slot, end, now + end_check_period);
   }

@@ -19,7 +19,7 @@ namespace muster::core {
 /// * An override is known here exactly as long as its record has it.
 /// * An override that has an end or is orphaned has exactly one due time. The others have none.
 ///
-/// Times are running time. The end in the record is wall-clock time, so nodes whose clocks differ get different ends.
+/// Times are awake time. The end in the record is wall-clock time, so nodes whose clocks differ get different ends.
 /// Therefore the node that accepted an override ends it. Others do so only if that node stays silent.
 class Overrides {
  public:
@@ -47,7 +47,7 @@ class Overrides {
   };
 
   Monotonic until(const Override& override_) const;
-  static Monotonic until(const Slot& slot, const End& end);
+  Monotonic until(const Slot& slot, const End& end) const;
   void set_due(Slot& slot, End& end, Monotonic due);
 
   const RunningTime& time_;

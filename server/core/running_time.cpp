@@ -1,11 +1,12 @@
 #include "server/core/running_time.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace muster::core {
 namespace {
 
-/// After a pause, renewals that waited get this time before leases expire.
+/// After a stop, renewals that waited get this time before leases expire.
 constexpr Monotonic expiry_delay_min{20'000};
 constexpr Monotonic expiry_delay_max{250'000};
 
@@ -15,16 +16,37 @@ RunningTime::RunningTime(Now now)
     : monotonic_(now.monotonic), wall_ms_(now.wall_ms), wake_up_(now.monotonic + wake_period) {}
 
 void RunningTime::advance(Now now) {
-  // A call that is in time proves that the node runs, even if its timer waits behind requests.
-  const Monotonic proven = std::max(wake_up_, monotonic_);
+  const Monotonic before = std::exchange(monotonic_, std::max(monotonic_, now.monotonic));
   wall_ms_ = now.wall_ms;
-  monotonic_ = std::max(monotonic_, now.monotonic);
-  if (monotonic_ <= proven + lateness) return;
-  const Monotonic pause = monotonic_ - proven;
+  // A call that is in time proves that the node runs, even if its timer waits behind requests.
+  const Monotonic late = monotonic_ - std::max(wake_up_, before);
+  const Monotonic pause = late >= pause_min ? late : Monotonic{0};
   paused_ += pause;
+  if (behind_ || stood_lately_ + to_make_up_ > Monotonic{0}) stand(monotonic_ - before - pause);
+  if (late > lateness) resume(late, before < reading_until_);
+}
+
+void RunningTime::set_behind(bool behind, Monotonic stand_max) {
+  if (behind_ && !behind) to_make_up_ = backlog_notice;
+  behind_ = behind;
+  stand_max_ = stand_max;
+}
+
+/// Takes from a span of awake time the part in which running time stands.
+void RunningTime::stand(Monotonic span) {
+  const Monotonic wanted = behind_ ? span : std::min(span, to_make_up_);
+  const Monotonic granted = std::clamp(stand_max_ - stood_lately_, Monotonic{0}, wanted);
+  to_make_up_ -= std::min(span, to_make_up_);
+  stood_ += granted;
+  stood_lately_ = std::max(stood_lately_ + granted - (span - wanted), Monotonic{0});
+}
+
+void RunningTime::resume(Monotonic stop, bool was_reading) {
   sleep();
-  expiry_from_ = running() + std::clamp(pause, expiry_delay_min, expiry_delay_max);
-  ++pauses_;
+  stutters_ = was_reading;
+  resumed_before_ = std::exchange(resumed_, running());
+  reading_until_ = monotonic_ + std::clamp(stop, expiry_delay_min, expiry_delay_max);
+  if (stop >= pause_min) ++pauses_;
 }
 
 }  // namespace muster::core

@@ -18,7 +18,7 @@ enum class NodeState : std::uint8_t {
 };
 std::string_view to_string(NodeState state);
 
-/// Decides when a node that starts opens for reads. Times are running time.
+/// Decides when a node that starts opens for reads. Times are awake time.
 ///
 /// * It opens once it has merged the state of a ready peer. If no reachable peer is ready within 3 s, it opens once it
 ///   has merged the state of all reachable ones.

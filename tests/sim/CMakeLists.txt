@@ -59,6 +59,7 @@ muster_test_program(sim_tests
     cluster/found_test.cpp
     cluster/incarnations_test.cpp
     cluster/isolation_test.cpp
+    cluster/lease_clock_test.cpp
     cluster/lease_states_test.cpp
     cluster/metadata_undo_test.cpp
     cluster/mixed_releases_test.cpp

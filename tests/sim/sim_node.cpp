@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/core/running_time.hpp"
+
 namespace muster::sim {
 
 void Oracle::after(SimNode&, const Step&) {}
@@ -43,6 +45,13 @@ std::size_t SimNode::stops_since(core::Monotonic running) const {
   return static_cast<std::size_t>(stops_.end() - std::lower_bound(stops_.begin(), stops_.end(), running));
 }
 
+core::Monotonic SimNode::short_stops_since(core::Monotonic running) const {
+  core::Monotonic sum{0};
+  for (const auto& [began, length] : short_stops_)
+    if (began >= running) sum += length;
+  return sum;
+}
+
 bool SimNode::renewal_waits(const core::Key& key) const {
   if (last_stop_ <= wake_up_gap_max) return false;
   return std::any_of(waiting_.begin(), waiting_.end(), [&key](const Waiting& item) {
@@ -67,6 +76,8 @@ void SimNode::resume() {
   last_stop_ = suspended_ ? Time{0} : schedule_.now() - stopped_since_;
   if (suspended_)
     clock_.add_suspended(schedule_.now() - stopped_since_);
+  else if (now().monotonic - wake_up_ < core::RunningTime::pause_min)
+    short_stops_.emplace_back(stops_.back(), last_stop_);
   else
     paused_ += clock_.monotonic(schedule_.now()) - clock_.monotonic(stopped_since_);
   stopped_ = suspended_ = false;

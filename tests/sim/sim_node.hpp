@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "server/core/node.hpp"
@@ -41,6 +42,8 @@ class SimNode {
   bool stopped() const { return stopped_; }
   /// How many times the node was stopped since `running`. Oracles allow a tolerance for each stop: see wake_up_gap_max.
   std::size_t stops_since(core::Monotonic running) const;
+  /// The length of those of them that were too short to be pauses. They count as time, in which nothing is evicted.
+  core::Monotonic short_stops_since(core::Monotonic running) const;
   /// Whether a renewal or registration of this instance arrived during a stop and was not read yet. Ignores stops that
   /// are too short for the node to notice.
   bool renewal_waits(const core::Key& key) const;
@@ -94,8 +97,9 @@ class SimNode {
   /// The length of the last stop. Zero if the machine was suspended, since no clock of the node shows that.
   Time last_stop_{0};
   core::Monotonic paused_{0};
-  std::vector<core::Monotonic> stops_;  ///< the running time of each stop
-  bool planned_ = false;                ///< a timer is set for wake_up_
+  std::vector<core::Monotonic> stops_;                         ///< the running time of each stop
+  std::vector<std::pair<core::Monotonic, Time>> short_stops_;  ///< the running time and the length of each
+  bool planned_ = false;                                       ///< a timer is set for wake_up_
   core::Monotonic wake_up_{0};
   std::uint64_t plan_ = 0;  ///< the number of the latest timer; earlier timers are ignored
   core::RequestId next_id_ = 1;

@@ -13,6 +13,10 @@ core::Monotonic stops_since(const SimNode& node, core::Monotonic renewed, core::
   return static_cast<std::int64_t>(node.stops_since(renewed)) * each;
 }
 
+core::Monotonic delay_by_stops(const SimNode& node, core::Monotonic since) {
+  return stops_since(node, since, evaluated_later_max) + node.short_stops_since(since);
+}
+
 }  // namespace
 
 void ExactExpiry::after(SimNode& node, const Step& step) {
@@ -28,7 +32,7 @@ void ExactExpiry::after(SimNode& node, const Step& step) {
     if (change.cause != core::Cause::expired || preserved_until_.contains(change.entry->key())) continue;
     const Belief& belief = *ledger_->find(change.entry->key());
     const core::Monotonic late = step.running - belief.touched - Ledger::lease_of(belief, node.settings());
-    if (late > tolerance + stops_since(node, belief.touched, evaluated_later_max))
+    if (late > tolerance + delay_by_stops(node, belief.touched))
       violated(node, "exact expiry",
                to_string(change.entry->key()) + " was evicted " + std::to_string(late.count()) +
                    " us after its lease ended");
@@ -56,7 +60,7 @@ void ExactExpiry::poll(SimNode& node, const Poll& poll) {
     if (const auto preserved = preserved_until_.find(key); preserved != preserved_until_.end())
       from = std::max(from, preserved->second + 1s);
     const core::Monotonic overdue = running - from - Ledger::lease_of(belief, node.settings());
-    if (overdue > tolerance + stops_since(node, from, evaluated_later_max))
+    if (overdue > tolerance + delay_by_stops(node, from))
       violated(node, "exact expiry",
                to_string(key) + " is still listed " + std::to_string(overdue.count()) + " us after its lease ended");
   }
@@ -65,7 +69,7 @@ void ExactExpiry::poll(SimNode& node, const Poll& poll) {
 void ExactExpiry::check_lease_state(SimNode& node, const core::Key& key, const Belief& belief, core::LeaseState lease) {
   const core::Monotonic silent = node.running() - belief.renewed;
   const core::Monotonic due = core::Monotonic(std::chrono::seconds(belief.terms.interval_s)) * 3 / 2;
-  const core::Monotonic allowed = tolerance + stops_since(node, belief.renewed, evaluated_later_max);
+  const core::Monotonic allowed = tolerance + delay_by_stops(node, belief.renewed);
   if (lease == core::LeaseState::ok && belief.renewed == belief.touched && silent > due + allowed)
     violated(
         node, "exact expiry",

@@ -23,7 +23,7 @@ struct Side {
   }
   /// Sends the beacons of one round, and returns them by receiver.
   std::map<model::Origin, peer::Beacon> round(Monotonic now) {
-    membership.pass_time(own(), expected, now);
+    membership.pass_time(own(), expected, now, now);
     std::map<model::Origin, peer::Beacon> out;
     for (Outgoing& message : outbox.take()) out[*message.to] = std::get<peer::Beacon>(std::move(message.message));
     return out;

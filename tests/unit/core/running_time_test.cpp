@@ -1,5 +1,5 @@
-// Goal: running time leaves out exactly the spans in which the node was stopped. Method: the test calls the class at
-// chosen times.
+// Goal: running time leaves out exactly the spans in which the node was paused or behind. Method: the test calls the
+// class at chosen times.
 #include <catch2/catch.hpp>
 
 #include "server/core/running_time.hpp"
@@ -35,6 +35,38 @@ TEST_CASE("a pause does not count, and no lease may expire right after it") {
   CHECK_FALSE(time.leases_may_expire());
   time.advance({70300ms, 60'300});
   CHECK(time.leases_may_expire());
+}
+
+TEST_CASE("a short stop counts, but leases expire only up to what the node has read") {
+  RunningTime time({10s, 0});
+  time.advance({10900ms, 900});
+  CHECK(time.running() == 10900ms);
+  CHECK(time.pauses() == 0);
+  CHECK_FALSE(time.leases_may_expire());
+  time.advance({11800ms, 1800});
+  CHECK(time.leases_may_expire());
+  CHECK(time.read_until() == 10900ms);
+}
+
+TEST_CASE("running time stands while the node is behind, up to a limit that a short break does not renew") {
+  RunningTime time({10s, 0});
+  const auto pass = [&time](Monotonic span) {
+    for (const Monotonic end = time.monotonic() + span; time.monotonic() < end; time.sleep())
+      time.advance({time.monotonic() + 100ms, 0});
+  };
+  time.set_behind(true, 60s);
+  pass(20s);
+  CHECK(time.running() == 10s);
+  CHECK(time.awake() == 30s);
+  time.set_behind(false, 60s);
+  pass(3s);  // stands for 1 s, and earns back 2 s
+  CHECK(time.running() == 12s);
+  time.set_behind(true, 60s);
+  pass(41s);
+  CHECK(time.running() == 12s);
+  pass(5s);
+  CHECK(time.running() == 17s);
+  CHECK(time.behind());
 }
 
 TEST_CASE("running time does not go back, but wall-clock time may") {
