@@ -87,3 +87,4 @@ muster_test_program(sim_tests
 add_test(NAME sim_random COMMAND sim_tests "random*")
 add_test(NAME sim_scenarios COMMAND sim_tests "~random*")
 set_tests_properties(sim_random sim_scenarios PROPERTIES LABELS sim)
+add_subdirectory(cluster/callers)

@@ -1,0 +1,26 @@
+add_library(muster_sim_callers OBJECT
+  caller.cpp
+  door.cpp
+  faults.cpp
+  figures.cpp
+  instance.cpp
+  judge.cpp
+  kinds.cpp
+  nodes.cpp
+  route.cpp
+  site.cpp
+  trial.cpp
+)
+target_link_libraries(muster_sim_callers PUBLIC muster_core)
+target_compile_options(muster_sim_callers PRIVATE -O1)
+muster_batches(muster_sim_callers)
+
+add_executable(sim_callers main.cpp)
+target_link_libraries(sim_callers PRIVATE muster_sim_callers muster_sim)
+add_dependencies(simulators sim_callers)
+
+muster_test_program(sim_callers_tests TEST callers LABELS sim
+  LIBRARIES muster_sim_callers muster_sim
+  DEFINITIONS BASELINE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/baseline.txt"
+  SOURCES judge_test.cpp
+)

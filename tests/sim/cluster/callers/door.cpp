@@ -1,0 +1,68 @@
+#include "tests/sim/cluster/callers/door.hpp"
+
+#if __has_include("server/core/send_away.hpp")
+
+#include <map>
+
+#include "server/core/send_away.hpp"
+
+namespace muster::sim::callers {
+
+using core::SendAway;
+
+struct Door::State {
+  struct Kept {
+    SendAway::Stay stay;
+    core::Monotonic opened{0};
+  };
+  SendAway rule;
+  std::map<std::uint64_t, SendAway::Reader> readers;
+  std::map<std::uint64_t, Kept> kept;
+};
+
+void Door::set(bool isolated, std::size_t peers, std::size_t silent) {
+  state_->rule.set({.isolated = isolated, .peers = peers, .silent = silent});
+}
+
+bool Door::fails_renewal(const std::string& address, core::Monotonic now) {
+  return state_->rule.fails_renewal(SendAway::client({address}), now);
+}
+
+bool Door::fails_read(const std::string& address, std::uint64_t connection, core::Monotonic now) {
+  return state_->rule.fails_read(SendAway::client({address}), state_->readers[connection], /*has_list=*/true, now);
+}
+
+bool Door::closes(const std::string& address, std::uint64_t connection, core::Monotonic now) {
+  const SendAway::Client client = SendAway::client({address});
+  const auto [place, opens] = state_->kept.try_emplace(connection);
+  State::Kept& kept = place->second;
+  if (opens) kept = {state_->rule.stay_of_connection(client, now), now};
+  return !opens && state_->rule.closes_connection(client, kept.stay, now - kept.opened, now);
+}
+
+#else
+
+namespace muster::sim::callers {
+
+struct Door::State {};
+
+void Door::set(bool, std::size_t, std::size_t) {}
+
+bool Door::fails_renewal(const std::string&, core::Monotonic) {
+  return false;
+}
+
+bool Door::fails_read(const std::string&, std::uint64_t, core::Monotonic) {
+  return false;
+}
+
+bool Door::closes(const std::string&, std::uint64_t, core::Monotonic) {
+  return false;
+}
+
+#endif
+
+Door::Door() : state_(std::make_unique<State>()) {}
+Door::~Door() = default;
+
+}  // namespace muster::sim::callers

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "server/core/node.hpp"
+
+namespace muster::sim::callers {
+
+/// Sends clients away from an isolated node, as the APIs of the daemon do with core::SendAway. With a core that lacks
+/// that class, it serves everybody. Each boot of a node has its own.
+class Door {
+ public:
+  Door();
+  ~Door();
+  Door(const Door&) = delete;
+  Door& operator=(const Door&) = delete;
+
+  /// `silent` is the number of peers that are not reachable, and whose ports do not refuse connections.
+  void set(bool isolated, std::size_t peers, std::size_t silent);
+
+  bool fails_renewal(const std::string& address, core::Monotonic now);
+  bool fails_read(const std::string& address, std::uint64_t connection, core::Monotonic now);
+  /// For a client that keeps one connection. The first call with a number counts as the opening.
+  bool closes(const std::string& address, std::uint64_t connection, core::Monotonic now);
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace muster::sim::callers

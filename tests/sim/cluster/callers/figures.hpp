@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <iosfwd>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "tests/sim/cluster/callers/trial.hpp"
+
+namespace muster::sim::callers {
+
+using Figures = std::map<Trial, Harms>;
+
+/// Runs the seeds from 1 to `seeds`, with and without probes: for one kind, or for all if `kind` is empty.
+Figures measure(std::uint64_t seeds, std::string_view kind = {});
+
+/// Writes a line for each trial: its name, and then `size missing dead empty` for each service that was harmed.
+void write_figures(std::ostream& out, const Figures& figures);
+/// Skips lines that begin with '#'. Throws std::runtime_error if a line is malformed.
+Figures read_figures(std::istream& in);
+
+/// The sums for each kind, without and with probes.
+using Totals = std::map<std::pair<std::string, bool>, Harm>;
+Totals totals(const Figures& figures);
+
+/// Prints a row for each kind with and without probes, and a column for each size of a service.
+void print_table(std::ostream& out, const Figures& figures);
+/// Prints the totals side by side, and then each cell of the table in which `now` misses more, with its worst trial.
+/// Returns whether no total of missing instances has grown. Throws std::runtime_error if `before` lacks a trial.
+bool print_comparison(std::ostream& out, const Figures& before, const Figures& now);
+
+}  // namespace muster::sim::callers

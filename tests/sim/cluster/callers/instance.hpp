@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/sim/cluster/callers/route.hpp"
+
+namespace muster::sim::callers {
+
+struct InstanceOptions {
+  Host host;
+  std::string service;
+  Manner manner = Manner::eureka;
+  std::vector<std::size_t> order;  ///< the nodes that it knows
+  model::LeaseTerms lease;
+  bool names_zone = true;
+  bool behind_nat = false;  ///< nodes see another address than the one that it registers
+};
+
+/// A program that serves on a port, and keeps itself registered. Its id is the number of its host. Faults may overlap:
+/// it runs again when the last one has ended.
+class Instance {
+ public:
+  Instance(Nodes& nodes, InstanceOptions options, Random random);
+
+  /// Starts a new process: at first, and once for each kill().
+  void start();
+  void kill();
+  void freeze();  ///< its port stays open
+  void thaw();
+  void leave();  ///< cancels its registration, and ends for good
+
+  const InstanceOptions& options() const { return options_; }
+  const Host& host() const { return options_.host; }
+  bool listens() const { return kills_ == 0; }
+  bool serves() const { return listens() && freezes_ == 0; }
+
+ private:
+  void act();
+  void act_after(Time delay);
+  Time pause_after(bool served);
+  core::Register registration() const;
+  Response enrol(std::size_t node);
+  Response renew(std::size_t node);
+  bool is_sent_away(std::size_t node);
+  std::optional<core::Outcome> ask(std::size_t node, core::Command command);
+  Response response_of(std::size_t node, const std::optional<core::Outcome>& outcome);
+
+  Nodes& nodes_;
+  InstanceOptions options_;
+  core::Key key_;
+  Random random_;
+  Route route_;
+  unsigned kills_ = 1;
+  unsigned freezes_ = 0;
+  std::uint64_t plan_ = 0;     ///< the number of the latest timer; earlier timers are ignored
+  core::WallMs dated_ms_ = 0;  ///< the incarnation, or Eureka's dirty timestamp
+  bool registered_ = false;
+  std::uint64_t registered_over_ = 0;  ///< a connection
+};
+
+}  // namespace muster::sim::callers

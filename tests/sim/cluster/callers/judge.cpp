@@ -1,0 +1,77 @@
+#include "tests/sim/cluster/callers/judge.hpp"
+
+#include <array>
+#include <ostream>
+#include <utility>
+
+namespace muster::sim::callers {
+namespace {
+
+constexpr Time look_period = 250ms;
+
+void list_some(std::ostream& out, const char* what, const Instances& instances) {
+  constexpr std::size_t shown_max = 6;
+  out << ' ' << instances.count() << ' ' << what << " [";
+  for (std::size_t i = 0, shown = 0; i < instances.size() && shown < shown_max; ++i)
+    if (instances[i]) out << (shown++ == 0 ? "" : " ") << i;
+  out << ']';
+}
+
+}  // namespace
+
+double in_seconds(Time time) {
+  return std::chrono::duration<double>(time).count();
+}
+
+Harm& Harm::operator+=(const Harm& other) {
+  missing += other.missing;
+  dead += other.dead;
+  empty += other.empty;
+  return *this;
+}
+
+Judge::Judge(Site& site, std::ostream* story)
+    : site_(site), story_(story), told_(site.callers().size() * site.options().services.size()) {}
+
+std::vector<Harm> Judge::watch(Time span) {
+  std::vector<Harm> harms(site_.options().services.size());
+  for (Time passed{0}; passed < span; passed += look_period) {
+    site_.run_for(look_period);
+    look(harms);
+  }
+  return harms;
+}
+
+void Judge::look(std::vector<Harm>& harms) {
+  Instances serving;
+  std::array<Instances, zones> usable;  // no fault separates the callers of a zone
+  for (const Instance& instance : site_.instances()) {
+    if (!instance.serves()) continue;
+    serving.set(instance.host().number);
+    for (std::size_t zone = 0; zone < zones; ++zone)
+      usable[zone][instance.host().number] = site_.nodes().path({Role::caller, 0, zone}, instance.host()) == Path::open;
+  }
+  const double seconds = in_seconds(look_period);
+  for (const Caller& caller : site_.callers()) {
+    if (!caller.runs()) continue;
+    for (std::size_t service = 0; service < harms.size(); ++service) {
+      const Instances wanted = usable[caller.host().zone] & site_.members(service);
+      const Instances missing = wanted & ~caller.up(service), dead = caller.up(service) & ~serving;
+      if (missing.any()) harms[service].missing += seconds * static_cast<double>(missing.count());
+      if (dead.any()) harms[service].dead += seconds * static_cast<double>(dead.count());
+      if (missing.any() && missing == wanted) harms[service].empty += seconds;
+      if (story_) tell(caller, service, missing, dead);
+    }
+  }
+}
+
+void Judge::tell(const Caller& caller, std::size_t service, const Instances& missing, const Instances& dead) {
+  Instances& told = told_[caller.host().number * site_.options().services.size() + service];
+  if (std::exchange(told, missing | dead) == (missing | dead)) return;
+  *story_ << in_seconds(site_.nodes().now()) << ' ' << caller.describe() << " s" << service << ':';
+  list_some(*story_, "missing", missing);
+  list_some(*story_, "dead", dead);
+  *story_ << '\n';
+}
+
+}  // namespace muster::sim::callers

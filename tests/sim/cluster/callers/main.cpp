@@ -1,0 +1,56 @@
+#include <exception>
+#include <fstream>
+#include <iostream>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "tests/sim/cluster/callers/figures.hpp"
+
+namespace muster::sim::callers {
+namespace {
+
+constexpr std::string_view usage = R"(usage: sim_callers COMMAND
+  measure SEEDS [KIND]                print the figures of each trial
+  table FILE                          sum such figures by kind of fault and size of service
+  compare BEFORE NOW                  compare two files; exit with 1 if NOW misses more in a kind
+  story KIND probes|no-probes SEED    print what happens in one trial
+)";
+
+Figures figures_in(const std::string& path) {
+  std::ifstream file(path);
+  if (!file) throw std::runtime_error("cannot read " + path);
+  return read_figures(file);
+}
+
+int execute(const std::vector<std::string>& words) {
+  const auto is = [&](std::string_view name, std::size_t arguments) {
+    return words.size() == arguments + 1 && words[0] == name;
+  };
+  if (is("measure", 1) || is("measure", 2)) {
+    write_figures(std::cout, measure(std::stoull(words[1]), is("measure", 2) ? words[2] : ""));
+  } else if (is("table", 1)) {
+    print_table(std::cout, figures_in(words[1]));
+  } else if (is("compare", 2)) {
+    return print_comparison(std::cout, figures_in(words[1]), figures_in(words[2])) ? 0 : 1;
+  } else if (is("story", 3) && (words[2] == "probes" || words[2] == "no-probes")) {
+    const Trial trial{words[1], words[2] == "probes", std::stoull(words[3])};
+    write_figures(std::cout, {{trial, run(trial, &std::cout)}});
+  } else {
+    std::cerr << usage;
+    return 2;
+  }
+  return 0;
+}
+
+}  // namespace
+}  // namespace muster::sim::callers
+
+int main(int count, char** arguments) {
+  try {
+    return muster::sim::callers::execute({arguments + 1, arguments + count});
+  } catch (const std::exception& failure) {
+    std::cerr << "sim_callers: " << failure.what() << '\n';
+    return 2;
+  }
+}

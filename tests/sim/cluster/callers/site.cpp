@@ -1,0 +1,105 @@
+#include "tests/sim/cluster/callers/site.hpp"
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+#include <utility>
+
+namespace muster::sim::callers {
+namespace {
+
+constexpr std::array manner_names{"muster's", "Eureka's", "Nacos's HTTP", "Nacos's gRPC"};
+constexpr std::array probes_names{"work", "are disabled", "are not allowed behind NAT", "are dropped by a firewall"};
+
+ClusterOptions cluster_options(const SiteOptions& site) {
+  ClusterOptions options;
+  options.seed = site.seed;
+  options.machines = site.nodes;
+  options.settings.crash_detection.enabled = site.probes != Probes::disabled;
+  options.snapshot_period = std::chrono::seconds(site.lease.interval_s) * 2;
+  return options;
+}
+
+}  // namespace
+
+std::string SiteOptions::describe() const {
+  std::ostringstream out;
+  out << nodes << " nodes; services of";
+  for (const std::size_t size : services) out << ' ' << size;
+  out << "; lease " << lease.interval_s << '/' << lease.duration_s << " s; probes "
+      << probes_names.at(static_cast<std::size_t>(probes)) << "; "
+      << (manner ? manner_names.at(static_cast<std::size_t>(*manner)) : "mixed") << " clients"
+      << (prefer_own_zone ? " that prefer their zone" : "") << ", of which " << one_node_permille / 10
+      << " % know one node" << (name_zones ? "" : "; zones have no names");
+  return out.str();
+}
+
+Site::Site(SiteOptions options)
+    : options_(std::move(options)),
+      random_(~options_.seed),
+      nodes_(cluster_options(options_)),
+      members_(options_.services.size()) {
+  for (std::size_t node = 0; node < nodes_.size(); ++node)
+    nodes_.machine(node).connect_by([this, node](const core::ProbeTarget& target) { return probe(node, target); });
+  run_for(4s);  // until all nodes are ready
+  for (std::size_t service = 0; service < options_.services.size(); ++service) {
+    names_.push_back("s" + std::to_string(service));
+    for (std::size_t i = 0; i < options_.services[service]; ++i) {
+      Instance& instance = add(service, instances_.size() % zones);
+      nodes_.schedule().after(Time{random_.between(0, interval().count())}, [&instance] { instance.start(); });
+    }
+  }
+  run_for(interval() * 3);
+  add_callers();
+  run_for(interval());
+}
+
+void Site::deploy(std::size_t service, std::size_t zone) {
+  add(service, zone).start();
+}
+
+Instance& Site::add(std::size_t service, std::size_t zone) {
+  InstanceOptions options;
+  options.host = {Role::instance, instances_.size(), zone, random_.below(2)};
+  options.service = names_[service];
+  options.manner = options_.manner.value_or(static_cast<Manner>(random_.below(manner_names.size())));
+  options.order = order_from(0);
+  random_.shuffle(options.order);
+  if (options_.prefer_own_zone)
+    std::stable_partition(options.order.begin(), options.order.end(),
+                          [zone](std::size_t node) { return Nodes::host(node).zone == zone; });
+  if (random_.permille(options_.one_node_permille)) options.order.resize(1);
+  options.lease = options_.lease;
+  options.names_zone = options_.name_zones;
+  options.behind_nat = options_.probes == Probes::behind_nat;
+  members_[service].set(options.host.number);
+  Instance& instance = instances_.emplace_back(nodes_, std::move(options), random_.fork());
+  by_address_[instance.host().address()] = &instance;
+  return instance;
+}
+
+void Site::add_callers() {
+  const auto add_caller = [this](std::size_t zone, std::vector<std::size_t> order) {
+    const Host host{Role::caller, callers_.size(), zone};
+    callers_.emplace_back(nodes_, host, std::move(order), names_, interval() / 3, random_.fork());
+  };
+  for (std::size_t zone = 0; zone < zones; ++zone)
+    for (std::size_t first = 0; first < std::min(zones, nodes_.size()); ++first) add_caller(zone, order_from(first));
+  if (nodes_.size() == 1 || !options_.one_node_callers) return;
+  for (std::size_t node = 0; node < nodes_.size(); ++node) add_caller(Nodes::host(node).zone, {node});
+}
+
+std::vector<std::size_t> Site::order_from(std::size_t first) const {
+  std::vector<std::size_t> order;
+  for (std::size_t i = 0; i < nodes_.size(); ++i) order.push_back((first + i) % nodes_.size());
+  return order;
+}
+
+core::ProbeResult Site::probe(std::size_t node, const core::ProbeTarget& target) const {
+  const Instance& instance = *by_address_.at(target.address);
+  const Path path = nodes_.path(Nodes::host(node), instance.host());
+  if (path == Path::silent || options_.probes == Probes::firewalled) return core::ProbeResult::unknown;
+  return path == Path::open && instance.listens() ? core::ProbeResult::connected : core::ProbeResult::refused;
+}
+
+}  // namespace muster::sim::callers

@@ -1,0 +1,89 @@
+#include "tests/sim/cluster/callers/trial.hpp"
+
+#include <algorithm>
+#include <ostream>
+#include <stdexcept>
+#include <vector>
+
+#include "tests/sim/cluster/callers/kinds.hpp"
+
+namespace muster::sim::callers {
+namespace {
+
+/// Depends on the name of the kind, so that a new kind changes no trial of a single fault.
+std::uint64_t seed_of(const Trial& trial) {
+  std::uint64_t seed = trial.seed;
+  for (const char letter : trial.kind) seed = seed * 131 + static_cast<unsigned char>(letter);
+  return seed;
+}
+
+SiteOptions random_site(const Trial& trial, Random& random) {
+  SiteOptions site;
+  site.seed = random.next();
+  site.nodes = random.pick<std::size_t>({1, 2, 3, 3, 3, 3, 3, 3, 3, 5});
+  site.services = {service_sizes[trial.seed % service_sizes.size()]};
+  for (const std::size_t size : service_sizes)
+    if (random.permille(size == service_sizes.back() ? 150 : 600) && size != site.services[0])
+      site.services.push_back(size);
+  if ((trial.seed - 1) / service_sizes.size() % 6 == 3) site.lease = {30, 90};
+  const Probes obstacle = random.pick<Probes>({Probes::disabled, Probes::behind_nat, Probes::firewalled});
+  site.probes = trial.probes ? Probes::work : obstacle;
+  site.manner = random.pick<std::optional<Manner>>({{},
+                                                    {},
+                                                    {},
+                                                    Manner::muster,
+                                                    Manner::muster,
+                                                    Manner::eureka,
+                                                    Manner::eureka,
+                                                    Manner::nacos_http,
+                                                    Manner::nacos_grpc});
+  site.prefer_own_zone = random.permille(500);
+  site.one_node_permille = random.pick<unsigned>({0, 0, 0, 200, 200, 1000});
+  site.name_zones = random.permille(700);
+  return site;
+}
+
+/// Most faults last a few leases. Some outlast the time limits of self-preservation.
+Time random_length(const Site& site, Random& random) {
+  const core::SelfPreservationSettings limits;
+  const Time few_leases = site.lease() * random.between(100, 500) / 100;
+  if (!random.permille(120)) return few_leases;
+  return few_leases + (site.lease() < 1min ? limits.preserve_max_service : limits.preserve_max_infrastructure);
+}
+
+void tell_changes(Site& site, Time since, std::ostream& story) {
+  for (std::size_t node = 0; node < site.nodes().size(); ++node)
+    for (const auto& [at, change] : site.nodes().machine(node).changes())
+      if (at >= since && !change.past)
+        story << in_seconds(at) << " node " << node << ": instance " << change.entry->id << ' '
+              << to_string(change.cause) << '\n';
+}
+
+}  // namespace
+
+std::string Trial::name() const {
+  return kind + (probes ? " probes " : " no-probes ") + std::to_string(seed);
+}
+
+Harms run(const Trial& trial, std::ostream* story) {
+  const auto all = kinds();
+  const auto kind = std::ranges::find(all, trial.kind, &Kind::name);
+  if (kind == all.end()) throw std::invalid_argument("no kind of fault has the name " + trial.kind);
+  Random random(seed_of(trial));
+  Site site(random_site(trial, random));
+  if (story) *story << site.options().describe() << '\n';
+
+  const Time began = site.nodes().now(), from{random.between(0, site.interval().count())};
+  Faults faults(site, from, random_length(site, random), story);
+  faults.for_good = random.permille(500);
+  kind->plan(faults, random);
+  const std::vector<Harm> harms = Judge(site, story).watch(from + faults.length() + site.lease() * 3);
+  if (story) tell_changes(site, began, *story);
+
+  Harms out;
+  for (std::size_t service = 0; service < harms.size(); ++service)
+    if (harms[service] != Harm{}) out[site.options().services[service]] = harms[service];
+  return out;
+}
+
+}  // namespace muster::sim::callers
