@@ -134,6 +134,8 @@ constexpr Key table[] = {
         key<&S::self_preservation, &SelfPreservation::failing_min>("self_preservation.failing_min", yes, {1, million})),
     cluster_wide(key<&S::self_preservation, &SelfPreservation::failing_percent>("self_preservation.failing_percent",
                                                                                 yes, {1, 100})),
+    cluster_wide(
+        key<&S::self_preservation, &SelfPreservation::floor_percent>("self_preservation.floor_percent", yes, {0, 100})),
     cluster_wide(key<&S::self_preservation, &SelfPreservation::preserve_max_service>(
         "self_preservation.preserve_max_service_s", yes, {1, day_s})),
     cluster_wide(key<&S::self_preservation, &SelfPreservation::preserve_max_infrastructure>(

@@ -75,6 +75,7 @@ struct SelfPreservation {
   std::size_t instances_min = 10;
   std::size_t failing_min = 5;
   unsigned failing_percent = 15;
+  unsigned floor_percent = 50;
   std::chrono::seconds preserve_max_service{120};
   std::chrono::seconds preserve_max_infrastructure{900};
 };
@@ -82,7 +83,7 @@ struct SelfPreservation {
 struct CrashDetection {
   bool enabled = true;
   std::vector<std::string> allow;
-  unsigned probes_per_second = 200;
+  unsigned probes_per_second = 2'000;
 };
 
 struct Limits {

@@ -202,6 +202,13 @@ void read(RecordReader& in, ProbeRequest& message) {
   message.key = in.key();
 }
 
+void read(RecordReader& in, OpenPorts& message) {
+  message.ports = keyed<OpenPort>(in, "ports", [&in] {
+    const std::uint64_t flags = in.cbor().number("flags");
+    return OpenPort{(flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0, (flags & 8) != 0};
+  });
+}
+
 void read(RecordReader& in, ProbeResponse& message) {
   message.id = in.cbor().number("id");
   message.result = in.cbor().choice("result", ProbeResult::unknown);
@@ -295,6 +302,8 @@ Decoded read_kind(RecordReader& in, Kind kind, std::size_t items) {
       return read_message<ProbeRequest>(in, items, 4);
     case Kind::probe_response:
       return read_message<ProbeResponse>(in, items, 2);
+    case Kind::open_ports:
+      return read_message<OpenPorts>(in, items, 1);
   }
   return finish(in.cbor(), items, UnknownKind{static_cast<std::uint64_t>(kind)});
 }
@@ -331,7 +340,7 @@ Decoded decode(std::string_view bytes, const model::InstanceLimits& limits, std:
   const std::uint64_t kind = cbor.number("kind");
   if (!cbor.good()) return Refused{cbor.problem()};
   if (items == 0) return Refused{"kind is missing: the message is empty"};
-  constexpr auto last = static_cast<std::uint64_t>(Kind::probe_response);
+  constexpr auto last = static_cast<std::uint64_t>(Kind::open_ports);
   if (kind == 0 || kind > last) return finish(cbor, items - 1, UnknownKind{kind});
   Decoded decoded = read_kind(in, static_cast<Kind>(kind), items - 1);
   if (auto* refused = std::get_if<Refused>(&decoded)) refused->clock = in.refused_clock();

@@ -197,6 +197,16 @@ void write(RecordWriter& out, const ProbeRequest& message) {
   out.cbor().number(message.second_port ? 1 : 0);
 }
 
+void write(RecordWriter& out, const OpenPorts& message) {
+  CborWriter& cbor = begin(out, Kind::open_ports, 1);
+  cbor.array(3 * message.ports.size());
+  for (const auto& [key, port] : message.ports) {
+    out.key(key);
+    cbor.number((port.second_port ? 1U : 0U) | (port.own_address ? 2U : 0U) | (port.closed_now ? 4U : 0U) |
+                (port.open_now ? 8U : 0U));
+  }
+}
+
 void write(RecordWriter& out, const ProbeResponse& message) {
   begin(out, Kind::probe_response, 2).number(message.id);
   out.cbor().number(static_cast<std::uint64_t>(message.result));

@@ -185,7 +185,22 @@ struct ProbeResponse {
   ProbeResult result = ProbeResult::unknown;
 };
 
+/// A port of an instance to which the sender has connected.
+struct OpenPort {
+  bool second_port = false;  ///< as in ProbeRequest
+  bool own_address = false;  ///< the instance calls from the address that it registered
+  bool closed_now = false;   ///< its lease is overdue, and the sender can no longer connect
+  bool open_now = false;     ///< its lease is overdue, and the sender has just connected
+
+  bool operator==(const OpenPort&) const = default;
+};
+
+/// Permits the receiver to connect to these ports too. 0.2.0 skips this message.
+struct OpenPorts {
+  std::vector<std::pair<Key, OpenPort>> ports;
+};
+
 using Message = std::variant<Changes, Applied, Pull, StateChunk, ChunkApplied, Beacon, Renewals, LeaseStates, DigestAsk,
-                             Digests, LeafDigests, Repair, Report, Release, ProbeRequest, ProbeResponse>;
+                             Digests, LeafDigests, Repair, Report, Release, ProbeRequest, ProbeResponse, OpenPorts>;
 
 }  // namespace muster::peer

@@ -67,6 +67,7 @@ void write_lease(JsonWriter& out, const InstanceOut& instance) {
   out.key("lease").open_object();
   out.count("interval_s", instance.lease.interval_s).count("duration_s", instance.lease.duration_s);
   out.text("state", instance.lease_state);
+  if (instance.evidence) out.text("evidence", instance.evidence->name).text("reason", instance.evidence->reason);
   if (instance.live) {
     out.time("renewed_at", instance.live->renewed_ms);
     out.time("expires_at", instance.live->expires_ms);

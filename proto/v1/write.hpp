@@ -34,6 +34,12 @@ struct NotProbedOut {
   std::string_view reason;
 };
 
+/// The row of the liveness rule that applies.
+struct EvidenceOut {
+  std::string_view name;
+  std::string_view reason;
+};
+
 /// A metadata key whose value is not the registered one. An absent value means that there is no such key.
 struct MetadataOverrideOut {
   std::string_view key;
@@ -66,6 +72,7 @@ struct InstanceOut {
   std::optional<NotProbedOut> not_probed;
   model::LeaseTerms lease;
   std::string_view lease_state;  ///< "ok", "late", "preserved"
+  std::optional<EvidenceOut> evidence;
   model::Incarnation incarnation = 0;
   std::int64_t registered_ms = 0;
   std::int64_t updated_ms = 0;

@@ -151,8 +151,7 @@ std::optional<std::string> rule_line(const core::Change& change) {
     if (action == "evict" && entry.record.registration)
       out.time_or_null("renewed_at", entry.times.renewed_ms)
           .count("lease_s", entry.record.registration->lease.duration_s);
-    if (change.cause == core::Cause::unreachable && entry.record.unreachable)
-      out.text("detail", entry.record.unreachable->reason);
+    if (const std::string_view why = core::why_unreachable(change); !why.empty()) out.text("detail", why);
   });
 }
 

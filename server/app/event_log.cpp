@@ -61,9 +61,8 @@ void EventLog::add(const core::Change& change) {
   if (is_eviction(change.cause)) sum_up(evicted_, text_of(*change.entry) + statuses_of(change));
   if (change.cause == core::Cause::conflict)
     sum_up(conflict_, text_of(*change.entry) + " other_host=" + config::quoted(change.by));
-  if (change.cause == core::Cause::unreachable && change.entry->record.unreachable)
-    sum_up(unreachable_, text_of(*change.entry) + " reason=" +
-                             config::quoted(change.entry->record.unreachable->reason) + statuses_of(change));
+  if (const std::string_view why = core::why_unreachable(change); !why.empty())
+    sum_up(unreachable_, text_of(*change.entry) + " reason=" + config::quoted(why) + statuses_of(change));
   else if (change.old_status && change.new_status && change.old_status != change.new_status && ++status_changes_ == 1)
     sum_up(status_changed_,
            text_of(*change.entry) + statuses_of(change) + " cause=" + std::string(core::to_string(change.cause)));

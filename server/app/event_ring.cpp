@@ -65,13 +65,9 @@ void EventRing::add(const core::Change& change) {
   event->address = model::parse_ip_address(details.address);
   event->changed = details.changed;
   event->drain_until_ms = details.drain ? std::optional(details.drain->until_ms) : std::nullopt;
-  const auto& unreachable = change.entry->record.unreachable;
-  const bool crashed = change.cause == core::Cause::unreachable && unreachable;
-  std::string reason;
-  if (crashed)
-    reason = unreachable->reason;
-  else if (details.drain)
-    reason = shortened_for_event(details.drain->reason, event_reason_bytes_max);
+  std::string reason(core::why_unreachable(change));
+  const bool crashed = !reason.empty();
+  if (!crashed && details.drain) reason = shortened_for_event(details.drain->reason, event_reason_bytes_max);
   event->set_texts({*change.entry->service, change.entry->id, crashed ? std::string_view() : change.by, reason,
                     details.host_name, shortened_for_event(details.old_weight, event_weight_bytes_max),
                     shortened_for_event(details.new_weight, event_weight_bytes_max)});

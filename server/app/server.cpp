@@ -190,8 +190,8 @@ void Server::detect_crashes() {
       [this](std::uint64_t connection, bool by_client) { registry_.connection_closed(connection, by_client); });
   registry_.on_probe([this](const core::Probe& probe) {
     prober_.probe(probe.target.address, probe.target.port, probe.attempts,
-                  [this, id = probe.id](core::ProbeResult result) {
-                    registry_.notify(core::Probed{id, result});
+                  [this, id = probe.id](std::optional<core::ProbeResult> result) {
+                    registry_.notify(core::Probed{id, result.value_or(core::ProbeResult::unknown), result.has_value()});
                   });
   });
 }

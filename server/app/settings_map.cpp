@@ -33,6 +33,7 @@ core::Settings core_settings(const config::Settings& settings, model::Origin ori
   out.self_preservation.instances_min = settings.self_preservation.instances_min;
   out.self_preservation.failing_min = settings.self_preservation.failing_min;
   out.self_preservation.failing_percent = settings.self_preservation.failing_percent;
+  out.self_preservation.floor_percent = settings.self_preservation.floor_percent;
   out.self_preservation.preserve_max_service = settings.self_preservation.preserve_max_service;
   out.self_preservation.preserve_max_infrastructure = settings.self_preservation.preserve_max_infrastructure;
   out.crash_detection.enabled = settings.crash_detection.enabled;

@@ -9,11 +9,13 @@ add_library(muster_core STATIC
   content_tree.cpp
   crash_detector.cpp
   crash_detector_ports.cpp
+  evidence.cpp
   gateway.cpp
   knowledge.cpp
   lease_states.cpp
   lease_terms.cpp
   leases.cpp
+  liveness.cpp
   membership.cpp
   metadata_undo.cpp
   node.cpp
@@ -31,8 +33,10 @@ add_library(muster_core STATIC
   ordered_leaves.cpp
   other_hosts.cpp
   overrides.cpp
+  port_watch.cpp
   probe.cpp
   probe_obstacle.cpp
+  probes.cpp
   record.cpp
   records.cpp
   replication.cpp

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cassert>
-#include <tuple>
 
 #include "proto/model/service_name.hpp"
 #include "server/core/content_hash.hpp"
@@ -43,7 +42,17 @@ ContentHash hash_of_name(const Service& service) {
   return {hash.low64, hash.high64};
 }
 
+/// The hash that peers have of an instance which this node presumes dead.
+ContentHash hash_without_presumption(Entry entry) {
+  entry.visible = visible_status(entry.record);
+  return hash_of(entry);
+}
+
 }  // namespace
+
+bool Catalog::ByKey::operator()(const Slot* a, const Slot* b) const {
+  return a->service == b->service ? a->entry->id < b->entry->id : *a->service->name < *b->service->name;
+}
 
 bool Catalog::Equal::operator()(const Wanted& a, const Place& b) const {
   return a.hash == b.hash && a.id == b.slot->entry->id && a.service == *b.slot->service->name;
@@ -92,9 +101,7 @@ std::vector<Slot*> Catalog::slots_where(const std::function<bool(const Slot&)>& 
   std::vector<Slot*> out;
   for (const Place& place : slots_)
     if (wanted(*place.slot)) out.push_back(place.slot.get());
-  std::sort(out.begin(), out.end(), [](const Slot* a, const Slot* b) {
-    return std::tie(*a->service->name, a->entry->id) < std::tie(*b->service->name, b->entry->id);
-  });
+  std::sort(out.begin(), out.end(), ByKey{});
   return out;
 }
 
@@ -128,7 +135,8 @@ void Catalog::count_in(Slot& slot) {
   ++slot.service->size, ++slot.service->counts[status], slot.service->hash += hash;
   ++live_, ++counts_[status], hash_ += hash;
   if (entry.record.extensions) count_extensions(slot, true);
-  tree_.add(slot, hash);
+  if (entry.presumed_dead()) ++presumed_dead_, ++slot.service->presumed_dead;
+  tree_.add(slot, entry.presumed_dead() ? hash_without_presumption(entry) : hash);
 }
 
 void Catalog::count_out(Slot& slot) {
@@ -139,6 +147,7 @@ void Catalog::count_out(Slot& slot) {
   if (slot.service->size == 0) --live_services_, names_hash_ -= hash_of_name(*slot.service);
   --live_, --counts_[status], hash_ -= hash;
   if (entry.record.extensions) count_extensions(slot, false);
+  if (entry.presumed_dead()) --presumed_dead_, --slot.service->presumed_dead;
   tree_.remove(slot);
 }
 
@@ -215,8 +224,12 @@ void Catalog::set_lease_state(Slot& slot, LeaseState state) {
   ++by_lease_state_[static_cast<std::size_t>(state)];
   if (state == LeaseState::ok) {
     slot.service->lease_states.erase(slot.entry->id);
+    overdue_.erase(&slot);
+    slot.evidence.forget_results();
   } else {
     slot.service->lease_states[slot.entry->id] = state;
+    overdue_.insert(&slot);
+    if (state == LeaseState::preserved) slot.evidence.expired = true;
   }
   slot.lease = state;
   if (slot.live) leaves_.touch_lease(slot);

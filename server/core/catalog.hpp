@@ -22,6 +22,10 @@ namespace muster::core {
 /// and time. Only Records changes it. Runs on the registry loop.
 class Catalog {
  public:
+  struct ByKey {
+    bool operator()(const Slot* a, const Slot* b) const;
+  };
+
   /// `seed` is the key of the hash function, so that clients cannot choose ids that collide.
   explicit Catalog(std::uint64_t seed);
 
@@ -62,6 +66,11 @@ class Catalog {
   const std::map<std::string, std::set<Key>, std::less<>>& by_gateway() const { return by_gateway_; }
   /// Makes all views anew, without the bodies that readers have attached.
   void drop_views();
+  /// The number of instances that are shown as UP, and of those that would be if they were not presumed dead.
+  std::size_t up() const { return counts_[static_cast<std::size_t>(Status::up)]; }
+  std::size_t presumed_dead() const { return presumed_dead_; }
+  /// The instances whose lease is late or preserved.
+  const std::set<Slot*, ByKey>& overdue() const { return overdue_; }
   /// The number of late leases, whichever node is their home.
   std::size_t late() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::late)]; }
   std::size_t preserved() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::preserved)]; }
@@ -126,6 +135,8 @@ class Catalog {
   std::size_t live_ = 0;
   std::size_t live_services_ = 0;
   std::size_t noted_obstacles_ = 0;
+  std::size_t presumed_dead_ = 0;
+  std::set<Slot*, ByKey> overdue_;
   std::map<std::string, std::set<Key>, std::less<>> by_gateway_;
   /// Number of instances by lease state; those that are ok are not counted.
   std::array<std::size_t, 3> by_lease_state_{};

@@ -62,6 +62,13 @@ Source source_of(Cause cause, const Record& record, const Entry* earlier) {
 
 }  // namespace
 
+std::string_view why_unreachable(const Change& change) {
+  if (change.cause != Cause::unreachable) return {};
+  if (change.entry->presumed_dead()) return reason_of(Evidence::port_closed);
+  const auto& unreachable = change.entry->record.unreachable;
+  return unreachable ? std::string_view(unreachable->reason) : std::string_view();
+}
+
 Change describe(Cause cause, EntryPtr entry, EntryPtr earlier, const std::string& caller, WallMs now_ms) {
   Source source = source_of(cause, entry->record, earlier.get());
   Change out;

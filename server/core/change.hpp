@@ -23,7 +23,7 @@ struct Change : ContentChange {  ///< `revision` is 0 if content did not change
   WallMs at_ms = 0;              ///< when the change was written
   /// It happened before this node knew the instance, so it is not counted and not logged.
   bool past = false;
-  std::uint64_t boot = 0;  ///< of `node` when it wrote the change
+  std::uint64_t boot = 0;  ///< of `node` when it wrote the change; 0 if nothing was written
   /// What a change of content replaced or ended; null if the instance was not live.
   EntryPtr earlier = {};
   bool alters_service_names = false;  ///< the service got its first live instance, or lost its last
@@ -32,6 +32,9 @@ struct Change : ContentChange {  ///< `revision` is 0 if content did not change
   std::optional<Status> old_status = {}, new_status = {};
   bool service_empty = false;  ///< the service has no live instance after the change
 };
+
+/// Returns why an instance has become unreachable. Empty if that is not the cause of the change.
+std::string_view why_unreachable(const Change& change);
 
 /// Describes what happened to an instance. The description comes from the record, so that all nodes report the same.
 /// `caller` is used if the record does not name the caller that asked for the write. The time is never later than

@@ -29,8 +29,6 @@ struct RegistrationRules {
 };
 
 struct RenewalRules {
-  /// The response announces an isolation of this node, and the client then goes to another node.
-  bool leaves_if_isolated = false;
   /// The lease is not renewed while the visible status is UNKNOWN.
   bool needs_known_status = false;
 };

@@ -21,7 +21,7 @@ constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 
 CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership,
                              const NodeNames& names, Outbox& outbox, Records& records, Leases& leases,
-                             Overrides& overrides)
+                             Overrides& overrides, Probes& probes, PortWatch& ports)
     : settings_(settings),
       time_(time),
       membership_(membership),
@@ -30,9 +30,9 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
       records_(records),
       leases_(leases),
       overrides_(overrides),
-      successors_(time, records),
-      allowance_(settings.crash_detection.probes_per_second),
-      refilled_(time.running()) {}
+      probes_(probes),
+      ports_(ports),
+      successors_(time, records) {}
 
 // --- signals
 
@@ -142,12 +142,6 @@ bool CrashDetector::can_accuse(const Slot& slot) const {
   return can_decide() && (slot.port.open_in == round_ || !applies(Rule::refusal_after_success));
 }
 
-/// A node that is cut off can accuse nobody, but an open port may keep a lease there.
-bool CrashDetector::is_worth_probing(const Slot& slot) const {
-  const bool cut_off = !can_decide() || membership_.announces_isolation();
-  return can_accuse(slot) || (cut_off && slot.lease != LeaseState::ok && Leases::depends_on_port(slot));
-}
-
 /// Whether the settings allow connections to this target of the instance. They may have changed since the first one.
 bool CrashDetector::may_connect(const Slot& slot, const ProbeTarget& target) const {
   const Caller caller{slot.port.own_address ? target.address : std::string()};
@@ -159,20 +153,20 @@ bool CrashDetector::may_connect(const Slot& slot, const ProbeTarget& target) con
 /// Returns the end if the instance must not be suspected.
 CrashDetector::Checks::iterator CrashDetector::begin_check(Slot& slot) {
   const Record& record = slot.entry->record;
-  if (!slot.live || !leases_.is_home(slot) || !is_worth_probing(slot) || slot.port.check != 0 ||
-      is_unreachable(record) || !should_listen(record) || checks_.size() >= checks_max)
+  if (!slot.live || !leases_.is_home(slot) || !can_accuse(slot) || slot.port.check != 0 || is_unreachable(record) ||
+      !should_listen(record) || checks_.size() >= checks_max)
     return checks_.end();
   const auto target = target_of(*record.registration->payload, slot.port.second_port);
   return target && may_connect(slot, *target) ? check_of(slot, *target) : checks_.end();
 }
 
 CrashDetector::Checks::iterator CrashDetector::check_of(Slot& slot, ProbeTarget target) {
-  slot.port.check = ++last_id_;
+  slot.port.check = probes_.next_id();
   Check check;
   check.key = slot.key();
   check.since = time_.running();
   check.target = std::move(target);
-  return checks_.emplace(last_id_, std::move(check)).first;
+  return checks_.emplace(slot.port.check, std::move(check)).first;
 }
 
 /// Returns null if the check is obsolete, because the instance has ended, moved or registered again, or because the
@@ -192,36 +186,39 @@ void CrashDetector::drop(Checks::iterator place) {
 void CrashDetector::probe(Checks::iterator place, Step step, unsigned attempts, bool ask_witness) {
   Slot& slot = *records_.find(place->second.key);
   auto node = checks_.extract(place);
-  node.key() = slot.port.check = ++last_id_;
+  const std::uint64_t id = node.key() = slot.port.check = probes_.next_id();
   Check& check = node.mapped();
   check.here.reset();
   check.there.reset();
   // Once a suspicion has had its first probe, it is decided. Otherwise many of them could prevent every decision.
-  if (allowance_ < 1 && step == Step::suspected) {
+  if (step == Step::suspected && !probes_.may_begin(Probes::Urgency::suspected_crash)) {
     check.step = Step::queued;
     check.due = time_.running() + until_allowance;
   } else {
-    --allowance_;
-    ++counters_.probes;
     check.step = step;
     check.due = time_.running() + results_max;
-    probes_.push_back({last_id_, check.target, attempts});
+    probes_.begin({id, check.target, attempts});
     if (!ask_witness || !witness_ || !applies(Rule::refused_twice))
       check.there = ProbeResult::refused;  // nobody else is asked, so this node decides
     else
       outbox_.send(*witness_,
-                   peer::ProbeRequest{last_id_, check.key, static_cast<std::uint8_t>(attempts), slot.port.second_port});
+                   peer::ProbeRequest{id, check.key, static_cast<std::uint8_t>(attempts), slot.port.second_port});
   }
   checks_.insert(std::move(node));
 }
 
 void CrashDetector::receive(const Probed& probed) {
   if (const auto asked = for_peers_.find(probed.id); asked != for_peers_.end()) {
-    const auto [peer, id] = asked->second;
+    const auto& [peer, request, target] = asked->second;
+    if (membership_.linked(peer)) outbox_.send(peer, peer::ProbeResponse{request.id, probed.result});
+    Slot* slot = probed.result == ProbeResult::connected ? records_.find(request.key) : nullptr;
+    if (slot && slot->live && target_of(*slot->entry->record.registration->payload, request.second_port) == target)
+      PortWatch::connected(*slot, {.second_port = request.second_port, .own_address = true});
     for_peers_.erase(asked);
-    if (membership_.linked(peer)) outbox_.send(peer, peer::ProbeResponse{id, probed.result});
   } else if (const auto place = checks_.find(probed.id); place != checks_.end()) {
     place->second.here = probed.result;
+    if (Slot* slot = slot_of(*place); slot && probed.tried && place->second.step != Step::opening)
+      ports_.note(*slot, probed.result);
     evaluate(place);
   }
 }
@@ -240,14 +237,13 @@ void CrashDetector::receive(const model::Origin& peer, const peer::ProbeRequest&
       slot && slot->live ? target_of(*slot->entry->record.registration->payload, request.second_port) : std::nullopt;
   const CrashDetectionSettings& rules = settings_.crash_detection;
   const bool opening = request.attempts < attempts_to_decide;
-  const bool allowed = allowance_ >= 1 && (!opening || has_allowance_to_open());
+  const bool allowed = probes_.may_begin(opening ? Probes::Urgency::first_contact : Probes::Urgency::suspected_crash);
   if (!target || !rules.enabled || !allowed || for_peers_.size() >= checks_max ||
       !may_probe(*target, Caller{target->address}, rules))
     return outbox_.send(peer, peer::ProbeResponse{request.id, ProbeResult::unknown});
-  --allowance_;
-  ++counters_.probes;
-  for_peers_[++last_id_] = {peer, request.id};
-  probes_.push_back({last_id_, *target, std::min<unsigned>(request.attempts, attempts_to_decide)});
+  const std::uint64_t id = probes_.next_id();
+  for_peers_[id] = {peer, request, *target};
+  probes_.begin({id, *target, std::min<unsigned>(request.attempts, attempts_to_decide)});
 }
 
 // --- decisions
@@ -258,8 +254,6 @@ void CrashDetector::evaluate(Checks::iterator place) {
   Check& check = place->second;
   const bool complete = check.here && check.there;
   const bool connected = check.here == ProbeResult::connected;
-  if (connected || (check.step == Step::deciding && check.here == ProbeResult::refused))
-    leases_.port_probed(*slot, connected);
   switch (check.step) {
     case Step::opening:
       if (complete) evaluate_opening(place, *slot);
@@ -295,7 +289,9 @@ void CrashDetector::wait_until_late(Checks::iterator place, Slot& slot) {
   if (slot.lease == LeaseState::ok) return drop(place);
   Check& check = place->second;
   check.step = Step::waiting;
-  check.pause = std::clamp(check.pause * 2, probe_pause_min, probe_pause_max);
+  const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
+  check.pause = std::max(probe_pause_min, std::min({check.pause * 2, interval, probe_pause_max}));
+  if (slot.evidence.failed && !slot.evidence.closed()) check.pause = probe_pause_min;  // one failure proves nothing
   check.due = std::max(time_.running() + check.pause, leases_.late_at(slot));
 }
 
@@ -307,7 +303,7 @@ void CrashDetector::report_unreachable(Checks::iterator place, Slot& slot, std::
   records_.modify(slot, std::move(record), Cause::unreachable);
   overrides_.update(slot);
   leases_.suspect(slot);
-  ++counters_.unreachable;
+  ++found_unreachable_;
   port_refuses(slot);
   drop(place);
 }
@@ -316,9 +312,6 @@ void CrashDetector::report_unreachable(Checks::iterator place, Slot& slot, std::
 
 void CrashDetector::pass_time() {
   const Monotonic now = time_.running();
-  const double rate = settings_.crash_detection.probes_per_second;
-  allowance_ = std::min(rate, allowance_ + rate * std::chrono::duration<double>(now - refilled_).count());
-  refilled_ = now;
   if (!witness_ || !membership_.linked(*witness_)) choose_witness();
   learn_ports_again();
   open_queued();
@@ -344,7 +337,7 @@ void CrashDetector::resume(Checks::iterator place) {
   const Check& check = place->second;
   if (check.step == Step::queued) return probe(place, Step::suspected, 1, false);
   if (check.step == Step::waiting)
-    return slot->lease != LeaseState::ok && is_worth_probing(*slot) ? check_late(place, *slot) : drop(place);
+    return slot->lease != LeaseState::ok && can_accuse(*slot) ? check_late(place, *slot) : drop(place);
   if (!check.there) choose_witness();
   drop(place);
 }

@@ -16,7 +16,8 @@
 #include "server/core/node_names.hpp"
 #include "server/core/outbox.hpp"
 #include "server/core/overrides.hpp"
-#include "server/core/probe.hpp"
+#include "server/core/port_watch.hpp"
+#include "server/core/probes.hpp"
 #include "server/core/records.hpp"
 #include "server/core/running_time.hpp"
 #include "server/core/settings.hpp"
@@ -45,13 +46,17 @@ class CrashDetector {
  public:
   /// The references must outlive this object. `settings` may change.
   CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership, const NodeNames& names,
-                Outbox& outbox, Records& records, Leases& leases, Overrides& overrides);
+                Outbox& outbox, Records& records, Leases& leases, Overrides& overrides, Probes& probes,
+                PortWatch& ports);
 
   /// Call it before `leases` renews the lease, when the client has renewed at this node. `registered` is true if it has
   /// registered again. This runs at every heartbeat.
   void renewed(Slot& slot, const Caller* caller, bool registered);
   /// Call it after a live record was written, here or by a peer. `before` is null if the instance was not live.
-  void written(const Slot& slot, const Record* before) { successors_.registered(slot, before); }
+  void written(Slot& slot, const Record* before) {
+    successors_.registered(slot, before);
+    PortWatch::written(slot, before);
+  }
   /// Call it after a renewal has made this node the home node, for example because the previous one has stopped.
   void became_home(Slot& slot, const Caller* caller);
   /// Call it when a caller has set the status. An instance that says UP may crash before its next renewal.
@@ -79,9 +84,7 @@ class CrashDetector {
   /// Returns why a crash of this live instance would not be detected, if this node knows of a reason.
   NotProbed not_probed(const Slot& slot) const;
 
-  /// Returns the probes that are due now.
-  std::vector<Probe> take_probes() { return std::exchange(probes_, {}); }
-  const CrashCounters& counters() const { return counters_; }
+  CrashCounters counters() const { return {probes_.total(), found_unreachable_}; }
 
  private:
   using KeyHashes = boost::container::flat_set<std::uint64_t>;
@@ -114,7 +117,6 @@ class CrashDetector {
 
   // crash_detector_ports.cpp
   static bool should_listen(const Record& record);
-  bool has_allowance_to_open() const;
   bool may_open() const;
   void learn_port(Slot& slot, const Caller* caller);
   void queue_opening(Slot& slot);
@@ -132,7 +134,6 @@ class CrashDetector {
   void suspect(Slot& slot);
   void check_late(Checks::iterator place, Slot& slot);
   bool can_accuse(const Slot& slot) const;
-  bool is_worth_probing(const Slot& slot) const;
   bool may_connect(const Slot& slot, const ProbeTarget& target) const;
   Checks::iterator begin_check(Slot& slot);
   Checks::iterator check_of(Slot& slot, ProbeTarget target);
@@ -155,25 +156,27 @@ class CrashDetector {
   Records& records_;
   Leases& leases_;
   Overrides& overrides_;
+  Probes& probes_;
+  PortWatch& ports_;
   Successors successors_;
   /// The instances that renew over each connection, by Slot::key_hash, which needs no allocation.
   boost::unordered_flat_map<std::uint64_t, KeyHashes> followed_;
   std::vector<std::uint64_t> to_learn_;  ///< connections whose instances the new witness does not know yet
   std::deque<std::uint64_t> queued_;     ///< Slot::key_hash of the instances whose first probe waits
   Checks checks_;
-  /// Probes for other nodes: the node, and the id of its request.
-  std::map<std::uint64_t, std::pair<model::Origin, std::uint64_t>> for_peers_;
-  std::vector<Probe> probes_;
-  std::uint64_t last_id_ = 0;
+  struct ProbeForPeer {
+    model::Origin peer;
+    peer::ProbeRequest request;
+    ProbeTarget target;
+  };
+  std::map<std::uint64_t, ProbeForPeer> for_peers_;  ///< by the id of the probe
   std::optional<model::Origin> witness_;
-  std::uint32_t round_ = 1;  ///< grows when the witness changes, since the new one must connect first
-  double allowance_ = 0;     ///< probes that may begin now; negative after too many
-  Monotonic refilled_{0};
+  std::uint32_t round_ = 1;     ///< grows when the witness changes, since the new one must connect first
   Monotonic open_from_{0};      ///< no first connection begins earlier
   Monotonic opening_pause_{0};  ///< grows while the witness has no results for them
   unsigned notes_ = 0;          ///< obstacles that were noted in records since `notes_since_`
   Monotonic notes_since_{0};
-  CrashCounters counters_;
+  std::uint64_t found_unreachable_ = 0;
 };
 
 }  // namespace muster::core

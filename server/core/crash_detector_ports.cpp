@@ -25,13 +25,9 @@ bool CrashDetector::should_listen(const Record& record) {
   return record.registration->reported == Status::up || status_if_reachable(record) == Status::up;
 }
 
-/// Half of the allowance is for suspicions, of this node and of others.
-bool CrashDetector::has_allowance_to_open() const {
-  return allowance_ >= settings_.crash_detection.probes_per_second / 2.0;
-}
-
 bool CrashDetector::may_open() const {
-  return has_allowance_to_open() && checks_.size() < checks_max && time_.running() >= open_from_;
+  return probes_.may_begin(Probes::Urgency::first_contact) && checks_.size() < checks_max &&
+         time_.running() >= open_from_;
 }
 
 /// Connects to the port of an instance that is UP, to learn whether refusals will mean anything. `caller` is null if
@@ -41,8 +37,11 @@ void CrashDetector::learn_port(Slot& slot, const Caller* caller) {
   if (port.failures >= failures_max || port.check != 0 || !should_listen(slot.entry->record)) return;
   const auto target = target_of(*slot.entry->record.registration->payload, port.second_port);
   if (target && caller) port.own_address = calls_from(*caller, *target);
-  if (!can_decide()) return;
   const bool allowed = target && may_connect(slot, *target);
+  if (!can_decide()) {
+    if (allowed) ports_.permit(slot, {.second_port = port.second_port, .own_address = port.own_address});
+    return;
+  }
   if (allowed && !may_open()) return queue_opening(slot);
   port.queued = false;
   if (allowed) return probe(check_of(slot, *target), Step::opening, 1, true);
@@ -99,6 +98,10 @@ void CrashDetector::evaluate_opening(Checks::iterator place, Slot& slot) {
   if (here && !there && check.there == ProbeResult::unknown && port.postponements < postponements_max)
     return postpone_opening(place, slot);
   check.connected_here = check.connected_here || here;
+  if (here) {
+    PortWatch::connected(slot, {.second_port = port.second_port, .own_address = port.own_address});
+    ports_.tell_peers(slot);
+  }
   ProbeObstacle obstacle = ProbeObstacle::none;
   if (here && there) {
     port.open_in = round_;

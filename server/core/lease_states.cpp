@@ -20,6 +20,12 @@ void LeaseStates::set(Slot& slot, LeaseState state) {
   records_.set_lease_state(slot, state);
 }
 
+void LeaseStates::drop(const Slot& slot) {
+  if (slot.lease == LeaseState::ok) return;
+  own_.erase(slot.key());
+  if (membership_.any_linked()) to_send_[slot.key()] = LeaseState::ok;
+}
+
 void LeaseStates::set_of_other_home(Slot& slot, LeaseState state, bool home_silent) {
   if (slot.lease == state) return;
   if (slot.scopes.all) self_preservation_.set_failing(slot, state != LeaseState::ok, home_silent);

@@ -28,6 +28,8 @@ class LeaseStates {
 
   /// Sets the state of a lease of which this node is the home.
   void set(Slot& slot, LeaseState state);
+  /// Call it before a live instance ends. The peers learn that its lease is no longer overdue.
+  void drop(const Slot& slot);
   /// Sets the state of a lease whose home is another node. `home_silent` is true if the lease is late only because that
   /// node is silent.
   void set_of_other_home(Slot& slot, LeaseState state, bool home_silent = false);

@@ -25,12 +25,6 @@ bool is_copy(const model::PayloadView& view) {
                      [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
 }
 
-/// Whether the client may be renewing at other nodes while this one is isolated. It can also learn of the isolation
-/// from a read or a stream, so the responses to its renewals do not decide this.
-bool may_renew_elsewhere(const Slot& slot) {
-  return avoids_isolated_nodes(slot) || (slot.scopes.node_choice == NodeChoice::any && slot.roaming_renewals_left > 0);
-}
-
 }  // namespace
 
 Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wheel, const Membership& membership,
@@ -46,14 +40,12 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 
 // --- leases of which this node is the home
 
-void Leases::renew(Slot& slot, bool leaves_if_isolated) {
-  const bool sent_away = leaves_if_isolated && membership_.announces_isolation();
+void Leases::renew(Slot& slot) {
+  const bool sent_away = membership_.announces_isolation() &&
+                         (self_preservation_.isolated() || slot.scopes.node_choice == NodeChoice::avoids_isolated);
   slot.renewed_here = time_.monotonic();
   slot.forwarded_by = 0;
-  if (slot.roaming_renewals_left > 0) --slot.roaming_renewals_left;
-  if (slot.lease != LeaseState::ok && time_.running() > late_at(slot)) slot.roaming_renewals_left = forwards_max;
   if (!is_home(slot)) {
-    slot.roaming_renewals_left = forwards_max;
     if (!is_unreachable(slot.entry->record) && forward(slot)) return;  // do not wait for the home to end the finding
     // The client goes on to the other nodes. If it dies there, a new home would void their eviction when the links are
     // back. If it stays, Node::Impl::defend() undoes their eviction.
@@ -101,18 +93,7 @@ void Leases::schedule(Slot& slot) {
 
 void Leases::suspect(Slot& slot) {
   if (slot.lease != LeaseState::ok) return;
-  if (self_preservation_.isolated() && may_renew_elsewhere(slot)) slot.sent_away = true;
   self_preservation_.set_failing(slot, true);
-  states_.set(slot, LeaseState::late);
-  schedule(slot);
-}
-
-void Leases::port_probed(Slot& slot, bool open) {
-  if (slot.lease == LeaseState::ok || !self_preservation_.isolated() || !depends_on_port(slot)) return;
-  const bool was_open = std::exchange(slot.sent_away, open);
-  if (open || !was_open || slot.lease != LeaseState::preserved) return;
-  self_preservation_.stop_preserving(slot);
-  self_preservation_.set_home(slot, {});
   states_.set(slot, LeaseState::late);
   schedule(slot);
 }
@@ -120,6 +101,7 @@ void Leases::port_probed(Slot& slot, bool open) {
 bool Leases::has_expired(Slot& slot) {
   if (!is_home(slot)) return has_expired_at_other_home(slot);
   suspect(slot);
+  if (self_preservation_.isolated()) slot.sent_away = true;
   const Monotonic end = end_of(slot);
   if (time_.running() < end) {
     schedule(slot);
@@ -170,11 +152,15 @@ void Leases::follow_home(Slot& slot) {
 bool Leases::has_expired_at_other_home(Slot& slot) {
   const model::LeaseTerms& lease = slot.entry->record.registration->lease;
   const Monotonic now = time_.running();
-  slot.renewed = std::max(slot.renewed, membership_.confirmed(slot.entry->record.home.node));
+  if (const Monotonic confirmed = membership_.confirmed(slot.entry->record.home.node); confirmed > slot.renewed) {
+    slot.renewed = confirmed;
+    slot.extended = Monotonic{0};
+  }
   const Monotonic late = slot.renewed + seconds(lease.interval_s) * 3 / 2;
   // One beacon renews all leases of a node. Without a spread, a million leases would be checked at the same moment.
   const Monotonic spread = seconds(lease.interval_s) * static_cast<int>(slot.key_hash % 1024) / 4096;
-  const Monotonic end = slot.renewed + seconds(lease.duration_s + std::uint64_t{2} * lease.interval_s) + spread;
+  const Monotonic end =
+      slot.renewed + slot.extended + seconds(lease.duration_s + std::uint64_t{2} * lease.interval_s) + spread;
   if (now <= late) {
     if (!states_.reported(slot)) states_.set_of_other_home(slot, LeaseState::ok);
     wheel_.set(slot, late + spread);
@@ -191,13 +177,14 @@ bool Leases::has_expired_at_other_home(Slot& slot) {
   return false;
 }
 
-/// Ends the preservation of leases whose silent home node sends beacons again.
+/// Renews the overdue leases of home nodes that send beacons again.
 void Leases::check_other_homes(std::vector<SelfPreservation::Eviction>& expired) {
   if (time_.running() < next_home_check_) return;
   next_home_check_ = time_.running() + home_check_period;
-  for (Slot* slot : self_preservation_.waiting()) {
+  const auto& overdue = records_.catalog().overdue();
+  for (Slot* slot : std::vector<Slot*>(overdue.begin(), overdue.end())) {
     if (is_home(*slot) || membership_.confirmed(slot->entry->record.home.node) <= slot->renewed) continue;
-    states_.set_of_other_home(*slot, LeaseState::ok);  // this also ends its preservation
+    self_preservation_.stop_preserving(*slot);
     if (has_expired_at_other_home(*slot)) expired.push_back({slot, Cause::expired, {}});
   }
 }
@@ -241,7 +228,6 @@ void Leases::receive(const model::Origin& peer, const Renewals& message) {
     slot->renewed_here = time_.monotonic() - age;
     slot->forwarded_by = peer.node;
     slot->forwards = forwards;
-    slot->roaming_renewals_left = forwards_max;
     if (forwards < forwards_max || !membership_.linked(peer)) {
       schedule(*slot);
     } else {
@@ -291,6 +277,7 @@ void Leases::update_scopes(Slot& slot, const Record* before) {
 SelfPreservation::Progress Leases::pass_time() {
   std::vector<SelfPreservation::Eviction> expired;
   self_preservation_.set_isolated(membership_.announces_isolation() && membership_.most_expected() > 1);
+  self_preservation_.set_alone(membership_.announces_isolation());
   check_other_homes(expired);
   auto progress = self_preservation_.advance(time_.running(), time_.wall_ms());
   for (Slot* slot : std::exchange(progress.recovered, {})) {
@@ -302,7 +289,7 @@ SelfPreservation::Progress Leases::pass_time() {
       states_.set(*slot, LeaseState::late);
       schedule(*slot);
     } else {
-      slot->renewed = time_.running();
+      states_.set_of_other_home(*slot, LeaseState::late);
       has_expired_at_other_home(*slot);  // the lease has not expired: its term has just begun
     }
   }
@@ -311,10 +298,8 @@ SelfPreservation::Progress Leases::pass_time() {
 }
 
 Monotonic Leases::end(Slot& slot, Cause cause) {
-  // If its client returns, it was renewing at other nodes.
-  if (cause == Cause::expired && self_preservation_.isolated()) slot.roaming_renewals_left = forwards_max;
   self_preservation_.stop_preserving(slot);
-  states_.set(slot, LeaseState::ok);
+  states_.drop(slot);
   if (cause == Cause::expired && slot.scopes.failing) return seconds(slot.entry->record.registration->lease.duration_s);
   self_preservation_.leave(slot);
   return Monotonic{0};

@@ -26,10 +26,9 @@ namespace muster::core {
 /// * If this node is the home, the lease lasts for its duration after the last renewal.
 /// * If another node is the home, its beacons renew the lease. If they stop, the instance has one lease and two
 ///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node.
-/// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves their leases.
-///   If it expects at most one peer, it may be the only survivor: such a lease then gets one further term.
-/// * It also preserves the lease of a client with NodeChoice::any, if that has lately renewed at another node or left
-///   out a renewal here, or if its port is open.
+/// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
+///   If it expects at most one peer, it may be the only survivor. Only clients with NodeChoice::avoids_isolated leave
+///   it then, and their leases get one further term.
 ///
 /// While an instance is live, its slot has a timer or is preserved. Terms are counted in running time.
 class Leases {
@@ -38,18 +37,10 @@ class Leases {
   Leases(const Settings& settings, const RunningTime& time, TimerWheel& wheel, const Membership& membership,
          Outbox& outbox, Records& records);
 
-  /// Call it when the client has renewed the lease at this node. `leaves_if_isolated` tells whether it goes on to
-  /// other nodes when this one announces an isolation.
-  void renew(Slot& slot, bool leaves_if_isolated = false);
+  /// Call it when the client has renewed the lease at this node.
+  void renew(Slot& slot);
   /// Makes the lease late before its time, because the instance may have crashed. Precondition: this node is the home.
   void suspect(Slot& slot);
-  /// Whether only an open port can show that the client of this late lease has gone on to other nodes.
-  static bool depends_on_port(const Slot& slot) {
-    return slot.scopes.node_choice == NodeChoice::any && slot.roaming_renewals_left == 0;
-  }
-  /// Call it when the port of an instance has accepted a connection, or has refused several. Precondition: this node is
-  /// the home.
-  void port_probed(Slot& slot, bool open);
   /// Writes that this node is the home. This also ends the finding that the instance is unreachable. If another node
   /// was the home, call renew() afterwards.
   void become_home(Slot& slot) { set_home(slot, settings_.origin); }
@@ -78,6 +69,8 @@ class Leases {
   /// Ends preservations whose time is up. In the result, `recovered` is empty, because these leases were extended.
   /// `evict` has all leases that ended.
   SelfPreservation::Progress pass_time();
+  /// Call it when a node that was silent renews its leases again.
+  void home_is_back() { next_home_check_ = Monotonic{0}; }
   /// Sends what has changed to the other nodes.
   void send();
   /// Call it when another node forwards renewals.

@@ -27,17 +27,19 @@ void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer
   if (!(up.origin == peer)) return;  // a newer boot of this node is already known
   up.dialect = dialect;
   up.linked = true;
-  up.left = false;
+  up.left = up.closed_link = false;
   up.known_complete = false;
   up.last_message = now;
 }
 
-void Membership::down(const model::Origin& peer, bool left) {
-  if (links_.erase(peer) == 0) return;
+void Membership::down(const model::Origin& peer, bool left, Monotonic now) {
+  const auto link = links_.extract(peer);
+  if (!link) return;
   const auto place = members_.find(peer.node);
   if (place == members_.end() || !(place->second.origin == peer)) return;
   place->second.linked = false;
   place->second.left = left;
+  place->second.closed_link = left || now <= link.mapped().last_message + silence_max;
 }
 
 Membership::Member* Membership::apply(const model::Origin& peer, const peer::Beacon& beacon, Monotonic now) {
@@ -76,6 +78,7 @@ void Membership::receive_relayed(const model::Origin& origin, std::uint64_t tick
   if (tick <= of.tick) return;
   of.tick = tick;
   of.last_message = now;
+  if (now - of.last_beacon > 2 * silence_max) of.closed_link = false;  // it has outlived its link
   const auto link = links_.find(of.origin);
   const bool direct = link != links_.end() && now - link->second.last_message <= direct_silence_max;
   // A relayed beacon renews leases if there is no link, or if the link is silent and its last beacon matched.

@@ -51,7 +51,8 @@ class Membership {
     bool lasting = true;   ///< it has a data directory, so it keeps its id when it restarts
     peer::Dialect dialect = peer::Dialect::extensible;  ///< what it can read, if it has been linked
     bool linked = false;
-    bool left = false;  ///< it announced that it shuts down
+    bool left = false;         ///< it announced that it shuts down
+    bool closed_link = false;  ///< its link ended while it was sending, as when its process ends
     bool ready = false;
     bool known_complete = false;        ///< `known` is everything that it knew at its last beacon
     model::VersionVector known;         ///< what it knew at its last beacon
@@ -72,7 +73,7 @@ class Membership {
   Membership(model::Origin self, Outbox& outbox) : self_(self), outbox_(outbox) {}
 
   void up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect = peer::Dialect::extensible);
-  void down(const model::Origin& peer, bool left = false);
+  void down(const model::Origin& peer, bool left = false, Monotonic now = Monotonic::max());
   /// Applies what a beacon reports about its sender, and the ticks that it relays. Returns the sender, or null if it
   /// has no link or the beacon is old.
   Member* apply(const model::Origin& peer, const peer::Beacon& beacon, Monotonic now);

@@ -34,7 +34,10 @@ Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
       confirmations(settings.origin, time, membership, replication, outbox),
       anti_entropy(*this, outbox, membership),
       startup(settings.served_before, now.monotonic),
-      crashes(settings, time, membership, names, outbox, records, leases, overrides),
+      probes(settings.crash_detection, time),
+      ports(settings, time, membership, outbox, records, probes),
+      crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports),
+      liveness(settings, time, membership, records, leases, ports),
       cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects),
       began(now.monotonic) {
   update_startup();
@@ -52,6 +55,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
   time.advance(now);
   records.clock().own(HybridClock::clock_at(now.wall_ms));
   std::visit([this](auto& each) { on(std::move(each)); }, event);
+  if (records.take_emptied()) liveness.review();
   // This is done at the end, because commands still use their slots.
   while (tombstones.size() > settings.limits.tombstones) forget(tombstones.oldest());
   records.trim_log(settings.change_retention, settings.limits.changes);
@@ -60,7 +64,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
           .preservations = std::move(effects.preservations),
           .nodes = std::move(effects.nodes),
           .messages = outbox.take(),
-          .probes = crashes.take_probes(),
+          .probes = probes.take(),
           .wake_up = time.wake_up()};
 }
 
@@ -217,6 +221,9 @@ Update Node::update(const FollowedServices& services, std::uint64_t revision) co
 }
 Update Node::update(const FollowedServices& services, const Position& position) const {
   return impl_->update(services, position);
+}
+bool Node::shows_more_than_known() const {
+  return impl_->records.catalog().presumed_dead() > 0 || impl_->replication.has_unnamed_writes();
 }
 bool Node::is_behind(const VersionVector& known) const {
   return impl_->is_behind(known);

@@ -137,6 +137,7 @@ struct Gauges {
   std::size_t services = 0;
   std::size_t late = 0;
   std::size_t preserved = 0;
+  std::size_t presumed_dead = 0;
   std::size_t tombstones = 0;
   std::size_t orphaned_overrides = 0;
   std::size_t changes = 0;
@@ -220,6 +221,9 @@ class Node {
   /// Returns what a reader may lack that comes from another node. Lists all services in full if this node has forgotten
   /// deletes that the reader may not know of, or if the reader may have seen writes that were lost. See is_behind().
   Update update(const FollowedServices& services, const Position& position) const;
+  /// Whether readers see something that known() does not cover: an instance that is presumed dead, or a part of a
+  /// transfer. See Position::knows_more.
+  bool shows_more_than_known() const;
   /// Whether this node lacks writes that a reader knows. An update would then bring back older states.
   bool is_behind(const VersionVector& known) const;
   SelfPreservationView self_preservation(Now now) const;

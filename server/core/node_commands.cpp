@@ -103,7 +103,7 @@ Result Node::Impl::renew(const Renew& command) {
   if (via_gateway || slot->via_gateway) note_gateway(*slot);
   crashes.renewed(*slot, caller, /*registered=*/false);
   const bool was_home = leases.is_home(*slot);
-  leases.renew(*slot, rules.leaves_if_isolated);
+  leases.renew(*slot);
   if (!was_home && leases.is_home(*slot)) crashes.became_home(*slot, caller);
   if (!dirty_ms || *dirty_ms == slot->dirty_ms) return Result::unchanged;
   if (*dirty_ms > slot->dirty_ms) return Result::client_is_newer;
@@ -256,6 +256,7 @@ Outcome Node::Impl::execute(const ReadInstance& command) {
   if (!slot || !slot->live) return gone_or_unknown(slot);
   Outcome out = answer(Result::ok, *slot);
   out.state.not_probed = crashes.not_probed(*slot);
+  out.state.evidence = liveness.evidence_for(*slot);
   return out;
 }
 

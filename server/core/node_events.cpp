@@ -20,9 +20,12 @@ void Node::Impl::on(Timer) {
   reply(confirmations.pass_time());
   update_startup();
   replication.pass_time(settings.peers, time.running());
-  leases.self_preservation().update_homes([this](const std::string& home) { return is_explained(home); },
+  leases.self_preservation().update_homes([this](const std::string& home) { return state_of_home(home); },
                                           time.running());
+  probes.pass_time();
   crashes.pass_time();
+  liveness.pass_time();
+  ports.pass_time();
   leases.states().pass_time();
   anti_entropy.pass_time(time.running());
   membership.pass_time(own_state(), settings.peers, time.running(), time.awake());
@@ -49,15 +52,22 @@ void Node::Impl::on(PeerUp up) {
   membership.send_first_beacon(up.peer, own_state(), time.running());
   replication.up(up.peer, time.running());
   leases.states().send_all(up.peer);
+  ports.up(up.peer, replication.known());
   cluster_preservation.send_first_report(up.peer, time.now());
 }
 
 void Node::Impl::on(PeerDown down) {
   const model::Origin& peer = down.peer;
-  membership.down(peer, down.left);
+  membership.down(peer, down.left, time.running());
   replication.down(peer);
   anti_entropy.down(peer);
   leases.states().down(peer);
+}
+
+void Node::Impl::on(const Probed& probed) {
+  probes.ended();
+  crashes.receive(probed);
+  ports.receive(probed);
 }
 
 void Node::Impl::on(PeerMessage received) {
@@ -70,6 +80,8 @@ void Node::Impl::on(PeerMessage received) {
       reply(confirmations.receive(peer, message));
     else if constexpr (std::is_same_v<Message, peer::ProbeRequest> || std::is_same_v<Message, peer::ProbeResponse>)
       crashes.receive(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::OpenPorts>)
+      ports.receive(message);
     else if constexpr (std::is_same_v<Message, Renewals>)
       leases.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::LeaseStates>)
@@ -101,6 +113,7 @@ void Node::Impl::apply_beacon(const model::Origin& peer, const peer::Beacon& bea
   const bool complete = replication.known().at(peer) >= member->known.at(peer);
   const bool matches = tree().leases_at(peer, member->dialect) == member->leases || !applies(Rule::lease_sums_match);
   if (complete && matches) {
+    if (time.running() - member->confirmed > Membership::silence_max) leases.home_is_back();
     member->confirmed = time.running();
     member->lease_mismatches = 0;
   } else if (complete && ++member->lease_mismatches >= lease_mismatches_max) {
@@ -134,15 +147,19 @@ void Node::Impl::update_startup() {
 /// Whether this node knows what happened to a home node. If so, the leases of the home node are evaluated one by one.
 /// It is known if the home node is reachable, is an earlier boot of this node, shut down and left the list of peers, or
 /// was replaced by another node at its address.
-bool Node::Impl::is_explained(const std::string& home) const {
+SelfPreservation::HomeState Node::Impl::state_of_home(const std::string& home) const {
+  using State = SelfPreservation::HomeState;
   const auto is_home = [&](std::uint64_t node) { return model::node_name(node) == home; };
-  if (is_home(settings.origin.node)) return true;
-  for (const auto& [node, member] : membership.members())
-    if (is_home(node) && (membership.is_reachable(node, time.running()) || membership.retired(member, settings.peers)))
-      return true;
-  const auto& known = names.all();
-  return std::any_of(known.begin(), known.end(),
-                     [&](const auto& each) { return is_home(each.node) && names.replaced(each.node); });
+  if (is_home(settings.origin.node)) return State::explained;
+  for (const auto& each : names.all())
+    if (is_home(each.node) && names.replaced(each.node)) return State::explained;
+  for (const auto& [node, member] : membership.members()) {
+    if (!is_home(node)) continue;
+    if (membership.is_reachable(node, time.running()) || membership.retired(member, settings.peers))
+      return State::explained;
+    return member.closed_link ? State::ended : State::silent;
+  }
+  return State::silent;
 }
 
 }  // namespace muster::core

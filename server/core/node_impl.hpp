@@ -10,6 +10,7 @@
 #include "server/core/confirmations.hpp"
 #include "server/core/crash_detector.hpp"
 #include "server/core/leases.hpp"
+#include "server/core/liveness.hpp"
 #include "server/core/membership.hpp"
 #include "server/core/node.hpp"
 #include "server/core/node_names.hpp"
@@ -66,7 +67,10 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   AntiEntropy anti_entropy;
   Startup startup;
   NodeNames names;
+  Probes probes;
+  PortWatch ports;
   CrashDetector crashes;
+  Liveness liveness;
   NodeWatch node_watch;
   Effects effects;  ///< the effects of the event that is being handled
   ClusterPreservation cluster_preservation;
@@ -109,12 +113,12 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   void on(PeerDown down);
   void on(PeerMessage received);
   void on(ConnectionClosed closed) { crashes.connection_closed(closed.connection, closed.by_client); }
-  void on(const Probed& probed) { crashes.receive(probed); }
   void on(Backlog backlog) { time.set_behind(backlog.behind, settings.self_preservation.preserve_max_infrastructure); }
+  void on(const Probed& probed);
   void apply_beacon(const model::Origin& peer, const peer::Beacon& beacon);
   void reply(std::vector<Reply> replies);
   void update_startup();
-  bool is_explained(const std::string& home) const;
+  SelfPreservation::HomeState state_of_home(const std::string& home) const;
   OwnState own_state() const;
 
   /// Executes a command with the caller that is set.

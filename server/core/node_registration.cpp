@@ -122,7 +122,7 @@ Outcome Node::Impl::execute(const Register& command) {
     if (via_gateway || slot.via_gateway) note_gateway(slot);
     slot.caller = sender;
     slot.renewed_once = false;
-    leases.renew(slot, avoids_isolated_nodes(slot));
+    leases.renew(slot);
     crashes.renewed(slot, caller, /*registered=*/true);
     out = answer(Result::unchanged, slot);
   } else {
@@ -210,7 +210,7 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
   crashes.written(slot, was_live ? &replaced->record : nullptr);
   overrides.update(slot);
   slot.renewed_once = false;
-  leases.renew(slot, avoids_isolated_nodes(slot));
+  leases.renew(slot);
   crashes.renewed(slot, caller, /*registered=*/true);
   return answer(was_live ? Result::ok : Result::created, slot);
 }

@@ -236,6 +236,7 @@ StateCut Node::Impl::cut() {
 void Node::Impl::restore(const KeyedRecord& item) {
   records.clock().observe(newest(item.record));
   records.clock().own(newest(item.record).clock);
+  replication.note_transferred(item.record);
   Slot& slot = records.slot(item.key);
   install(slot, merge(slot.entry->record, item.record));  // a snapshot may have a record in two parts
   // The instance renewed at an earlier boot of this node. If others evicted it meanwhile, this node may take the lease

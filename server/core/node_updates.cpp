@@ -73,7 +73,7 @@ Update Node::Impl::update(const FollowedServices& services, std::uint64_t revisi
 void Node::Impl::add_unknown(const std::string& service, const VersionVector& known, Update& update) const {
   const Catalog& catalog = records.catalog();
   const auto add_live = [&](const EntryPtr& entry) {
-    if (!is_news(entry->record, known)) return;
+    if (!is_news(entry->record, known) && !entry->presumed_dead()) return;
     const Cause cause = entry->action == Action::added ? Cause::registered : Cause::changed;
     update.changes.push_back({0, cause, entry, catalog.find(*entry->service, entry->id)->lease, /*removed=*/false});
   };
@@ -100,6 +100,7 @@ bool Node::Impl::may_know_lost_writes(const VersionVector& reader) const {
 }
 
 Update Node::Impl::update(const FollowedServices& services, const Position& position) const {
+  if (position.knows_more) return everything(services);
   if (applies(Rule::readers_learn_deletes) && !position.known.covers(replication.floors())) return everything(services);
   if (repaired_at && time.running() - *repaired_at < settings.change_retention) return everything(services);
   if (applies(Rule::readers_drop_losses) && may_know_lost_writes(position.known)) return everything(services);

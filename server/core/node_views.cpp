@@ -16,6 +16,7 @@ Gauges Node::Impl::gauges() const {
   out.instances = records.catalog().live();
   out.services = records.catalog().live_services();
   out.preserved = records.catalog().preserved();
+  out.presumed_dead = records.catalog().presumed_dead();
   out.late = records.catalog().late();
   out.tombstones = tombstones.size();
   out.orphaned_overrides = overrides.orphaned().size();
@@ -60,6 +61,7 @@ std::vector<OrphanedOverride> Node::Impl::orphaned_overrides(std::size_t limit) 
 SelfPreservationView Node::Impl::self_preservation_view(Now now) const {
   auto out =
       cluster_preservation.view(settings.self_preservation.enabled, {time.running_at(now.monotonic), now.wall_ms});
+  out.presumed_dead = records.catalog().presumed_dead();
   for (const auto& gone : gone_before()) out.missing.push_back(gone.address);
   return out;
 }

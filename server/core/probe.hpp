@@ -34,6 +34,7 @@ struct Probe {
 struct Probed {
   std::uint64_t id = 0;
   ProbeResult result = ProbeResult::unknown;
+  bool tried = true;  ///< false if this host lacked something, such as a file descriptor
 };
 
 /// Counters of the crash detection since the start.

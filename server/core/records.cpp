@@ -1,5 +1,6 @@
 #include "server/core/records.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "server/core/rules.hpp"
@@ -19,7 +20,9 @@ void Records::commit(Slot& slot, Record record, Times times, Cause cause, Action
   date_own_writes(slot, record);
   times.updated_ms = times.registered_ms == 0 ? time_of_content(record, time_.wall_ms()) : time_.wall_ms();
   settle_times(record, times);
-  publish(slot, std::move(record), times, cause, action);
+  const bool stays_presumed_dead = slot.live && slot.entry->presumed_dead() && visible_status(record) == Status::up &&
+                                   record.home.version == slot.entry->record.home.version;
+  publish(slot, std::move(record), times, cause, action, stays_presumed_dead ? slot.entry->presumed_dead_s : 0);
   replication_.written(*slot.entry, by_);
 }
 
@@ -33,14 +36,14 @@ void Records::end(Slot& slot, Record record, Cause cause) {
   const bool override_ends = override_value(before) && !override_value(record);
   Record shown = record.registration ? record : before;
   if (override_ends) shown.override_ = before.override_;
-  publish(slot, std::move(shown), times, cause, Action::deleted);
+  publish(slot, std::move(shown), times, cause, Action::deleted, 0);
   if (!record.registration || override_ends) store(slot, std::move(record), false);
   replication_.written(*slot.entry, by_);
 }
 
 void Records::end_in_past(Slot& slot, Record record) {
   const Cause cause = record.tombstone->cause();
-  publish(slot, std::move(record), slot.entry->times, cause, Action::deleted, /*past=*/true);
+  publish(slot, std::move(record), slot.entry->times, cause, Action::deleted, 0, /*past=*/true);
   replication_.written(*slot.entry, by_);
 }
 
@@ -50,14 +53,33 @@ void Records::replace_quietly(Slot& slot, Record record) {
   replication_.written(*slot.entry, by_);
 }
 
-void Records::publish(Slot& slot, Record record, Times times, Cause cause, Action action, bool past) {
+void Records::set_lease_state(Slot& slot, LeaseState state) {
+  if (slot.lease != state) slot.lease_since_s = static_cast<std::uint32_t>(time_.wall_ms() / 1000);
+  catalog_.set_lease_state(slot, state);
+  if (state == LeaseState::ok) presume_dead(slot, false);
+}
+
+void Records::presume_dead(Slot& slot, bool dead) {
+  if (!slot.live || slot.entry->presumed_dead() == dead) return;
+  const auto now_s = static_cast<std::uint32_t>(std::max<WallMs>(time_.wall_ms() / 1000, 1));
+  publish(slot, slot.entry->record, slot.entry->times, dead ? Cause::unreachable : Cause::reachable_again,
+          Action::modified, dead ? now_s : 0);
+  Change& change = changes_.back();
+  change.node = self_.node;
+  change.boot = 0;
+  change.at_ms = time_.wall_ms();
+}
+
+void Records::publish(Slot& slot, Record record, Times times, Cause cause, Action action, std::uint32_t presumed_dead_s,
+                      bool past) {
   auto entry = std::make_shared<Entry>();
   entry->service = slot.service->name;
   entry->id = slot.entry->id;
   entry->record = std::move(record);
   entry->times = times;
   entry->action = action;
-  entry->visible = visible_status(entry->record);
+  entry->presumed_dead_s = presumed_dead_s;
+  entry->visible = entry->presumed_dead() ? Status::down : visible_status(entry->record);
   const bool live = action != Action::deleted;
 
   EntryPtr earlier = slot.live ? slot.entry : nullptr;
@@ -65,6 +87,7 @@ void Records::publish(Slot& slot, Record record, Times times, Cause cause, Actio
   const auto old_status = slot.live ? std::optional(slot.entry->visible) : std::nullopt;
   catalog_.replace(slot, entry, live);
   catalog_.changed(*slot.service, ++revision_);
+  if (slot.service->presumed_dead > 0 && slot.service->up() == 0) emptied_ = true;
   log_.append(slot, cause, entry, time_.running(), revision_);
   delta_view_.reset();
   Change& change = report(slot, cause, by_, std::move(earlier));

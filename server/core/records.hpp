@@ -62,10 +62,12 @@ class Records {
   void end_in_past(Slot& slot, Record record);
   /// Replaces a record without a change that readers see.
   void replace_quietly(Slot& slot, Record record);
-  void set_lease_state(Slot& slot, LeaseState state) {
-    if (slot.lease != state) slot.lease_since_s = static_cast<std::uint32_t>(time_.wall_ms() / 1000);
-    catalog_.set_lease_state(slot, state);
-  }
+  /// A lease that is ok again ends the presumption that its instance is dead.
+  void set_lease_state(Slot& slot, LeaseState state);
+  /// Shows an instance that is UP as DOWN, or ends that. The record stays as it is. Precondition: its lease is overdue.
+  void presume_dead(Slot& slot, bool dead);
+  /// Whether a service has lost its last instance that is UP while others are presumed dead, since the last call.
+  bool take_emptied() { return std::exchange(emptied_, false); }
 
   /// Reports something that happened to the instance before this node knew it.
   void report_past(const Slot& slot, Cause cause);
@@ -94,7 +96,8 @@ class Records {
   void corrupt(Slot& slot);
 
  private:
-  void publish(Slot& slot, Record record, Times times, Cause cause, Action action, bool past = false);
+  void publish(Slot& slot, Record record, Times times, Cause cause, Action action, std::uint32_t presumed_dead_s,
+               bool past = false);
   Change& report(const Slot& slot, Cause cause, const std::string& by, EntryPtr earlier = nullptr);
   void store(Slot& slot, Record record, bool live);
   bool is_own_write(const Version& version) const;
@@ -109,6 +112,7 @@ class Records {
   ChangeLog log_;
   HybridClock clock_;
   std::uint64_t revision_ = 0;
+  bool emptied_ = false;
   std::string by_;
   std::vector<Change> changes_;
   DeltaViewPtr delta_view_;  ///< null if the change log has changed since it was built

@@ -326,8 +326,10 @@ void Replication::receive_chunk(const model::Origin& peer, const StateChunk& chu
   if (chunk.head && !asked_->head_ended) apply_head(peer, *chunk.head);
   asked_->head_ended = asked_->head_ended || !chunk.records.empty();
   const StateChunk::Head& head = asked_->head;
-  for (const KeyedRecord& item : chunk.records)
+  for (const KeyedRecord& item : chunk.records) {
     head.full ? store_.apply_full_state(item, head.cover) : store_.apply(item, {});
+    note_transferred(item.record);
+  }
   if (!chunk.last) {
     ++asked_->next_index;
     asked_->progress = now;
@@ -340,7 +342,17 @@ void Replication::receive_chunk(const model::Origin& peer, const StateChunk& chu
   asked_.reset();
   patience_.erase(peer);
   merged_.insert(peer);
+  if (!has_unnamed_writes()) transferred_ = {};
   apply_waiting();
+}
+
+void Replication::note_transferred(const Record& record) {
+  while (transferred_.clocks().size() < Membership::boots_max) {
+    const auto rest = lacking(record, transferred_);
+    const Version latest = rest ? newest(*rest) : Version{};
+    if (transferred_.at(latest.origin) >= latest.clock) return;
+    transferred_.raise(latest.origin, latest.clock);
+  }
 }
 
 /// Applies a part of the head. The state counts as full, so that records missing from it are dropped, only if the peer

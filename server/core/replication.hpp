@@ -119,6 +119,10 @@ class Replication {
   Monotonic progressed() const { return progressed_; }
   /// Whether everything that this peer had when its link came up has arrived.
   bool merged(const model::Origin& peer) const;
+  /// Whether this node has writes that known() does not cover, from a transfer that has not ended.
+  bool has_unnamed_writes() const { return !known().covers(transferred_); }
+  /// Call it for each record of a snapshot, which may have been taken during a transfer.
+  void note_transferred(const Record& record);
   /// The clock of the last write of this node that was sent to the peers.
   std::uint64_t written_until() const { return written_; }
   std::size_t waiting() const;  ///< number of changes that wait for earlier ones
@@ -173,6 +177,7 @@ class Replication {
   std::uint64_t written_ = 0;              ///< the clock of the last write of this node
   std::uint64_t pulls_ = 0;
   std::optional<Asked> asked_;
+  VersionVector transferred_;                    ///< the latest writes in transfers, until known() covers them
   std::map<model::Origin, Monotonic> patience_;  ///< how long to wait for each peer; longer if it did not answer a pull
   std::set<model::Origin> merged_;
   std::map<model::Origin, Transfer> transfers_;  ///< by the peer that receives them

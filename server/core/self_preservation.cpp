@@ -32,6 +32,7 @@ bool is_of_copy(const Scopes& scopes) {
 }
 
 bool most_clients_may_have_stayed(const Scope& home) {
+  if (!home.ended && home.sticky_clients.now + home.any_node_clients.now > 0) return true;
   return home.clients.most_may_have_stayed() || home.sticky_clients.most_may_have_stayed() ||
          home.any_node_clients.most_may_have_stayed();
 }
@@ -160,11 +161,13 @@ void SelfPreservation::set_home(Slot& slot, std::string_view home) {
   if (slot.scopes.failing) count_failing(*place, slot, true);
 }
 
-void SelfPreservation::update_homes(const std::function<bool(const std::string& home)>& explained, Monotonic now) {
+void SelfPreservation::update_homes(const std::function<HomeState(const std::string& home)>& state_of, Monotonic now) {
   for (auto place = scopes_.lower_bound(ScopeKey(ScopeKind::home, {})); place != scopes_.end(); ++place) {
     Scope& scope = *place->second;
     if (scope.kind != ScopeKind::home) break;
-    scope.silent = !explained(scope.name);
+    const HomeState state = state_of(scope.name);
+    scope.silent = state != HomeState::explained;
+    scope.ended = state == HomeState::ended;
     const bool next_period = !scope.silent && now - scope.lately >= home_memory;
     if (next_period) scope.lately = now;
     for (ClientCount* count : {&scope.clients, &scope.sticky_clients, &scope.any_node_clients}) {
@@ -211,7 +214,7 @@ Scope* SelfPreservation::failing_scope_of(const Slot& slot) const {
   if (isolated_ && scopes.home && too_many_fail(*scopes.home)) return scopes.home;  // a service's limit is shorter
   if (is_of_copy(scopes)) return nullptr;
   for (Scope* each : {scopes.home, scopes.subnet, scopes.zone, scopes.all, scopes.service})
-    if (each && each->preserved) return each;
+    if (each && each->preserved && (each->ending || too_many_fail(*each))) return each;
   // The home node comes first. Its leases may only seem to fail because it is silent, so they say nothing about other
   // scopes.
   if (scopes.home && too_many_fail(*scopes.home)) return scopes.home;
@@ -221,10 +224,22 @@ Scope* SelfPreservation::failing_scope_of(const Slot& slot) const {
   return too_many_fail(*slot.scopes.service) ? slot.scopes.service : nullptr;
 }
 
+/// `scope` is the home node or the service of the instance.
+bool SelfPreservation::is_kept_by_open_port(const Slot& slot, const Scope& scope) const {
+  if (slot.evidence.port != Port::open || is_unreachable(slot.entry->record) || is_of_copy(slot.scopes)) return false;
+  if (scope.kind != ScopeKind::service) return scope.silent;
+  const Service& service = *slot.service;
+  const std::size_t overdue = service.lease_states.size();
+  const bool most_fail = (service.size - overdue) * 2 < std::max(scope.members, service.size);
+  return alone_ || most_fail || service.up() <= overdue;  // those that renew may all be drained
+}
+
 bool SelfPreservation::preserve(Slot& slot, Monotonic now, WallMs wall_ms) {
   assert(slot.scopes.failing);
   if (!settings_.enabled) return false;
   Scope* scope = failing_scope_of(slot);
+  for (Scope* each : {slot.scopes.home, slot.scopes.service})
+    if (!scope && each && is_kept_by_open_port(slot, *each)) scope = each;
   if (!scope) return false;
   if (!scope->preserved) begin(*scope, now, wall_ms);
   slot.unlink();
@@ -252,13 +267,11 @@ SelfPreservation::Progress SelfPreservation::advance(Monotonic now, WallMs wall_
   const std::vector<Scope*> preserved = preserving_;
   for (Scope* scope : preserved) {
     if (!scope->ending && (!settings_.enabled || !too_many_fail(*scope))) {
-      while (!scope->waiting.empty()) {
-        Slot& slot = slot_of(scope->waiting.front());
-        stop_preserving(slot);  // it is still late, so it counts as failing until it renews
-        progress.recovered.push_back(&slot);
+      stop_preserving_recovered(*scope, progress);
+      if (scope->waiting.empty()) {
+        end(*scope, progress, now, wall_ms);
+        continue;
       }
-      end(*scope, progress, now, wall_ms);
-      continue;
     }
     if (!scope->ending && now - scope->since < preserve_max(*scope)) continue;
     if (!scope->ending && !times_each_lease(*scope)) {
@@ -270,6 +283,16 @@ SelfPreservation::Progress SelfPreservation::advance(Monotonic now, WallMs wall_
     if (scope->waiting.empty()) end(*scope, progress, now, wall_ms);
   }
   return progress;
+}
+
+/// The scope no longer fails as a whole. Its leases are still late, so they count as failing until they renew.
+void SelfPreservation::stop_preserving_recovered(Scope& scope, Progress& progress) {
+  for (auto next = scope.waiting.begin(); next != scope.waiting.end();) {
+    Slot& slot = slot_of(*next++);
+    if (settings_.enabled && is_kept_by_open_port(slot, scope)) continue;
+    stop_preserving(slot);
+    progress.recovered.push_back(&slot);
+  }
 }
 
 bool SelfPreservation::times_each_lease(const Scope& scope) const {
@@ -287,14 +310,6 @@ void SelfPreservation::evict_batch(Scope& scope, Progress& progress, Monotonic n
     progress.evict.push_back(
         {&slot, scope.ending ? scope.ending_cause : Cause::preservation_expired, scope.released_by});
   }
-}
-
-std::vector<Slot*> SelfPreservation::waiting() const {
-  std::vector<Slot*> out;
-  out.reserve(preserved_instances_);
-  for (Scope* scope : preserving_)
-    for (TimerHook& hook : scope->waiting) out.push_back(&slot_of(hook));
-  return out;
 }
 
 void SelfPreservation::end(Scope& scope, Progress& progress, Monotonic now, WallMs wall_ms) {
@@ -351,6 +366,8 @@ Preservation SelfPreservation::describe(const Scope& scope, Monotonic now, WallM
     preservation.reason += ": their home node is silent, but may still receive their heartbeats";
   else if (infrastructure(scope))
     preservation.reason += ", in several services, which looks like a network fault";
+  else if (!too_many_fail(scope))
+    preservation.reason += ", although their ports were open";
   if (scope.ending)
     preservation.reason += scope.ending_cause == Cause::preservation_released
                                ? "; released by " + (scope.released_by.empty() ? "an operator" : scope.released_by) +

@@ -62,6 +62,7 @@ struct Scope {
   std::map<std::string_view, std::size_t> failing_services;
 
   bool silent = false;  ///< the scope is a home node, and no messages arrive from it
+  bool ended = false;   ///< it has closed its link, as the process of a node does when it ends
   /// The members of a home node without copies: all of them, and those with NodeChoice::sticky and NodeChoice::any.
   ClientCount clients, sticky_clients, any_node_clients;
   Monotonic lately{0};
@@ -98,12 +99,15 @@ struct Scopes {
 ///
 /// * If a home node is silent, all its leases are preserved until half of them have renewed at other nodes. The home
 ///   node may still be alive and receive their heartbeats. Some clients leave it even then, which says nothing about
-///   the others. So half of those with NodeChoice::sticky must have moved too, and half of those with NodeChoice::any.
+///   the others. So half of those with NodeChoice::sticky must have moved too, and half of those with NodeChoice::any;
+///   or all of them, if the node has not closed its link: a node that is cut off sends away those that know another.
 /// * An isolated node cannot see renewals at other nodes. So it preserves the leases of all other home nodes, and those
 ///   that Leases puts into its own scope.
 /// * A subnet, a zone or the whole registry is preserved when at least half of its instances and half of its addresses
 ///   fail, in several services. If most of them renew, the network works.
 /// * A service is preserved when `failing_percent` of its instances and of its addresses fail.
+/// * A lease whose port is open is also preserved if its home node is silent, if most of its service fails, or if this
+///   node is cut off from its only peer. An open port alone is not enough, since a frozen process has one.
 ///
 /// A preservation ends when its scope recovers, when an operator releases it, or when its time is up. In the last two
 /// cases the preserved leases are evicted in batches. An isolated node sends its clients away one by one, so in the
@@ -128,13 +132,19 @@ class SelfPreservation {
   void join_as_copy(Slot& slot, NodeChoice choice);
   /// Sets the home node of the lease. It is empty for this node. Precondition: join() was called.
   void set_home(Slot& slot, std::string_view home);
-  /// Updates which home nodes are silent. `explained` returns true if a node is reachable or is known to have stopped.
-  /// Call this often.
-  void update_homes(const std::function<bool(const std::string& home)>& explained, Monotonic now);
+  enum class HomeState : std::uint8_t {
+    explained,  ///< it is reachable, or is known to have stopped
+    ended,      ///< it has closed its link, and is silent since
+    silent,
+  };
+  /// Updates which home nodes are silent. Call this often.
+  void update_homes(const std::function<HomeState(const std::string& home)>& state_of, Monotonic now);
 
   /// Sets whether this node is cut off from a majority that may serve its clients.
   void set_isolated(bool isolated) { isolated_ = isolated; }
   bool isolated() const { return isolated_; }
+  /// Sets whether this node is cut off from its peers, even if it has only one.
+  void set_alone(bool alone) { alone_ = alone; }
 
   /// Stops counting a lease, and preserving it.
   void leave(Slot& slot);
@@ -144,7 +154,7 @@ class SelfPreservation {
 
   /// Call it when a lease expires. True: the lease is preserved. False: evict it.
   bool preserve(Slot& slot, Monotonic now, WallMs wall_ms);
-  /// Whether the lease would be preserved if it expired now.
+  /// Whether the lease would be preserved if it expired now, whatever its port does.
   bool would_preserve(const Slot& slot) const { return settings_.enabled && failing_scope_of(slot); }
   /// Stops preserving a lease, if it is preserved. It still counts as failing.
   void stop_preserving(Slot& slot);
@@ -167,8 +177,6 @@ class SelfPreservation {
 
   std::vector<Preservation> preservations(Monotonic now, WallMs wall_ms) const;
   std::size_t preserved_instances() const { return preserved_instances_; }
-  /// All preserved slots, the oldest preservation first.
-  std::vector<Slot*> waiting() const;
 
  private:
   using ScopeKey = std::pair<ScopeKind, std::string>;
@@ -181,6 +189,8 @@ class SelfPreservation {
   bool too_many_fail(const Scope& scope) const;
   bool several_services_fail(const Scope& scope) const;
   Scope* failing_scope_of(const Slot& slot) const;
+  bool is_kept_by_open_port(const Slot& slot, const Scope& scope) const;
+  void stop_preserving_recovered(Scope& scope, Progress& progress);
   void begin(Scope& scope, Monotonic now, WallMs wall_ms);
   bool times_each_lease(const Scope& scope) const;
   void evict_batch(Scope& scope, Progress& progress, Monotonic now);
@@ -195,6 +205,7 @@ class SelfPreservation {
   std::vector<Preservation> began_;  ///< since the last advance()
   std::size_t preserved_instances_ = 0;
   bool isolated_ = false;
+  bool alone_ = false;
 };
 
 /// The /24 or /64 network of an IP address, in CIDR notation; empty if the text is not an IP address.

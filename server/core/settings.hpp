@@ -28,6 +28,7 @@ struct SelfPreservationSettings {
   unsigned failing_percent = 15;   ///< for a service; in larger scopes, half must fail
   std::chrono::seconds preserve_max_service{120};
   std::chrono::seconds preserve_max_infrastructure{900};
+  unsigned floor_percent = 50;  ///< if less of a service is left, none of it is presumed dead: see liveness.hpp
 };
 
 /// Whether and where a node connects to instances, to find those whose process has ended. See crash_detector.hpp.
@@ -35,7 +36,7 @@ struct CrashDetectionSettings {
   bool enabled = true;
   std::vector<model::IpNetwork> allow = {};  ///< also connect to instances here if another address renews them
   bool loopback = false;                     ///< also connect to instances on this host
-  unsigned probes_per_second = 200;
+  unsigned probes_per_second = 2'000;
 };
 
 /// Limits for everything that clients can grow in the core.

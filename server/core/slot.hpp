@@ -19,6 +19,9 @@ namespace muster::core {
 using ChangeNumbers = boost::container::deque<std::uint64_t, void,
                                               boost::container::deque_options<boost::container::block_size<8u>>::type>;
 
+/// A time that is earlier than any lease.
+inline constexpr Monotonic never = Monotonic::min() / 2;
+
 /// A service with an instance, a tombstone, an orphaned override or a recent change.
 struct Service {
   std::shared_ptr<const std::string> name;
@@ -27,6 +30,8 @@ struct Service {
   std::size_t slots = 0;  ///< instances, live or not
   std::size_t size = 0;   ///< live instances
   StatusCounts counts{};
+  std::size_t presumed_dead = 0;
+  Monotonic short_at = never;  ///< when too few instances were left to presume one dead
   std::uint64_t revision = 0;
   std::uint64_t lease_states_revision = 0;
   ContentHash hash;
@@ -36,10 +41,9 @@ struct Service {
   ChangeNumbers changes;      ///< revisions in the change log
   std::uint64_t dropped = 0;  ///< the last revision that the change log has dropped; it sets and explains this
   ServiceViewPtr view;        ///< null until a reader needs it
-};
 
-/// A time that is earlier than any lease.
-inline constexpr Monotonic never = Monotonic::min() / 2;
+  std::size_t up() const { return counts[static_cast<std::size_t>(Status::up)]; }
+};
 
 /// What the home node knows about the port of an instance since its registration. See crash_detector.hpp.
 struct PortState {
@@ -58,6 +62,30 @@ struct PortState {
   bool second_port : 1 = false;                  ///< probes go to the second of its two ports
   bool note_due : 1 = false;                     ///< the record does not have `obstacle` yet
   bool queued : 1 = false;                       ///< its first probe waits for the allowance
+};
+
+/// Whether this node has ever connected to the port of an instance.
+enum class Contact : std::uint8_t { none, permitted, made_by_peer, made };
+enum class Port : std::uint8_t { unknown, open, silent, refused };
+
+/// What any node knows about the port of an instance. See port_watch.hpp.
+struct PortEvidence {
+  std::uint32_t next_probe_s = 0;  ///< running time
+  Contact contact = Contact::none;
+  Port port = Port::unknown;     ///< since the lease has been overdue
+  bool failed : 1 = false;       ///< the last probe did
+  bool by_peer : 1 = false;      ///< a peer has found it open, which counts until the next probe is due
+  bool expired : 1 = false;      ///< the lease was preserved, even if it has one more term now
+  bool probing : 1 = false;      ///< a probe waits or runs
+  bool second_port : 1 = false;  ///< as in PortState
+  bool own_address : 1 = false;  ///< as in PortState
+
+  bool closed() const { return port == Port::silent || port == Port::refused; }
+  /// Call it when the lease is no longer overdue.
+  void forget_results() {
+    next_probe_s = 0, port = Port::unknown, failed = by_peer = expired = false;
+    if (contact == Contact::made_by_peer) contact = Contact::none;
+  }
 };
 
 /// What a node knows about one instance: a live record with its lease, a tombstone, an orphaned override, or only a
@@ -89,13 +117,12 @@ struct Slot : TimerHook {
   Monotonic fenced_at{0};         ///< running time of the last cancel
   bool answered_unknown = false;  ///< a heartbeat since that cancel was answered with "not registered"
   bool via_gateway = false;       ///< it is live, and gateway_of() its record is not empty
-  /// For this many more renewals, the client counts as one that also renews at other nodes.
-  std::uint8_t roaming_renewals_left = 0;
-  std::uint32_t full_state = 0;  ///< the number of the last full state of a peer that contained it
-  std::uint64_t change = 0;      ///< revision of the last change
-  std::uint64_t key_hash = 0;    ///< the position in the content tree while the instance is live
-  std::uint64_t digest = 0;      ///< what it adds to the sums of the content tree while it is live
+  std::uint32_t full_state = 0;   ///< the number of the last full state of a peer that contained it
+  std::uint64_t change = 0;       ///< revision of the last change
+  std::uint64_t key_hash = 0;     ///< the position in the content tree while the instance is live
+  std::uint64_t digest = 0;       ///< what it adds to the sums of the content tree while it is live
   PortState port;
+  PortEvidence evidence;
   /// Self-preservation counts the lease in these scopes while it is live, and for one lease duration after it expired.
   Scopes scopes;
 
@@ -107,10 +134,5 @@ struct Slot : TimerHook {
   friend class Tombstones;  // its map is ordered by this time, so nothing else may change it
   Monotonic ended_{0};
 };
-
-/// Precondition: the instance is live.
-inline bool avoids_isolated_nodes(const Slot& slot) {
-  return slot.scopes.node_choice == NodeChoice::avoids_isolated;
-}
 
 }  // namespace muster::core

@@ -38,6 +38,7 @@ struct Update {
 struct Position {
   model::VersionVector known;     ///< the reader has all writes that this covers
   FollowedServices new_services;  ///< but nothing of these services
+  bool knows_more = false;        ///< it has also seen changes that `known` does not cover, so it needs whole lists
 };
 
 }  // namespace muster::core

@@ -6,12 +6,14 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "proto/model/payload.hpp"
 #include "proto/model/preservation.hpp"
+#include "server/core/evidence.hpp"
 #include "server/core/probe_obstacle.hpp"
 #include "server/core/record.hpp"
 #include "server/core/time.hpp"
@@ -41,14 +43,17 @@ struct Entry {
   Times times;
   Status visible = Status::up;
   Action action = Action::added;
+  /// Since when this node shows it as DOWN although the record says UP, by the wall clock; or 0. See liveness.hpp.
+  std::uint32_t presumed_dead_s = 0;
 
+  bool presumed_dead() const { return presumed_dead_s != 0; }
   Key key() const { return {*service, id}; }
 };
 using EntryPtr = std::shared_ptr<const Entry>;
 
 /// A hash of 128 bits over all live instances: their keys, incarnations, payloads, metadata overrides, visible statuses
-/// and overrides. Equal content gives equal hashes on all nodes. It is a sum over the instances, so a change costs
-/// O(1).
+/// and overrides. Equal content gives equal hashes on all nodes that presume the same instances dead. It is a sum over
+/// the instances, so a change costs O(1).
 struct ContentHash {
   std::uint64_t low = 0;
   std::uint64_t high = 0;
@@ -184,10 +189,11 @@ EntryPtr find_id(const RegistryView& registry, std::string_view id);
 struct InstanceState {
   EntryPtr entry;  ///< null if there is no such instance
   LeaseState lease = LeaseState::ok;
-  WallMs renewed_ms = 0;      ///< last renewal
-  WallMs expires_ms = 0;      ///< when the lease ends unless it is renewed, by the wall clock of this node
-  std::int64_t dirty_ms = 0;  ///< the newest dirty timestamp received
-  NotProbed not_probed = {};  ///< only in the outcome of ReadInstance
+  WallMs renewed_ms = 0;                  ///< last renewal
+  WallMs expires_ms = 0;                  ///< when the lease ends unless it is renewed, by the wall clock of this node
+  std::int64_t dirty_ms = 0;              ///< the newest dirty timestamp received
+  NotProbed not_probed = {};              ///< only in the outcome of ReadInstance
+  std::optional<Evidence> evidence = {};  ///< only there, too
 };
 
 using model::scope_kinds;
@@ -199,6 +205,7 @@ struct SelfPreservationView {
   bool enabled = true;
   std::vector<Preservation> preservations;  ///< the preservations of all nodes, those of this node first
   std::vector<std::string> missing;         ///< addresses of nodes whose preservations are unknown here
+  std::size_t presumed_dead = 0;            ///< instances with overdue leases that this node shows as DOWN
 };
 
 /// An override without a live instance, for operators.

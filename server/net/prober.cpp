@@ -21,7 +21,13 @@ constexpr std::chrono::milliseconds between_attempts{100};
 /// A proxy without a server behind it accepts a connection and closes it at once.
 constexpr std::chrono::milliseconds proxy_closes_within{50};
 /// Each probe needs a file descriptor.
-constexpr std::size_t open_max = 256;
+constexpr std::size_t open_max = 2'048;
+
+bool is_lack_of_this_host(const error_code& error) {
+  namespace errc = boost::system::errc;
+  return error == errc::address_not_available || error == errc::no_buffer_space || error == errc::not_enough_memory ||
+         error == errc::resource_unavailable_try_again;
+}
 
 }  // namespace
 
@@ -50,7 +56,7 @@ class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
   void begin() {
     error_code error;
     socket_.open(target_.protocol(), error);
-    if (error) return end(ProbeResult::unknown);
+    if (error) return end(std::nullopt);
     give_up_after(connect_max, ProbeResult::unknown);
     socket_.async_connect(target_, [self = shared_from_this()](const error_code& result) { self->connected(result); });
   }
@@ -59,6 +65,7 @@ class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
   void connected(const error_code& error) {
     if (!done_) return;
     timer_.cancel();
+    if (is_lack_of_this_host(error)) return end(std::nullopt);
     if (error)
       return end(error == boost::asio::error::connection_refused ? ProbeResult::refused : ProbeResult::unknown);
     // If nobody listens on a port of this host, the kernel may pick this port for the probe, which then connects to
@@ -82,7 +89,7 @@ class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
     });
   }
 
-  void end(ProbeResult result) {
+  void end(std::optional<ProbeResult> result) {
     error_code ignored;
     socket_.close(ignored);
     timer_.cancel();
@@ -116,7 +123,7 @@ void Prober::probe(const std::string& address, std::uint16_t port, unsigned atte
   const auto ip = boost::asio::ip::make_address(address, error);
   if (error || shared_->open >= open_max) {
     boost::asio::post(loop_, [shared = shared_, done = std::move(done)] {
-      if (!shared->stopped) done(ProbeResult::unknown);
+      if (!shared->stopped) done(std::nullopt);
     });
     return;
   }

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <boost/asio/io_context.hpp>
@@ -14,7 +15,7 @@ namespace muster::net {
 /// Connects to ports, to learn whether anybody listens there. It sends nothing. Call every member on the loop.
 class Prober {
  public:
-  using Done = std::function<void(peer::ProbeResult)>;
+  using Done = std::function<void(std::optional<peer::ProbeResult>)>;
 
   /// `loop` must outlive this object.
   explicit Prober(boost::asio::io_context& loop);
@@ -23,8 +24,8 @@ class Prober {
   Prober& operator=(const Prober&) = delete;
 
   /// Connects up to `attempts` times, 100 ms apart, until one attempt is not refused. Calls `done` later with the last
-  /// result, unless this object is destroyed before. If this host itself lacks something, such as file descriptors, the
-  /// result is unknown.
+  /// result, unless this object is destroyed before. If this host itself lacks something, such as file descriptors,
+  /// there is no result.
   void probe(const std::string& address, std::uint16_t port, unsigned attempts, Done done);
 
  private:

@@ -26,7 +26,7 @@ struct World {
 
   ProbeResult result(unsigned attempts = 1) {
     std::optional<ProbeResult> out;
-    prober.probe("127.0.0.1", port, attempts, [&](ProbeResult result) { out = result; });
+    prober.probe("127.0.0.1", port, attempts, [&](std::optional<ProbeResult> result) { out = result; });
     REQUIRE(run_until(loop, [&] { return out.has_value(); }));
     return *out;
   }
@@ -50,7 +50,7 @@ TEST_CASE("a closed port refuses a probe, unless a server returns between two at
   world.acceptor.close();
   CHECK(world.result(3) == ProbeResult::refused);
   std::optional<ProbeResult> out;
-  world.prober.probe("127.0.0.1", world.port, 50, [&](ProbeResult result) { out = result; });
+  world.prober.probe("127.0.0.1", world.port, 50, [&](std::optional<ProbeResult> result) { out = result; });
   run_for(world.loop, std::chrono::milliseconds(150));
   CHECK_FALSE(out);
   world.acceptor = tcp::acceptor(world.loop, tcp::endpoint(boost::asio::ip::address_v4::loopback(), world.port));
@@ -81,8 +81,8 @@ TEST_CASE("a prober that is destroyed calls nobody") {
   bool called = false;
   {
     net::Prober prober(world.loop);
-    prober.probe("127.0.0.1", world.port, 1, [&](ProbeResult) { called = true; });
-    prober.probe("not an address", world.port, 1, [&](ProbeResult) { called = true; });
+    prober.probe("127.0.0.1", world.port, 1, [&](std::optional<ProbeResult>) { called = true; });
+    prober.probe("not an address", world.port, 1, [&](std::optional<ProbeResult>) { called = true; });
   }
   CHECK(world.result() == ProbeResult::connected);
   CHECK_FALSE(called);

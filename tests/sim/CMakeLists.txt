@@ -61,6 +61,7 @@ muster_test_program(sim_tests
     cluster/isolation_test.cpp
     cluster/lease_clock_test.cpp
     cluster/lease_states_test.cpp
+    cluster/liveness_test.cpp
     cluster/metadata_undo_test.cpp
     cluster/mixed_releases_test.cpp
     cluster/operators_test.cpp

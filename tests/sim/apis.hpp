@@ -13,7 +13,7 @@ constexpr core::RegistrationRules registration_rules(Api of) {
 }
 
 constexpr core::RenewalRules renewal_rules(Api of) {
-  return of == Api::eureka ? api::eureka::renewal_rules : core::RenewalRules{.leaves_if_isolated = of == Api::native};
+  return of == Api::eureka ? api::eureka::renewal_rules : core::RenewalRules{};
 }
 
 constexpr core::OverrideKind override_kind(Api of) {

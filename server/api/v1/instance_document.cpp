@@ -61,6 +61,8 @@ muster::v1::InstanceOut InstanceDocument::content(core::LeaseState state) const 
   if (core::is_unreachable(entry_->record)) {
     const core::Unreachable& unreachable = *entry_->record.unreachable;
     out.unreachable = {core::time_of_write(entry_->record, unreachable.version), unreachable.reason};
+  } else if (entry_->presumed_dead()) {
+    out.unreachable = {core::WallMs{entry_->presumed_dead_s} * 1000, core::reason_of(core::Evidence::port_closed)};
   }
   out.lease = registration.lease;
   out.lease_state = core::to_string(state);
@@ -81,6 +83,7 @@ void InstanceDocument::write(muster::v1::JsonWriter& out, const core::InstanceSt
   document.live = {state.renewed_ms, state.expires_ms, now_ms, entry_->record.registration->version};
   if (state.not_probed.obstacle != core::ProbeObstacle::none)
     document.not_probed = {state.not_probed.since_ms, core::reason_of(state.not_probed.obstacle)};
+  if (state.evidence) document.evidence = {core::to_string(*state.evidence), core::reason_of(*state.evidence)};
   document.warnings = warnings;
   muster::v1::write_instance(out, document);
 }

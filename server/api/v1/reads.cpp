@@ -124,7 +124,7 @@ void Reads::self_preservation(const ExchangePtr& exchange) {
   const core::SelfPreservationView view = registry_.self_preservation();
   std::string text;
   muster::v1::JsonWriter out(text);
-  out.open_object().boolean("enabled", view.enabled).key("scopes").open_array();
+  out.open_object().boolean("enabled", view.enabled).count("shown_down", view.presumed_dead).key("scopes").open_array();
   for (const core::Preservation& preservation : view.preservations) write_preservation(out, preservation);
   out.close_array().key("missing_nodes").open_array();
   for (const std::string& address : view.missing) out.text(address);

@@ -9,10 +9,12 @@
 #include <vector>
 
 // A cursor is `1.KNOWN.CHECK`. KNOWN has `NODE-BOOT-CLOCK_` for each origin. All numbers are hexadecimal.
+// With Position::knows_more, KNOWN begins with `m`. Earlier releases take that for damage, and also send whole lists.
 namespace muster::api::v1 {
 namespace {
 
 constexpr std::string_view format = "1.";
+constexpr char knows_more_mark = 'm';
 constexpr std::size_t entries_max = 128;  // about 4 KiB
 constexpr std::size_t check_digits = 8;
 
@@ -38,7 +40,7 @@ std::optional<std::uint64_t> read_number(std::string_view& text, char end) {
 
 }  // namespace
 
-std::string write_cursor(const model::VersionVector& known) {
+std::string write_cursor(const model::VersionVector& known, bool knows_more) {
   std::vector<std::pair<model::Origin, std::uint64_t>> entries(known.clocks().begin(), known.clocks().end());
   if (entries.size() > entries_max) {
     const auto last = entries.begin() + entries_max;
@@ -47,22 +49,25 @@ std::string write_cursor(const model::VersionVector& known) {
     entries.erase(last, entries.end());
   }
   std::string out(format);
+  if (knows_more) out += knows_more_mark;
   for (const auto& [origin, clock] : entries) out += hex(origin.node) + '-' + hex(origin.boot) + '-' + hex(clock) + '_';
   return out + '.' + check_of(out);
 }
 
-std::optional<model::VersionVector> read_cursor(std::string_view text) {
+std::optional<core::Position> read_cursor(std::string_view text) {
   if (text.size() < format.size() + 1 + check_digits || !text.starts_with(format)) return std::nullopt;
   const std::size_t end = text.size() - check_digits - 1;
   if (text[end] != '.' || check_of(text.substr(0, end)) != text.substr(end + 1)) return std::nullopt;
   text = text.substr(format.size(), end - format.size());
-  model::VersionVector out;
+  core::Position out;
+  out.knows_more = text.starts_with(knows_more_mark);
+  if (out.knows_more) text.remove_prefix(1);
   while (!text.empty()) {
     const auto node = read_number(text, '-');
     const auto boot = node ? read_number(text, '-') : std::nullopt;
     const auto clock = boot ? read_number(text, '_') : std::nullopt;
     if (!clock) return std::nullopt;
-    out.raise({*node, *boot}, *clock);
+    out.known.raise({*node, *boot}, *clock);
   }
   return out;
 }

@@ -72,10 +72,12 @@ std::optional<Problem> read_watch_query(const Exchange& exchange, const Registry
   }
   // An EventSource that reconnects repeats the URL, and its header has the newer cursor.
   if (const std::string_view last = exchange.request.header("Last-Event-ID"); !last.empty()) out.cursor = last;
-  if (auto known = read_cursor(out.cursor))
-    out.position.known = std::move(*known);
-  else
+  if (auto position = read_cursor(out.cursor)) {
+    out.position.known = std::move(position->known);
+    out.position.knows_more = position->knows_more;
+  } else {
     out.cursor.clear();  // a damaged cursor gets full lists
+  }
   return std::nullopt;
 }
 

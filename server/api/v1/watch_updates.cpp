@@ -127,8 +127,9 @@ void WatchUpdates::drop_old() {
 
 /// Encodes a part, and remembers it in `known`.
 WatchPartPtr WatchUpdates::encode(const WatchUpdate& update, std::optional<Synced> synced, WeakPart& known) {
+  const core::Node& core = registry_.core();
   auto part = std::make_shared<const WatchPart>(update, shared_.changes, update.revision == revision_, synced,
-                                                write_cursor(registry_.core().known()));
+                                                write_cursor(core.known(), core.shows_more_than_known()));
   shared_.parts.add(part);
   known = part;
   if (!update.lists.empty() || update.complete) stop_waiting();

@@ -20,7 +20,6 @@ namespace muster::api::v1 {
 namespace {
 
 /// Each response of this API announces an isolation.
-constexpr core::RenewalRules native_renewal_rules{.leaves_if_isolated = true};
 
 void refuse(const Exchange& exchange, const Problem& problem) {
   exchange.respond(problem_response(problem));
@@ -161,7 +160,7 @@ void Writes::register_if_true(const ExchangePtr& exchange, core::Register comman
 void Writes::renew(Exchange& exchange) {
   std::optional<model::Incarnation> incarnation;
   if (const auto problem = read_incarnation(exchange.target.query, incarnation)) return refuse(exchange, *problem);
-  core::Renew command{std::move(exchange.key), std::nullopt, native_renewal_rules, false, incarnation};
+  core::Renew command{std::move(exchange.key), std::nullopt, {}, false, incarnation};
   // The callback captures only what the response needs, so that it needs no allocation.
   registry_.execute(
       std::move(exchange.request.caller), std::move(command), /*confirm=*/false,
@@ -182,7 +181,7 @@ void Writes::renew_many(const ExchangePtr& exchange) {
   auto read = muster::v1::read_renewals(*text, settings_.renew_batch_max, settings_.depth_max);
   auto* renewals = value_of(*exchange, read);
   if (renewals == nullptr) return;
-  core::RenewMany command{.rules = native_renewal_rules};
+  core::RenewMany command;
   for (const auto& [service, id] : *renewals) command.keys.push_back({model::service_key(service), id});
   for (const core::Key& key : command.keys)
     if (const auto problem = access_.check_service(exchange->request, Role::register_, key.service))

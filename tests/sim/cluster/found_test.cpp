@@ -10,6 +10,7 @@ namespace muster::sim {
 TEST_CASE("a cut-off node that evicted instances does not remove them at the nodes to which they moved") {
   ClusterOptions options;
   options.machines = 4;
+  options.settings.self_preservation.enabled = false;
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     options.seed = seed;
     Fleet fleet(options);
@@ -50,6 +51,7 @@ struct Ahead : Fleet {
   static ClusterOptions with_seed(std::uint64_t seed) {
     ClusterOptions options;
     options.seed = seed;
+    options.settings.self_preservation.enabled = false;  // so that node 2 evicts
     return options;
   }
 };
@@ -82,9 +84,10 @@ TEST_CASE("a cut-off node that evicted an instance does not remove it at the nod
     ClusterOptions options;
     options.machines = 4;
     options.seed = seed;
+    options.settings.self_preservation.enabled = false;
     Fleet fleet(options);
     Tenant& tenant = fleet.tenant("a", 0);
-    tenant.use_api(Api::eureka);  // an isolated node would preserve the lease of a native client
+    tenant.use_api(Api::eureka);
     fleet.cluster.run_for(10s);
     fleet.cut_off(2);
     fleet.cluster.run_for(2s);

@@ -86,19 +86,14 @@ TEST_CASE("an isolated node keeps an instance whose client has left before its n
   CHECK(fleet.listed_by_isolated("a"));
 }
 
-TEST_CASE("an isolated node evicts instances that it has not sent away") {
+TEST_CASE("an isolated node keeps the instances of every API, also if they were late before it was isolated") {
   SplitFleet fleet;
-  Tenant& eureka = fleet.client("eureka", 0, Api::eureka);
-  Tenant& dead_before = fleet.client("before", 0);
+  Tenant& tenant = fleet.client("a", 0, GENERATE(Api::native, Api::eureka, Api::nacos));
   fleet.cluster.run_for(11s);
-  dead_before.die();
-  fleet.cluster.run_for(4s);
+  tenant.move(1);
   fleet.isolate();
-  fleet.cluster.run_for(6s);
-  CHECK_FALSE(fleet.listed_by_isolated("before"));
-  eureka.die();
-  fleet.cluster.run_for(16s);
-  CHECK_FALSE(fleet.listed_by_isolated("eureka"));
+  fleet.cluster.run_for(5min);
+  CHECK(fleet.cluster.machine(0).changes().size() == 1);  // it came, and never went
 }
 
 TEST_CASE("the survivor of two nodes gives an instance that it has sent away one further lease") {
@@ -135,65 +130,28 @@ TEST_CASE("the other nodes keep the Eureka clients of an isolated node, also if 
   CHECK(fleet.listed_by_all("eureka"));
 }
 
-TEST_CASE("an isolated node evicts a dead Nacos instance") {
-  SplitFleet fleet;
-  Tenant& nacos = fleet.client("nacos", GENERATE(0u, 1u), Api::nacos);
-  fleet.cluster.run_for(10s);
-  nacos.move(0);
-  fleet.cluster.run_for(2min);  // long enough to show that it stays there
-  fleet.isolate();
-  fleet.cluster.run_for(10s);
-  nacos.die();
-  fleet.cluster.run_for(16s);
-  CHECK_FALSE(fleet.listed_by_isolated("nacos"));
-}
-
-TEST_CASE("an isolated node keeps a Nacos instance that has left it without a sign, while its port is open") {
-  Programs all;
+TEST_CASE("an isolated node shows an instance as DOWN whose port is closed or silent") {
+  Programs all(2);
   Program& program = *all.programs[0];
-  program.node_choice = model::NodeChoice::any;
-  const bool starts_before = GENERATE(true, false);
-  if (starts_before) program.start();
-  all.cluster.run_for(12s);
-  all.cut_off(0);
-  all.cluster.run_for(GENERATE(Time{0}, Time{10s}));
-  if (!starts_before) program.start();
-  program.move(1);
-  all.cluster.run_for(5min);
-  CHECK(all.cluster.machine(0).changes().size() == 1);  // it came, and never went
-  CHECK(all.status(0, "0") == model::Status::up);
-  program.kill();
-  all.cluster.run_for(35s);  // probes are up to 30 s apart
-  CHECK_FALSE(lists(all.cluster.machine(0), key("0")));
-}
-
-TEST_CASE("an isolated node evicts a Nacos instance whose port is closed or silent") {
-  Programs all;
-  Program& program = *all.programs[0];
-  program.node_choice = model::NodeChoice::any;
-  program.start();
+  program.node_choice = GENERATE(model::NodeChoice::sticky, model::NodeChoice::any);
+  for (const auto& each : all.programs) each->start();
   all.cluster.run_for(12s);
   all.cut_off(0);
   all.cluster.run_for(10s);
   program.behind_proxy = GENERATE(true, false);
   program.kill();
   all.cluster.run_for(16s);
-  CHECK_FALSE(lists(all.cluster.machine(0), key("0")));
+  CHECK(all.status(0, "0") == model::Status::down);
 }
 
-TEST_CASE("an isolated node keeps a Nacos instance that has returned after an eviction, also without probes") {
+TEST_CASE("the other nodes keep a Eureka client that stays at an isolated node, also without probes") {
   SplitFleet fleet;
-  fleet.cluster.run_for(1s);
+  for (int i = 0; i < 4; ++i) fleet.client(std::to_string(i), 0, Api::eureka);
+  fleet.cluster.run_for(10s);
   fleet.isolate();
-  Tenant& nacos = fleet.client("nacos", 0, Api::nacos);
-  fleet.cluster.run_for(6s);
-  nacos.move(1);
-  fleet.cluster.run_for(20s);
-  nacos.move(0);
-  fleet.cluster.run_for(6s);
-  nacos.move(1);
-  fleet.cluster.run_for(1min);
-  CHECK(fleet.listed_by_isolated("nacos"));
+  for (std::size_t i = 1; i < 4; ++i) fleet.tenants[i]->move(1);
+  fleet.cluster.run_for(5min);
+  CHECK(fleet.cluster.evictions() == 0);
 }
 
 TEST_CASE("the other nodes keep the Nacos clients of an isolated node, also if all its native clients have left") {
@@ -215,7 +173,6 @@ TEST_CASE(
   for (int i = 0; i < 6; ++i) fleet.client(std::to_string(i), 0, Api::nacos).roam();
   fleet.client("eureka", 0, Api::eureka);
   fleet.cluster.run_for(1min);
-  // A lease that is late before the isolation is announced is not kept, whatever its client.
   for (const auto& tenant : fleet.tenants) tenant->stop_roaming_at(0);
   fleet.cluster.run_for(6s);
   fleet.isolate();

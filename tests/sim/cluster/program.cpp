@@ -9,7 +9,7 @@ Program::Program(Cluster& cluster, unsigned number, std::size_t home)
     : cluster_(cluster), id_(std::to_string(number)), address_("10.0.0." + std::to_string(number + 1)), home_(home) {}
 
 void Program::start() {
-  runs_ = listens_ = true;
+  runs_ = listens_ = has_host_ = true;
   registered_ = false;
   act();
   act_later(++starts_);
@@ -62,7 +62,7 @@ void Program::act() {
 
 core::ProbeResult Program::connect_from(std::size_t machine) const {
   if (rejected.contains(machine)) return core::ProbeResult::refused;
-  if (behind_proxy) return core::ProbeResult::unknown;
+  if (behind_proxy || !has_host_ || dropped.contains(machine)) return core::ProbeResult::unknown;
   return listens_ ? core::ProbeResult::connected : core::ProbeResult::refused;
 }
 

@@ -24,7 +24,9 @@ class Program {
   void kill();
   void freeze() { frozen_ = true; }  ///< its operating system still accepts connections
   void thaw() { frozen_ = false; }
+  void vanish() { runs_ = false, has_host_ = false; }  ///< with its host, so no connection is closed or refused
   void close_port() { listens_ = false; }
+  void open_port() { listens_ = true; }
   /// Closes the connection to the registry, as an idle pool does. The next renewal opens a new one.
   void close_connection();
   void keep_connection(bool keep) { keeps_connection_ = keep; }
@@ -33,7 +35,8 @@ class Program {
 
   /// Whether a firewall rejects connections from this machine.
   std::set<std::size_t> rejected;
-  bool behind_proxy = false;  ///< something else accepts the connections to its port
+  std::set<std::size_t> dropped;  ///< the same for a firewall that does not answer
+  bool behind_proxy = false;      ///< something else accepts the connections to its port
 
   model::NodeChoice node_choice = model::NodeChoice::sticky;
   /// If not 0, the program registers this port too, but listens only on its secure port.
@@ -53,6 +56,7 @@ class Program {
   std::string address_;
   std::size_t home_;
   bool keeps_connection_ = true;
+  bool has_host_ = true;
   bool runs_ = false;
   bool listens_ = false;
   bool frozen_ = false;

@@ -109,7 +109,7 @@ TEST_CASE("when a node dies, its instances that renew at another node stay and t
   CHECK(fleet.cluster.evictions() <= 2);  // both remaining nodes may evict the dead instance
 }
 
-TEST_CASE("a cut-off node keeps the others' instances, and gets its own back when it is reachable again") {
+TEST_CASE("a cut-off node keeps all instances, and agrees with the others when it is reachable again") {
   Fleet fleet;
   for (int i = 0; i < 10; ++i) fleet.tenant(std::to_string(i), static_cast<std::size_t>(i % 3));
   fleet.cluster.run_for(20s);
@@ -118,7 +118,7 @@ TEST_CASE("a cut-off node keeps the others' instances, and gets its own back whe
   for (auto& tenant : fleet.tenants)
     if (tenant->home() == 0) tenant->move(1);
   fleet.cluster.run_for(300s);
-  CHECK(fleet.cluster.node(0).registry()->size == 6);
+  CHECK(fleet.cluster.node(0).registry()->size == 10);
   CHECK(fleet.cluster.node(1).registry()->size == 10);
   fleet.cluster.heal_all();
   fleet.cluster.run_for(3s);

@@ -105,7 +105,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     add(core.self_preservation.preserve_max_service.count());
     add(core.self_preservation.preserve_max_infrastructure.count());
     add(core.crash_detection.enabled), add(core.crash_detection.allow.size());
-    add(core.crash_detection.probes_per_second);
+    add(core.crash_detection.probes_per_second), add(core.self_preservation.floor_percent);
     add(core.limits.instances), add(core.limits.services), add(core.limits.orphaned_overrides);
     add(core.limits.tombstones), add(core.limits.changes), add(core.limits.metadata_override_entries);
     add(core.limits.metadata_override_bytes), add(core.tombstone_retention.count()), add(core.change_retention.count());

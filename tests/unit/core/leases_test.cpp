@@ -132,9 +132,10 @@ struct PreservedWorld : LeasesWorld {
     return out;
   }
   void home_is_silent(bool silent) {
-    leases.self_preservation().update_homes([silent](const std::string&) { return !silent; }, time.running());
+    const auto state = silent ? SelfPreservation::HomeState::silent : SelfPreservation::HomeState::explained;
+    leases.self_preservation().update_homes([state](const std::string&) { return state; }, time.running());
   }
-  std::vector<Slot*> waiting() { return leases.self_preservation().waiting(); }
+  std::vector<Slot*> waiting() { return slot.scopes.preserving ? std::vector{&slot} : std::vector<Slot*>{}; }
 };
 
 TEST_CASE("a preserved lease that its home node reports as ok still expires later") {
@@ -203,7 +204,8 @@ struct CopiesWorld : LeasesWorld {
       leases.follow_home(*copies.back());
     }
     for (int i = 0; i < 4; ++i) originals.push_back(&live("original" + std::to_string(i), there));
-    leases.self_preservation().update_homes([](const std::string&) { return false; }, time.running());
+    leases.self_preservation().update_homes([](const std::string&) { return SelfPreservation::HomeState::ended; },
+                                            time.running());
     pass(3s);
   }
   bool would_preserve(const Slot* slot) { return leases.self_preservation().would_preserve(*slot); }

@@ -115,7 +115,7 @@ TEST_CASE("an instance that is late because its home node is silent does not cou
     Slot& slot = world.add(std::string(1, "abc"[i % 3]), "10.0.1");
     if (i >= 10) world.evaluate.set_home(slot, "node-b");
   }
-  world.evaluate.update_homes([](const std::string&) { return false; }, 100s);
+  world.evaluate.update_homes([](const std::string&) { return SelfPreservation::HomeState::ended; }, 100s);
   for (std::size_t i = 10; i < 30; ++i) world.evaluate.set_failing(*world.slots[i], true, /*home_silent=*/true);
   CHECK(world.fail_first(1) == 0);
   CHECK(world.evaluate.preserve(*world.slots[10], 100s, 0));
@@ -124,7 +124,10 @@ TEST_CASE("an instance that is late because its home node is silent does not cou
 TEST_CASE("leases of a silent home node are preserved while most of them have not renewed elsewhere") {
   World world;
   for (int i = 0; i < 4; ++i) world.evaluate.set_home(world.add("a", ""), "node-b");
-  const auto reachable = [](bool answer) { return [answer](const std::string&) { return answer; }; };
+  const auto reachable = [](bool answer) {
+    using State = SelfPreservation::HomeState;
+    return [answer](const std::string&) { return answer ? State::explained : State::ended; };
+  };
   world.evaluate.update_homes(reachable(true), 90s);
   CHECK(world.fail_first(1) == 0);
   world.evaluate.update_homes(reachable(false), 100s);

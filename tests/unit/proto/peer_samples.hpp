@@ -145,6 +145,7 @@ inline std::vector<peer::Message> a_message_of_every_kind() {
       peer::Release{model::ScopeKind::subnet, "10.0.0.0/24", "10.0.0.9"},
       peer::ProbeRequest{7, {"orders", "w1"}, 3, true},
       peer::ProbeResponse{7, peer::ProbeResult::refused},
+      peer::OpenPorts{{{{"orders", "w1"}, {true, false, true}}, {{"orders", "w2"}, {false, true, false, true}}}},
   };
 }
 
@@ -241,6 +242,9 @@ inline bool same(const peer::ProbeRequest& a, const peer::ProbeRequest& b) {
 }
 inline bool same(const peer::ProbeResponse& a, const peer::ProbeResponse& b) {
   return std::tie(a.id, a.result) == std::tie(b.id, b.result);
+}
+inline bool same(const peer::OpenPorts& a, const peer::OpenPorts& b) {
+  return a.ports == b.ports;
 }
 inline bool same(const peer::Message& a, const peer::Message& b) {
   return std::visit(

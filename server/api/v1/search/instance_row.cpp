@@ -31,9 +31,11 @@ void write_causes(muster::v1::JsonWriter& out, const FoundInstance& found, const
   const bool report_decides = !core::can_be_overridden(registration.reported);
   out.key("why").open_array();
   if (reports && report_decides) cause("reported", core::reported_since(record), {});
+  if (found.entry->presumed_dead()) cause("unreachable", core::WallMs{found.entry->presumed_dead_s} * 1000, {});
   if (overridden)
     cause(found.facts.drained ? "drained" : "overridden", core::overridden_since(record), record.override_->by);
-  if (found.facts.unreachable) cause("unreachable", core::time_of_write(record, record.unreachable->version), home);
+  if (core::is_unreachable(record))
+    cause("unreachable", core::time_of_write(record, record.unreachable->version), home);
   if (reports && !report_decides) cause("reported", core::reported_since(record), {});
   if (found.lease.state != core::LeaseState::ok)
     cause(core::to_string(found.lease.state), core::WallMs{found.lease.since_s} * 1000, home);

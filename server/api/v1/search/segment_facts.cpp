@@ -19,7 +19,7 @@ SegmentFacts::SegmentFacts(const core::Segment& segment) : segment_(segment) {
     const std::optional<core::Status> override_ = core::override_value(entry->record);
     InstanceFacts& facts = rows_.emplace_back();
     facts.status = entry->visible;
-    facts.unreachable = core::is_unreachable(entry->record);
+    facts.unreachable = core::is_unreachable(entry->record) || entry->presumed_dead();
     facts.drained = override_ == core::Status::out_of_service;
     facts.overridden = override_.has_value() || document.has_metadata_overrides();
     facts.eureka = !document.payload().native;

@@ -30,11 +30,13 @@ void RoamingReader::poll(Machine& machine) {
   if (!machine.ready()) return;
   core::Node& node = machine.node();
   const bool lost = may_know_lost_writes(node);
+  const bool moves = origin_ != machine.origin();
   const std::optional<core::Update> update = next(machine);
   if (!update) return;
   if (lacking_ && !node.is_behind(*lacking_)) lacking_.reset();
-  may_be_old_ = lost || lacking_ || node.gauges().isolated;
+  may_be_old_ = lost || lacking_ || node.gauges().isolated || (moves && knows_more_);
   known_ = node.known();
+  knows_more_ = node.shows_more_than_known();
   apply(*update);
   revision_ = update->revision;
   expect_equal(node);
@@ -61,7 +63,7 @@ std::optional<core::Update> RoamingReader::next(Machine& machine) {
   ++moves_;
   const bool first = !std::exchange(origin_, machine.origin());
   if (behind) lacking_ = known_;
-  if (!first && !behind) return node.update(services_, core::Position{known_, {}});
+  if (!first && !behind) return node.update(services_, core::Position{known_, {}, knows_more_});
   return node.everything(services_);
 }
 
@@ -71,7 +73,7 @@ void RoamingReader::apply(const core::Update& update) {
   for (const core::ServiceViewPtr& view : update.lists)
     view->for_each([&](const core::EntryPtr& entry) {
       listed.insert(entry->key());
-      apply(entry->key(), entry->record, /*listed=*/true);
+      apply(*entry, /*listed=*/true);
     });
   for (auto& [key, known] : copy_) {
     const bool replaced = update.complete || std::any_of(update.lists.begin(), update.lists.end(),
@@ -83,23 +85,18 @@ void RoamingReader::apply(const core::Update& update) {
     // The node has said that its list may be old. It replaces the reader's copies, also those that it lacks.
     if (may_be_old_) known.record = {};
   }
-  for (const core::InstanceChange& change : update.changes)
-    apply(change.entry->key(), change.entry->record, !change.removed);
+  for (const core::InstanceChange& change : update.changes) apply(*change.entry, !change.removed);
 }
 
-void RoamingReader::apply(const core::Key& key, const core::Record& record, bool listed) {
+void RoamingReader::apply(const core::Entry& entry, bool listed) {
+  const core::Key key = entry.key();
+  const core::Record& record = entry.record;
   const auto known = copy_.find(key);
   // The record of a removed instance shows its last content, which may be without its tombstone.
   const bool comparable = core::is_live(record) == listed;
   if (known != copy_.end() && comparable && !may_be_old_ && is_older(known->second.record, record))
     violated(key, "got an older state of");
-  copy_[key] = {record, listed, core::lacking(record, known_).has_value()};
-}
-
-/// A node shows the writes of a transfer before it counts them as known. The next node cannot tell from the cursor that
-/// the reader has them, so the reader keeps them. Once that node knows them, or their boot is settled, both must agree.
-bool RoamingReader::is_ahead(const Known& known, const core::Node& node) {
-  return known.is_beyond_cursor && core::lacking(known.record, node.known());
+  copy_[key] = {record, listed, entry.visible};
 }
 
 void RoamingReader::expect_equal(core::Node& node) const {
@@ -111,18 +108,14 @@ void RoamingReader::expect_equal(core::Node& node) const {
     for (const core::EntryPtr& entry : segment->entries) {
       if (!follows(*entry->service)) continue;
       const auto known = copy_.find(entry->key());
-      if (known != copy_.end() && is_ahead(known->second, node)) continue;
       ++count;
       if (known == copy_.end() || !known->second.listed) violated(entry->key(), "lacks");
       if (!core::same_content(known->second.record, entry->record)) violated(entry->key(), "has an old copy of");
+      if (known->second.status != entry->visible) violated(entry->key(), "has another status of");
     }
   }
-  for (const auto& [key, known] : copy_) {
-    if (known.listed && is_ahead(known, node))
-      ++count;
-    else if (known.listed && !node.service(key.service))
-      violated(key, "still lists");
-  }
+  for (const auto& [key, known] : copy_)
+    if (known.listed && !node.service(key.service)) violated(key, "still lists");
   if (count != ids().size()) throw std::runtime_error("a reader that moves between nodes lists too many instances\n");
 }
 

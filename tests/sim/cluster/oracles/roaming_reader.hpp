@@ -13,7 +13,7 @@ namespace muster::sim {
 
 /// Follows the registry like a client of GET /v1/watch: changes from one node, and after a move or a restart only what
 /// it may lack. Throws if it then has other content than its node, or if it gets an older state after a newer one. This
-/// is allowed if the node says so, or if the newer write was lost with its node.
+/// is allowed if the node says so, if the newer write was lost with its node, or if no cursor has named it.
 class RoamingReader {
  public:
   explicit RoamingReader(core::FollowedServices services) : services_(std::move(services)) {}
@@ -30,14 +30,13 @@ class RoamingReader {
   struct Known {
     core::Record record;
     bool listed = false;
-    bool is_beyond_cursor = false;  ///< it has a write that its node had applied, but not yet counted as known
+    model::Status status = model::Status::up;
   };
 
   std::optional<core::Update> next(Machine& machine);
   bool may_know_lost_writes(const core::Node& node) const;
   void apply(const core::Update& update);
-  void apply(const core::Key& key, const core::Record& record, bool listed);
-  static bool is_ahead(const Known& known, const core::Node& node);
+  void apply(const core::Entry& entry, bool listed);
   void expect_equal(core::Node& node) const;
 
   const core::FollowedServices services_;
@@ -45,6 +44,7 @@ class RoamingReader {
   std::optional<model::Origin> origin_;  ///< the boot of the node that it follows; none at the start
   std::uint64_t revision_ = 0;
   model::VersionVector known_;
+  bool knows_more_ = false;                     ///< as in core::Position
   std::optional<core::Monotonic> waits_since_;  ///< for a node that lacks what the reader knows
   /// What the reader knew when it moved to a node that lacked some of it.
   std::optional<model::VersionVector> lacking_;

@@ -252,7 +252,7 @@ TEST_CASE("a silent stream has a sign of life") {
   pass(fixture, milliseconds(200));
   const std::string text = watcher.read();
   CHECK(events(text).empty());
-  CHECK(api::v1::read_cursor(last_id(text)) == fixture.registry.node().known());
+  CHECK(api::v1::read_cursor(last_id(text)).value().known == fixture.registry.node().known());
 }
 
 TEST_CASE("a client that reads slowly gets the last state of each instance") {
@@ -354,7 +354,7 @@ TEST_CASE("a node that stops sends the last cursor and a time to wait") {
   watcher.drain();
   const std::string text = watcher.read();
   CHECK(events(text) == Texts{"change"});
-  CHECK(api::v1::read_cursor(last_id(text)) == fixture.registry.node().known());
+  CHECK(api::v1::read_cursor(last_id(text)).value().known == fixture.registry.node().known());
   const int retry = std::stoi(Watcher::values("retry", text).at(0));
   CHECK((retry >= 100 && retry <= 1000));
   CHECK(watcher.finished());

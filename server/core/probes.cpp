@@ -1,0 +1,29 @@
+#include "server/core/probes.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+namespace muster::core {
+
+bool Probes::may_begin(Urgency urgency) const {
+  if (urgency == Urgency::suspected_crash) return allowance_ >= 1 && in_flight_ < in_flight_max;
+  if (time_.behind()) return false;
+  const double reserved_share = urgency == Urgency::first_contact ? 0.5 : 0.25;
+  return allowance_ >= settings_.probes_per_second * reserved_share &&
+         static_cast<double>(in_flight_) < in_flight_max * (1 - reserved_share / 2);
+}
+
+void Probes::begin(Probe probe) {
+  --allowance_;
+  ++in_flight_;
+  ++total_;
+  begun_.push_back(std::move(probe));
+}
+
+void Probes::pass_time() {
+  const double rate = settings_.probes_per_second;
+  const std::chrono::duration<double> passed = time_.awake() - std::exchange(refilled_, time_.awake());
+  allowance_ = std::min(rate, allowance_ + rate * passed.count());
+}
+
+}  // namespace muster::core

@@ -1,0 +1,250 @@
+#include <catch2/catch.hpp>
+
+#include <algorithm>
+#include <string>
+
+#include "tests/sim/cluster/oracles/roaming_reader.hpp"
+#include "tests/sim/cluster/program.hpp"
+
+// Goal: each row of the liveness rule holds, and no instance is hidden on evidence that a node does not have. Method:
+// programs with a lease of 5 and 15 s listen on ports, and renew at three nodes.
+namespace muster::sim {
+namespace {
+
+using core::Evidence;
+
+/// Program `i` renews at node `i % 3`.
+struct Zones : Programs {
+  explicit Zones(std::size_t count, ClusterOptions options = {}) : Programs(count, std::move(options)) {
+    for (std::size_t i = 0; i < count; ++i) programs[i]->move(i % cluster.size());
+  }
+
+  void start() {
+    for (const auto& program : programs) program->start();
+    cluster.run_for(11s);
+  }
+  void lose_zone(std::size_t node) {
+    cut_off(node);
+    cluster.machine(node).pause();
+    for (std::size_t i = node; i < programs.size(); i += 3) programs[i]->vanish();
+  }
+  std::size_t up_at(std::size_t node) {
+    return cluster.node(node).registry()->counts[static_cast<std::size_t>(model::Status::up)];
+  }
+  std::optional<Evidence> evidence(std::size_t node, const std::string& id) {
+    return cluster.machine(node).ask(core::ReadInstance{key(id)})->state.evidence;
+  }
+};
+
+}  // namespace
+
+TEST_CASE("the dead of a lost zone are DOWN after one lease at both other nodes, and their records stay") {
+  Zones zones(GENERATE(2u, 3u, 12u));
+  zones.start();
+  const std::size_t dead = (zones.programs.size() + 2) / 3;
+  zones.lose_zone(0);
+  zones.cluster.run_for(14s);
+  CHECK(zones.accusations() == 0);
+  CHECK(zones.evidence(1, "0") == Evidence::late);
+  zones.cluster.run_for(2s);
+  for (const Time wait : {Time{0}, Time{10min}}) {
+    zones.cluster.run_for(wait);
+    for (const std::size_t node : {1u, 2u}) {
+      CHECK(zones.status(node, "0") == model::Status::down);
+      CHECK(zones.evidence(node, "0") == Evidence::port_closed);
+      CHECK(zones.evidence(node, "1") == Evidence::renewed);
+      CHECK(zones.up_at(node) == zones.programs.size() - dead);
+      CHECK(zones.cluster.node(node).gauges().presumed_dead == dead);
+    }
+  }
+  CHECK(zones.accusations() == 2 * dead);
+  CHECK(zones.cluster.node(1).content_root() == zones.cluster.node(2).content_root());
+}
+
+TEST_CASE("a killed instance of a silent node is DOWN as soon as it is late, whoever takes its port") {
+  Zones zones(3);
+  zones.start();
+  zones.cut_off(0);
+  zones.programs[0]->kill();
+  zones.cluster.run_for(11s);
+  for (const std::size_t node : {0u, 1u, 2u}) CHECK(zones.status(node, "0") == model::Status::down);
+  zones.programs[0]->open_port();
+  zones.cluster.run_for(1min);
+  for (const std::size_t node : {0u, 1u, 2u}) CHECK(zones.status(node, "0") == model::Status::down);
+}
+
+TEST_CASE("a presumption ends with the split, and no peer or moving reader keeps it") {
+  Zones zones(3);
+  zones.start();
+  RoamingReader reader({"orders"});
+  reader.poll(zones.cluster.machine(2));
+  zones.cut_off(0);
+  zones.programs[0]->dropped = {1, 2};
+  zones.cluster.run_for(40s);
+  REQUIRE(zones.status(1, "0") == model::Status::down);
+  reader.poll(zones.cluster.machine(1));
+  CHECK(zones.cluster.node(1).content_root() == zones.cluster.node(0).content_root());
+  zones.cluster.heal_all();
+  zones.cluster.run_for(3s);
+  CHECK(zones.all_show("0", model::Status::up));
+  reader.poll(zones.cluster.machine(0));
+  CHECK(zones.accusations() == 2);
+  expect_agreement(zones.cluster);
+}
+
+TEST_CASE("a node hides no instance whose port is open to a linked peer, until that finds it closed") {
+  Zones zones(3);
+  zones.start();
+  zones.cut_off(0);
+  (GENERATE(true, false) ? zones.programs[0]->dropped : zones.programs[0]->rejected) = {1};
+  zones.cluster.run_for(5min);
+  CHECK(zones.accusations() == 0);
+  CHECK(zones.evidence(1, "0") == Evidence::port_open);
+  zones.programs[0]->vanish();
+  zones.cluster.run_for(10s);
+  for (const std::size_t node : {1u, 2u}) CHECK(zones.status(node, "0") == model::Status::down);
+}
+
+TEST_CASE("a node hides no instance to whose port it has never connected") {
+  Zones zones(3);
+  zones.programs[0]->dropped = {1, 2};
+  zones.start();
+  zones.cut_off(0);
+  zones.cluster.run_for(5min);
+  CHECK(zones.all_show("0", model::Status::up));
+  CHECK(zones.evidence(2, "0") == Evidence::not_probed);
+  CHECK(zones.accusations() == 0);
+}
+
+TEST_CASE("a node that restarts after the loss of a zone shows its dead as DOWN again") {
+  Zones zones(6);
+  zones.start();
+  zones.lose_zone(0);
+  zones.cluster.run_for(1min);
+  zones.cluster.machine(1).kill();
+  zones.cluster.machine(1).start(GENERATE(DiskFate::newest, DiskFate::lost));
+  zones.cluster.run_for(20s);
+  CHECK(zones.status(1, "0") != model::Status::up);
+  CHECK(zones.up_at(1) == 4);
+}
+
+TEST_CASE("a node that has restarted connects to the ports again, before their zone is lost") {
+  Zones zones(6);
+  zones.start();
+  zones.cluster.machine(2).kill();
+  zones.cluster.machine(2).start(DiskFate::lost);
+  zones.cluster.run_for(11s);
+  zones.lose_zone(0);
+  zones.cluster.run_for(16s);
+  CHECK(zones.up_at(2) == 4);
+}
+
+TEST_CASE("the last instances of a service keep their status, from the moment at which they are the last") {
+  Zones zones(2);
+  zones.start();
+  zones.lose_zone(0);
+  zones.cluster.run_for(30s);
+  REQUIRE(zones.status(1, "0") == model::Status::down);
+  zones.cluster.machine(1).ask(cancel("1"));
+  CHECK(zones.status(1, "0") == model::Status::up);
+  CHECK(zones.evidence(1, "0") == Evidence::service_short);
+}
+
+TEST_CASE("nothing is hidden while most of a service is in doubt, nor while its instances return") {
+  Zones zones(12);
+  zones.start();
+  for (std::size_t i = 0; i < 8; ++i) zones.programs[i]->vanish();
+  zones.cluster.run_for(1min);
+  CHECK(zones.evidence(0, "0") == Evidence::service_short);
+  for (std::size_t i = 0; i < 8; ++i) {
+    zones.programs[i]->start();
+    zones.cluster.run_for(1s);
+  }
+  zones.cluster.run_for(1min);
+  CHECK(zones.accusations() == 0);
+}
+
+TEST_CASE("nothing is presumed dead with a floor of 100 percent, or without self-preservation") {
+  ClusterOptions options;
+  if (GENERATE(true, false))
+    options.settings.self_preservation.floor_percent = 100;
+  else
+    options.settings.self_preservation.enabled = false;
+  Zones zones(6, options);
+  zones.start();
+  zones.lose_zone(0);
+  zones.cluster.run_for(2min);
+  CHECK(zones.accusations() == 0);
+}
+
+TEST_CASE("a small service that cannot renew is kept while its ports are open, until the time limit") {
+  Zones zones(GENERATE(1u, 2u, 4u));
+  zones.start();
+  for (const auto& program : zones.programs) program->freeze();
+  zones.cluster.run_for(130s);
+  for (const std::size_t node : {0u, 1u, 2u}) {
+    CHECK(zones.up_at(node) == zones.programs.size());
+    CHECK(zones.evidence(node, "0") == Evidence::port_open);
+  }
+  zones.cluster.run_for(10s);
+  CHECK(zones.cluster.node(0).gauges().instances == 0);
+}
+
+TEST_CASE("an open port keeps no instance whose service renews, and no other instance") {
+  Zones zones(4);
+  zones.start();
+  zones.programs[0]->freeze();
+  zones.cluster.run_for(16s);
+  CHECK(zones.listed_by_none("0"));
+
+  zones.programs[1]->freeze();
+  zones.programs[2]->freeze();
+  zones.cluster.run_for(20s);
+  zones.programs[3]->vanish();
+  zones.cluster.run_for(16s);
+  CHECK(zones.listed_by_none("3"));
+  zones.programs[2]->vanish();
+  zones.cluster.run_for(10s);
+  for (const std::size_t node : {0u, 1u, 2u}) CHECK(zones.up_at(node) == 1);
+  zones.cluster.run_for(15s);
+  CHECK(zones.listed_by_none("2"));
+  CHECK(zones.all_show("1", model::Status::up));
+}
+
+TEST_CASE("an instance with an open port stays at a cut-off node, and is listed by all when the others have left") {
+  Zones zones(12);
+  for (const auto& program : zones.programs) program->node_choice = model::NodeChoice::avoids_isolated;
+  zones.start();
+  zones.cut_off(0);
+  zones.cluster.run_for(6s);
+  for (const std::size_t i : {3u, 6u, 9u}) zones.programs[i]->move(1);
+  zones.cluster.run_for(10min);
+  CHECK(zones.all_show("0", model::Status::up));
+  CHECK(zones.cluster.evictions() == 0);
+}
+
+TEST_CASE("the only survivor shows the dead as DOWN that have registered since its peers died") {
+  Zones zones(2);
+  zones.cluster.machine(1).kill();
+  zones.cluster.machine(2).kill();
+  zones.cluster.run_for(10s);
+  zones.programs[1]->move(0);
+  zones.start();
+  zones.programs[1]->vanish();
+  zones.cluster.run_for(16s);
+  CHECK(zones.status(0, "1") == model::Status::down);
+}
+
+TEST_CASE("a node that is behind hides nothing because its probes time out") {
+  Zones zones(3);
+  zones.start();
+  zones.cut_off(0);
+  zones.cluster.run_for(1min);
+  zones.cluster.machine(1).deliver(core::Backlog{true});
+  zones.programs[0]->dropped = {1};
+  zones.cluster.cut_both(1, 2);
+  zones.cluster.run_for(1min);
+  CHECK(zones.accusations() == 0);
+}
+
+}  // namespace muster::sim
