@@ -58,6 +58,9 @@ std::vector<std::string> troubles_in(const Document& status) {
                               " ") +
                        "; ends " + time_until(scope["until"]) + "; " + scope["reason"].text());
   }
+  if (const auto down = status["self_preservation"]["shown_down"].number(); down > 0)
+    troubles.push_back("Shown as DOWN by this node: " + counted(down, "instance") +
+                       " with no renewal and a closed port");
   const std::size_t room = java_peers_text(status["peers"]).empty() ? troubles_max : troubles_max - 1;
   if (troubles.size() > room) {
     const std::string more = std::to_string(troubles.size() - room + 1);

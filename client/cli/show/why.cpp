@@ -25,6 +25,7 @@ void add_state(Table& table, const Document& instance) {
   const Document lease = instance["lease"];
   table.add({"Lease", lease["state"].text() + "; lasts " + lease["duration_s"].text() + "s, renewed every " +
                           lease["interval_s"].text() + "s at " + place_of_renewals(instance)});
+  if (lease["evidence"]) table.add({"Evidence", lease["evidence"].text() + ": " + lease["reason"].text()});
   const std::string api = instance["api"].is("eureka")         ? "Eureka"
                           : instance["metadata"]["nacos-name"] ? "Nacos"
                                                                : "native";

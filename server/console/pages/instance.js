@@ -31,6 +31,7 @@ function registrationCard(instance) {
     ['Registered', [moment(instance.registered_at), `, through ${apiOf(instance)}`]],
     ['Lease', `${duration(lease.duration_s * 1000)}, renewed every ${duration(lease.interval_s * 1000)}`],
     ['Last renewal', lease.renewed_at && ago(lease.renewed_at)],
+    ['Evidence', lease.evidence && lease.reason && `${sentence(lease.reason)} (${lease.evidence})`],
     ['Home node', instance.home_node],
     ['Crash detection', unprobed && `Off. ${sentence(unprobed.reason)}`],
     ['VIP address', instance.vip_address !== instance.service && instance.vip_address],

@@ -56,7 +56,8 @@ export function whySentence(instance, { cause, since, by }) {
     case 'reported':
       return [`The instance itself reports ${instance.reported_status}`, from, '.'];
     case 'unreachable':
-      return ['Unreachable', from, `, found by ${node}: `, stopped(instance.unreachable?.reason ?? 'no reason given')];
+      return ['Unreachable', from, by ? `, found by ${node}: ` : ': ',
+        stopped(instance.unreachable?.reason ?? 'no reason given')];
     case 'late':
       return ['Its heartbeat is overdue', from, ` at ${node}, which expects one every ${interval}.`];
     case 'preserved':
