@@ -5,7 +5,7 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"strings"
+	"strconv"
 	"time"
 )
 
@@ -39,20 +39,16 @@ func route(ctx context.Context, node string, timeout time.Duration) string {
 	if err != nil {
 		return ""
 	}
-	port := parsed.Port()
-	if port == "" {
-		port = parsed.Scheme
-	}
-	dialer := net.Dialer{Timeout: timeout}
-	connection, err := dialer.DialContext(ctx, "udp", net.JoinHostPort(parsed.Hostname(), port))
+	found, _ := systemResolver.addresses(ctx, parsed.Hostname(), timeout)
+	port, err := strconv.Atoi(parsed.Port())
 	if err != nil {
-		return ""
+		port = 80 // the route is the same for 443
 	}
-	defer connection.Close()
-	host, _, err := net.SplitHostPort(connection.LocalAddr().String())
-	if err != nil {
-		return ""
+	for _, one := range found {
+		if connection, err := net.DialUDP("udp", nil, &net.UDPAddr{IP: one.IP, Port: port, Zone: one.Zone}); err == nil {
+			connection.Close()
+			return connection.LocalAddr().(*net.UDPAddr).IP.String()
+		}
 	}
-	ip, _, _ := strings.Cut(host, "%")
-	return ip
+	return ""
 }

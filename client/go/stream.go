@@ -51,6 +51,7 @@ func (s *stream) read(ctx context.Context, transport http.RoundTripper, path, cu
 		return err
 	}
 	request.Header.Set("Accept", "text/event-stream")
+	request.Header.Set("Accept-Encoding", "identity")
 	request.Header.Set("User-Agent", "muster-go/"+Version)
 	if cursor != "" {
 		request.Header.Set("Last-Event-ID", cursor)

@@ -22,7 +22,7 @@ const (
 // dead machine.
 type dialer struct {
 	timeout time.Duration
-	lookup  func(ctx context.Context, host string) ([]net.IPAddr, error)
+	lookup  func(ctx context.Context, host string, limit time.Duration) ([]net.IPAddr, error)
 	dial    func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
@@ -34,7 +34,7 @@ func (d *dialer) connect(ctx context.Context, network, address string) (net.Conn
 	if err != nil {
 		return nil, err
 	}
-	found, err := d.lookup(ctx, host)
+	found, err := d.lookup(ctx, host, d.timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (d *dialer) connect(ctx context.Context, network, address string) (net.Conn
 }
 
 func newTransport(connectTimeout time.Duration) *http.Transport {
-	dialer := &dialer{connectTimeout, net.DefaultResolver.LookupIPAddr, (&net.Dialer{}).DialContext}
+	dialer := &dialer{connectTimeout, systemResolver.addresses, (&net.Dialer{}).DialContext}
 	return &http.Transport{
 		DialContext:            dialer.connect,
 		MaxIdleConnsPerHost:    idleConnections,
@@ -83,6 +83,7 @@ func exchange(ctx context.Context, transport http.RoundTripper, method, url, tag
 		return nil, err
 	}
 	request.Header.Set("Accept", "application/json")
+	request.Header.Set("Accept-Encoding", "identity") // without it, a server may use any coding
 	request.Header.Set("User-Agent", "muster-go/"+Version)
 	// This header tells the transport to repeat the request if the node had closed a reused connection. The transport
 	// does not send the header, since it is empty.

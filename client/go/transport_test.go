@@ -57,7 +57,7 @@ func TestEachAddressOfANameGetsItsTime(t *testing.T) {
 	began, bounds := time.Now(), []time.Duration{}
 	d := &dialer{
 		timeout: time.Hour,
-		lookup:  func(context.Context, string) ([]net.IPAddr, error) { return name, nil },
+		lookup:  func(context.Context, string, time.Duration) ([]net.IPAddr, error) { return name, nil },
 		dial: func(ctx context.Context, _, address string) (net.Conn, error) {
 			deadline, _ := ctx.Deadline()
 			tried, bounds = append(tried, address), append(bounds, deadline.Sub(began).Round(10*time.Minute))
@@ -74,6 +74,26 @@ func TestEachAddressOfANameGetsItsTime(t *testing.T) {
 	name = nil
 	_, err = d.connect(context.Background(), "tcp", "name:80")
 	equal(t, "no address", err, "name has no address")
+}
+
+// Goal: a slow name service does not keep the client from its nodes. Method: each result arrives after its caller has
+// given up.
+func TestALateLookupServesTheNextCaller(t *testing.T) {
+	results := make(chan error)
+	r := &resolver{resolve: func(context.Context, string) ([]net.IPAddr, error) {
+		if err := <-results; err != nil {
+			return nil, err
+		}
+		return []net.IPAddr{{IP: net.IPv4(10, 0, 0, 1)}}, nil
+	}}
+	var counts []int
+	for _, result := range []error{nil, &net.DNSError{IsTimeout: true}, &net.DNSError{IsNotFound: true}, nil} {
+		found, _ := r.addresses(context.Background(), "name", time.Millisecond)
+		counts = append(counts, len(found))
+		results <- result
+		<-r.newest["name"].ended.Done()
+	}
+	equal(t, "addresses", counts, []int{0, 1, 1, 0})
 }
 
 // Goal: requests have the right headers and use no proxy. Method: checks the headers of a write, and the settings of

@@ -27,6 +27,7 @@ using boost::system::error_code;
 
 constexpr std::size_t idle_connections_max = 4;     // for each server
 constexpr std::chrono::seconds idle_time_max(100);  // longer than a usual renewal interval; a node waits for 120 s
+constexpr unsigned request_timeout = 408;           // some servers send it when they close an idle connection
 
 using Clock = std::chrono::steady_clock;
 using ConnectionPointer = std::shared_ptr<Connection>;
@@ -34,6 +35,7 @@ using ConnectionPointer = std::shared_ptr<Connection>;
 /// Returns the bytes of a request. Of several headers with one name, the last one counts.
 std::string message_of(const Request& request) {
   beast::http::fields fields;
+  fields.set(beast::http::field::accept_encoding, "identity");  // without it, a server may use any coding
   for (const auto& [name, value] : request.headers) fields.set(name, value);
   if (!request.body.empty() || request.method == "POST" || request.method == "PUT")
     fields.set(beast::http::field::content_length, std::to_string(request.body.size()));
@@ -79,7 +81,7 @@ class Client::Impl {
  private:
   using Server = std::tuple<std::string, std::uint16_t, bool>;
 
-  asio::awaitable<ConnectionPointer> connect(const Request& request, Clock::time_point end, Stop& stop,
+  asio::awaitable<ConnectionPointer> connect(const Request& request, Clock::time_point& end, Stop& stop,
                                              Response& response);
   ConnectionPointer idle(const Server& server);
   void keep(const Server& server, ConnectionPointer connection);
@@ -91,7 +93,7 @@ class Client::Impl {
 };
 
 asio::awaitable<Response> Client::Impl::send(const Request& request, Stop& stop) {
-  const auto end = Clock::now() + request.timeout;
+  auto end = Clock::now() + request.timeout;
   const std::string message = message_of(request);
   const Server server(request.host, request.port, request.tls);
   ConnectionPointer connection = idle(server);
@@ -103,22 +105,27 @@ asio::awaitable<Response> Client::Impl::send(const Request& request, Stop& stop)
     Connection& current = *connection;
     const Stop::Waiting ends(stop, [&current] { current.close(); });
     error_code error = co_await current.begin(message, end);
+    if (!error) current.copy_head(response);  // before the trailers arrive, which the parser adds to the headers
+    if (reused && response.status == request_timeout && !stop.requested()) {
+      connection.reset();
+      continue;
+    }
     if (!error) error = co_await current.read_body(response.body, request.body_bytes_max, end);
     if (!error) {
-      current.copy_head(response);
       if (current.reusable()) keep(server, connection);
       co_return response;
     }
     // The server may have closed a reused connection while it was idle.
     const bool again = reused && !current.response_began() && error != beast::error::timeout && !stop.requested();
     response.failure = failure_of_exchange(error, reused);
+    response.status = 0;
     if (!again) co_return response;
     connection.reset();
   }
 }
 
 asio::awaitable<Response> Client::Impl::open(const Request& request, Stop& stop) {
-  const auto end = Clock::now() + request.timeout;
+  auto end = Clock::now() + request.timeout;
   const std::string message = message_of(request);
   Response response;
   const ConnectionPointer connection = co_await connect(request, end, stop, response);
@@ -136,11 +143,19 @@ asio::awaitable<Response> Client::Impl::open(const Request& request, Stop& stop)
 
 /// Tries the addresses of the server one after another. Each gets a share of the time, since one may belong to a dead
 /// machine. Returns null, and sets the failure of `response`, if none works. A failure of TLS is not replaced by that
-/// of a later address.
-asio::awaitable<ConnectionPointer> Client::Impl::connect(const Request& request, Clock::time_point end, Stop& stop,
+/// of a later address. Moves `end` by the time that `look_up_timeout` has granted.
+asio::awaitable<ConnectionPointer> Client::Impl::connect(const Request& request, Clock::time_point& end, Stop& stop,
                                                          Response& response) {
-  const auto connected = std::min<Clock::time_point>(end, Clock::now() + request.connect_timeout);
-  const auto addresses = co_await resolver_.resolve(request.host, connected - Clock::now(), stop);
+  const auto began = Clock::now();
+  auto connected = std::min<Clock::time_point>(end, began + request.connect_timeout);
+  const bool patient = request.look_up_timeout.count() > 0 && !resolver_.knows(request.host);
+  const std::chrono::nanoseconds limit = patient ? request.look_up_timeout : connected - began;
+  const auto addresses = co_await resolver_.resolve(request.host, limit, stop);
+  if (patient) {
+    const auto waited = Clock::now() - began;
+    connected += waited;
+    end += waited;
+  }
   for (const asio::ip::address& address : addresses) response.addresses.push_back(address.to_string());
   Failure failure = failure_of_connecting(asio::error::host_not_found);
   for (std::size_t at = 0; at < addresses.size() && !stop.requested(); ++at) {

@@ -36,6 +36,9 @@ struct Request {
   std::chrono::nanoseconds connect_timeout{0};
   std::chrono::nanoseconds timeout{0};  ///< to the last byte of a response, or to the end of the headers of a stream
   std::size_t body_bytes_max = 0;       ///< of a response, but not of a stream
+  /// How long to wait for the first addresses of the host, before the other limits begin. For those who do not try
+  /// again. With 0, this is a part of `connect_timeout`.
+  std::chrono::nanoseconds look_up_timeout{0};
 };
 
 struct Failure {

@@ -43,8 +43,8 @@ class ParsingConnection final : public Connection {
   Result read_body(std::string& text, std::size_t bytes_max, TimePoint end) override;
   Result read(std::string& text, std::chrono::nanoseconds limit) override;
   void close() override;
-  bool response_began() const override { return parser_->got_some(); }
-  bool reusable() const override { return socket_.is_open() && parser_->keep_alive(); }
+  bool response_began() const override { return response_began_; }
+  bool reusable() const override { return socket_.is_open() && parser_->keep_alive() && input_.size() == 0; }
 
  private:
   class Deadline;
@@ -59,6 +59,7 @@ class ParsingConnection final : public Connection {
   std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> secure_;
   beast::flat_buffer input_;
   std::optional<beast::http::response_parser<beast::http::buffer_body>> parser_;
+  bool response_began_ = false;
   bool timed_out_ = false;
 };
 
@@ -97,8 +98,12 @@ Connection::Result ParsingConnection::connect(asio::ip::tcp::endpoint endpoint, 
 }
 
 Connection::Result ParsingConnection::handshake(std::string host, TimePoint end) {
-  // Sets the server name (SNI). The macro SSL_set_tlsext_host_name has a C-style cast, which causes a warning.
-  SSL_ctrl(secure_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
+  // The server name (SNI) is no address, and has no dot at its end: RFC 6066, 3.
+  if (host.ends_with('.')) host.pop_back();
+  error_code is_name;
+  asio::ip::make_address(host, is_name);
+  // The macro SSL_set_tlsext_host_name has a C-style cast, which causes a warning.
+  if (is_name) SSL_ctrl(secure_->native_handle(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
   secure_->set_verify_callback(asio::ssl::host_name_verification(host));
   const Deadline deadline(*this, end);
   const auto [error] = co_await secure_->async_handshake(asio::ssl::stream_base::client, tuple);
@@ -110,13 +115,18 @@ long ParsingConnection::verify_result() {
 }
 
 Connection::Result ParsingConnection::begin(const std::string& message, TimePoint end) {
-  parser_.emplace();
-  parser_->header_limit(header_bytes_max);
-  parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // the caller counts
+  response_began_ = false;
   const Deadline deadline(*this, end);
-  error_code error = co_await write(message);
-  while (!error && !parser_->is_header_done()) error = co_await parse_some();
-  co_return cause_of(error);
+  const error_code unsent = co_await write(message);  // a server may respond, and close, before it has read the body
+  error_code error;
+  do {
+    parser_.emplace();
+    parser_->header_limit(header_bytes_max);
+    parser_->body_limit(std::numeric_limits<std::uint64_t>::max());  // the caller counts
+    parser_->skip(message.starts_with("HEAD "));
+    while (!error && !parser_->is_header_done()) error = co_await parse_some();
+  } while (!error && parser_->get().result_int() / 100 == 1);  // an interim response
+  co_return cause_of(error && unsent ? unsent : error);
 }
 
 void ParsingConnection::copy_head(Response& response) const {
@@ -126,7 +136,8 @@ void ParsingConnection::copy_head(Response& response) const {
 }
 
 Connection::Result ParsingConnection::read_body(std::string& text, std::size_t bytes_max, TimePoint end) {
-  if (parser_->content_length().value_or(0) > bytes_max) co_return beast::http::error::body_limit;
+  if (!parser_->is_done() && parser_->content_length().value_or(0) > bytes_max)
+    co_return beast::http::error::body_limit;
   const Deadline deadline(*this, end);
   error_code error;
   while (!error && !parser_->is_done() && text.size() <= bytes_max) error = co_await append_some(text);
@@ -164,6 +175,7 @@ Connection::Result ParsingConnection::receive() {
   auto reading = secure_ ? secure_->async_read_some(room, tuple) : socket_.async_read_some(room, tuple);
   const auto [error, bytes] = co_await std::move(reading);
   input_.commit(bytes);
+  response_began_ = response_began_ || bytes > 0;
   co_return error;
 }
 

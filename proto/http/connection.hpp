@@ -26,7 +26,7 @@ class Connection : public Stream {
   /// What SSL_get_verify_result() says after the handshake.
   virtual long verify_result() = 0;
 
-  /// Writes a request, and reads the head of the response.
+  /// Writes a request, and reads the head of the final response.
   virtual Result begin(const std::string& message, TimePoint end) = 0;
   /// Sets the status and the headers of `response`.
   virtual void copy_head(Response& response) const = 0;

@@ -22,14 +22,14 @@ struct Resolver::Door {
 };
 
 struct Resolver::LookUp {
-  explicit LookUp(boost::asio::io_context& loop) : timer(loop) {}
-  boost::asio::steady_timer timer;
-  std::vector<address> found;
+  std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
+  std::vector<std::weak_ptr<boost::asio::steady_timer>> waiting;
 };
 
 namespace {
 
 constexpr std::size_t addresses_max = 4;  // the client tries at most this many addresses of a host name
+constexpr std::size_t hosts_max = 256;    // that are remembered
 
 address address_of(const sockaddr& from) {
   if (from.sa_family == AF_INET) {
@@ -44,12 +44,15 @@ address address_of(const sockaddr& from) {
   return boost::asio::ip::address_v6(bytes, v6.sin6_scope_id);
 }
 
-std::vector<address> look_up(const std::string& host) {
+/// Returns nothing if the name service has not responded.
+std::optional<std::vector<address>> look_up(const std::string& host) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* first = nullptr;
   std::vector<address> found;
-  if (getaddrinfo(host.c_str(), nullptr, &hints, &first) != 0) return found;
+  const int error = getaddrinfo(host.c_str(), nullptr, &hints, &first);
+  if (error == EAI_AGAIN) return std::nullopt;
+  if (error != 0) return found;
   for (const addrinfo* one = first; one != nullptr && found.size() < addresses_max; one = one->ai_next) {
     if (one->ai_family == AF_INET || one->ai_family == AF_INET6) found.push_back(address_of(*one->ai_addr));
   }
@@ -73,7 +76,7 @@ boost::asio::awaitable<std::vector<address>> Resolver::resolve(std::string host,
   boost::system::error_code not_numeric;
   const address numeric = boost::asio::ip::make_address(host, not_numeric);
   if (!not_numeric) co_return std::vector<address>(1, numeric);
-  if (!waiting_.contains(host)) {
+  if (!running_.contains(host)) {
     std::thread([door = door_, host] {
       auto found = look_up(host);
       const std::lock_guard lock(door->mutex);
@@ -83,23 +86,26 @@ boost::asio::awaitable<std::vector<address>> Resolver::resolve(std::string host,
         });
       }
     }).detach();
+    running_[host] = std::make_shared<LookUp>();
   }
-  const auto own = std::make_shared<LookUp>(loop_);
-  waiting_[host].push_back(own);
-  const Stop::Waiting ends(stop, [&] { own->timer.cancel(); });
-  own->timer.expires_after(limit);
-  co_await own->timer.async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
-  co_return own->found;
+  LookUp& running = *running_[host];
+  const auto timer = std::make_shared<boost::asio::steady_timer>(loop_, running.began + limit / (knows(host) ? 2 : 1));
+  std::erase_if(running.waiting, [](const auto& one) { return one.expired(); });
+  running.waiting.push_back(timer);
+  const Stop::Waiting ends(stop, [&] { timer->cancel(); });
+  co_await timer->async_wait(boost::asio::as_tuple(boost::asio::use_awaitable));
+  if (!knows(host)) co_return Addresses();
+  co_return known_[host];
 }
 
-void Resolver::arrived(const std::string& host, const std::vector<address>& found) {
-  for (const auto& one : std::exchange(waiting_[host], {})) {
-    if (const auto waiter = one.lock()) {
-      waiter->found = found;
-      waiter->timer.cancel();
-    }
+void Resolver::arrived(const std::string& host, const std::optional<Addresses>& found) {
+  if (found) known_.erase(host);
+  if (known_.size() >= hosts_max) known_.clear();
+  if (found && !found->empty()) known_[host] = *found;
+  for (const auto& one : running_[host]->waiting) {
+    if (const auto timer = one.lock()) timer->cancel();
   }
-  waiting_.erase(host);
+  running_.erase(host);
 }
 
 }  // namespace muster::http

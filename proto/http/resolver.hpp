@@ -6,6 +6,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,7 @@
 namespace muster::http {
 
 /// Resolves host names. The functions of the C library cannot be interrupted, and may take many seconds. So each
-/// look-up runs on a thread of its own, which nobody waits for at the end.
+/// look-up runs on a thread of its own, which nobody waits for at the end. A late result serves the next caller.
 class Resolver {
  public:
   explicit Resolver(boost::asio::io_context& loop);
@@ -22,18 +23,23 @@ class Resolver {
   Resolver(const Resolver&) = delete;
   Resolver& operator=(const Resolver&) = delete;
 
-  /// Returns at most four addresses; none if there is no result within `limit`.
+  /// Returns at most four addresses: the newest result, once the look-up has ended or has run for `limit`. If there is
+  /// an earlier result, waits only half as long.
   boost::asio::awaitable<std::vector<boost::asio::ip::address>> resolve(std::string host,
                                                                         std::chrono::nanoseconds limit, Stop& stop);
+  /// Whether there is an earlier result.
+  bool knows(const std::string& host) const { return known_.contains(host); }
 
  private:
+  using Addresses = std::vector<boost::asio::ip::address>;
   struct Door;
   struct LookUp;
-  void arrived(const std::string& host, const std::vector<boost::asio::ip::address>& found);
+  void arrived(const std::string& host, const std::optional<Addresses>& found);
 
   boost::asio::io_context& loop_;
   std::shared_ptr<Door> door_;
-  std::map<std::string, std::vector<std::weak_ptr<LookUp>>> waiting_;  ///< By host.
+  std::map<std::string, std::shared_ptr<LookUp>> running_;
+  std::map<std::string, Addresses> known_;
 };
 
 }  // namespace muster::http

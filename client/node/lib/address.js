@@ -1,7 +1,7 @@
 /** The address that an instance registers with. */
 import dgram from 'node:dgram';
-import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { addressesOf } from './lookup.js';
 
 /**
  * Resolves to the address to register, and its source: `given`, `MUSTER_ADDRESS`, `POD_IP` or `route`. If none is
@@ -27,17 +27,11 @@ async function route(node, timeoutMs) {
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const family = isIP(host);
   const port = Number(url.port) || (url.protocol === 'https:' ? 443 : 80);
-  let timer;
-  const late = new Promise((resolve) => {
-    timer = setTimeout(resolve, timeoutMs, null);
-  });
   try {
-    const found = family ? { address: host, family } : await Promise.race([lookup(host), late]);
-    return found && (await Promise.race([source(found, port), late]));
+    const [first] = family ? [{ address: host, family }] : await addressesOf(host, timeoutMs);
+    return await source(first, port);
   } catch {
     return null;
-  } finally {
-    clearTimeout(timer);
   }
 }
 
@@ -45,6 +39,6 @@ function source({ address, family }, port) {
   const socket = dgram.createSocket(family === 6 ? 'udp6' : 'udp4');
   return new Promise((resolve, reject) => {
     socket.once('error', reject);
-    socket.connect(port, address, () => resolve(socket.address().address.split('%')[0]));
+    socket.connect(port, address, (error) => (error ? reject(error) : resolve(socket.address().address.split('%')[0])));
   }).finally(() => socket.close());
 }

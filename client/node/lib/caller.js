@@ -127,6 +127,7 @@ export class Caller {
         body,
         connectMs: this.#settings.connectTimeoutMs,
         totalMs: Math.min(this.#settings.requestTimeoutMs, time),
+        isInBackground: true, // a program that waits for the result has a timer, which keeps it running
       });
       result = classify(node, raw, Boolean(tag));
       const wrong = result.response && result.response.status < 400 ? check(result.response) : null;

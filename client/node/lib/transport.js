@@ -4,12 +4,15 @@
  */
 import http from 'node:http';
 import https from 'node:https';
+import { isIP } from 'node:net';
 import { TransportError } from './errors.js';
+import { addressesOf } from './lookup.js';
 import { RESPONSE_BYTES_MAX } from './settings.js';
 import { version } from './version.js';
 
 const IDLE_SOCKETS_MAX = 4; // for each node, so that one client does not occupy many connections of the node
 const ADDRESSES_MAX = 4; // the client tries at most this many addresses of a host name
+const HEAD_BYTES_MAX = 65_536;
 const STALE = ['ECONNRESET', 'EPIPE'];
 
 /**
@@ -21,6 +24,7 @@ const STALE = ['ECONNRESET', 'EPIPE'];
  * @property {string|null} body
  * @property {number} connectMs includes resolving the host name
  * @property {number} totalMs from the start to the last byte of the response
+ * @property {boolean} [isInBackground] whether the program may end meanwhile
  */
 
 /** @typedef {{status: number, headers: Record<string, string|string[]|undefined>, body: Buffer}} Response */
@@ -143,16 +147,23 @@ function errorOf(call, request, why, code) {
 function requestOf(call, agents) {
   const url = new URL(call.node);
   const module = url.protocol === 'https:' ? https : http;
+  const hostname = url.hostname.replace(/^\[|\]$/g, '');
+  const lookup = (host, { all }, done) =>
+    addressesOf(host, call.connectMs).then((found) => (all ? done(null, found) : done(null, found[0].address, found[0].family)), done);
   return module.request({
     agent: agents[url.protocol],
-    hostname: url.hostname.replace(/^\[|\]$/g, ''),
+    hostname,
     port: url.port,
+    servername: isIP(hostname) ? '' : hostname.replace(/\.$/, ''), // RFC 6066, 3
+    lookup,
+    maxHeaderSize: HEAD_BYTES_MAX,
     autoSelectFamily: true, // tries the addresses of the host name one after another, both IPv4 and IPv6
     autoSelectFamilyAttemptTimeout: Math.ceil(call.connectMs / ADDRESSES_MAX),
     path: call.path,
     method: call.method,
     headers: {
       'User-Agent': `muster-node/${version}`,
+      'Accept-Encoding': 'identity', // without it, a server may use any coding
       ...call.headers,
       ...(call.body === null ? {} : { 'Content-Length': Buffer.byteLength(call.body) }),
     },
@@ -173,20 +184,24 @@ function exchange(call, agents, deadline) {
     };
     const limit = (ms, why) => {
       const timer = setTimeout(fail, Math.max(ms, 0), why);
-      timer.unref(); // during a request, its socket already keeps the program running
+      timer.unref(); // the socket decides whether the request keeps the program running
       timers.push(timer);
       return timer;
     };
     limit(deadline - performance.now(), `no response within ${Math.round(call.totalMs)} ms`);
     request.on('socket', (socket) => {
       socket.setNoDelay(true);
+      if (call.isInBackground) socket.unref();
       if (!socket.connecting) return;
+      if (call.isInBackground) socket.once('connect', () => socket.unref()); // each address has its own handle
       const timer = limit(call.connectMs, `not connected within ${call.connectMs} ms`);
       socket.once('connect', () => clearTimeout(timer));
     });
     request.on('error', (error) => fail(error.message || error.code, error.code));
     request.on('close', () => fail('the connection was closed'));
     request.on('response', (response) => {
+      // Some servers send it when they close an idle connection.
+      if (response.statusCode === 408 && request.reusedSocket) return fail('responded with 408', 'ECONNRESET');
       hasResponse = true;
       collect(response, fail, (body) => {
         timers.forEach(clearTimeout);

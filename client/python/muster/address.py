@@ -29,12 +29,12 @@ def route(node: str, lookup_ms: float) -> Optional[str]:
     packet."""
     parts = urlsplit(node)
     try:
-        found = addresses_of(parts.hostname or "", parts.port or 80, socket.SOCK_DGRAM, lookup_ms / 1000)
+        found = addresses_of(parts.hostname or "", parts.port or 80, lookup_ms / 1000)
     except OSError:
         return None
-    for family, kind, protocol, _, address in found:
+    for family, address in found:
         try:
-            with socket.socket(family, kind, protocol) as probe:
+            with socket.socket(family, socket.SOCK_DGRAM) as probe:
                 probe.connect(address)
                 return str(probe.getsockname()[0]).partition("%")[0]
         except OSError:

@@ -8,11 +8,12 @@ import io
 import socket
 import ssl
 import time
-from typing import Dict, Iterator, Mapping, Optional, Tuple
+from typing import Dict, Iterator, Mapping, Optional, Tuple, cast
 from urllib.parse import SplitResult, urlsplit
 
 from .errors import HandshakeError, TransportError
 from .lookup import addresses_of
+from .response_head import FinalResponse
 from .settings import RESPONSE_BYTES_MAX
 from .version import VERSION
 
@@ -80,7 +81,10 @@ class HttpTransport:
         idle = kept.take((parts.scheme, parts.netloc)) if kept is not None else None
         if idle is not None:
             try:
-                return Opened(parts, idle, deadline).send(method, headers, body)
+                opened = Opened(parts, idle, deadline).send(method, headers, body)
+                if opened.status != 408:  # some servers send it when they close an idle connection
+                    return opened
+                idle.close()
             except TransportError:
                 if time.monotonic() >= deadline:
                     raise
@@ -94,10 +98,10 @@ class HttpTransport:
 
     def _connect(self, scheme: str, host: str, port: Optional[int], connect_s: float, deadline: float) -> socket.socket:
         connect_by = min(deadline, time.monotonic() + connect_s)
-        found = addresses_of(host, port or (443 if scheme == "https" else 80), socket.SOCK_STREAM, _left(connect_by))[:ADDRESSES_MAX]
+        found = addresses_of(host, port or (443 if scheme == "https" else 80), _left(connect_by))[:ADDRESSES_MAX]
         last: OSError = OSError("the host name has no address")
-        for number, (family, kind, protocol, _, address) in enumerate(found):
-            plain = socket.socket(family, kind, protocol)
+        for number, (family, address) in enumerate(found):
+            plain = socket.socket(family)
             try:
                 plain.settimeout(_left(connect_by) / (len(found) - number))
                 plain.connect(address)
@@ -105,7 +109,7 @@ class HttpTransport:
                 if scheme != "https":
                     return plain
                 plain.settimeout(_left(deadline))
-                return self._context().wrap_socket(plain, server_hostname=host)
+                return self._context().wrap_socket(plain, server_hostname=host.removesuffix("."))
             except OSError as error:
                 plain.close()
                 last = error
@@ -123,7 +127,7 @@ class Opened:
 
     def __init__(self, url: SplitResult, connected: socket.socket, deadline: float):
         self._url, self._connected, self._bounded = url, connected, _Bounded(connected, deadline)
-        self._response: http.client.HTTPResponse
+        self._response: FinalResponse
         self._left = False  # whether the connection stays open for another request
 
     def send(self, method: str, headers: Mapping[str, str], body: Optional[bytes]) -> Opened:
@@ -131,11 +135,12 @@ class Opened:
         url = self._url
         connection = http.client.HTTPConnection(url.hostname or "", url.port or (443 if url.scheme == "https" else 80))
         connection.sock = self._bounded  # type: ignore[assignment]
+        connection.response_class = FinalResponse
         target = url.path + ("?" + url.query if url.query else "")
         try:
             with self._errors():
                 connection.request(method, target, body=body, headers={"User-Agent": "muster-python/" + VERSION, **headers})
-                self._response = connection.getresponse()
+                self._response = cast(FinalResponse, connection.getresponse())
         except BaseException:
             self._connected.close()
             raise
@@ -153,7 +158,7 @@ class Opened:
                 raise ValueError(f"the response is larger than {RESPONSE_BYTES_MAX} bytes")
             if self._response.length:
                 raise ValueError("the response is incomplete")
-        return Response(self.status, dict(self._response.getheaders()), content)
+        return Response(self.status, self._response.fields, content)
 
     def leave_to(self, kept: Kept) -> None:
         """Keeps the connection open after a complete response, if the node does so too."""

@@ -2,6 +2,7 @@
 a resolver that hangs."""
 import contextlib
 import http.server
+import queue
 import socket
 import ssl
 import threading
@@ -11,6 +12,7 @@ from unittest import mock
 
 from .support import Script  # noqa: F401  pylint: disable=unused-import
 
+from muster import lookup
 from muster.errors import TransportError
 from muster.lookup import addresses_of
 from muster.transport import HttpTransport, Kept
@@ -29,7 +31,7 @@ class Node(http.server.BaseHTTPRequestHandler):
 
 
 def address(port):
-    return socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", port)
+    return socket.AF_INET, ("127.0.0.1", port)
 
 
 class TransportTest(unittest.TestCase):
@@ -68,13 +70,33 @@ class TransportTest(unittest.TestCase):
         real = socket.getaddrinfo
 
         def hang(host, *arguments, **options):
-            return real(host, *arguments, **options) if options.get("flags") else end.wait()
+            return real(host, *arguments, **options) if options.get("flags") else end.wait() and []
         with mock.patch("socket.getaddrinfo", hang):
             began = time.monotonic()
             with self.assertRaises(TransportError):
                 HttpTransport().request("GET", "http://hangs:1/", {}, None, 100, 20_000)
             self.assertLess(time.monotonic() - began, 10)
-            self.assertEqual(addresses_of("127.0.0.1", 5, socket.SOCK_STREAM, 0)[0][4], ("127.0.0.1", 5), "addresses need no resolver")
+            self.assertEqual(addresses_of("127.0.0.1", 5, 0)[0][1], ("127.0.0.1", 5), "addresses need no resolver")
+
+    def test_a_late_result_of_the_resolver_serves_the_next_request(self):
+        results, real = queue.SimpleQueue(), socket.getaddrinfo
+
+        def slow(host, *arguments, **options):
+            result = host if options.get("flags") else results.get()
+            if isinstance(result, int):
+                raise socket.gaierror(result, "from the test")
+            return real(result, *arguments, **options)
+
+        def after(result):
+            results.put(result)
+            self.assertTrue(lookup._newest["slow"].ended.wait(20))
+            return addresses_of("slow", 5, 0.01)[0][1][0]
+        with mock.patch("socket.getaddrinfo", slow):
+            self.assertRaises(OSError, addresses_of, "slow", 5, 0.01)
+            self.assertEqual([after(one) for one in ("127.0.0.2", socket.EAI_AGAIN, "127.0.0.3")],
+                             ["127.0.0.2", "127.0.0.2", "127.0.0.3"])
+            self.assertRaises(OSError, after, socket.EAI_NONAME)
+            results.put(socket.EAI_NONAME)
 
     def ask(self, server, kept):
         url = f"http://127.0.0.1:{server.server_address[1]}/"

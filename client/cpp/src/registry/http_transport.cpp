@@ -32,8 +32,9 @@ class HttpStream final : public Stream {
 
 class HttpTransport final : public Transport {
  public:
-  HttpTransport(asio::io_context& loop, const Settings& settings)
+  HttpTransport(asio::io_context& loop, const Settings& settings, Duration look_up_timeout)
       : settings_(settings),
+        look_up_timeout_(look_up_timeout),
         environment_(system_environment(settings)),
         tls_(settings, environment_.log),
         client_(loop, [this]() -> asio::ssl::context& { return tls_.current(); }) {
@@ -50,6 +51,7 @@ class HttpTransport final : public Transport {
   const std::string& token();
 
   const Settings& settings_;
+  const Duration look_up_timeout_;
   const Environment environment_;
   TlsContext tls_;
   LogLimit handshake_failures_{1};
@@ -74,6 +76,7 @@ http::Request HttpTransport::message_of(const HttpRequest& request, const char* 
   message.body = request.body.value_or("");
   message.connect_timeout = settings_.connect_timeout;
   message.timeout = limit;
+  message.look_up_timeout = look_up_timeout_;
   message.body_bytes_max = response_bytes_max;
   return message;
 }
@@ -118,7 +121,12 @@ const std::string& HttpTransport::token() {
 }  // namespace
 
 std::unique_ptr<Transport> http_transport(asio::io_context& loop, const Settings& settings) {
-  return std::make_unique<HttpTransport>(loop, settings);
+  return std::make_unique<HttpTransport>(loop, settings, Duration(0));
+}
+
+std::unique_ptr<Transport> patient_http_transport(asio::io_context& loop, const Settings& settings) {
+  // By default, the C library waits 5 s for a name server that is down. This outlasts it with the default of 2 s.
+  return std::make_unique<HttpTransport>(loop, settings, 4 * settings.request_timeout);
 }
 
 }  // namespace muster::registry

@@ -59,6 +59,8 @@ class Transport {
 
 /// The settings must exist as long as the transport.
 std::unique_ptr<Transport> http_transport(boost::asio::io_context& loop, const Settings& settings);
+/// For callers that do not try again: it also waits for a slow name service.
+std::unique_ptr<Transport> patient_http_transport(boost::asio::io_context& loop, const Settings& settings);
 
 /// Returns an error if `ca_file`, `certificate_file` or `key_file` cannot be used.
 Result<void> check_certificates(const Settings& settings);

@@ -80,7 +80,8 @@ TEST_CASE("a request has each header once, and a length if its method expects a 
   dialogue.will_respond("HTTP/1.1 204 No Content\r\n\r\n", Dialogue::Ending::stays_silent);
   CHECK(dialogue.send().status == 204);
   const std::string length = dialogue.request.method[0] == 'P' ? "Content-Length: 0\r\n" : "";
-  CHECK(dialogue.received == dialogue.request.method + " / HTTP/1.1\r\naccept: */*\r\n" + length + "\r\n");
+  CHECK(dialogue.received ==
+        dialogue.request.method + " / HTTP/1.1\r\nAccept-Encoding: identity\r\naccept: */*\r\n" + length + "\r\n");
 }
 
 TEST_CASE("a body ends by its length, its last chunk or the end of the connection") {
@@ -95,6 +96,33 @@ TEST_CASE("a body ends by its length, its last chunk or the end of the connectio
   REQUIRE(!response.failure);
   CHECK(response.header("etag") == "7");
   CHECK(response.body == "hello");
+}
+
+TEST_CASE("interim responses and trailers add nothing to a response") {
+  Dialogue dialogue;
+  dialogue.will_respond("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nETag: 1\r\n\r\n" +
+                            std::string(ok_line) + "Transfer-Encoding: chunked\r\n\r\n2\r\nhi\r\n0\r\nETag: 2\r\n\r\n",
+                        Dialogue::Ending::stays_silent, GENERATE(1U, 1000U));
+  const Response response = dialogue.send();
+  CHECK(response.status == 200);
+  CHECK(response.header("ETag").empty());
+  CHECK(response.body == "hi");
+}
+
+TEST_CASE("the response to HEAD has no body, whatever its length") {
+  Dialogue dialogue;
+  dialogue.request.method = "HEAD";
+  dialogue.will_respond(std::string(ok_line) + "Content-Length: 9999999\r\n\r\n", Dialogue::Ending::stays_silent);
+  CHECK(dialogue.send().status == 200);
+}
+
+TEST_CASE("bytes after a response are not taken for the next one") {
+  Dialogue dialogue;
+  const std::string head = std::string(ok_line) + "Content-Length: 1\r\n\r\n";
+  for (const std::string body : {"1", "2"}) {
+    dialogue.will_respond(std::string(head).append(body).append(head).append("x"), Dialogue::Ending::stays_silent);
+    CHECK(dialogue.send().body == body);
+  }
 }
 
 TEST_CASE("a response that is cut short or has no end is a failure") {

@@ -70,7 +70,7 @@ AdminChannel::AdminChannel(Settings complete, std::vector<std::string> known)
     : settings(std::move(complete)),
       environment(without_log(settings)),
       nodes(settings, environment),
-      transport(http_transport(loop, settings)),
+      transport(patient_http_transport(loop, settings)),
       caller_(settings, environment, nodes, *transport),
       learned_(std::move(known)) {}
 
