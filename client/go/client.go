@@ -26,7 +26,7 @@ type Client struct {
 
 	mu          sync.Mutex // guards the fields below
 	started     bool
-	closed      bool  // for registrations; services can be found until the drain is over
+	closed      bool  // for registrations; services can be found until Close has ended
 	incarnation int64 // the last one that was used
 	handles     map[key]*Handle
 	finders     map[string]*finder
@@ -246,6 +246,20 @@ func (c *Client) Close(ctx context.Context) error { return c.CloseAfter(ctx, c.c
 
 // CloseAfter is Close with another drain time. With 0 it cancels all registrations at once.
 func (c *Client) CloseAfter(ctx context.Context, drain time.Duration) error {
+	failed := c.cancelAll(ctx, drain)
+	c.mu.Lock() // no task begins after this
+	c.stopFind()
+	c.mu.Unlock()
+	c.end()
+	c.tasks.Wait()
+	if closer, can := c.config.Transport.(interface{ CloseIdleConnections() }); can {
+		closer.CloseIdleConnections()
+	}
+	return failed
+}
+
+// cancelAll drains and cancels all registrations at the same time. The client goes on finding services.
+func (c *Client) cancelAll(ctx context.Context, drain time.Duration) (failed error) {
 	c.mu.Lock()
 	c.closed = true
 	handles := make([]*Handle, 0, len(c.handles))
@@ -256,19 +270,10 @@ func (c *Client) CloseAfter(ctx context.Context, drain time.Duration) error {
 	for _, handle := range handles {
 		handle.leave(drain)
 	}
-	var failed error
 	for _, handle := range handles {
 		if err := handle.Cancel(ctx, drain); err != nil && failed == nil {
 			failed = err
 		}
-	}
-	c.mu.Lock() // no task begins after this
-	c.stopFind()
-	c.mu.Unlock()
-	c.end()
-	c.tasks.Wait()
-	if closer, can := c.config.Transport.(interface{ CloseIdleConnections() }); can {
-		closer.CloseIdleConnections()
 	}
 	return failed
 }

@@ -16,9 +16,9 @@ var closers struct {
 	own   int  // contexts of NotifyContext: a program that has one ends by itself
 }
 
-// CloseOnSIGTERM closes the client when SIGTERM arrives, and after that calls the function then. Meanwhile the program
-// can still serve requests. If then is nil, the signal ends the program as soon as all clients with this option are
-// closed. A second SIGTERM takes effect at once. Call stop to undo CloseOnSIGTERM.
+// CloseOnSIGTERM drains and cancels when SIGTERM arrives, and after that calls the function then. The program can serve
+// requests meanwhile, and find services until Close. If then is nil, the signal ends the program as soon as all clients
+// with this option have cancelled. A second SIGTERM takes effect at once. Call stop to undo this.
 //
 // A program that waits for the signal itself uses NotifyContext instead.
 func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
@@ -35,9 +35,7 @@ func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
 			return
 		}
 		signal.Stop(signals)
-		if err := c.Close(context.Background()); err != nil {
-			c.config.Logf("muster: %v", err)
-		}
+		c.leave()
 		if then != nil {
 			then()
 		}
@@ -53,8 +51,9 @@ func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
 }
 
 // NotifyContext replaces signal.NotifyContext in a program that has a shutdown of its own. When one of the signals
-// arrives, it first closes the client, while the program still serves requests. Then the context ends. Without signals
-// it waits for SIGTERM and SIGINT. A second signal takes effect at once.
+// arrives, it first drains and cancels, while the program still serves requests. Then the context ends. The program can
+// find services until Close. Without signals it waits for SIGTERM and SIGINT.
+// A second signal takes effect at once.
 func (c *Client) NotifyContext(parent context.Context, signals ...os.Signal) (ctx context.Context, stop context.CancelFunc) {
 	if len(signals) == 0 {
 		signals = []os.Signal{syscall.SIGTERM, os.Interrupt}
@@ -67,9 +66,7 @@ func (c *Client) NotifyContext(parent context.Context, signals ...os.Signal) (ct
 		select {
 		case <-arrived:
 			signal.Stop(arrived)
-			if err := c.Close(context.Background()); err != nil {
-				c.config.Logf("muster: %v", err)
-			}
+			c.leave()
 			cancel()
 		case <-ctx.Done():
 			signal.Stop(arrived)
@@ -79,6 +76,12 @@ func (c *Client) NotifyContext(parent context.Context, signals ...os.Signal) (ct
 	return ctx, func() {
 		signal.Stop(arrived)
 		cancel()
+	}
+}
+
+func (c *Client) leave() {
+	if err := c.cancelAll(context.Background(), c.config.Drain); err != nil {
+		c.config.Logf("muster: %v", err)
 	}
 }
 

@@ -60,6 +60,8 @@ func TestTheProgramShutsDownAfterTheDrain(t *testing.T) {
 	for openClients() > 0 {
 		runtime.Gosched()
 	}
+	_, err := client.Service("new").Find(context.Background())
+	equal(t, "the shutdown finds services", err, nil)
 	server.Close()
 	fmt.Println("shut down")
 }

@@ -416,9 +416,9 @@ export class Client extends EventEmitter {
   /** Drains and cancels all registrations at the same time, then stops. A second call can only shorten the drain. */
   close(how?: { drainMs?: number }): Promise<void>;
   /**
-   * Closes the client when SIGTERM arrives. Meanwhile the program can still serve requests. When all clients with this
-   * option are closed, the program's own listeners get the signal, and then `then` is called. Without any of these, the
-   * signal ends the program. A second SIGTERM takes effect at once.
+   * Drains and cancels when SIGTERM arrives. The program can serve requests meanwhile, and find services until it ends.
+   * When all clients with this option have cancelled, the program's own listeners get the signal, and then `then` is
+   * called. Without any of these, the signal ends the program. A second SIGTERM takes effect at once.
    */
   closeOnSigterm(then?: () => void): void;
   on(event: 'warning', listener: (warning: MusterError) => void): this;

@@ -14,6 +14,7 @@ import { begin, FINAL, Registration } from './registration.js';
 import { instanceKey, number, REGISTRATIONS_MAX, serviceKey, settle } from './settings.js';
 import { closeOnSigterm } from './sigterm.js';
 import { HttpTransport } from './transport.js';
+import { workersOf } from './workers.js';
 
 /** Options of `register`, and their names in the API. */
 const FIELDS = {
@@ -97,6 +98,7 @@ export class Client extends EventEmitter {
   #finder;
   #registrations = new Map();
   #lastIncarnation = 0;
+  #isLeaving = false;
   #closing = null;
 
   /**
@@ -162,7 +164,8 @@ export class Client extends EventEmitter {
     }
     const document = documentOf(rest, { interval_s: intervalS, duration_s: durationS }, fields);
     const incarnation = Math.max(this.clock.wall(), this.#lastIncarnation + 1, 1);
-    const made = new Registration(this.#parts, { ...names, status, fields: document, incarnation });
+    const workers = workersOf([[...this.#settings.nodes].sort(), key, document.address, document.port, document.secure_port], this.#parts.log);
+    const made = new Registration(this.#parts, { ...names, status, fields: document, incarnation, workers });
     if (!before) this.#makeRoom();
     this.#lastIncarnation = incarnation;
     this.#registrations.set(key, made);
@@ -258,9 +261,14 @@ export class Client extends EventEmitter {
    */
   async close({ drainMs = this.#settings.drainMs } = {}) {
     number('drainMs', drainMs);
-    const left = Promise.all([...this.#registrations.values()].map((one) => one.cancel({ drainMs })));
+    const left = this.#cancelAll(drainMs);
     this.#closing ??= this.#stop(left);
     await this.#closing;
+  }
+
+  #cancelAll(drainMs) {
+    this.#isLeaving = true;
+    return Promise.all([...this.#registrations.values()].map((one) => one.cancel({ drainMs })));
   }
 
   async #stop(left) {
@@ -273,17 +281,17 @@ export class Client extends EventEmitter {
   }
 
   /**
-   * Closes the client when SIGTERM arrives. Meanwhile the program can still serve requests. When all clients with this
-   * option are closed, the program's own listeners get the signal, and then `then` is called. Without any of these, the
-   * signal ends the program. A second SIGTERM takes effect at once.
+   * Drains and cancels when SIGTERM arrives. The program can serve requests meanwhile, and find services until it ends.
+   * When all clients with this option have cancelled, the program's own listeners get the signal, and then `then` is
+   * called. Without any of these, the signal ends the program. A second SIGTERM takes effect at once.
    * @param {() => void} [then]
    */
   closeOnSigterm(then) {
-    closeOnSigterm(this, then);
+    closeOnSigterm(() => this.#cancelAll(this.#settings.drainMs), then);
   }
 
   #checkOpen() {
-    if (this.#closing) throw new ClosedError('this client is closed; create a new one to register');
+    if (this.#isLeaving) throw new ClosedError('this client is closed; create a new one to register');
   }
 
   #cancelAtEnd() {

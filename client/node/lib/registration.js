@@ -10,6 +10,7 @@ export const FINAL = ['refused', 'replaced', 'cancelled'];
 const FORGOTTEN = ['unknown-instance', 'cancelled'];
 const GONE = ['unknown-instance', 'stale-incarnation', 'cancelled'];
 const INTERVAL_MS = 30_000; // used until a response sets the interval
+const SHORTEST_INTERVAL_MS = 1000;
 
 /**
  * Starts the task of a registration. Resolves when its state is no longer `registering`, or after `readyTimeoutMs`.
@@ -42,12 +43,15 @@ export class Registration extends EventEmitter {
   #renewals = 0;
   #error = null;
   #address = null;
+  #workers; // null unless this process is a worker of a cluster
+  #yields = false; // whether other workers serve while this one starts, so that it only renews
+  #isLeftToOthers = false; // whether this worker has left, and the others keep the registration
   #pause;
   #settled = new Latch(); // opens when the state is no longer `registering`
   #ended = new Latch();
 
   /** Made by `Client.register`. */
-  constructor(parts, { service, instance, status, fields, incarnation }) {
+  constructor(parts, { service, instance, status, fields, incarnation, workers = null }) {
     super();
     this.service = service;
     this.instance = instance;
@@ -59,6 +63,7 @@ export class Registration extends EventEmitter {
     this.#fields = fields;
     this.#wanted = statusOf(status);
     this.#incarnation = incarnation;
+    this.#workers = workers;
     this.#pause = new Pause(parts.clock);
   }
 
@@ -131,12 +136,13 @@ export class Registration extends EventEmitter {
     if (this.#leaving === null) {
       this.#leaving = { drain, at: Infinity, end };
       this.#failures = 0;
-      if (drain > 0) this.#wanted = 'OUT_OF_SERVICE';
+      this.#isLeftToOthers = this.#workers?.leave() ?? false;
+      if (drain > 0 && !this.#isLeftToOthers) this.#wanted = 'OUT_OF_SERVICE';
     }
     this.#leaving.drain = Math.min(this.#leaving.drain, drain);
     this.#leaving.end = Math.min(this.#leaving.end, end);
     this.#leaving.at = Math.min(this.#leaving.at, this.#leaving.end - stopTimeoutMs / 2);
-    if (drain === 0 || this.#acknowledged === this.#wanted) this.#drainFromNow();
+    if (drain === 0 || this.#isLeftToOthers || this.#acknowledged === this.#wanted) this.#drainFromNow();
     this.#emitState(before);
   }
 
@@ -154,6 +160,8 @@ export class Registration extends EventEmitter {
   }
 
   async #run(ready) {
+    this.#workers?.share(0);
+    if (!this.#adopt(0)) this.#workers?.share(this.#incarnation);
     await ready;
     for (let delay = 0; delay !== null;) {
       try {
@@ -172,14 +180,22 @@ export class Registration extends EventEmitter {
    */
   async #step() {
     if (FINAL.includes(this.#state)) return null;
+    if (this.#isLeftToOthers) {
+      // It serves during the drain, in case the others are leaving too.
+      if (this.#untilCancel() > 0) return this.#untilCancel();
+      this.#finish('cancelled');
+      return null;
+    }
     try {
       if (this.#untilCancel() === 0) return await this.#delete();
-      if (this.#state !== 'registered') await this.#register();
+      if (this.#yields) await this.#yield();
+      else if (this.#state !== 'registered') await this.#register();
       else if (this.#wanted !== this.#acknowledged) await this.#sendStatus();
       else if (this.#clock.now() >= this.#nextHeartbeat) await this.#renew();
       this.#failures = 0;
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
+      if (this.#adopt(this.#incarnation)) return 0;
       this.#finish({ 409: 'replaced', 410: 'cancelled' }[error.status] ?? 'refused', error);
       return null;
     }
@@ -216,7 +232,32 @@ export class Registration extends EventEmitter {
     if (this.state !== before) process.nextTick(() => this.emit('state', this.state));
   }
 
+  /** Takes the incarnation of the other workers if it is newer than this one, and returns whether it did. */
+  #adopt(own) {
+    const shared = this.#workers?.newest() ?? 0;
+    if (shared <= own) return false;
+    this.#workers.share(shared);
+    this.#incarnation = shared;
+    this.#yields = this.#wanted === 'STARTING';
+    this.#intervalMs = SHORTEST_INTERVAL_MS; // only the response to a registration has the interval
+    this.#setState('registering');
+    return true;
+  }
+
+  /** Only renews, since STARTING would stop the calls to all workers. Ends with another status, or an unknown instance. */
+  async #yield() {
+    const isStarting = this.#wanted === 'STARTING';
+    this.#yields = isStarting && (await this.#ask('PUT', `/renew${this.#fence()}`, undefined, { kinds: FORGOTTEN })).status < 400;
+    if (this.#yields) {
+      this.#wasAccepted = true;
+      this.#acknowledge('STARTING');
+      this.#plan();
+    }
+    this.#setState(this.#yields ? 'registered' : 'registering');
+  }
+
   #finish(state, error = null) {
+    this.#workers?.leave();
     if (error) {
       this.#error = error;
       this.#parts.warn(new MusterError(`${this.instance} of ${this.service} is ${state}: ${error.message}`));
@@ -251,13 +292,14 @@ export class Registration extends EventEmitter {
       response = await this.#ask('PUT', '', document, { check: leaseFault });
     } catch (error) {
       if (![409, 410].includes(error.status) || this.#wasAccepted || this.#incarnation === null) throw error;
-      this.#incarnation = null; // the wall clock was set back, so the node chooses the incarnation
+      if (!this.#adopt(this.#incarnation)) this.#incarnation = null; // the wall clock was set back, so the node chooses the incarnation
       return;
     }
     this.#caller.counts.registrations += 1;
     this.#wasAccepted = true;
     this.#acknowledge(status);
     this.#address = response.document.address ?? null;
+    if (this.#incarnation === null) this.#workers?.share(response.document.incarnation);
     this.#incarnation ??= response.document.incarnation ?? null;
     this.#intervalMs = 1000 * response.document.lease.interval_s;
     this.#plan();

@@ -1,8 +1,8 @@
-/** Closes clients on SIGTERM, and only then gives the signal to the program's own listeners. */
+/** Drains and cancels on SIGTERM, and only then gives the signal to the program's own listeners. */
 
 const SIGTERM_STATUS = 128 + 15;
 
-/** @type {{client: {close: () => Promise<void>}, then?: () => void}[]} */
+/** @type {{leave: () => Promise<unknown>, then?: () => void}[]} */
 const waiting = [];
 /** @type {((...values: any[]) => boolean)|null} `process.emit` as it was before this module replaced it */
 let emit = null;
@@ -13,13 +13,13 @@ let delivered = 0;
 function keepSignal() {}
 
 /**
- * @param {{close: () => Promise<void>}} client
+ * @param {() => Promise<unknown>} leave drains and cancels
  * @param {() => void} [then]
  */
-export function closeOnSigterm(client, then) {
+export function closeOnSigterm(leave, then) {
   if (!emit) intercept();
   if (!waiting.length) process.on('SIGTERM', keepSignal);
-  waiting.push({ client, then });
+  waiting.push({ leave, then });
 }
 
 /** A listener cannot delay the other listeners, so this replaces `process.emit`. The program's listeners stay. */
@@ -47,10 +47,13 @@ async function closeAll(values) {
   const closing = waiting.splice(0);
   const before = delivered;
   process.off('SIGTERM', keepSignal);
-  await Promise.all(closing.map(({ client }) => client.close()));
-  const isHandled = delivered > before || emit?.('SIGTERM', ...values);
-  for (const { then } of closing) then?.();
-  if (isHandled || closing.every(({ then }) => then)) return;
-  process.kill(process.pid, 'SIGTERM');
-  process.exit(SIGTERM_STATUS); // the signal does not end PID 1 of a container
+  await Promise.all(closing.map(({ leave }) => leave()));
+  // An error of a listener must be an uncaught exception, as without the client, and not a rejection.
+  setImmediate(() => {
+    const isHandled = delivered > before || emit?.('SIGTERM', ...values);
+    for (const { then } of closing) then?.();
+    if (isHandled || closing.every(({ then }) => then)) return;
+    process.kill(process.pid, 'SIGTERM');
+    process.exit(SIGTERM_STATUS); // the signal does not end PID 1 of a container
+  });
 }

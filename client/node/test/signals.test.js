@@ -178,3 +178,20 @@ test('a second signal does not wait for the drain', async () => {
     });
   await Promise.all([run('', [null, 'SIGTERM']), run("process.on('SIGTERM', () => process.exit(3));", [3, null])]);
 });
+
+test('the shutdown of the program finds services, and the program then ends by itself', () =>
+  withNode(async (node) => {
+    const { child, ended } = program(
+      node,
+      `await client.register({ service: 'own', instance: 'i' });
+      const running = setInterval(() => {}, 1e6);
+      process.on('SIGTERM', async () => {
+        clearInterval(running);
+        process.exitCode = (await client.service('s').find()).source === 'registry' ? 3 : 4;
+      });
+      client.closeOnSigterm(); console.log('up');`,
+    );
+    await once(child.stdout, 'data');
+    child.kill('SIGTERM');
+    assert.deepEqual(await ended, [3, null]);
+  }));

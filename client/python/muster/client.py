@@ -53,7 +53,8 @@ class Client:
         self._token = Token(self.settings)
         self._subscriptions: Dict[Subscription, None] = {}
         self._last_incarnation = 0
-        self._closed = False
+        self._closed = False   # for registrations
+        self._stopped = False  # for everything
         self._has_warned_of_key = False
         self._fork_locks: Dict[int, threading.Lock] = {}  # by process: one that is inherited may be locked for ever
         self._create_parts()
@@ -65,7 +66,7 @@ class Client:
         self.nodes = Nodes(self.settings, self.clock, self._rng)
         self._caller = Caller(self.settings, self.nodes, self._transport, self.clock, self._token)
         self._finder = Finder(self.settings, self._caller, self.cache, self.clock, self._rng)
-        self._lock = threading.RLock()  # guards the fields below, `_subscriptions`, `_last_incarnation` and `_closed`
+        self._lock = threading.RLock()  # guards the fields below, `_subscriptions`, `_last_incarnation`, `_closed` and `_stopped`
         self._registrations: Dict[Tuple[str, str], Registration] = {}
         self._balancers: Dict[str, Balancer] = {}
 
@@ -120,6 +121,7 @@ class Client:
                 ports = port, fields.get("secure_port")
                 made.share(Workers(sorted(self.settings.nodes), key, address, *ports, ports=ports))
             self._registrations[key] = made
+        signals.resume(self)
         made.start()
         if wait:
             made.wait()
@@ -163,7 +165,7 @@ class Client:
         subscription = Subscription(service, callback)
         self._start()
         with self._lock:
-            if self._closed:
+            if self._stopped:
                 raise LimitReached("this client is closed; create a new one to follow services")
             if len(self._subscriptions) >= SUBSCRIPTIONS_MAX:
                 raise LimitReached(f"a client has at most {SUBSCRIPTIONS_MAX} subscriptions; end some")
@@ -254,23 +256,27 @@ class Client:
         cancels only what it has registered itself."""
         if self._pid != os.getpid():
             return
-        self.leave(drain_ms)
-        for one in list(self._registrations.values()):
-            one.cancel(drain_ms)
+        self._cancel_all(drain_ms)
         self._finder.stop()
         with self._lock:
+            self._stopped = True
             self._subscriptions.clear()
         signals.forget(self)
         atexit.unregister(self._at_exit)
+
+    def _cancel_all(self, drain_ms: Optional[float]) -> None:
+        self.leave(drain_ms)
+        for one in list(self._registrations.values()):
+            one.cancel(drain_ms)
 
     def _at_exit(self) -> None:
         self.close(drain_ms=0)
 
     def close_on_sigterm(self, then: Optional[Callable[[], None]] = None) -> None:
-        """Closes the client when SIGTERM arrives, and then calls `then`. Meanwhile the program can still serve
-        requests. Without `then`, the previous handler gets the signal as soon as all clients with this option are
-        closed. A handler that the program sets later gets it then, too. A second SIGTERM goes to the handler at once.
-        Call this method on the main thread."""
+        """Drains and cancels when SIGTERM arrives, and then calls `then` on another thread; it may call `sys.exit`. The
+        program can serve requests meanwhile, and find services until it ends. Without `then`, the previous handler gets
+        the signal as soon as all clients with this option have cancelled. A handler that the program sets later gets it
+        then, too. A second SIGTERM goes to the handler at once. Call this method on the main thread."""
         signals.close_on_sigterm(self, then)
 
     def __enter__(self) -> "Client":

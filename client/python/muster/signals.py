@@ -1,14 +1,15 @@
-"""Closes clients on SIGTERM, and then ends the program."""
+"""Drains and cancels on SIGTERM, and only then lets the signal do what it would have done."""
 from __future__ import annotations
 
 import _signal
 import _thread
+import contextlib
 import logging
 import os
 import signal
 import sys
 import time
-from typing import TYPE_CHECKING, Any, Callable, Dict, Optional
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional
 
 if TYPE_CHECKING:
     from .client import Client
@@ -18,40 +19,62 @@ IGNORED_S = 1.0  # if the process still runs after this time, the signal was ign
 LOG = logging.getLogger("muster")
 
 _clients: Dict["Client", Then] = {}
+_inherited: Dict["Client", Then] = {}  # those of a parent process
+_exits: List[SystemExit] = []          # raised by `then`; only on the main thread does it end the program
+_blocked_for_fork: Dict[int, bool] = {}  # by thread
 _set_handler = _signal.signal  # what signal.signal calls
 
 
 class _Handler:
-    """Stands before a handler of the program, and passes SIGTERM on when the clients are closed."""
+    """Stands before a handler of the program, and passes SIGTERM on when the clients have cancelled."""
 
     def __init__(self, following: Any, is_later: bool):
         self._following = following
         self._is_later = is_later  # the program has set its handler after ours, so `then` does not replace it
 
     def __call__(self, number: int, frame: Any) -> None:
-        """Closes the clients on another thread, so that the program can serve requests meanwhile. A second SIGTERM goes to
-        the program's handler."""
-        clients = {client: then for client, then in dict(_clients).items() if client._pid == os.getpid()}  # not those of a parent
+        """Drains on another thread, so that the program can serve requests meanwhile. A second SIGTERM goes to the
+        program's handler."""
+        if _exits:
+            raise _exits.pop()
+        clients = dict(_clients)
         _clients.clear()
-        if not clients and callable(self._following):
+        if clients:
+            if not any(clients.values()):  # else `then` may need this handler
+                _step_aside()
+            _hide_from_event_loop(self._following)
+            _thread.start_new_thread(_finish, (clients, self._is_later))  # Thread.start waits, which gevent forbids here
+        elif callable(self._following):
             self._following(number, frame)
-            return
-        if not clients and signal.getsignal(signal.SIGTERM) is not self:  # a later handler calls what getsignal gave it
-            return
-        signal.signal(signal.SIGTERM, self._following)
-        if not clients:
+        elif signal.getsignal(signal.SIGTERM) is self:  # else a later handler calls what getsignal gave it
+            _step_aside()
             _pass_on()
-            return
-        _hide_from_event_loop(self._following)
-        _thread.start_new_thread(_finish, (clients, self._is_later))  # Thread.start waits, which gevent forbids here
 
 
-def close_on_sigterm(client: "Client", then: Then) -> None:
+def close_on_sigterm(client: "Client", then: Then, is_later: bool = False) -> None:
     before = signal.getsignal(signal.SIGTERM)
     if not isinstance(before, _Handler):
-        _set_handler(signal.SIGTERM, _Handler(before or signal.SIG_DFL, is_later=False))
+        _set_handler(signal.SIGTERM, _Handler(before or signal.SIG_DFL, is_later and callable(before)))
     _clients[client] = then
     _signal.signal = _set_handler_behind_ours
+
+
+def forget(client: "Client") -> None:
+    _clients.pop(client, None)
+    _inherited.pop(client, None)
+
+
+def resume(client: "Client") -> None:
+    """A forked process drains only once it registers with the client of its parent."""
+    if client in _inherited:
+        with contextlib.suppress(ValueError):  # this is not the main thread
+            close_on_sigterm(client, _inherited.pop(client), is_later=True)
+
+
+def _step_aside() -> None:
+    ours = signal.getsignal(signal.SIGTERM)
+    if isinstance(ours, _Handler):
+        signal.signal(signal.SIGTERM, ours._following)
 
 
 def _set_handler_behind_ours(number: int, handler: Any) -> Any:
@@ -85,19 +108,22 @@ def _hide_from_event_loop(following: Any) -> None:
         LOG.warning("muster: this event loop handles SIGTERM before the drain; close the client in its handler instead")
 
 
-def forget(client: "Client") -> None:
-    _clients.pop(client, None)
-
-
 def _finish(clients: Dict["Client", Then], always_passes_on: bool) -> None:
     for client in clients:
         client.leave()  # returns at once, so that all clients drain at the same time
     for client in clients:
-        client.close()
-    for then in clients.values():
-        if then is not None:
+        client._cancel_all(None)
+    passes_on, exits = always_passes_on or None in clients.values(), []
+    for then in filter(None, clients.values()):
+        try:
             then()
-    if always_passes_on or None in clients.values():
+        except SystemExit as wanted:
+            exits.append(wanted)
+        except Exception:  # pylint: disable=broad-except
+            LOG.exception("muster: the function after the drain has failed, so the program gets SIGTERM")
+            passes_on = True
+    _exits[:] = exits[:1]
+    if passes_on or exits:
         _pass_on()
 
 
@@ -107,3 +133,27 @@ def _pass_on() -> None:
     if is_default:
         time.sleep(IGNORED_S)
         os._exit(128 + signal.SIGTERM)  # in a container, the kernel ignores the signal for PID 1
+
+
+def _before_fork() -> None:
+    """Python drops a signal for a handler if it reaches the child too early, so the kernel must keep it."""
+    if isinstance(signal.getsignal(signal.SIGTERM), _Handler):
+        before = signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+        _blocked_for_fork[_thread.get_ident()] = signal.SIGTERM not in before
+
+
+def _after_fork() -> None:
+    if _blocked_for_fork.pop(_thread.get_ident(), False):
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGTERM])
+
+
+def _in_child() -> None:
+    _inherited.update(_clients)
+    _clients.clear()
+    _exits.clear()
+    _step_aside()
+    _after_fork()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_before_fork, after_in_parent=_after_fork, after_in_child=_in_child)

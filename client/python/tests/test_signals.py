@@ -95,6 +95,65 @@ client("a", drain_ms=0).close_on_sigterm()
 end()""", wrapper)
         self.assertEqual((output, code), (["1", "DELETE a None", "PUT a UP"], 128 + signal.SIGTERM))
 
+    def test_the_function_after_the_drain_can_exit(self):
+        for later in ("", "signal.signal(signal.SIGTERM, lambda *_: None)"):
+            output, code = self.run_program(f"""
+client("a", drain_ms=0).close_on_sigterm(lambda: sys.exit(5))
+{later}
+try:
+    end()
+finally:
+    print("finally")""")
+            self.assertEqual((output, code), (["DELETE a None", "PUT a UP", "finally"], 5))
+
+    def test_a_failure_of_that_function_does_not_keep_the_program_running(self):
+        output, code = self.run_program("""
+import logging
+logging.disable()
+client("a", drain_ms=0).close_on_sigterm(lambda: 1 / 0)
+end()""")
+        self.assertEqual((output, code), (["DELETE a None", "PUT a UP"], -signal.SIGTERM))
+
+    def test_the_shutdown_of_the_program_finds_services(self):
+        output, code = self.run_program("""
+kept = client("a", drain_ms=0)
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(4))
+kept.close_on_sigterm()
+try:
+    end()
+finally:
+    kept.on_change("followed", lambda _: None)
+    print(kept.find("new").source)""")
+        self.assertEqual((output, code), (["DELETE a None", "PUT a UP", "registry"], 4))
+
+    def test_a_child_ends_if_it_is_terminated_at_once_or_inside_a_function_of_c(self):
+        output, code = self.run_program("""
+kept = client("a")
+kept.close_on_sigterm(lambda: print("then"))
+for waits in (False, False, False, True):
+    reader, writer = os.pipe()
+    child = os.fork()
+    if not child:
+        kept.find("s")
+        os.write(writer, b"x")
+        signal.alarm(20)
+        sum(range(10 ** 15))
+    os.read(reader, int(waits))
+    os.kill(child, signal.SIGTERM)
+    print(os.WTERMSIG(os.waitpid(child, 0)[1]), flush=True)""")
+        self.assertEqual((output, code), (["15"] * 4 + ["DELETE a None", "PUT a UP"], 0))
+
+    def test_a_child_drains_what_it_has_registered_itself(self):
+        output, code = self.run_program("""
+kept = client("a", drain_ms=10)
+kept.close_on_sigterm()
+if not os.fork():
+    kept.register("s", "b", address="10.0.0.1", status="UP")
+    end()
+print(os.WTERMSIG(os.wait()[1]), flush=True)""")
+        self.assertEqual((output, code), (["15", "DELETE a None", "DELETE b None", "PUT a UP", "PUT b UP",
+                                           "PUT b/status OUT_OF_SERVICE"], 0))
+
     def test_an_exception_cancels(self):
         output, code = self.run_program("""
 kept = client("a")

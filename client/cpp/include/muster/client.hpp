@@ -91,10 +91,10 @@ class Client {
   Result<void> close();
   Result<void> close(std::chrono::milliseconds drain);
 
-  /// Drains and cancels all registrations on SIGTERM. The program can still serve requests meanwhile. After that,
-  /// `then` runs on a thread of its own. When all clients that called this function have closed, the program's own
-  /// handler gets the signal. Without a handler and without `then`, the signal ends the program. A second SIGTERM takes
-  /// effect at once.
+  /// Drains and cancels all registrations on SIGTERM. The program can serve requests meanwhile, and find services
+  /// until `close`. After the cancel, `then` runs on a thread of its own. When all clients that called this function
+  /// are done, the program's own handler gets the signal. Without a handler and without `then`, the signal ends the
+  /// program. A second SIGTERM takes effect at once.
   ///
   /// The program may install its handler before or after this call. The client notices a later one within 100 ms, and
   /// in `register_instance`. A program that blocks the signal for `sigwait` or `signalfd` calls `close` instead.

@@ -2,6 +2,8 @@
 
 #include <openssl/crypto.h>
 
+#include <csignal>
+
 #include "client/cpp/src/registry/complete_settings.hpp"
 #include "client/cpp/src/registry/core.hpp"
 #include "client/cpp/src/registry/names.hpp"
@@ -63,6 +65,15 @@ Result<void> Client::close(std::chrono::milliseconds drain) {
 
 void Client::close_on_sigterm(std::function<void()> then) {
   if (core_->forked()) return;
+  if (then) {
+    // The client's threads block signals. Processes that `then` starts would inherit that.
+    sigset_t blocked;
+    pthread_sigmask(SIG_SETMASK, nullptr, &blocked);
+    then = [blocked, own = std::move(then)] {
+      pthread_sigmask(SIG_SETMASK, &blocked, nullptr);
+      own();
+    };
+  }
   core_->sync([&] { core_->close_on_sigterm(std::move(then)); });
 }
 

@@ -251,6 +251,12 @@ Address Core::address() {
 Result<void> Core::close(Duration drain) {
   if (forked()) return closed();
   if (on_loop()) detail::wrong_use("a callback closes or destroys its client; do that on another thread");
+  auto result = drain_and_cancel(drain);
+  stop();
+  return result;
+}
+
+Result<void> Core::drain_and_cancel(Duration drain) {
   const auto leaving = sync([&] { return leave(drain); });
   Result<void> result;
   for (const auto& keeper : leaving) {
@@ -262,7 +268,6 @@ Result<void> Core::close(Duration drain) {
     const auto served = wait_for_calls(leaving);
     if (result) result = served;
   }
-  stop();
   return result;
 }
 

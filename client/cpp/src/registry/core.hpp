@@ -65,7 +65,7 @@ class Core : public std::enable_shared_from_this<Core> {
   Event& ready(const std::string& service) { return finders_.at(service)->ready(); }
   Stats stats();
 
-  /// Closes the client on SIGTERM, and then calls `then`. If that is empty, the signal ends the program.
+  /// Drains and cancels on SIGTERM, and then calls `then`. If that is empty, the signal ends the program.
   void close_on_sigterm(std::function<void()> then);
 
   /// The address that an instance without one registers.
@@ -80,6 +80,8 @@ class Core : public std::enable_shared_from_this<Core> {
 
   explicit Core(Settings settings);
   void run(const std::function<void()>& work);
+  /// As `close`, but the client goes on finding services.
+  Result<void> drain_and_cancel(Duration drain);
   void stop();
   void stop_tasks();
   /// Drains and cancels all registrations. Returns those that have not ended.

@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -21,7 +22,7 @@ volatile std::sig_atomic_t signal_process = -1;  // the process that waits for t
 
 constinit std::mutex signal_mutex;  // guards what follows
 struct sigaction program_action;    // what the program wants SIGTERM to do
-int open_clients = 0;               // clients that close on SIGTERM, and are still open
+int open_clients = 0;               // clients that close on SIGTERM, and have not left yet
 bool intercepting = false;          // whether the next SIGTERM is for the clients
 bool end_program = false;           // whether to send the signal again after the last one has closed
 
@@ -53,7 +54,7 @@ void intercept() {
   action.sa_handler = on_sigterm;
   action.sa_flags = SA_RESTART;
   // A second signal ends the program at once, even if the client's thread hangs.
-  if (!is_handler(current)) action.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
+  if (current.sa_handler == SIG_DFL) action.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
   ::sigaction(SIGTERM, &action, nullptr);
 }
 
@@ -75,7 +76,7 @@ int wait_for_signal() {
     intercepting = true;
     intercept();
   }
-  return ::dup(signal_event);
+  return ::fcntl(signal_event, F_DUPFD_CLOEXEC, 0);
 }
 
 void signal_arrived() {
@@ -83,8 +84,8 @@ void signal_arrived() {
   stop_intercepting();
 }
 
-/// Counts a client that has closed. After the last one, sends the signal again: to the program's handler, or to end the
-/// program.
+/// Counts a client that has left or closed. After the last one, sends the signal again: to the program's handler, or to
+/// end the program.
 void client_closed(bool signalled, bool send_again) {
   const std::lock_guard lock(signal_mutex);
   end_program = end_program || send_again || (signalled && is_handler(program_action));
@@ -95,7 +96,7 @@ void client_closed(bool signalled, bool send_again) {
   struct sigaction current = {};
   ::sigaction(SIGTERM, nullptr, &current);
   // The signal does not end the first process of a container.
-  if (::getpid() == 1 && !is_handler(current)) ::_exit(128 + SIGTERM);
+  if (::getpid() == 1 && current.sa_handler == SIG_DFL) ::_exit(128 + SIGTERM);
   ::kill(::getpid(), SIGTERM);
 }
 
@@ -110,8 +111,8 @@ void Core::close_on_sigterm(std::function<void()> then) {
     const auto self = weak_from_this().lock();
     if (!self) return client_closed(true, !then);  // the program destroys the client at the same time
     std::thread([core = self, then] {
-      const auto closed = core->close(core->engine_.settings.drain);
-      if (!closed) core->engine_.environment.log(closed.error().message);
+      const auto left = core->drain_and_cancel(core->engine_.settings.drain);
+      if (!left) core->engine_.environment.log(left.error().message);
       if (then) then();
       client_closed(true, !then);
     }).detach();

@@ -1,4 +1,4 @@
-// Goal: on SIGTERM the client closes first, and then the program's own handler runs, whichever was set up first.
+// Goal: on SIGTERM the client cancels first, and then the program's own handler runs, whichever was set up first.
 // Method: a child process sends itself the signal, and its exit code says what it saw.
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,6 +17,7 @@ namespace {
 
 constexpr int closed_first = 7;
 constexpr int handler_first = 8;
+constexpr int cannot_find = 9;
 
 std::atomic<bool> own_handler_ran = false;
 
@@ -45,7 +46,8 @@ int exit_code_after_sigterm(const std::function<void(Client&)>& set_up) {
     set_up(client);
     ::kill(::getpid(), SIGTERM);
     while (!own_handler_ran) std::this_thread::yield();
-    ::_exit(client.service("orders") ? handler_first : closed_first);
+    if (client.register_instance(some_instance("b"))) ::_exit(handler_first);
+    ::_exit(client.service("orders") ? closed_first : cannot_find);
   }
   int status = -1;
   REQUIRE(::waitpid(child, &status, 0) == child);
@@ -79,7 +81,18 @@ TEST_CASE("a client that has closed leaves SIGTERM to the program's handler") {
     install_own_handler();
     static_cast<void>(client.close());
   });
-  CHECK(code == closed_first);
+  CHECK(code == cannot_find);
+}
+
+TEST_CASE("the function after the drain has the signal mask of the program") {
+  const int code = exit_code_after_sigterm([](Client& client) {
+    client.close_on_sigterm([] {
+      sigset_t blocked;
+      pthread_sigmask(SIG_SETMASK, nullptr, &blocked);
+      ::_exit(sigismember(&blocked, SIGTERM));
+    });
+  });
+  CHECK(code == 0);
 }
 
 }  // namespace muster
