@@ -51,12 +51,10 @@ func (s *stream) read(ctx context.Context, transport http.RoundTripper, path, cu
 		return err
 	}
 	request.Header.Set("Accept", "text/event-stream")
-	request.Header.Set("Accept-Encoding", "identity")
-	request.Header.Set("User-Agent", "muster-go/"+Version)
 	if cursor != "" {
 		request.Header.Set("Last-Event-ID", cursor)
 	}
-	received, err := transport.RoundTrip(request)
+	received, err := sendToNode(transport, request)
 	if err != nil {
 		return fmt.Errorf("no response: %w", err)
 	}

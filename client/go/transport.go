@@ -7,6 +7,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
+	"sync/atomic"
 	"time"
 )
 
@@ -83,8 +85,6 @@ func exchange(ctx context.Context, transport http.RoundTripper, method, url, tag
 		return nil, err
 	}
 	request.Header.Set("Accept", "application/json")
-	request.Header.Set("Accept-Encoding", "identity") // without it, a server may use any coding
-	request.Header.Set("User-Agent", "muster-go/"+Version)
 	// This header tells the transport to repeat the request if the node had closed a reused connection. The transport
 	// does not send the header, since it is empty.
 	request.Header["Idempotency-Key"] = []string{}
@@ -94,7 +94,7 @@ func exchange(ctx context.Context, transport http.RoundTripper, method, url, tag
 	if tag != "" {
 		request.Header.Set("If-None-Match", tag)
 	}
-	received, err := transport.RoundTrip(request)
+	received, err := sendToNode(transport, request)
 	if err != nil {
 		return nil, fmt.Errorf("no response: %w", err)
 	}
@@ -107,4 +107,24 @@ func exchange(ctx context.Context, transport http.RoundTripper, method, url, tag
 		return nil, fmt.Errorf("the response is larger than %d bytes", responseBytesMax)
 	}
 	return &response{received.StatusCode, received.Header, read}, nil
+}
+
+// sendToNode adds the headers of all requests. It repeats the request after a 408 on a reused connection: some servers
+// send that when they close an idle one.
+func sendToNode(transport http.RoundTripper, request *http.Request) (*http.Response, error) {
+	request.Header.Set("Accept-Encoding", "identity") // without it, a server may use any coding
+	request.Header.Set("User-Agent", "muster-go/"+Version)
+	var reused atomic.Bool
+	trace := &httptrace.ClientTrace{GotConn: func(got httptrace.GotConnInfo) { reused.Store(got.Reused) }}
+	for {
+		sent := request.WithContext(httptrace.WithClientTrace(request.Context(), trace))
+		if request.GetBody != nil {
+			sent.Body, _ = request.GetBody() // it is in memory
+		}
+		received, err := transport.RoundTrip(sent)
+		if err != nil || received.StatusCode != http.StatusRequestTimeout || !reused.Load() || !received.Close {
+			return received, err
+		}
+		received.Body.Close()
+	}
 }

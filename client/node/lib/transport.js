@@ -52,11 +52,13 @@ export class HttpTransport {
    */
   async request(call) {
     const deadline = performance.now() + call.totalMs;
+    const again = (error) => (error.isStale ? send(call, this.#fresh, deadline) : Promise.reject(error));
+    const opened = await send(call, this.#agents, deadline).catch(again);
     try {
-      return await exchange(call, this.#agents, deadline);
+      return { status: opened.pieces.statusCode, headers: opened.pieces.headers, body: await opened.whole() };
     } catch (error) {
-      if (!error.stale) throw error;
-      return exchange(call, this.#fresh, deadline);
+      opened.close();
+      throw new TransportError(`${call.node}: ${error.message}`);
     }
   }
 
@@ -67,27 +69,7 @@ export class HttpTransport {
    * @returns {Promise<Opened>}
    */
   open(call) {
-    return new Promise((resolve, reject) => {
-      const deadline = performance.now() + call.totalMs;
-      const request = requestOf(call, this.#fresh);
-      const opened = new Opened(request);
-      opened.waitAtMost(Math.min(call.connectMs, call.totalMs));
-      request.on('socket', (socket) => {
-        socket.unref();
-        socket.once('connect', () => {
-          socket.unref(); // the client may have tried several addresses, each with its own handle
-          opened.waitAtMost(deadline - performance.now());
-        });
-      });
-      const fail = (why, code) => reject(errorOf(call, request, why, code)); // only the first call has an effect
-      request.on('error', (error) => fail(error.message || error.code, error.code));
-      request.on('close', () => fail('the connection was closed'));
-      request.on('response', (response) => {
-        opened.pieces = response;
-        resolve(opened);
-      });
-      request.end();
-    });
+    return send({ ...call, isInBackground: true }, this.#fresh, performance.now() + call.totalMs);
   }
 
   close() {
@@ -104,17 +86,37 @@ export class Opened {
   pieces;
   #request;
   #timer;
+  #error = null;
 
   constructor(request) {
     this.#request = request;
+    request.on('error', (error) => (this.#error ??= error));
     request.on('close', () => clearTimeout(this.#timer));
   }
 
   /** Replaces the time limit for everything that has not arrived yet. */
-  waitAtMost(ms) {
+  waitAtMost(ms, why = `nothing arrived within ${Math.round(ms)} ms`) {
     clearTimeout(this.#timer);
-    const late = () => this.#request.destroy(new Error(`nothing arrived within ${Math.round(ms)} ms`));
-    this.#timer = setTimeout(late, ms).unref();
+    this.#timer = setTimeout(() => this.#request.destroy(new Error(why)), Math.max(ms, 0)).unref();
+  }
+
+  /** Resolves to the body. */
+  async whole() {
+    const tooLarge = `the response is larger than ${RESPONSE_BYTES_MAX} bytes`;
+    const parts = [];
+    let bytes = 0;
+    if (this.pieces.statusCode !== 304 && this.pieces.headers['content-length'] > RESPONSE_BYTES_MAX) throw new Error(tooLarge);
+    try {
+      for await (const part of this.pieces) {
+        bytes += part.length;
+        if (bytes > RESPONSE_BYTES_MAX) throw new Error(tooLarge);
+        parts.push(part);
+      }
+    } catch (error) {
+      this.#error ??= error;
+    }
+    if (this.#error) throw this.#error; // also if it has ended a body without a length
+    return Buffer.concat(parts, bytes);
   }
 
   close() {
@@ -170,61 +172,34 @@ function requestOf(call, agents) {
   });
 }
 
-function exchange(call, agents, deadline) {
+/** Resolves when the head of the response has arrived. The error `isStale` if the node had closed the reused connection. */
+function send(call, agents, deadline) {
   return new Promise((resolve, reject) => {
-    const timers = [];
-    let hasResponse = false;
     const request = requestOf(call, agents);
+    const opened = new Opened(request);
     const fail = (why, code) => {
-      timers.forEach(clearTimeout);
-      const error = errorOf(call, request, why, code);
-      error.stale = request.reusedSocket && !hasResponse && STALE.includes(code);
-      reject(error); // only the first call has an effect
-      request.destroy();
+      reject(Object.assign(errorOf(call, request, why, code), { isStale: request.reusedSocket && STALE.includes(code) }));
     };
-    const limit = (ms, why) => {
-      const timer = setTimeout(fail, Math.max(ms, 0), why);
-      timer.unref(); // the socket decides whether the request keeps the program running
-      timers.push(timer);
-      return timer;
+    const connected = (socket) => {
+      if (call.isInBackground) socket.unref(); // again, since each address of a name has its own handle
+      opened.waitAtMost(deadline - performance.now(), `no response within ${Math.round(call.totalMs)} ms`);
     };
-    limit(deadline - performance.now(), `no response within ${Math.round(call.totalMs)} ms`);
     request.on('socket', (socket) => {
       socket.setNoDelay(true);
+      if (!socket.connecting) return connected(socket);
       if (call.isInBackground) socket.unref();
-      if (!socket.connecting) return;
-      if (call.isInBackground) socket.once('connect', () => socket.unref()); // each address has its own handle
-      const timer = limit(call.connectMs, `not connected within ${call.connectMs} ms`);
-      socket.once('connect', () => clearTimeout(timer));
+      const ms = Math.min(call.connectMs, deadline - performance.now());
+      opened.waitAtMost(ms, `no response within ${Math.round(Math.min(call.connectMs, call.totalMs))} ms: not connected`);
+      socket.once('connect', () => connected(socket));
     });
     request.on('error', (error) => fail(error.message || error.code, error.code));
-    request.on('close', () => fail('the connection was closed'));
+    request.on('close', () => opened.pieces || fail('the connection was closed'));
     request.on('response', (response) => {
-      // Some servers send it when they close an idle connection.
-      if (response.statusCode === 408 && request.reusedSocket) return fail('responded with 408', 'ECONNRESET');
-      hasResponse = true;
-      collect(response, fail, (body) => {
-        timers.forEach(clearTimeout);
-        resolve({ status: response.statusCode, headers: response.headers, body });
-      });
+      opened.pieces = response;
+      if (response.statusCode !== 408 || !request.reusedSocket) return resolve(opened);
+      fail('responded with 408', 'ECONNRESET'); // some servers send it when they close an idle connection
+      opened.close();
     });
     request.end(call.body ?? undefined);
   });
-}
-
-function collect(response, fail, done) {
-  const parts = [];
-  let bytes = 0;
-  const tooLarge = `the response is larger than ${RESPONSE_BYTES_MAX} bytes`;
-  if (Number(response.headers['content-length']) > RESPONSE_BYTES_MAX) {
-    fail(tooLarge);
-    return;
-  }
-  response.on('data', (part) => {
-    bytes += part.length;
-    if (bytes > RESPONSE_BYTES_MAX) fail(tooLarge);
-    else parts.push(part);
-  });
-  response.on('end', () => (response.complete ? done(Buffer.concat(parts, bytes)) : fail('the response is incomplete')));
-  response.on('error', (error) => fail(error.message));
 }

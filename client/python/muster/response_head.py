@@ -1,48 +1,50 @@
-"""Reads the head of a node's response. http.client takes 103 for the final response, waits for the chunks of a 304, keeps
-white space and line breaks in values, and allows only 100 fields."""
+"""Reads the head of a response. http.client takes 103 for the final response, waits for the chunks of a 304, keeps white
+space and line breaks in values, and allows only 100 fields. Its parser of mails also takes a sixth of a request's time."""
 from __future__ import annotations
 
 import http.client
-import io
-import re
 
-HEAD_BYTES_MAX = 65536
-INTERIM = re.compile(rb"\S+ 1\d\d\b")
-WITHOUT_BODY = re.compile(rb"\S+ [23]04\b")
+HEAD_BYTES_MAX = 1 << 20
 
 
 class FinalResponse(http.client.HTTPResponse):
-    """http.client reads the body, and gets only the fields that it needs for that."""
-
-    fields: dict[str, str]  # with names in lower case
+    """http.client still reads the status line and the body."""
 
     def begin(self) -> None:
-        stream = self.fp
-        status_line, *lines = _lines_of_head(stream)
-        while INTERIM.match(status_line):
-            status_line, *lines = _lines_of_head(stream)
-        self.fields = {}
-        for line in lines:
-            name, _, value = line.decode("latin-1").partition(":")
-            name, value = name.lower(), value.strip(" \t")
-            self.fields[name] = value if self.fields.get(name, value) == value else f"{self.fields[name]}, {value}"
-        names = ["connection"] if WITHOUT_BODY.match(status_line) else ["connection", "content-length", "transfer-encoding"]
-        framing = [f"{name}: {self.fields[name]}".encode("latin-1") for name in names if name in self.fields]
-        self.fp = io.BytesIO(b"\r\n".join([status_line, *framing]))  # type: ignore[assignment]
-        super().begin()
-        self.fp = stream
+        status = 100
+        while status < 200 and status != http.client.SWITCHING_PROTOCOLS:
+            version, status, reason = self._read_status()  # type: ignore[attr-defined]
+            fields = self._read_fields()
+        self.code = self.status = status
+        self.reason, self.version = reason.strip(), 10 if version == "HTTP/1.0" else 11
+        self.headers = self.msg = http.client.HTTPMessage()
+        lists: dict[str, list[str]] = {"connection": [], "content-length": [], "transfer-encoding": []}
+        for name, value in fields:
+            self.headers.set_raw(name, value)
+            if name.lower() in lists:
+                lists[name.lower()] += [one.strip() for one in value.lower().split(",")]
+        options, lengths, codings = lists.values()
+        self.chunked, self.chunk_left = False, None
+        if status in (101, 204, 304) or self._method == "HEAD":  # type: ignore[attr-defined]
+            self.length = 0
+        elif codings:
+            self.chunked, self.length = codings[-1] == "chunked", None
+        elif lengths and (len(set(lengths)) > 1 or not lengths[0].isdecimal()):
+            raise http.client.HTTPException("the Content-Length is not valid")
+        else:
+            self.length = int(lengths[0]) if lengths else None
+        self.will_close = "close" in options or self.version == 10 or (self.length is None and not self.chunked)
 
-
-def _lines_of_head(stream: io.BufferedReader) -> list[bytes]:
-    """Joins folded lines."""
-    lines: list[bytes] = []
-    room = HEAD_BYTES_MAX
-    while (line := stream.readline(room)).endswith(b"\n"):
-        room -= len(line)
-        if lines and line.startswith((b" ", b"\t")):
-            lines[-1] += b" " + line.strip()
-        elif line.strip():
-            lines.append(line.strip())
-        elif lines:
-            return lines
-    raise http.client.HTTPException("the connection was closed" if len(line) < room else "the head is too large")
+    def _read_fields(self) -> list[list[str]]:
+        fields: list[list[str]] = []
+        room = HEAD_BYTES_MAX
+        while (line := self.fp.readline(room).decode("latin-1")) not in ("\r\n", "\n"):
+            if not line.endswith("\n"):
+                raise http.client.HTTPException("the head of the response is incomplete or too large")
+            room -= len(line)
+            name, _, value = line.partition(":")
+            if fields and line[0] in " \t":  # a folded line
+                fields[-1][1] += " " + line.strip(" \t\r\n")
+            else:
+                fields.append([name, value.strip(" \t\r\n")])
+        return fields

@@ -8,7 +8,7 @@ import io
 import socket
 import ssl
 import time
-from typing import Dict, Iterator, Mapping, Optional, Tuple, cast
+from typing import Dict, Iterator, Mapping, Optional, Tuple
 from urllib.parse import SplitResult, urlsplit
 
 from .errors import HandshakeError, TransportError
@@ -127,7 +127,7 @@ class Opened:
 
     def __init__(self, url: SplitResult, connected: socket.socket, deadline: float):
         self._url, self._connected, self._bounded = url, connected, _Bounded(connected, deadline)
-        self._response: FinalResponse
+        self._response: http.client.HTTPResponse
         self._left = False  # whether the connection stays open for another request
 
     def send(self, method: str, headers: Mapping[str, str], body: Optional[bytes]) -> Opened:
@@ -140,7 +140,7 @@ class Opened:
         try:
             with self._errors():
                 connection.request(method, target, body=body, headers={"User-Agent": "muster-python/" + VERSION, **headers})
-                self._response = cast(FinalResponse, connection.getresponse())
+                self._response = connection.getresponse()
         except BaseException:
             self._connected.close()
             raise
@@ -158,7 +158,7 @@ class Opened:
                 raise ValueError(f"the response is larger than {RESPONSE_BYTES_MAX} bytes")
             if self._response.length:
                 raise ValueError("the response is incomplete")
-        return Response(self.status, self._response.fields, content)
+        return Response(self.status, dict(self._response.getheaders()), content)
 
     def leave_to(self, kept: Kept) -> None:
         """Keeps the connection open after a complete response, if the node does so too."""

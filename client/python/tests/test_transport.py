@@ -1,7 +1,9 @@
 """Goal: neither a dead address nor a slow resolver uses up the time of a request. Method: uses sockets on loopback, and
 a resolver that hangs."""
 import contextlib
+import http.client
 import http.server
+import io
 import queue
 import socket
 import ssl
@@ -15,6 +17,7 @@ from .support import Script  # noqa: F401  pylint: disable=unused-import
 from muster import lookup
 from muster.errors import TransportError
 from muster.lookup import addresses_of
+from muster.response_head import FinalResponse
 from muster.transport import HttpTransport, Kept
 
 
@@ -97,6 +100,15 @@ class TransportTest(unittest.TestCase):
                              ["127.0.0.2", "127.0.0.2", "127.0.0.3"])
             self.assertRaises(OSError, after, socket.EAI_NONAME)
             results.put(socket.EAI_NONAME)
+
+    def test_heads_that_only_old_or_broken_servers_send(self):
+        def read(rest):
+            response = FinalResponse(mock.Mock(makefile=lambda _: io.BytesIO(b"HTTP/1.1 200 OK\r\n" + rest)))
+            response.begin()
+            return response.getheader("a"), response.read()
+        self.assertEqual(read(b"A: 1\r\n\t2\nContent-Length: 2, 2\r\n\r\nokay"), ("1 2", b"ok"))
+        for rest in (b"Content-Length: 1\r\nContent-Length: 2\r\n\r\nok", b"Content-Length: -1\r\n\r\n", b"A: 1\r\n"):
+            self.assertRaises(http.client.HTTPException, read, rest)
 
     def ask(self, server, kept):
         url = f"http://127.0.0.1:{server.server_address[1]}/"
