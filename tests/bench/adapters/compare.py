@@ -1,0 +1,74 @@
+"""Measures the CPU time of requests with each HTTP adapter, and of the same requests without it. Called by
+`tests/bench/run adapters`."""
+import argparse
+import asyncio
+import json
+import os
+import statistics
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+sys.path.insert(0, str(ROOT / "tests" / "functional"))
+
+from musterd import Daemon
+
+REQUESTS = {"urllib": 300, "requests": 200, "httpx": 200, "httpx-async": 200, "node": 1000, "go": 2000}  # of a round
+IN_FLIGHT = (1, 100)
+BODY = json.dumps({"id": 7, "text": "x" * 200}).encode()
+
+
+class Instance(asyncio.Protocol):
+    def connection_made(self, transport):
+        self.transport, self.received = transport, b""
+
+    def data_received(self, data):
+        *requests, self.received = (self.received + data).split(b"\r\n\r\n")
+        for request in requests:
+            self.transport.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(BODY), BODY))
+            if b"Connection: close" in request:
+                self.transport.close()
+
+
+def start_instances(daemon, count):
+    """Returns their URLs."""
+    loop, urls = asyncio.new_event_loop(), []
+    for number in range(count):
+        port = loop.run_until_complete(loop.create_server(Instance, "127.0.0.1", 0, backlog=512)).sockets[0].getsockname()[1]
+        fields = {"address": "127.0.0.1", "port": port, "status": "UP", "lease": {"duration_s": 3600, "interval_s": 1200}}
+        daemon.put(f"/v1/services/orders/instances/i{number}", fields)
+        urls.append(f"http://127.0.0.1:{port}")
+    threading.Thread(target=loop.run_forever, daemon=True).start()
+    return urls
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="tests/bench/run adapters", description=__doc__)
+    parser.add_argument("--rows", default=",".join(REQUESTS), help="default: %(default)s")
+    parser.add_argument("--rounds", type=int, default=9)
+    parser.add_argument("--instances", type=int, default=4)
+    parser.add_argument("--python", default=sys.executable, help="one that has httpx and requests")
+    parser.add_argument("--program", help="the caller in Go")
+    options = parser.parse_args()
+    commands = {"node": ["node", HERE / "caller.mjs"], "go": [options.program]}
+    print("| adapter | in flight | µs without it | by name | by address |\n|---|---|---|---|---|")
+    with Daemon() as daemon:
+        urls = start_instances(daemon, options.instances)
+        environment = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
+        environment.update(MUSTER_NODES=f"http://127.0.0.1:{daemon.port}", PYTHONPATH=str(ROOT / "client" / "python"))
+        for row in options.rows.split(","):
+            for in_flight in IN_FLIGHT:
+                # Each round has three times: without the adapter, by name, and by address. The first round warms up.
+                plan = json.dumps({"urls": urls, "inFlight": in_flight, "requests": REQUESTS[row], "rounds": options.rounds + 1})
+                command = commands.get(row, [options.python, "-B", HERE / "caller.py", row])
+                rounds = json.loads(subprocess.check_output([*command, plan], env=environment))[1:]
+                alone = statistics.median(one[0] for one in rounds) / REQUESTS[row] * 1e6
+                by_name, by_address = (statistics.median(one[at] / one[0] for one in rounds) for at in (1, 2))
+                print(f"| {row} | {in_flight} | {alone:.0f} | {by_name:.2f} | {by_address:.2f} |", flush=True)
+
+
+if __name__ == "__main__":
+    main()
