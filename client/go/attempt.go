@@ -72,7 +72,7 @@ func beginAttempt(request context.Context, config *Config, mayQueue bool) (*atte
 				a.reach(connecting)
 			}
 		},
-		DNSStart:     func(httptrace.DNSStartInfo) { a.reach(connecting) },
+		DNSStart:     func(httptrace.DNSStartInfo) { a.resolve() },
 		ConnectStart: func(_, _ string) { a.reach(connecting) },
 		GotConn:      func(httptrace.GotConnInfo) { a.reach(connected) },
 		WroteHeaders: func() {
@@ -93,6 +93,16 @@ func (a *attempt) reach(next progress) {
 	}
 	if a.progress = next; next == connecting {
 		a.limit(&limitError{"CallConnectTimeout", a.config.CallConnectTimeout}, connected)
+	}
+}
+
+// resolve takes back the limit to connect until there is an address. A slow name service is no fault of the instance.
+func (a *attempt) resolve() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.progress == connecting {
+		a.progress = waiting
+		a.timers[len(a.timers)-1].Stop()
 	}
 }
 

@@ -9,11 +9,13 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"net/http/httputil"
 	"net/url"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 )
 
 func waitUntil(done func() bool) {
@@ -201,4 +203,29 @@ func TestARedirectedRequestStaysAtItsInstance(t *testing.T) {
 		equal(t, one.name, service.send("PUT", "http://orders/", "x"), one.response)
 		service.shows(one.points)
 	}
+}
+
+// Goal: a name with a namespace never reaches the service of another one. Method: only the default namespace has orders.
+func TestANameWithANamespaceNeedsAnAlias(t *testing.T) {
+	o := newOrders(t, &http.Transport{}, serve(t, func(http.ResponseWriter, *http.Request) {}))
+	o.Transport.(*roundTripper).client.config.Aliases = map[string]string{"other": "orders"}
+	for host, wanted := range map[string]string{
+		"dev@@shop@@orders": "error", "shop@@orders": "error", "me%40a.b:c%40%40@orders": "200 ", "Other": "200 ",
+	} {
+		equal(t, host, o.send("POST", "http://"+host+"/", ""), wanted)
+	}
+	_, err := New(Config{Aliases: map[string]string{"a.b": "orders"}})
+	equal(t, "an alias with a dot is refused", err != nil, true)
+}
+
+// Goal: a slow name service does not use up the time to connect. Method: a lookup begins, and the limit must be gone.
+func TestALookupIsNotLimited(t *testing.T) {
+	a, ctx := beginAttempt(context.Background(), &Config{CallConnectTimeout: time.Hour}, false)
+	defer a.stop()
+	trace := httptrace.ContextClientTrace(ctx)
+	trace.GetConn("")
+	trace.DNSStart(httptrace.DNSStartInfo{})
+	equal(t, "limited during the lookup", a.timers[0].Stop(), false)
+	trace.ConnectStart("", "")
+	equal(t, "limited after it", a.timers[1].Stop(), true)
 }

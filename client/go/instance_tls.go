@@ -34,8 +34,11 @@ func (n certificateNames) tlsConfig(base *tls.Config) *tls.Config {
 	if base.ServerName != "" {
 		return config
 	}
-	if config.ServerName = n.service; dnsName.MatchString(n.hostName) && net.ParseIP(n.hostName) == nil {
-		config.ServerName = n.hostName
+	config.ServerName = n.address // the package tls sends no IP address
+	for _, name := range []string{n.service, n.hostName} {
+		if dnsName.MatchString(name) && net.ParseIP(name) == nil {
+			config.ServerName = name
+		}
 	}
 	if base.InsecureSkipVerify {
 		return config

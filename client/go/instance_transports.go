@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -102,9 +103,17 @@ func limitConnecting(transport *http.Transport, limit time.Duration) {
 		dial = (&net.Dialer{}).DialContext
 	}
 	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, limit)
+		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		return dial(ctx, network, address)
+		timer := time.AfterFunc(limit, cancel)
+		connection, err := dial(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+			DNSStart: func(httptrace.DNSStartInfo) { timer.Stop() },
+			DNSDone:  func(httptrace.DNSDoneInfo) { timer.Reset(limit) },
+		}), network, address)
+		if !timer.Stop() && err != nil {
+			err = &limitError{"CallConnectTimeout", limit}
+		}
+		return connection, err
 	}
 }
 

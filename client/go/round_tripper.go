@@ -23,6 +23,8 @@ func (c *Client) RoundTripper(base http.RoundTripper) http.RoundTripper {
 	return &roundTripper{c, &instanceTransports{base: base, config: &c.config, copies: map[certificateNames]*instanceTransport{}}, base}
 }
 
+const namespaceMark = "@@" // in the names of Nacos's services
+
 type optionsKey struct{}
 
 // WithOptions returns a context for requests through RoundTripper, which then pick the endpoint with these options.
@@ -71,6 +73,12 @@ func (t *roundTripper) RoundTrip(request *http.Request) (*http.Response, error) 
 
 // begin begins the first call for a request.
 func (t *roundTripper) begin(request *http.Request, name string) (*Call, error) {
+	if strings.Contains(name, namespaceMark) {
+		return nil, faultf(ErrInvalid, "a URL cannot have a name with %s; give the service a host name in Config.Aliases", namespaceMark)
+	}
+	if service, isAlias := t.client.config.Aliases[strings.ToLower(name)]; isAlias {
+		name = service
+	}
 	ctx := request.Context()
 	how, err := choiceOf(Automatic, OptionsOf(ctx))
 	if err != nil {
@@ -204,6 +212,13 @@ func addressed(request *http.Request, endpoint *Endpoint) *http.Request {
 // serviceIn returns the service that a URL names, or an empty text if it names another host.
 func serviceIn(address *url.URL) string {
 	isHTTP := address.Scheme == "http" || address.Scheme == "https"
+	whole := address.User.Username()
+	if _, hasPassword := address.User.Password(); whole != "" && !hasPassword {
+		whole += "@" + address.Host
+	}
+	if isHTTP && strings.Contains(whole, namespaceMark) { // the package url takes all but its last part for a user
+		return whole
+	}
 	if !isHTTP || strings.ContainsAny(address.Host, ".:") || strings.EqualFold(address.Host, "localhost") {
 		return ""
 	}

@@ -23,6 +23,8 @@ const (
 	durationMax      = 100 * 24 * time.Hour
 )
 
+var aliasName = regexp.MustCompile(`^[a-z][a-z0-9_-]*$`)
+
 // Config has the settings of a client; docs/clients.md explains each. Fields that are zero have their defaults.
 type Config struct {
 	// Nodes are the URLs of some nodes, such as http://HOST:PORT, at most 64. The client discovers the others. The default
@@ -72,6 +74,8 @@ type Config struct {
 	CallConnectTimeout time.Duration
 	// AttemptTimeout is the time limit of one attempt of RoundTripper, until the head of the response. Default: none.
 	AttemptTimeout time.Duration
+	// Aliases gives host names to services whose names do not fit into a URL: {"orders": "dev@@shop@@orders"}.
+	Aliases map[string]string
 
 	// Transport sends the requests. Set it to use your own TLS settings. It must not follow redirects.
 	// ConnectTimeout, CAFile, CertificateFile and KeyFile have no effect on it. Default: a transport without proxies.
@@ -86,7 +90,7 @@ type Config struct {
 }
 
 // complete returns the settings with all defaults, or an error.
-func (c Config) complete() (Config, error) {
+func (c Config) complete() (_ Config, err error) {
 	if err := c.completeNodes(); err != nil {
 		return c, err
 	}
@@ -125,6 +129,13 @@ func (c Config) complete() (Config, error) {
 			return c, faultf(ErrInvalid, "%s is %v; give 0 for the default, or up to %v", one.name, *one.value, durationMax)
 		}
 	}
+	aliases := map[string]string{} // a copy, since the program may change its map later
+	for host, service := range c.Aliases {
+		if aliases[host], err = serviceKey(service); err != nil || !aliasName.MatchString(host) || host == "localhost" {
+			return c, faultf(ErrInvalid, "Aliases has %q for %q; give a host name in lower case, without dots, and a service", host, service)
+		}
+	}
+	c.Aliases = aliases
 	if c.EjectAfter == 0 {
 		c.EjectAfter = 3
 	}
@@ -143,7 +154,7 @@ func (c Config) complete() (Config, error) {
 	if err := c.completeCredentials(); err != nil {
 		return c, err
 	}
-	err := c.completeTransport()
+	err = c.completeTransport()
 	return c, err
 }
 

@@ -74,6 +74,8 @@ export interface Settings {
   zone?: string | null;
   /** The weight of a new instance grows during this time, except for `consistent_hash`. Default: 0, off. */
   warmUpMs?: number;
+  /** Host names for services whose names do not fit into a URL: `{ orders: 'dev@@shop@@orders' }`. */
+  aliases?: Readonly<Record<string, string>>;
   /** How long an instance is OUT_OF_SERVICE before it is cancelled. Default: 6000. */
   drainMs: number;
   /** Time limit of the rest of the shutdown. Default: 2000. */

@@ -67,7 +67,8 @@ function dispatcherOf(finder, own, shared) {
       const service = hasLeft ? null : serviceIn(request.origin);
       hasLeft = service === null;
       if (hasLeft) return lower.dispatch(request, handler);
-      new Exchange(shared, request, handler, lower).run(finder.find(service));
+      const { aliases } = shared.timing.settings;
+      new Exchange(shared, request, handler, lower).run(finder.find(Object.hasOwn(aliases, service) ? aliases[service] : service));
       return true;
     },
     get isMockActive() {

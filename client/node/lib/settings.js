@@ -17,6 +17,7 @@ const DEFAULT_NODE = 'http://127.0.0.1:8761';
 const STATUSES = ['UP', 'DOWN', 'STARTING', 'OUT_OF_SERVICE', 'UNKNOWN'];
 /** A scheme, a name or an address, perhaps a port. Group 2 is an IPv6 address, group 3 the port. */
 const NODE = /^https?:\/\/(\[([0-9a-f:.]+)\]|[a-z0-9._-]{1,253})(?::([1-9][0-9]{0,4}))?\/?$/i;
+const ALIAS = /^(?!localhost$)[a-z][a-z0-9_-]*$/;
 const PORT_MAX = 65_535;
 const CONTROL = /[\u0000-\u001f\u007f]/;
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -58,7 +59,7 @@ const CREDENTIALS = [
  * @param {Record<string, string|undefined>} environment
  */
 export function settle(options = {}, environment = process.env) {
-  const { nodes, clientId = randomBytes(16).toString('hex'), cacheDir: folder, watch = true, zone = null, ...rest } = options;
+  const { nodes, clientId = randomBytes(16).toString('hex'), cacheDir: folder, watch = true, zone = null, aliases = {}, ...rest } = options;
   const cacheDir = folder ?? (environment.MUSTER_CACHE_DIR || null);
   if (typeof clientId !== 'string') throw new SettingError('clientId is not a string; give one, or leave it out');
   if (cacheDir !== null && (typeof cacheDir !== 'string' || !cacheDir)) {
@@ -67,6 +68,7 @@ export function settle(options = {}, environment = process.env) {
   if (typeof watch !== 'boolean') throw new SettingError(`watch is ${shown(watch)}; give true or false`);
   if (zone !== null && typeof zone !== 'string') throw new SettingError(`zone is ${shown(zone)}; give its name, or leave it out`);
   const found = { nodes: nodesOf(nodes ?? environmentNodes(environment)), clientId, cacheDir, watch, zone, ...credentialsOf(rest, environment) };
+  found.aliases = aliasesOf(aliases);
   for (const [name, [usual, least]] of Object.entries(NUMBERS)) {
     const given = name === 'preserveMs' ? preserveOption({ ...options }, Object.keys({ ...found, ...NUMBERS })) : name;
     found[name] = number(given, rest[given] ?? usual, least);
@@ -78,6 +80,12 @@ export function settle(options = {}, environment = process.env) {
   }
   Object.defineProperty(found, 'token', { enumerable: false }); // so that printing the settings does not show it
   return Object.freeze(found);
+}
+
+function aliasesOf(given) {
+  const entries = Object.entries(given ?? {});
+  if (entries.every(([host]) => ALIAS.test(host))) return Object.fromEntries(entries.map(([host, one]) => [host, serviceKey(one)]));
+  throw new SettingError(`aliases is ${shown(given)}; give host names in lower case, without dots, and their services`);
 }
 
 function credentialsOf(options, environment) {

@@ -209,3 +209,13 @@ test('an attempt that takes too long is repeated if the method allows it', async
 test('a service without endpoints is an error of the client', async () => {
   await assert.rejects(clientOf([]).ask('http://orders/'), { code: 'ERR_MUSTER_NO_ENDPOINT' });
 });
+
+test('a name with a namespace needs an alias', async (context) => {
+  const port = await listening(context, http.createServer(serve));
+  const { client, ask } = clientOf([{ port }], { aliases: { dev: 'dev@@shop@@orders' } });
+  await assert.rejects(ask('http://dev@@shop@@orders/'));
+  assert.equal((await ask('http://dev/status/204')).status, 204);
+  await client.service('dev@@shop@@orders').find();
+  assert.equal(client.stats().polls, 1, 'the request has used this service');
+  assert.throws(() => clientOf([], { aliases: { 'a.b': 'orders' } }), /aliases/);
+});

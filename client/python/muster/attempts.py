@@ -3,6 +3,7 @@ follows. Sends nothing, so that blocking and asynchronous adapters share it."""
 from __future__ import annotations
 
 import contextvars
+import functools
 import ipaddress
 import re
 import time
@@ -10,8 +11,9 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, NamedTuple, Optional
 from urllib.parse import unquote, urlsplit
 
-from .by_name import IDEMPOTENT, KeyOf, service_in, url_at
+from .by_name import IDEMPOTENT, NAMESPACE_MARK, KeyOf, is_secure, service_in, url_at
 from .choice import Metadata
+from .errors import SettingError
 from .outcomes import (
     CALLER_ERROR,
     CANCELLED,
@@ -54,14 +56,21 @@ class Router:
         client._check_key(policy, key)
         self.tls_names: dict[tuple[str, ...], str] = {}  # of the possible names of a certificate, the one to try first
 
-    def first_call(self, url: str) -> tuple[Call, bool]:
+    def service_of(self, host: str) -> str:
+        """`host` is a result of `service_in`."""
+        if NAMESPACE_MARK in host:
+            raise SettingError(f"a URL cannot have a name with {NAMESPACE_MARK}; give the service a host name in the setting aliases")
+        return self.client.settings.aliases.get(host, host)
+
+    def first_call(self, url: str, host: str) -> tuple[Call, bool]:
         """Also returns whether a redirect has pinned the request to the instance of the call."""
         redirect = _redirect.get()
-        _redirect.set(None)
+        if redirect:
+            _redirect.set(None)
         preferred = redirect.endpoint_id if redirect and redirect.url == _comparable(url) else None
-        listing = self.client.find(service_in(url) or "")
+        listing = self.client.find(self.service_of(host))
         call = self.client._balancer(listing.service).call(
-            listing, self._policy, urlsplit(url).scheme == "https", self._key(url) if self._key else None,
+            listing, self._policy, is_secure(url), self._key(url) if self._key else None,
             self._metadata, preferred)
         return call, call.endpoint.id == preferred
 
@@ -72,12 +81,12 @@ class Attempts:
 
     def __init__(self, router: Router, url: str, method: str, is_streamed: bool, connect_s: Seconds, read_s: Seconds):
         """`connect_s` and `read_s` are the program's time limits. Raises MusterError if there is no endpoint."""
-        self._router, self._settings, self._url = router, router.client.settings, url
+        self._router, self.settings, self._url = router, router.client.settings, url
         self.service = service_in(url) or ""
         self._is_repeatable = method in IDEMPOTENT and not is_streamed
         self._connect_s, self.read_s = connect_s, read_s
         self._total_s = None if read_s is None else max(read_s, connect_s or 0)
-        self.call, self._is_pinned = router.first_call(url)
+        self.call, self._is_pinned = router.first_call(url, self.service)
         self._first_began = time.monotonic()
         self._begin()
 
@@ -86,11 +95,12 @@ class Attempts:
         self.has_left = False     # the adapter sets it before it sends anything, or reads the body
         self.body_failed = False  # the adapter sets it if the program's body raises an exception
         self.body_s = 0.0         # the adapter adds the time for which it waits for the program's body
+        self.lookup_s = 0.0       # the adapter sets it if its limit to connect includes a slow name service
         self._has_head = False
         self._began = time.monotonic()
         self._names = tls_names(self.service, self.call.endpoint) if self.url.startswith("https:") else ()
         known = self._router.tls_names.get(self._names)
-        self._untried_names = sorted(self._names, key=lambda name: name != known)
+        self._untried_names = sorted(self._names, key=lambda name: name != known) if known else list(self._names)
 
     @property
     def tls_name(self) -> str | None:
@@ -100,7 +110,7 @@ class Attempts:
     # ------------------------------------------------------------------------------------- time limits
 
     def connect_limit(self) -> Seconds:
-        return self.limit(_least(self._connect_s, self._settings.call_connect_timeout_ms / 1000))
+        return self.limit(_least(self._connect_s, self.settings.call_connect_timeout_ms / 1000 + self.lookup_s))
 
     def limit(self, own: Seconds) -> Seconds:
         """The limit of the next wait, for which the program has set `own`. As by address, the program's limits apply to
@@ -118,7 +128,7 @@ class Attempts:
             raise error("attempt_timeout_ms is over")
 
     def _rest_of_attempt(self) -> Seconds:
-        limit_ms = self._settings.attempt_timeout_ms
+        limit_ms = self.settings.attempt_timeout_ms
         return self._began + limit_ms / 1000 - time.monotonic() if limit_ms else None
 
     # ----------------------------------------------------------------------------------------- results
@@ -182,7 +192,11 @@ class Attempts:
 
 def tls_names(service: str, endpoint: Endpoint) -> tuple[str, ...]:
     """The names for which the certificate of an instance may be valid."""
-    host_name, address = str(endpoint.document.get("host_name") or ""), endpoint.address or ""
+    return _valid_names(service, str(endpoint.document.get("host_name") or ""), endpoint.address or "")
+
+
+@functools.lru_cache(TLS_NAMES_MAX)
+def _valid_names(service: str, host_name: str, address: str) -> tuple[str, ...]:
     names = [*map(_dns_name, (host_name, service, address)), *filter(_is_ip, (address, host_name))]
     return tuple(dict.fromkeys(filter(None, names)))
 
@@ -211,4 +225,8 @@ def _comparable(url: str) -> str:
 
 
 def _least(*limits: Seconds) -> Seconds:
-    return min((one for one in limits if one is not None), default=None)
+    least = None
+    for one in limits:
+        if least is None or (one is not None and one < least):
+            least = one
+    return least

@@ -4,6 +4,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import threading
+import time
 import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any, Generic, TypeVar
@@ -17,8 +18,11 @@ from .errors import MusterError
 from .httpx_streams import Download, Upload
 
 Inner = TypeVar("Inner")
-# By default httpx keeps only 20 connections, which is too few for a request to each instance in turn.
-LIMITS = httpx.Limits(max_connections=100, max_keepalive_connections=100)
+# By default a pool of httpx keeps 20 connections, which is too few for a request to each instance in turn. But its work for
+# each request grows with the square of that number. So there are several small pools.
+POOLS = 16
+LIMITS = httpx.Limits(max_connections=16, max_keepalive_connections=16)
+BUSY = 6  # a pool with so many requests leaves further ones to the next
 
 
 class _Pools(Generic[Inner]):
@@ -32,29 +36,46 @@ class _Pools(Generic[Inner]):
         # A client with a transport ignores the proxies of the environment, which other requests still need.
         self._proxy = self._options.pop("proxy", None)
         self._proxies = urllib.request.getproxies() if tls.get("trust_env", True) else {}
+        self._count = 1 if "limits" in options else POOLS  # the program's limits are for all requests together
         self._lock = threading.Lock()
-        self._made: dict[tuple[str, Any], Inner] = {}
-        self._get("", None)  # raises an error for wrong options
+        self._made: dict[tuple[str, Any, int], Inner] = {}
+        self._get("", None, 0)  # raises an error for wrong options
 
     def by_name(self, attempts: Attempts) -> Inner:
-        return self._get(attempts.service if attempts.tls_name else "", None)
+        return self._choose(attempts.service if attempts.tls_name else "", None, attempts.call.endpoint.id)
 
     def by_address(self, url: httpx.URL) -> Inner:
         proxy = self._proxies.get(url.scheme) or self._proxies.get("all")
         bypasses: Callable[..., bool] = vars(urllib.request)["proxy_bypass_environment"]
         if not proxy or any(bypasses(host, self._proxies) for host in (url.netloc.decode(), url.host)):
-            return self._get("", self._proxy)
-        return self._get("", self._proxy or (proxy if "://" in proxy else f"http://{proxy}"))
+            return self._choose("", self._proxy, url.netloc)
+        return self._choose("", self._proxy or (proxy if "://" in proxy else f"http://{proxy}"), url.netloc)
 
     def all(self) -> list[Inner]:
         with self._lock:
             return list(self._made.values())
 
-    def _get(self, service: str, proxy: Any) -> Inner:
-        with self._lock:
-            if (service, proxy) not in self._made:
-                self._made[service, proxy] = self._kind(proxy=proxy, **self._options)
-            return self._made[service, proxy]
+    def _choose(self, service: str, proxy: Any, server: object) -> Inner:
+        """The first pool of this server that is not busy, else the least busy one."""
+        busy = []
+        for step in range(self._count):
+            pool = self._get(service, proxy, (hash(server) + step) % self._count)
+            if _requests_in(pool) < BUSY:
+                return pool
+            busy.append(pool)
+        return min(busy, key=_requests_in)
+
+    def _get(self, service: str, proxy: Any, number: int) -> Inner:
+        key = service, proxy, number
+        if key not in self._made:
+            with self._lock:
+                self._made.setdefault(key, self._kind(proxy=proxy, **self._options))
+        return self._made[key]
+
+
+def _requests_in(transport: Any) -> int:
+    """httpx has no public way to tell."""
+    return len(getattr(getattr(transport, "_pool", None), "_requests", ()))
 
 
 class _Limits(dict[str, Any]):
@@ -93,13 +114,25 @@ def _to_instance(request: httpx.Request, attempts: Attempts) -> httpx.Request:
     headers.pop("Proxy-Authorization", None)
     extensions = {"sni_hostname": attempts.tls_name, **request.extensions,
                   "timeout": _Limits(request.extensions.get("timeout", {}), attempts)}
-    return httpx.Request(request.method, url, headers=headers, stream=Upload(request.stream, attempts),
-                         extensions=extensions)
+    stream = request.stream if isinstance(request.stream, httpx.ByteStream) else Upload(request.stream, attempts)
+    return httpx.Request(request.method, url, headers=headers, stream=stream, extensions=extensions)
 
 
 def _retries_after(error: BaseException, attempts: Attempts) -> bool:
     attempts.has_left |= not isinstance(error, (httpx.ConnectError, httpx.ConnectTimeout))
     return attempts.retries_after_error(error)
+
+
+async def _is_due_to_lookup(attempts: Attempts) -> bool:
+    """Only in the asynchronous transport does the limit to connect include the name service. If that is slow, the
+    instance gets its time back."""
+    if attempts.lookup_s:
+        return False
+    began = time.monotonic()
+    with contextlib.suppress(OSError), anyio.fail_after(attempts.limit(attempts.read_s)):
+        await anyio.getaddrinfo(attempts.call.endpoint.address, None)
+        attempts.lookup_s = time.monotonic() - began
+    return attempts.lookup_s > attempts.settings.call_connect_timeout_ms / 1000 / 2
 
 
 def _to_program(response: httpx.Response, attempts: Attempts) -> httpx.Response:
@@ -143,12 +176,14 @@ class AsyncTransport(httpx.AsyncBaseTransport):
         if service is None:
             return await self._pools.by_address(request.url).handle_async_request(request)
         with _errors_of_httpx(request):
-            await self._wait_for_list(service)
+            await self._wait_for_list(self._router.service_of(service))
         attempts = _attempts_of(self._router, request)
         while True:
             try:
                 response = await self._pools.by_name(attempts).handle_async_request(_to_instance(request, attempts))
             except BaseException as error:
+                if isinstance(error, httpx.ConnectTimeout) and await _is_due_to_lookup(attempts):
+                    continue
                 if not _retries_after(error, attempts):
                     raise
                 continue

@@ -6,7 +6,7 @@ import ipaddress
 import os
 import re
 import secrets
-from typing import Iterable, Optional, Tuple
+from typing import Iterable, Mapping, Optional, Tuple
 
 from .deprecated import OldSettingsNames, listed_field, old_field
 from .errors import SettingError
@@ -18,6 +18,8 @@ RESPONSE_BYTES_MAX = 64 << 20
 DEFAULT_NODE = "http://127.0.0.1:8761"
 NODE_URL = re.compile(r"https?://(?:\[(?P<ipv6>[0-9a-f:.]+)\]|[a-z0-9._-]{1,253})(?::(?P<port>[1-9][0-9]{0,4}))?/?", re.IGNORECASE | re.ASCII)
 PORT_MAX = 65535
+ALIAS = re.compile(r"(?!localhost$)[a-z][a-z0-9_-]*")
+NOT_IN_SERVICE = re.compile(r"[\x00-\x1f\x7f/\\\ud800-\udfff]")
 STATUSES = ("UP", "DOWN", "STARTING", "OUT_OF_SERVICE", "UNKNOWN")
 # If the program gives no setting of a group, the group comes from the environment.
 CREDENTIALS = (("token", "token_file"), ("ca_file",), ("certificate_file", "key_file"))
@@ -74,6 +76,7 @@ class Settings(OldSettingsNames):
     attempt_timeout_ms: float = 0
     zone: Optional[str] = None
     warm_up_ms: float = 0
+    aliases: Mapping[str, str] = dataclasses.field(default_factory=dict, hash=False)
 
     def __post_init__(self) -> None:
         if isinstance(self.nodes, str):
@@ -88,6 +91,9 @@ class Settings(OldSettingsNames):
             raise SettingError(f"zone is {self.zone!r}; give a string, or leave it out")
         if self.cache_dir is None:
             object.__setattr__(self, "cache_dir", os.environ.get("MUSTER_CACHE_DIR") or None)
+        if not isinstance(self.aliases, Mapping) or not all(ALIAS.fullmatch(str(host)) for host in self.aliases):
+            raise SettingError(f"aliases is {self.aliases!r}; give host names in lower case, without dots, and their services")
+        object.__setattr__(self, "aliases", {host: service_key(service) for host, service in self.aliases.items()})
         self._complete_credentials()
         for field in dataclasses.fields(self):
             if field.type not in ("float", "int"):
@@ -115,7 +121,7 @@ def service_key(service: str) -> str:
     """Returns the name of a service in lower case, the form in which names are compared. Raises SettingError if the
     text is not valid as a name."""
     if not isinstance(service, str) or service in ("", ".", "..") or len(service.encode("utf-8", "replace")) > 255 \
-            or any(one < " " or one == "\x7f" or one in "/\\" or "\ud800" <= one <= "\udfff" for one in service):
+            or NOT_IN_SERVICE.search(service):
         raise SettingError(f"{service!r} is not the name of a service; give 1 to 255 bytes of text, without slashes and control characters")
     return service.lower() if service.isascii() else service  # nodes convert names that are not ASCII
 

@@ -1,21 +1,25 @@
 """Requests to `http://orders/path` with urllib."""
 from __future__ import annotations
 
-import copy
 import functools
 import http.client
+import re
+import socket
 import ssl
 import urllib.request
-from typing import Any, Callable, Optional
+from typing import Any, Callable, Optional, Tuple
 from urllib.error import URLError
 
 from .attempts import Attempts, Router
-from .by_name import WHOLE_BODIES, KeyOf, service_in
+from .by_name import ORIGIN, WHOLE_BODIES, KeyOf, service_in
 from .call import Call
 from .choice import Metadata
 from .connection import Limited, seconds_of, send
 from .errors import MusterError
 from .outcomes import NETWORK_ERROR, SUCCESS, outcome_of
+from .response_head import FinalResponse
+
+IPV4 = re.compile(r"[0-9.]+")
 
 
 class ServiceHandler(urllib.request.AbstractHTTPHandler):
@@ -51,8 +55,8 @@ class ServiceHandler(urllib.request.AbstractHTTPHandler):
     https_open = http_open
 
     def _attempt(self, request: urllib.request.Request, attempts: Attempts) -> Any:
-        sent = copy.copy(request)
-        sent.full_url = attempts.url
+        sent = object.__new__(type(request))  # copy.copy and a new full_url would parse the URL again
+        vars(sent).update(vars(request), host=ORIGIN.split(attempts.url, 1)[1])
         sent.headers, sent.unredirected_hdrs = ({name: value for name, value in headers.items() if name.lower() != "proxy-authorization"}
                                                 for headers in (request.headers, request.unredirected_hdrs))
         if sent.unredirected_hdrs.get("Host") == request.host:  # else the program has set this header
@@ -71,7 +75,7 @@ class ServiceHandler(urllib.request.AbstractHTTPHandler):
         return self._tls or self._default_tls(ssl._create_default_https_context)
 
 
-class Response(http.client.HTTPResponse):
+class Response(FinalResponse):
     """Ends a call with its last byte, when it breaks, or when it is closed."""
 
     _call: Optional[Call] = None
@@ -115,6 +119,24 @@ class Response(http.client.HTTPResponse):
 
 class Connection(Limited):
     response_class = Response
+
+    def __init__(self, host: str, timeout: Any):
+        super().__init__(host, timeout=timeout)
+        self._create_connection = connect
+
+
+def connect(address: Tuple[str, int], timeout: Any, source: Any) -> socket.socket:
+    """Like socket.create_connection, without its costly lookup of an IPv4 address."""
+    if not IPV4.fullmatch(address[0]):
+        return socket.create_connection(address, timeout, source)
+    made = socket.socket()
+    try:
+        made.settimeout(timeout)
+        made.connect(address)
+    except BaseException:
+        made.close()
+        raise
+    return made
 
 
 class SecureConnection(Connection):

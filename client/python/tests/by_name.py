@@ -119,6 +119,17 @@ class ByName:
         for host in ("127.0.0.1", "localhost"):
             self.assertEqual(self.get(self.client(), f"http://{host}:{server.server_address[1]}/"), (200, "ok"))
 
+    def test_a_name_with_a_namespace_needs_an_alias(self):
+        server = self.server()
+        client = self.client(server, aliases={"dev": "dev@@shop@@orders"})
+        for url in ("http://dev@@shop@@orders/", "http://shop@@orders/", "http://dev%40%40shop%40@orders/"):
+            with self.assertRaisesRegex(self.Error, "aliases"):
+                self.get(client, url)
+        self.assertEqual(server.log, [])
+        with mock.patch.object(client, "find", return_value=client.find("orders")) as find:
+            self.assertEqual(self.get(client, "http://Dev/"), (200, "ok"))
+        find.assert_called_with("dev@@shop@@orders")
+
     def test_a_relative_redirect_goes_to_the_service(self):
         first, second = self.server(), self.server()
         self.assertEqual(self.get(self.client(first, second), "http://orders/old"), (200, "ok"))

@@ -55,7 +55,8 @@ class UrllibTest(ByName, unittest.TestCase):
 
 class NamesTest(unittest.TestCase):
     def test_urls_that_only_python_has(self):
-        for url, service in (("http://xn--zouo53b/", "用户"), ("http://xn--strae-oqa/", "straße"), ("http://", None), ("http://orders:x/", None)):
+        for url, service in (("http://xn--zouo53b/", "用户"), ("http://xn--strae-oqa/", "straße"), ("http://", None), ("http://me%40a.b:c%40%40@orders", "orders"),
+                             ("http://orders:x/", None)):
             self.assertEqual(service_in(url), service, url)
 
     def test_the_url_of_an_instance(self):

@@ -298,6 +298,16 @@ class AsyncHttpxTest(LikeByAddress, ByName, InstancesTest):
             return await request
         self.assertEqual(self.runner.run(main()).text, "ok")
 
+    def test_a_slow_name_service_does_not_use_up_the_time_to_connect(self):
+        found = {"instances": [{"id": "a", "status": "UP", "address": "slow.test", "port": self.instance().port}]}
+        client, real = self.client_of(transport=Script(lambda *_: (200, found)), call_connect_timeout_ms=500), socket.getaddrinfo
+
+        def slow(_, *arguments, **options):
+            time.sleep(0.6)
+            return real("127.0.0.1", *arguments, **options)
+        with mock.patch("socket.getaddrinfo", slow):
+            self.assertEqual(self.web(client)("http://orders/"), (200, "ok"))
+
     def test_a_cancelled_task_cancels_its_call(self):
         servers = [self.instance(), self.instance()]
         web = self.async_web(self.client_of(*servers), policy="round_robin")
@@ -309,6 +319,19 @@ class AsyncHttpxTest(LikeByAddress, ByName, InstancesTest):
             await asyncio.wait([request])
         self.runner.run(main())
         self.assertEqual(self.outcomes, ["cancelled"])
+
+    def test_requests_in_flight_are_spread_over_small_pools(self):
+        server = self.instance()
+        web = self.async_web(self.client_of(server))
+
+        async def main():
+            for _ in range(2):
+                streams = [await web.send(web.build_request("GET", "http://orders/"), stream=True) for _ in range(30)]
+                for one in streams:
+                    await one.aread()
+        self.runner.run(main())
+        self.assertEqual(len(server.peers), 30, "the second round reuses the connections")
+        self.assertEqual(max(len(one._pool.connections) for one in web._transport._pools.all()), 6)
 
     def test_a_burst_of_refused_requests_needs_no_budget(self):
         web = self.async_web(self.client_of(self.port(), self.instance()), policy="round_robin")

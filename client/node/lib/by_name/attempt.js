@@ -1,5 +1,6 @@
 /** Sends a request to one endpoint, within the time limits, and finds out whose fault a failure is. */
-import { isIPv6 } from 'node:net';
+import dns from 'node:dns';
+import { isIP, isIPv6 } from 'node:net';
 import { countConnections, isConnecting, originOf, WrongName } from './connections.js';
 import { flatHeaders } from './handlers.js';
 
@@ -113,9 +114,12 @@ export class Attempt {
       if (!isConnecting(this.origin)) this.#limitConnecting();
       else this.#fail(timeoutError(`not connected to ${this.origin} within ${ms} ms`, 'UND_ERR_CONNECT_TIMEOUT'));
     };
+    // A slow name service is no fault of the instance, so the connection also gets the time that a lookup takes.
+    const address = String(this.#endpoint.address);
+    const checkLater = () => (isIP(address) ? check() : dns.lookup(address, () => this.#isOver || this.#abort || check()));
     this.#endConnectLimit = clock.after(ms, () => {
       // If the program has blocked the event loop, the connection gets that time back.
-      this.#endConnectLimit = clock.after(Math.min(clock.now() - due, ms), check);
+      this.#endConnectLimit = clock.after(Math.min(clock.now() - due, ms), checkLater);
     });
   }
 
