@@ -25,7 +25,8 @@ if (cluster.isPrimary) {
   process.exit();
 } else {
   const client = new Client({ nodes: [process.argv[3]], drainMs: 100, readyTimeoutMs: 30000 });
-  const me = await client.register({ service: 'shop', instance: 'a', address: '127.0.0.1', port: 1, intervalS: 1, durationS: 600 });
+  const me = await client.register({ service: 'shop', instance: 'a', address: '127.0.0.1', port: 1,
+    intervalS: 1, durationS: 600 });
   client.closeOnSigterm();
   process.on('message', (what) => (what === 'up' && me.up(), process.send([me.state, me.incarnation])));
   process.send(me.incarnation);
@@ -39,8 +40,8 @@ class WorkersTest(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.folder / "main.mjs").write_text(PROGRAM)
         command = ["node", self.folder / "main.mjs", CLIENT.as_uri(), f"http://127.0.0.1:{self.daemon.port}"]
-        self.primary = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
-                                                          env={**os.environ, "TMPDIR": str(self.folder)}))
+        self.primary = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                          text=True, env={**os.environ, "TMPDIR": str(self.folder)}))
 
     def do(self, expression):
         print(expression, file=self.primary.stdin, flush=True)

@@ -3,13 +3,14 @@ import dns from 'node:dns/promises';
 
 const HOSTS_MAX = 256; // that are remembered
 
-/** @typedef {{began: number, ended: Promise<void>|null, found: import('node:dns').LookupAddress[], error: any}} Lookup */
+/** @typedef {import('node:dns').LookupAddress} LookupAddress */
+/** @typedef {{began: number, ended: Promise<void>|null, found: LookupAddress[], error: any}} Lookup */
 /** @type {Map<string, Lookup>} */
 const newest = new Map();
 
 /**
- * Resolves to the newest result, once the lookup has ended or has run for `ms`. If there is an earlier result, waits only
- * half as long. Rejects if there is no address.
+ * Resolves to the newest result, once the lookup has ended or has run for `ms`. If there is an earlier result, waits
+ * only half as long. Rejects if there is no address.
  * @param {string} host
  * @param {number} ms
  */

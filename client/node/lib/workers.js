@@ -33,7 +33,8 @@ class Workers {
    * @param {(error: Error) => void} log
    */
   constructor(instance, log) {
-    const name = createHash('sha256').update(JSON.stringify([process.ppid, process.geteuid?.(), instance])).digest('hex');
+    const key = JSON.stringify([process.ppid, process.geteuid?.(), instance]);
+    const name = createHash('sha256').update(key).digest('hex');
     this.#folder = path.join(os.tmpdir(), `muster-workers-${name.slice(0, 32)}`);
     this.#own = path.join(this.#folder, String(process.pid));
     this.#log = log;
@@ -48,13 +49,14 @@ class Workers {
     try {
       fs.mkdirSync(this.#folder, { recursive: true, mode: 0o700 });
       const found = fs.lstatSync(this.#folder);
-      if (found.isSymbolicLink() || found.uid !== (process.geteuid?.() ?? found.uid)) throw new Error('it belongs to someone else');
+      const isOwn = !found.isSymbolicLink() && found.uid === (process.geteuid?.() ?? found.uid);
+      if (!isOwn) throw new Error('it belongs to someone else');
       fs.writeFileSync(this.#own, String(incarnation));
       this.#isMember = true;
     } catch (error) {
-      const text = `this worker cannot share its registration in ${this.#folder} (${error}), so it cancels for all workers`;
+      const text = `this worker cannot share its registration in ${this.#folder} (${error})`;
       if (tries > 1) this.share(incarnation, tries - 1);
-      else this.#log(new MusterError(`${text} when it ends; set TMPDIR to a folder that it can write`));
+      else this.#log(new MusterError(`${text}, so its end cancels for all; set TMPDIR to a writable folder`));
     }
   }
 

@@ -1,4 +1,7 @@
-/** Goal: a slow name service does not keep the client from its nodes. Method: each result arrives after its caller has given up. */
+/**
+ * Goal: a slow name service does not keep the client from its nodes.
+ * Method: each result arrives after its caller has given up.
+ */
 import assert from 'node:assert/strict';
 import dns from 'node:dns/promises';
 import { test } from 'node:test';

@@ -59,7 +59,7 @@ class Router:
     def service_of(self, host: str) -> str:
         """`host` is a result of `service_in`."""
         if NAMESPACE_MARK in host:
-            raise SettingError(f"a URL cannot have a name with {NAMESPACE_MARK}; give the service a host name in the setting aliases")
+            raise SettingError(f"a URL cannot have {NAMESPACE_MARK}; name the service in the setting aliases")
         return self.client.settings.aliases.get(host, host)
 
     def first_call(self, url: str, host: str) -> tuple[Call, bool]:

@@ -18,8 +18,8 @@ from .errors import MusterError
 from .httpx_streams import Download, Upload
 
 Inner = TypeVar("Inner")
-# By default a pool of httpx keeps 20 connections, which is too few for a request to each instance in turn. But its work for
-# each request grows with the square of that number. So there are several small pools.
+# By default a pool of httpx keeps 20 connections, which is too few for a request to each instance in turn. But its
+# work for each request grows with the square of that number. So there are several small pools.
 POOLS = 16
 LIMITS = httpx.Limits(max_connections=16, max_keepalive_connections=16)
 BUSY = 6  # a pool with so many requests leaves further ones to the next

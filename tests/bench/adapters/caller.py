@@ -53,7 +53,8 @@ async def seconds_of(get, hosts, threads):
 
 
 async def main():
-    with muster.Client(call_connect_timeout_ms=1000 * TIMEOUT_S) as client, ThreadPoolExecutor(PLAN["inFlight"]) as threads:
+    client = muster.Client(call_connect_timeout_ms=1000 * TIMEOUT_S)
+    with client, ThreadPoolExecutor(PLAN["inFlight"]) as threads:
         ways = [(sender(None), PLAN["urls"]), (sender(client), ["http://orders"]), (sender(client), PLAN["urls"])]
         print(json.dumps([[await seconds_of(*way, threads) for way in ways] for _ in range(PLAN["rounds"])]))
 

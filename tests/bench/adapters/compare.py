@@ -37,8 +37,9 @@ def start_instances(daemon, count):
     """Returns their URLs."""
     loop, urls = asyncio.new_event_loop(), []
     for number in range(count):
-        port = loop.run_until_complete(loop.create_server(Instance, "127.0.0.1", 0, backlog=512)).sockets[0].getsockname()[1]
-        fields = {"address": "127.0.0.1", "port": port, "status": "UP", "lease": {"duration_s": 3600, "interval_s": 1200}}
+        server = loop.run_until_complete(loop.create_server(Instance, "127.0.0.1", 0, backlog=512))
+        port = server.sockets[0].getsockname()[1]
+        fields = {"address": "127.0.0.1", "port": port, "status": "UP", "lease": {"duration_s": 3600}}
         daemon.put(f"/v1/services/orders/instances/i{number}", fields)
         urls.append(f"http://127.0.0.1:{port}")
     threading.Thread(target=loop.run_forever, daemon=True).start()
@@ -62,9 +63,9 @@ def main():
         for row in options.rows.split(","):
             for in_flight in IN_FLIGHT:
                 # Each round has three times: without the adapter, by name, and by address. The first round warms up.
-                plan = json.dumps({"urls": urls, "inFlight": in_flight, "requests": REQUESTS[row], "rounds": options.rounds + 1})
+                plan = {"urls": urls, "inFlight": in_flight, "requests": REQUESTS[row], "rounds": options.rounds + 1}
                 command = commands.get(row, [options.python, "-B", HERE / "caller.py", row])
-                rounds = json.loads(subprocess.check_output([*command, plan], env=environment))[1:]
+                rounds = json.loads(subprocess.check_output([*command, json.dumps(plan)], env=environment))[1:]
                 alone = statistics.median(one[0] for one in rounds) / REQUESTS[row] * 1e6
                 by_name, by_address = (statistics.median(one[at] / one[0] for one in rounds) for at in (1, 2))
                 print(f"| {row} | {in_flight} | {alone:.0f} | {by_name:.2f} | {by_address:.2f} |", flush=True)

@@ -8,7 +8,8 @@ from collections.abc import Iterator
 
 from stand_in import Request
 
-HINTS = "HTTP/1.1 103 Early Hints\r\nMuster-Isolated: true\r\nContent-Type: text/html\r\n\r\n"
+INTERIM = ("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 199 Unknown\r\n\r\n"
+           "HTTP/1.1 103 Early Hints\r\nMuster-Isolated: true\r\nContent-Type: text/html\r\n\r\n")
 FORMS = (
     "interim responses",  # RFC 9110, 15.2
     "chunks",             # with extensions and trailers (RFC 9112, 7.1). A 304 names the coding too (6.1)
@@ -50,7 +51,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
 
     def do(self):
         form = self.server.form
-        request = Request(self.command, self.path, self.headers, self.rfile.read(int(self.headers.get("Content-Length") or 0)))
+        body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
+        request = Request(self.command, self.path, self.headers, body)
         if form == "idle connections" and self.is_reused:
             self.wfile.write(b"HTTP/1.1 408 Request Timeout\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
             self.close_connection = True
@@ -64,7 +66,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self.connection.shutdown(socket.SHUT_WR)
             self.close_connection = True
 
-    do_GET = do_PUT = do_DELETE = do  # noqa: N815
+    do_GET = do_PUT = do_DELETE = do
 
     def message(self, form, status, document, fields):
         is_stream = isinstance(document, Iterator)
@@ -98,6 +100,6 @@ def head(form, status, fields):
     if form == "options":
         fields = [("Connection", "x-hop"), *fields, ("Connection", "x-other, Close")]
     lines = [f"{name.upper()}:\t {value}  " if form == "white space" else f"{name}: {value}" for name, value in fields]
-    interim = "HTTP/1.1 100 Continue\r\n\r\n" + HINTS + "HTTP/1.1 199 Unknown\r\n\r\n" if form == "interim responses" else ""
+    interim = INTERIM if form == "interim responses" else ""
     first = f"HTTP/{'1.0' if form == 'HTTP/1.0' else '1.1'} {status} {'' if form == 'no reason' else 'très bien'}"
     return (interim + "\r\n".join([first, *lines, "", ""])).encode("latin-1")

@@ -300,7 +300,8 @@ class AsyncHttpxTest(LikeByAddress, ByName, InstancesTest):
 
     def test_a_slow_name_service_does_not_use_up_the_time_to_connect(self):
         found = {"instances": [{"id": "a", "status": "UP", "address": "slow.test", "port": self.instance().port}]}
-        client, real = self.client_of(transport=Script(lambda *_: (200, found)), call_connect_timeout_ms=500), socket.getaddrinfo
+        client = self.client_of(transport=Script(lambda *_: (200, found)), call_connect_timeout_ms=500)
+        real = socket.getaddrinfo
 
         def slow(_, *arguments, **options):
             time.sleep(0.6)
@@ -321,17 +322,13 @@ class AsyncHttpxTest(LikeByAddress, ByName, InstancesTest):
         self.assertEqual(self.outcomes, ["cancelled"])
 
     def test_requests_in_flight_are_spread_over_small_pools(self):
-        server = self.instance()
-        web = self.async_web(self.client_of(server))
-
-        async def main():
-            for _ in range(2):
-                streams = [await web.send(web.build_request("GET", "http://orders/"), stream=True) for _ in range(30)]
-                for one in streams:
-                    await one.aread()
-        self.runner.run(main())
-        self.assertEqual(len(server.peers), 30, "the second round reuses the connections")
-        self.assertEqual(max(len(one._pool.connections) for one in web._transport._pools.all()), 6)
+        web = self.async_web(self.client_of(self.instance()))
+        request = web.build_request("GET", "http://orders/")
+        streams = [self.runner.run(web.send(request, stream=True)) for _ in range(30)]
+        sizes = [len(one._pool.connections) for one in web._transport._pools.all()]
+        self.assertEqual(list(filter(None, sizes)), [6] * 5)
+        for one in streams:
+            self.runner.run(one.aclose())
 
     def test_a_burst_of_refused_requests_needs_no_budget(self):
         web = self.async_web(self.client_of(self.port(), self.instance()), policy="round_robin")

@@ -116,10 +116,10 @@ export class Attempt {
     };
     // A slow name service is no fault of the instance, so the connection also gets the time that a lookup takes.
     const address = String(this.#endpoint.address);
-    const checkLater = () => (isIP(address) ? check() : dns.lookup(address, () => this.#isOver || this.#abort || check()));
+    const afterLookup = () => dns.lookup(address, () => this.#isOver || this.#abort || check());
     this.#endConnectLimit = clock.after(ms, () => {
       // If the program has blocked the event loop, the connection gets that time back.
-      this.#endConnectLimit = clock.after(Math.min(clock.now() - due, ms), checkLater);
+      this.#endConnectLimit = clock.after(Math.min(clock.now() - due, ms), isIP(address) ? check : afterLookup);
     });
   }
 

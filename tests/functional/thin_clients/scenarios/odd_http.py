@@ -1,4 +1,4 @@
-"""Goal: a client understands each form of HTTP that a proxy before a node may use. Method: a stand-in behind `OddServer`."""
+"""Goal: a client understands each form of HTTP that a proxy may use. Method: a stand-in behind `OddServer`."""
 import functools
 import ssl
 
