@@ -28,6 +28,10 @@ bool Door::fails_renewal(const std::string& address, core::Monotonic now) {
   return state_->rule.fails_renewal(SendAway::client({address}), now);
 }
 
+bool Door::fails_roamer(const std::string& address, core::Monotonic period, core::Monotonic now) {
+  return state_->rule.fails_roamer(SendAway::client({address}), period, /*content=*/0, now);
+}
+
 bool Door::fails_read(const std::string& address, std::uint64_t connection, core::Monotonic now) {
   return state_->rule.fails_read(SendAway::client({address}), state_->readers[connection], /*has_list=*/true, now);
 }
@@ -49,6 +53,10 @@ struct Door::State {};
 void Door::set(bool, std::size_t, std::size_t) {}
 
 bool Door::fails_renewal(const std::string&, core::Monotonic) {
+  return false;
+}
+
+bool Door::fails_roamer(const std::string&, core::Monotonic, core::Monotonic) {
   return false;
 }
 

@@ -21,6 +21,7 @@ class Door {
   void set(bool isolated, std::size_t peers, std::size_t silent);
 
   bool fails_renewal(const std::string& address, core::Monotonic now);
+  bool fails_roamer(const std::string& address, core::Monotonic period, core::Monotonic now);
   bool fails_read(const std::string& address, std::uint64_t connection, core::Monotonic now);
   /// For a client that keeps one connection. The first call with a number counts as the opening.
   bool closes(const std::string& address, std::uint64_t connection, core::Monotonic now);

@@ -1,5 +1,6 @@
 #include "tests/sim/cluster/callers/faults.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <ostream>
 #include <utility>
@@ -67,7 +68,7 @@ void Faults::cut_power(std::size_t zone) const {
   block("zone " + std::to_string(zone) + " has no power", [zone](const Host& from, const Host& to) {
     return from.zone == zone || to.zone == zone ? Path::silent : Path::open;
   });
-  for (std::size_t node = zone; node < site_.nodes().size(); node += zones) stop_node(node, DiskFate::newest);
+  for (std::size_t node = zone; node < site_.nodes().size(); node += zones) power_off_node(node);
   Instances instances;
   for (const Instance& instance : site_.instances()) instances[instance.host().number] = instance.host().zone == zone;
   kill(instances);
@@ -80,6 +81,15 @@ void Faults::stop_node(std::size_t node, DiskFate fate) const {
   during(
       "node " + std::to_string(node) + (fate == DiskFate::newest ? " is down" : " is down, and loses its data"),
       [&nodes, node] { nodes.stop(node); }, [&nodes, node, fate] { nodes.start(node, fate); });
+}
+
+/// Cluster closes the links of a killed process at once. So the process only stands still until they have timed out.
+void Faults::power_off_node(std::size_t node) const {
+  separate("node " + std::to_string(node) + " has no power",
+           [node](const Host& host) { return host.role == Role::node && host.number == node; });
+  const Time unnoticed = std::min<Time>(WireOptions{}.gives_up_after + 200ms, length_ / 2);
+  part(unnoticed, length_ - unnoticed).stop_node(node, DiskFate::newest);
+  part(0s, unnoticed).pause_node(node);
 }
 
 void Faults::pause_node(std::size_t node) const {

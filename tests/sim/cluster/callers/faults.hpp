@@ -30,6 +30,7 @@ class Faults {
   void cut_power(std::size_t zone) const;
 
   void stop_node(std::size_t node, DiskFate fate) const;
+  void power_off_node(std::size_t node) const;
   void pause_node(std::size_t node) const;
   void cut_from_peers(std::size_t node) const;
 

@@ -26,6 +26,10 @@ Harm harm_of(const Harms& harms, std::size_t size) {
   return place == harms.end() ? Harm{} : place->second;
 }
 
+double lasting(const Harm& harm) {
+  return harm.missing - harm.returning;
+}
+
 void print_worse_cells(std::ostream& out, const Figures& before, const Figures& now) {
   struct Cell {
     double before = 0, now = 0, worst = 0;
@@ -35,7 +39,7 @@ void print_worse_cells(std::ostream& out, const Figures& before, const Figures& 
   for (const auto& [trial, harms] : now)
     for (const std::size_t size : service_sizes) {
       Cell& cell = cells[{trial.kind, trial.probes, size}];
-      const double was = harm_of(before.at(trial), size).missing, is = harm_of(harms, size).missing;
+      const double was = lasting(harm_of(before.at(trial), size)), is = lasting(harm_of(harms, size));
       cell.before += was;
       cell.now += is;
       if (is - was > cell.worst) cell.worst = is - was, cell.seed = trial.seed;
@@ -68,7 +72,7 @@ void write_figures(std::ostream& out, const Figures& figures) {
   for (const auto& [trial, harms] : figures) {
     out << trial.name();
     for (const auto& [size, harm] : harms)
-      out << "  " << size << ' ' << harm.missing << ' ' << harm.dead << ' ' << harm.empty;
+      out << "  " << size << ' ' << harm.missing << ' ' << harm.dead << ' ' << harm.empty << ' ' << harm.returning;
     out << '\n';
   }
 }
@@ -84,7 +88,8 @@ Figures read_figures(std::istream& in) {
     trial.probes = probes == "probes";
     Harms& harms = figures[trial];
     for (std::size_t size = 0; whole && words >> size;)
-      whole = static_cast<bool>(words >> harms[size].missing >> harms[size].dead >> harms[size].empty);
+      whole = static_cast<bool>(words >> harms[size].missing >> harms[size].dead >> harms[size].empty >>
+                                harms[size].returning);
     if (!whole || !words.eof()) throw std::runtime_error("this is not a line of figures: " + line);
   }
   return figures;
@@ -112,8 +117,12 @@ void print_table(std::ostream& out, const Figures& figures) {
   out << '\n';
 }
 
+bool misses_more(const Harm& before, const Harm& now) {
+  return lasting(now) > lasting(before) * noise;
+}
+
 bool print_comparison(std::ostream& out, const Figures& before, const Figures& now) {
-  constexpr int width = 22;
+  constexpr int width = 20;
   Figures same_trials;
   for (const auto& [trial, harms] : now) {
     if (!before.contains(trial)) throw std::runtime_error("the earlier figures lack the trial " + trial.name());
@@ -121,15 +130,16 @@ bool print_comparison(std::ostream& out, const Figures& before, const Figures& n
   }
   const Totals earlier = totals(same_trials);
   bool holds = true;
-  out << "seconds, before -> now         " << std::setw(width) << "missing" << std::setw(width) << "dead UP"
-      << std::setw(width) << "empty" << '\n';
+  out << "seconds, before -> now         ";
+  for (const char* title : {"missing", "of it, returning", "dead UP", "empty"}) out << std::setw(width) << title;
+  out << '\n';
   for (const auto& [key, is] : totals(now)) {
     const Harm& was = earlier.at(key);
     out << row_name(key.first, key.second);
-    for (const auto part : {&Harm::missing, &Harm::dead, &Harm::empty})
+    for (const auto part : {&Harm::missing, &Harm::returning, &Harm::dead, &Harm::empty})
       out << std::setw(width) << ' ' + rounded(was.*part) + " -> " + rounded(is.*part);
-    out << (is.missing > was.missing ? "  WORSE\n" : "\n");
-    holds = holds && is.missing <= was.missing;
+    out << (misses_more(was, is) ? "  WORSE\n" : "\n");
+    holds = holds && !misses_more(was, is);
   }
   print_worse_cells(out, same_trials, now);
   return holds;

@@ -121,6 +121,8 @@ bool Instance::is_sent_away(std::size_t node) {
   Door& door = nodes_.door(node);
   const core::Monotonic now = nodes_.machine(node).now().monotonic;
   if (options_.manner == Manner::nacos_grpc) return door.closes(host().address(), route_.connection(node), now);
+  if (options_.manner == Manner::nacos_http)
+    return door.fails_roamer(host().address(), std::chrono::seconds(options_.lease.interval_s), now);
   return options_.manner == Manner::eureka && door.fails_renewal(host().address(), now);
 }
 

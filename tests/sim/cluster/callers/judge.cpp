@@ -1,6 +1,5 @@
 #include "tests/sim/cluster/callers/judge.hpp"
 
-#include <array>
 #include <ostream>
 #include <utility>
 
@@ -27,11 +26,15 @@ Harm& Harm::operator+=(const Harm& other) {
   missing += other.missing;
   dead += other.dead;
   empty += other.empty;
+  returning += other.returning;
   return *this;
 }
 
 Judge::Judge(Site& site, std::ostream* story)
-    : site_(site), story_(story), told_(site.callers().size() * site.options().services.size()) {}
+    : site_(site),
+      story_(story),
+      recent_(static_cast<std::size_t>(site.interval() / look_period), usable()),
+      told_(site.callers().size() * site.options().services.size()) {}
 
 std::vector<Harm> Judge::watch(Time span) {
   std::vector<Harm> harms(site_.options().services.size());
@@ -42,22 +45,33 @@ std::vector<Harm> Judge::watch(Time span) {
   return harms;
 }
 
+Judge::Usable Judge::usable() const {
+  Usable out;
+  for (const Instance& instance : site_.instances())
+    for (std::size_t zone = 0; zone < zones && instance.serves(); ++zone)
+      out[zone][instance.host().number] = site_.nodes().path({Role::caller, 0, zone}, instance.host()) == Path::open;
+  return out;
+}
+
 void Judge::look(std::vector<Harm>& harms) {
   Instances serving;
-  std::array<Instances, zones> usable;  // no fault separates the callers of a zone
-  for (const Instance& instance : site_.instances()) {
-    if (!instance.serves()) continue;
-    serving.set(instance.host().number);
-    for (std::size_t zone = 0; zone < zones; ++zone)
-      usable[zone][instance.host().number] = site_.nodes().path({Role::caller, 0, zone}, instance.host()) == Path::open;
-  }
+  for (const Instance& instance : site_.instances()) serving[instance.host().number] = instance.serves();
+  const Usable now = usable();
+  Usable all_along = now;
+  for (const Usable& earlier : recent_)
+    for (std::size_t zone = 0; zone < zones; ++zone) all_along[zone] &= earlier[zone];
+  recent_.pop_front();
+  recent_.push_back(now);
+
   const double seconds = in_seconds(look_period);
   for (const Caller& caller : site_.callers()) {
     if (!caller.runs()) continue;
     for (std::size_t service = 0; service < harms.size(); ++service) {
-      const Instances wanted = usable[caller.host().zone] & site_.members(service);
+      const Instances wanted = now[caller.host().zone] & site_.members(service);
       const Instances missing = wanted & ~caller.up(service), dead = caller.up(service) & ~serving;
       if (missing.any()) harms[service].missing += seconds * static_cast<double>(missing.count());
+      const Instances returning = missing & ~all_along[caller.host().zone];
+      if (returning.any()) harms[service].returning += seconds * static_cast<double>(returning.count());
       if (dead.any()) harms[service].dead += seconds * static_cast<double>(dead.count());
       if (missing.any() && missing == wanted) harms[service].empty += seconds;
       if (story_) tell(caller, service, missing, dead);

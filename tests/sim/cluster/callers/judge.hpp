@@ -1,6 +1,8 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
+#include <deque>
 #include <iosfwd>
 #include <vector>
 
@@ -13,6 +15,9 @@ struct Harm {
   double missing = 0;  ///< an instance serves and the caller can reach it, but it is not UP in the caller's list
   double dead = 0;     ///< an instance does not serve, but it is UP
   double empty = 0;    ///< the caller can reach instances of a service that serve, but none of them is UP
+  /// The part of `missing` in the first interval after an instance began to serve, or could be reached again. A core
+  /// that never hides the dead has none of it when they return.
+  double returning = 0;
 
   Harm& operator+=(const Harm& other);
   bool operator==(const Harm&) const = default;
@@ -29,11 +34,15 @@ class Judge {
   std::vector<Harm> watch(Time span);
 
  private:
+  using Usable = std::array<Instances, zones>;  ///< for the callers of each zone, which no fault separates
+
+  Usable usable() const;
   void look(std::vector<Harm>& harms);
   void tell(const Caller& caller, std::size_t service, const Instances& missing, const Instances& dead);
 
   Site& site_;
   std::ostream* story_;
+  std::deque<Usable> recent_;    ///< at each look of the last interval
   std::vector<Instances> told_;  ///< the wrong instances of each caller and service
 };
 

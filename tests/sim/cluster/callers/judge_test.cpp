@@ -45,6 +45,14 @@ TEST_CASE("an evicted instance that serves is missing, and its service is empty 
   CHECK(Judge(site).watch(10s)[0] == Harm{.missing = all_the_time, .empty = instances == 1 ? all_the_time : 0});
 }
 
+TEST_CASE("an instance that cannot register counts as returning for one interval") {
+  Site site(unprobed(2));
+  Faults(site, 0s, 1min).block_renewals(Instances().set(2), Path::rejected);
+  Judge judge(site);
+  site.deploy(0, 0);
+  CHECK(judge.watch(10s)[0] == Harm{.missing = 10 * callers_of_three_nodes, .returning = 3 * callers_of_three_nodes});
+}
+
 TEST_CASE("an instance that serves where no caller reaches it is neither missing nor dead") {
   Site site(unprobed(2));
   Faults(site, 0s, 1min).separate("", [](const Host& host) { return host.role == Role::instance && host.number == 0; });
@@ -69,10 +77,11 @@ TEST_CASE("a trial gives the same figures again, and they can be written and rea
 }
 
 TEST_CASE("a comparison fails if a kind misses more, and names the seed") {
-  const Figures before = parsed("a probes 1  10 4 0 0\na probes 2\nb probes 1  10 50 0 0\n");
+  const Figures before = parsed("a probes 1  10 4 0 0 0\na probes 2\nb probes 1  10 50 0 0 0\n");
   std::ostringstream out;
-  CHECK(print_comparison(out, before, parsed("a probes 1\na probes 2  10 4 9 0\n")));
-  CHECK_FALSE(print_comparison(out, before, parsed("a probes 1  10 4 0 0\na probes 2  10 1 0 0\nb probes 1\n")));
+  CHECK(print_comparison(out, before, parsed("a probes 1\na probes 2  10 4 9 0 0\n")));
+  CHECK_FALSE(print_comparison(out, before, parsed("a probes 1  10 4 0 0 0\na probes 2  10 1 0 0 0\nb probes 1\n")));
+  CHECK(print_comparison(out, before, parsed("a probes 1  10 9 0 0 5\n")));
   CHECK_THAT(out.str(), Catch::Contains("size 10: missing 4 -> 5, most in seed 2"));
   CHECK_THROWS(print_comparison(out, before, parsed("a probes 3\n")));
 }

@@ -22,6 +22,8 @@ bool is_node(const Host& host, std::size_t node) {
 
 // --- which instances
 
+using Choose = Instances (*)(const Faults& faults, Random& random);
+
 Instances some_of(const Instances& all, std::size_t count, Random& random) {
   std::vector<std::size_t> numbers;
   for (std::size_t i = 0; i < all.size(); ++i)
@@ -57,6 +59,13 @@ Instances subnet(const Faults& faults, Random& random) {
   return out;
 }
 
+/// Enough for self-preservation in a large service, and few enough that it can do without them.
+Instances minority(const Faults& faults, Random& random) {
+  const Instances& all = faults.site().members(0);
+  const std::size_t percent = 20 + random.below(31);
+  return some_of(all, std::max<std::size_t>(1, all.count() * percent / 100), random);
+}
+
 Instances any_group(const Faults& faults, Random& random) {
   const std::vector choices{one_instance, part_of_service, whole_service, subnet};
   const auto choose = random.pick(choices);
@@ -71,9 +80,7 @@ void zone_loses_power(const Faults& faults, Random& random) {
 
 void node_dies(const Faults& faults, Random& random) {
   const std::size_t node = any_node(faults, random);
-  if (random.permille(500))
-    faults.separate("its host is gone", [node](const Host& host) { return is_node(host, node); });
-  faults.stop_node(node, DiskFate::newest);
+  random.permille(500) ? faults.power_off_node(node) : faults.stop_node(node, DiskFate::newest);
 }
 
 template <DiskFate fate>
@@ -126,7 +133,7 @@ void link_works_one_way(const Faults& faults, Random& random) {
 
 // --- instances that serve, but cannot renew
 
-template <Instances (*choose)(const Faults&, Random&)>
+template <Choose choose>
 void cannot_renew(const Faults& faults, Random& random) {
   const Instances instances = choose(faults, random);
   faults.block_renewals(instances, random.permille(500) ? Path::silent : Path::rejected);
@@ -144,9 +151,9 @@ void renewals_come_and_go(const Faults& faults, Random& random) {
 
 // --- probes that mislead: callers reach instances that nodes do not
 
-template <Path path>
+template <Path path, Choose choose = any_group>
 void probes_mislead(const Faults& faults, Random& random) {
-  const Instances instances = any_group(faults, random);
+  const Instances instances = choose(faults, random);
   faults.block_renewals(instances, path);
   faults.block_probes(instances, path);
 }
@@ -170,9 +177,9 @@ void node_loses_its_instances(const Faults& faults, Random& random) {
 
 // --- instances that die
 
-template <void (Faults::*fault)(const Instances&) const>
+template <void (Faults::*fault)(const Instances&) const, Choose choose = any_group>
 void instances_fail(const Faults& faults, Random& random) {
-  (faults.*fault)(any_group(faults, random));
+  (faults.*fault)(choose(faults, random));
 }
 
 // --- several things at once
@@ -215,10 +222,14 @@ constexpr Kind all_kinds[] = {
     {"hosts-vanish", instances_fail<&Faults::vanish>},
     {"processes-killed", instances_fail<&Faults::kill>},
     {"processes-freeze", instances_fail<&Faults::freeze>},
+    // Nodes cannot tell these two apart.
+    {"minority-vanishes", instances_fail<&Faults::vanish, minority>},
+    {"minority-firewalled", probes_mislead<Path::silent, minority>},
     {"deployment-in-fault", deployment_in_fault},
     {"two-faults", two_faults},
 };
-constexpr std::size_t single_kinds = std::size(all_kinds) - 2;
+/// The last four are not drawn as a part of another fault.
+constexpr std::size_t single_kinds = std::size(all_kinds) - 4;
 
 void any_single_fault(const Faults& faults, Random& random) {
   all_kinds[random.below(single_kinds)].plan(faults, random);
