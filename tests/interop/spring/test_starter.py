@@ -149,6 +149,15 @@ class GatewayWithTls(CallerTest):
         self.nodes.together(cluster.Node.restart, self.nodes[1:])
         self.nodes.wait_linked()
 
+    def test_the_stream_leaves_two_nodes_that_hang(self):
+        for number, node in enumerate(self.nodes):
+            first, second = (other for other in self.nodes if other is not node)
+            with first.frozen(), second.frozen():
+                register(node, "hanging", Instance(str(number)))
+                self.lists("hanging", "012"[:number + 1])
+            self.nodes.wait_linked()
+            self.nodes.wait_equal()
+
     def test_the_stream_leaves_each_node_that_is_killed(self):
         for number, node in enumerate(self.nodes):
             node.crash()

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -24,8 +25,13 @@ abstract class Follower {
   static final ObjectMapper JSON = new ObjectMapper();
   /** The limit for one response, or one batch of events. It is enough for about 100,000 instances. */
   static final int BYTES_MAX = 128 << 20;
+  /** A node that works sends something within this time. */
+  static final long ALIVE_MS = 2_000;
 
   private static final Log LOG = LogFactory.getLog(Follower.class);
+  private static final long SILENCE_MS = ALIVE_MS + 1_500;
+  /** The time for the next node to begin its response, so that two nodes that hang cost less than 6 s. */
+  private static final long MOVE_MS = 2_000;
   private static final long PAUSE_MS = 100;
   private static final long PAUSE_MAX_MS = 2_000;
   /** A Java server, or a node that does not know the token, is not likely to change soon. */
@@ -119,15 +125,29 @@ abstract class Follower {
     }
   }
 
-  /** Returns a response with the status 200 or 304. It fails if the node is silent for {@code silenceMs}. */
-  final ClassicHttpResponse open(HttpGet next, long silenceMs) throws IOException {
-    next.setConfig(RequestConfig.custom().setResponseTimeout(silenceMs, TimeUnit.MILLISECONDS)
+  /** Whether the node that sent the data has failed, and some of the others are still to be tried. */
+  final boolean isMoving() {
+    return hasData && failures > 0 && !othersFailed;
+  }
+
+  /** Returns a response with the status 200 or 304. It fails if the node is silent for too long. */
+  final ClassicHttpResponse open(HttpGet next) throws IOException {
+    next.setConfig(RequestConfig.custom().setResponseTimeout(SILENCE_MS, TimeUnit.MILLISECONDS)
         .setProtocolUpgradeEnabled(false).build());
     request = next;
     if (closed) {
       cancel();
     }
-    ClassicHttpResponse response = nodes.send(next);
+    CompletableFuture<Boolean> late = new CompletableFuture<>();
+    if (isMoving()) {
+      late.completeOnTimeout(true, MOVE_MS, TimeUnit.MILLISECONDS).thenRun(next::cancel);
+    }
+    ClassicHttpResponse response;
+    try {
+      response = nodes.send(next);
+    } finally {
+      late.cancel(false);
+    }
     if (response.getCode() != 200 && response.getCode() != 304) {
       cancel();
       throw new Refused(response.getCode());
@@ -166,7 +186,7 @@ abstract class Follower {
             throw new IOException("eureka.client.service-url has no URL with http or https");
           }
           node = all.get(Math.floorMod(position, all.size()));
-          othersFailed = failures >= all.size();
+          othersFailed = failures >= all.size() - 1;
           beganNs = System.nanoTime();
           read(node);
           failures = 0;

@@ -54,16 +54,20 @@ final class InstanceLists {
     return shownServices;
   }
 
-  /** Returns whether a service or a VIP address got its first instance, or lost its last. */
-  boolean apply(Batch batch, long nowNs) {
+  /**
+   * Returns whether a service or a VIP address got its first instance, or lost its last. {@code restarted}: the cluster
+   * has started without its data since the batch before.
+   */
+  boolean apply(Batch batch, boolean restarted, long nowNs) {
+    boolean doubtful = restarted || batch.isolated();
     if (batch.complete()) {
       Set<String> unlisted = new HashSet<>(byService.keySet());
       batch.updates().stream().filter(Update::full).map(Update::service).forEach(unlisted::remove);
-      unlisted.forEach(service -> removeOthers(service, Set.of(), batch.isolated(), nowNs));
+      unlisted.forEach(service -> removeOthers(service, Set.of(), doubtful, nowNs));
     }
     for (Update update : batch.updates()) {
       if (update.full()) {
-        removeOthers(update.service(), update.instances().keySet(), batch.isolated(), nowNs);
+        removeOthers(update.service(), update.instances().keySet(), doubtful, nowNs);
       }
       update.instances().forEach((id, instance) -> set(new Name(update.service(), id), instance));
     }
@@ -78,16 +82,15 @@ final class InstanceLists {
   }
 
   /**
-   * Removes the instances that a full list lacks. But if the node lacks writes, and most instances too, it has probably
-   * lost its data. They then stay for the duration of their leases, in which those that still run register again.
+   * Removes the instances that a full list lacks. But if the node may have lost its data, they stay
+   * for the duration of their leases, in which those that still run register again.
    */
-  private void removeOthers(String service, Set<String> listed, boolean isolated, long nowNs) {
+  private void removeOthers(String service, Set<String> listed, boolean doubtful, long nowNs) {
     Map<String, InstanceInfo> known = byService.getOrDefault(service, Map.of());
     List<String> lost = known.keySet().stream().filter(id -> !listed.contains(id)).toList();
-    boolean suspicious = isolated && (listed.isEmpty() || (lost.size() >= 2 && 2 * lost.size() > known.size()));
     for (String id : lost) {
       Name name = new Name(service, id);
-      if (suspicious) {
+      if (doubtful) {
         int seconds = Math.min(known.get(id).getLeaseInfo().getDurationInSecs(), PRESERVE_MAX_S);
         preservedUntilNs.putIfAbsent(name, nowNs + TimeUnit.SECONDS.toNanos(seconds));
       } else if (!preservedUntilNs.containsKey(name)) {

@@ -11,11 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import muster.spring.Nodes.Node;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
+import org.apache.hc.core5.http.ClassicHttpResponse;
 
 /** Follows {@code /v1/watch} for the VIP addresses that the program has asked for, and updates the lists. */
 final class InstanceWatcher extends Follower {
-  private static final long ALIVE_MS = 2_000;
-  private static final long SILENCE_MS = 5_000;
   private static final long FIRST_LIST_WAIT_MS = 2_000;
   /** A node that only lacks writes that we have seen calls itself isolated for 11 s. It is no worse than the others. */
   private static final long ISOLATED_PATIENCE_NS = TimeUnit.SECONDS.toNanos(15);
@@ -58,8 +57,10 @@ final class InstanceWatcher extends Follower {
   private CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
   private boolean synced;
   private boolean failing;
-  // Only the thread uses it.
+  // Only the thread uses the rest.
   private String cursor;
+  /** Whether the last batch came from a node that was not refilling. */
+  private boolean wasFull;
 
   /** The thread calls {@code changed} when a name gets its first list, gets its first instance or loses its last. */
   InstanceWatcher(Nodes nodes, InstanceLists lists, Runnable changed) {
@@ -105,7 +106,8 @@ final class InstanceWatcher extends Follower {
       request.setHeader("Last-Event-ID", cursor);
     }
     try {
-      apply(new EventReader(body(open(request, SILENCE_MS)), BYTES_MAX), scope, node);
+      ClassicHttpResponse response = open(request);
+      apply(new EventReader(body(response), BYTES_MAX), scope, node, response.containsHeader("Muster-Refilling"));
     } catch (IOException | RuntimeException failure) {
       synchronized (this) {
         boolean cancelledForNewName = synced && wanted != scope;
@@ -122,7 +124,7 @@ final class InstanceWatcher extends Follower {
   }
 
   /** Returns when the stream must be opened again for more names. */
-  private void apply(EventReader events, Scope scope, Node node) throws IOException {
+  private void apply(EventReader events, Scope scope, Node node, boolean refilling) throws IOException {
     long patientUntilNs = System.nanoTime() + ISOLATED_PATIENCE_NS;
     while (true) {
       EventReader.Batch batch = events.next();
@@ -132,7 +134,8 @@ final class InstanceWatcher extends Follower {
       } else if (nowNs - patientUntilNs > 0) {
         throw new IOException("the node is cut off from its peers");
       }
-      final boolean announce = lists.apply(batch, nowNs) || covered != scope;
+      final boolean announce = lists.apply(batch, refilling && wasFull, nowNs) || covered != scope;
+      wasFull = !refilling;
       cursor = batch.id();
       covered = scope;
       confirm(node);

@@ -12,8 +12,6 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 
 /** Long-polls the names of the services. A status does not end a poll, so all count, also if nothing is UP. */
 final class ServicePoller extends Follower {
-  private static final long WAIT_MS = 10_000;
-  private static final long SILENCE_MS = WAIT_MS + 5_000;
   /** Limits the requests while services come and go, and behind a proxy that drops the tag. */
   private static final long GAP_MS = 250;
 
@@ -33,11 +31,11 @@ final class ServicePoller extends Follower {
 
   @Override
   void read(Node node) throws IOException, InterruptedException {
-    HttpGet request = node.get("/v1/services?wait_ms=" + WAIT_MS);
+    HttpGet request = node.get(isMoving() ? "/v1/services" : "/v1/services?wait_ms=" + ALIVE_MS);
     if (etag != null) {
       request.setHeader("If-None-Match", etag);
     }
-    ClassicHttpResponse response = open(request, SILENCE_MS);
+    ClassicHttpResponse response = open(request);
     if (response.getCode() == 200) {
       List<String> before = names;
       names = parse(body(response));

@@ -109,6 +109,32 @@ class DiscoveryTest {
   }
 
   @Test
+  void streamsPassTwoNodesThatHangAndStayWithTheIsolatedThird() throws Exception {
+    config.getServiceUrl().compute("defaultZone",
+        (zone, urls) -> urls + ",http://127.0.0.1:" + server.getAddress().getPort() + "/three/eureka/");
+    HttpExchange first = followOrders();
+    HttpExchange second = requests.take();
+    HttpExchange third = requests.take();
+    assertThat(List.of(node(first), node(second), node(third))).doesNotHaveDuplicates();
+    third.getResponseHeaders().add("Muster-Isolated", "true");
+    respond(third, list("orders", "a", "b") + synced(true, true, "third")).close();
+    assertThat(cursor(requests.take())).isEqualTo("third");
+    assertThat(orders()).containsExactly("a", "b");
+  }
+
+  @Test
+  void instancesStayIfTheClusterHasStartedWithoutDataSinceTheLastStream() throws Exception {
+    followOrders().close();
+    for (String id : List.of("b", "c")) {
+      HttpExchange request = requests.take();
+      request.getResponseHeaders().add("Muster-Refilling", "true");
+      respond(request, list("orders", id) + synced(true, false, id)).close();
+    }
+    assertThat(cursor(requests.take())).isEqualTo("c");
+    assertThat(orders()).containsExactly("a", "c");
+  }
+
+  @Test
   void streamsLeaveNodesThatBecomeIsolated() throws Exception {
     HttpExchange first = respond(followOrders(), list("orders", "old") + synced(false, true, "isolated"));
     HttpExchange second = requests.take();
@@ -130,9 +156,9 @@ class DiscoveryTest {
   }
 
   @Test
-  void nodesThatAreCutOffAreUsedOnlyAfterAllHaveFailed() throws Exception {
+  void nodesThatAreCutOffAreUsedOnlyAfterAllOthersHaveFailed() throws Exception {
     discovery.follow("orders", false);
-    for (String id : List.of("refused", "refused", "used")) {
+    for (String id : List.of("refused", "used")) {
       try (HttpExchange request = requests.take()) {
         assertThat(orders()).isNull();
         request.getResponseHeaders().add("Muster-Isolated", "true");

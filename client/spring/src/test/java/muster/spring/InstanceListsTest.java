@@ -28,7 +28,7 @@ class InstanceListsTest {
   }
 
   private boolean apply(String text) throws IOException {
-    return lists.apply(reader(text, 10_000).next(), TimeUnit.SECONDS.toNanos(nowS));
+    return lists.apply(reader(text, 10_000).next(), false, TimeUnit.SECONDS.toNanos(nowS));
   }
 
   private List<String> ids(String vip) {
@@ -88,10 +88,10 @@ class InstanceListsTest {
   }
 
   @Test
-  void smallLossesOfAnIsolatedNodeAreBelieved() throws IOException {
+  void instancesStayAlsoIfMostHaveRegisteredAgain() throws IOException {
     apply(list("orders", "a", "b") + list("shop", "s", "t", "u") + COMPLETE);
-    apply(list("orders", "a") + list("shop", "s") + LOST_DATA);
-    assertThat(ids("orders")).containsExactly("a");
+    apply(list("orders", "a") + list("shop", "s", "t") + LOST_DATA);
+    assertThat(ids("orders")).containsExactly("a", "b");
     assertThat(ids("shop")).containsExactly("s", "t", "u");
   }
 
