@@ -46,8 +46,6 @@ type apiRequest struct {
 	kinds        []string                 // problems of these kinds are returned as a response, not as an error
 	check        func(*apiResponse) error // checks a successful response; after an error, the next node is asked
 	only         string                   // the only node to ask
-	without      string                   // a node not to ask
-	attempts     int                      // 0 means attemptsMax
 	until        func() time.Duration     // returns the deadline; nil if there is none
 	giveUp       func() bool              // called before each further attempt; if it returns true, the request ends
 }
@@ -91,14 +89,11 @@ func (c *caller) count(what func(*Stats)) {
 // RefusedError, and ErrUnavailable if no node responded. If the context ends first, it returns the error of the
 // context.
 func (c *caller) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
-	tried := map[string]bool{q.without: true}
-	if q.attempts == 0 {
-		q.attempts = attemptsMax
-	}
+	tried := map[string]bool{}
 	reason := "there was no time left, or every node sent Retry-After"
 	var isolated *apiResponse // the first response of an isolated node; used only if no other node responds
 	var lastDenial error
-	for attempt := 1; attempt <= q.attempts; attempt++ {
+	for attempt := 1; attempt <= attemptsMax; attempt++ {
 		bound := c.bound(q, tried, attempt)
 		if bound <= 0 || (attempt > 1 && q.giveUp != nil && q.giveUp()) {
 			break
@@ -160,7 +155,7 @@ func (c *caller) bound(q apiRequest, tried map[string]bool, attempt int) time.Du
 	if q.only == "" {
 		attempts = c.nodes.others(tried)
 	}
-	if left := q.attempts + 1 - attempt; attempts > left {
+	if left := attemptsMax + 1 - attempt; attempts > left {
 		attempts = left
 	}
 	if attempts < 1 {

@@ -54,15 +54,15 @@ func (h *Handle) cancelDue() bool {
 	return cancelAt != never && (!h.accepted || h.clock.now() >= cancelAt || h.requests.Err() != nil)
 }
 
-// deadline is for a request that starts now. It returns a function that computes the deadline of the request. There is
-// no deadline until someone calls leave, which may happen during the request.
+// deadline is for a request that starts now. It returns a function that computes the deadline of the request. It
+// changes when someone calls leave, which may happen during the request.
 func (h *Handle) deadline() func() time.Duration {
 	began := h.clock.now()
 	return func() time.Duration {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		if h.giveUpAt == never {
-			return h.clock.now() + durationMax
+			return began + h.renewal
 		}
 		return least(began+h.config.StopTimeout, h.giveUpAt)
 	}

@@ -56,7 +56,7 @@ func listOfFields(t *testing.T, instances map[string]instanceFields) *List {
 		t.Fatal(err)
 	}
 	v := newView("s", time.Second, 0)
-	v.accept(known, false, 0)
+	v.accept(known, 0)
 	return v.list(0)
 }
 
@@ -354,7 +354,6 @@ type preservationPoll struct {
 	After           *int64 `json:"after_ms"`
 	Times           int
 	List, Preserved []string
-	HomeQuarantined bool `json:"home_quarantined"`
 }
 
 func checkPreservation(t *testing.T, text []byte, random *fixed) {
@@ -363,7 +362,7 @@ func checkPreservation(t *testing.T, text []byte, random *fixed) {
 		Polls    []json.RawMessage
 	}
 	decode(t, text, &one)
-	registry := map[string]json.RawMessage{} // `home`, `other` and their events
+	registry := map[string]json.RawMessage{} // `home` and its events
 	client, clock, _ := testClient(t, func(c *Config) { one.Settings.change(c); c.Poll = time.Second }, func(of asked) (int, string, map[string]string) {
 		return registryResponse(t, registry, of)
 	})
@@ -380,38 +379,28 @@ func checkPreservation(t *testing.T, text []byte, random *fixed) {
 		for n := 0; n < greatestInt(poll.Times, 1); n++ {
 			clock.advance(time.Duration(after) * time.Millisecond)
 			f.poll(context.Background())
-			_, quarantined := client.Nodes().Quarantined[nodeA]
-			equal(t, string(text), []any{strings.Fields(idsOf(f.list())), f.list().Preserved, quarantined}, []any{poll.List, poll.Preserved, poll.HomeQuarantined})
+			equal(t, string(text), []any{strings.Fields(idsOf(f.list())), f.list().Preserved}, []any{poll.List, poll.Preserved})
 		}
 	}
 }
 
 func registryResponse(t *testing.T, registry map[string]json.RawMessage, of asked) (int, string, map[string]string) {
 	t.Helper()
-	node := map[string]string{nodeA: "home", nodeB: "other"}[of.node]
-	list, reachable := registry[node]
-	if !reachable {
-		return 0, "", nil
-	}
-	header := map[string]string{}
-	if string(registry[node+"_isolated"]) == "true" {
-		header["Muster-Isolated"] = "true"
-	}
 	if strings.HasPrefix(of.path, "/v1/events") {
 		var named [][2]string
-		if text, given := registry[node+"_events"]; given {
+		if text, given := registry["home_events"]; given {
 			decode(t, text, &named)
 		}
 		var events []string
 		for _, event := range named {
 			events = append(events, fmt.Sprintf(`{"id": %q, "cause": %q}`, event[0], event[1]))
 		}
-		return 200, fmt.Sprintf(`{"events": [%s]}`, strings.Join(events, ", ")), header
+		return 200, fmt.Sprintf(`{"events": [%s]}`, strings.Join(events, ", ")), nil
 	}
 	var ids []string
-	decode(t, list, &ids)
+	decode(t, registry["home"], &ids)
 	if ids == nil {
 		return problem(404, "unknown-service")
 	}
-	return 200, listOf(ids...), header
+	return 200, listOf(ids...), nil
 }

@@ -205,17 +205,21 @@ func endpointsNamed(ids []string) map[string]*Endpoint {
 
 func checkSuspicious(t *testing.T, text []byte, _ *fixed) {
 	var one struct {
-		List, Unexplained, Response []string
-		Outdated, Suspicious        bool
+		List, Preserved, Response, Anew []string
+		Outdated, Suspicious            bool
 	}
 	decode(t, text, &one)
 	v := newView("s", time.Second, 0)
 	v.known, v.old = endpointsNamed(one.List), one.Outdated
-	for id, endpoint := range endpointsNamed(one.Unexplained) {
-		v.unexplained[id] = loss{endpoint: endpoint}
-		v.preserving = v.preserving || v.known[id] != nil
+	v.preserved = map[string]time.Duration{}
+	for _, id := range one.Preserved {
+		v.preserved[id] = 0
 	}
-	same(t, one, v.suspicious(endpointsNamed(one.Response)), one.Suspicious)
+	response := endpointsNamed(one.Response)
+	for _, id := range one.Anew {
+		response[id].registeredAt = "later"
+	}
+	same(t, one, v.suspicious(response), one.Suspicious)
 }
 
 func checkCacheName(t *testing.T, text []byte, _ *fixed) {

@@ -66,9 +66,10 @@ func checkStreamPauses(t *testing.T, text []byte, random *fixed) {
 	var one struct {
 		Settings numbers
 		Streams  []struct {
-			IDs   int
-			Retry int64 `json:"retry_ms"`
-			Wait  int64 `json:"wait_ms"`
+			IDs     int
+			Untried bool
+			Retry   int64 `json:"retry_ms"`
+			Wait    int64 `json:"wait_ms"`
 		}
 	}
 	decode(t, text, &one)
@@ -76,7 +77,7 @@ func checkStreamPauses(t *testing.T, text []byte, random *fixed) {
 	client.rng.random = random
 	w := newWatcher(client)
 	for _, stream := range one.Streams {
-		same(t, stream, w.pause(stream.IDs > 1, time.Duration(stream.Retry)*time.Millisecond).Milliseconds(), stream.Wait)
+		same(t, stream, w.pause(stream.IDs > 1, time.Duration(stream.Retry)*time.Millisecond, stream.Untried).Milliseconds(), stream.Wait)
 	}
 }
 
@@ -128,7 +129,7 @@ func checkWatching(t *testing.T, text []byte, random *fixed) {
 	begin := func() {
 		services := map[string]*finder{"s": f}
 		w.changes.restart(services, w.alive())
-		w.stream = &stream{node: nodeA, finders: services, synced: true, end: func() {}, events: make(chan event)}
+		w.stream = &stream{node: nodeA, finders: services, synced: true, trusted: w.trusted, end: func() {}, events: make(chan event)}
 		close(w.stream.events)
 	}
 	begin()
@@ -144,8 +145,7 @@ func checkWatching(t *testing.T, text []byte, random *fixed) {
 			if w.stream == nil {
 				begin()
 			}
-			same(t, step, w.take(context.Background(), step.event(t)), nil)
-			f.step(context.Background())
+			same(t, step, w.take(step.event(t)), nil)
 		}
 		list, up := f.list(), []string{}
 		for _, endpoint := range list.Endpoints {

@@ -48,7 +48,7 @@ func newClient(config Config, clock clock, rng *rng) (*Client, error) {
 	c.files = &cache{folder: config.CacheDir, logf: config.Logf}
 	c.nodes = newNodeSet(&c.config, clock, rng)
 	c.caller = newCaller(&c.config, c.nodes, clock)
-	c.discovery = &discovery{config: &c.config, caller: c.caller, files: c.files, clock: clock, rng: rng}
+	c.discovery = &discovery{config: &c.config, caller: c.caller, files: c.files, clock: clock, rng: rng, wanted: make(chan struct{}, 1)}
 	if !config.NoWatch {
 		c.watcher = newWatcher(c)
 		c.discovery.responded = c.watcher.discovered

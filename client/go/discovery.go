@@ -16,8 +16,9 @@ type discovery struct {
 	files  *cache
 	clock  clock
 	rng    *rng
-	// responded is called with the node that has responded. It may be nil.
+	// responded is called with the node that has responded, unless that is isolated. It may be nil.
 	responded func(node string)
+	wanted    chan struct{} // has a message if the next request is due now
 
 	due           time.Duration
 	kept          string // the nodes that the file has, separated by blanks
@@ -52,11 +53,21 @@ func (n *discovery) run(ctx context.Context) {
 		alarm, stop := n.clock.alarm(n.step(ctx))
 		select {
 		case <-alarm:
+		case <-n.wanted:
+			n.due = n.clock.now()
 		case <-ctx.Done():
 		}
 		stop()
 	}
 	n.write(true)
+}
+
+// askNow makes the next request due. Any goroutine may call it.
+func (n *discovery) askNow() {
+	select {
+	case n.wanted <- struct{}{}:
+	default: // the message that is there is enough
+	}
 }
 
 func (n *discovery) step(ctx context.Context) time.Duration {
@@ -68,7 +79,7 @@ func (n *discovery) step(ctx context.Context) time.Duration {
 			period = least(n.config.Poll, period) // ask again soon
 		} else {
 			n.caller.nodes.discover(textsOf(objectOf(got.body)["nodes"]), got.node)
-			if n.responded != nil {
+			if n.responded != nil && !got.isolated {
 				n.responded(got.node)
 			}
 		}

@@ -23,17 +23,12 @@ type finder struct {
 	failures int           // failed polls in a row, before the first response
 	ready    chan struct{} // closed when a node has responded, or after a failed poll if there is a list from disk
 	opening  sync.Once
-	mu       sync.Mutex // guards the fields below; only open and step change them
+	mu       sync.Mutex // guards the fields below
 	view     *view
 	polled   bool // whether the first poll has ended, with or without a response
+	watched  bool // whether a stream sends all changes, so that no polls are needed
 
-	// mu guards these, too.
-	covered bool          // whether a stream covers the service
-	newest  *news         // its last list
-	heard   time.Duration // when it last confirmed the list
-	watched bool          // whether the client uses the list of the stream
-
-	woken chan struct{} // has a message if there is a new list
+	woken chan struct{} // has a message if there is a new list to write
 
 	// The lock of the client guards these two.
 	asked time.Duration      // when the program last used the service
@@ -58,7 +53,9 @@ func (f *finder) open() {
 		document := f.files.read(cacheName(f.view.service), kindOfService)
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		f.view.read(document, f.files, f.clock.now(), f.config.WallClock(), f.config.names)
+		if f.view.source == FromNowhere { // if not, a stream has sent a list meanwhile
+			f.view.read(document, f.files, f.clock.now(), f.config.WallClock(), f.config.names)
+		}
 	})
 }
 
@@ -75,7 +72,7 @@ func (f *finder) list() *List {
 	defer f.mu.Unlock()
 	list := f.view.list(f.clock.now())
 	if f.watched {
-		list.State, list.Age = Fresh, f.clock.now()-f.heard
+		list.State = Fresh
 	}
 	return list
 }
@@ -117,19 +114,17 @@ func (f *finder) run(ctx context.Context) {
 	f.write(true)
 }
 
-// step uses the list of the stream, or polls the service if that is due. It also writes its file if that is due. It
-// returns how long to wait before the next call.
+// step polls the service and writes its file, if these are due. It returns how long to wait before the next call.
 func (f *finder) step(ctx context.Context) time.Duration {
 	now := f.clock.now()
 	due := f.due <= now
 	if due {
 		f.due = now + f.rng.spread(f.config.Poll, 0.8, 1.2)
 	}
-	if responded := f.follow(); responded || due {
-		responded = responded || f.poll(ctx)
+	if due && !f.isWatched() {
+		responded := f.poll(ctx)
 		f.mu.Lock()
 		f.polled = true
-		f.mu.Unlock()
 		switch now = f.clock.now(); {
 		case responded || f.view.source != FromNowhere:
 			f.firstPollDone()
@@ -137,6 +132,7 @@ func (f *finder) step(ctx context.Context) time.Duration {
 			f.due = now + f.rng.spread(doubled(f.config.Retry, f.failures, f.config.Poll), 0.5, 1)
 			f.failures++
 		}
+		f.mu.Unlock()
 	}
 	next := f.due
 	if written, due := f.write(false); due {
@@ -145,7 +141,7 @@ func (f *finder) step(ctx context.Context) time.Duration {
 	return greatest(next-f.clock.now(), 0)
 }
 
-// firstPollDone ends all waits for the first poll.
+// firstPollDone ends all waits for the first poll. f.mu is locked.
 func (f *finder) firstPollDone() {
 	select {
 	case <-f.ready:

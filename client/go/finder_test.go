@@ -96,28 +96,6 @@ func TestPolling(t *testing.T) {
 	equal(t, "stale", f.list().State, Stale)
 }
 
-// Goal: the shutdown of a large service is noticed at once. Method: more instances are cancelled than one page of
-// events can have.
-func TestAllPagesOfEventsAreRead(t *testing.T) {
-	var ids, events []string
-	for n := 0; n < 2500; n++ {
-		ids = append(ids, fmt.Sprint("i", n))
-		events = append(events, fmt.Sprint("i", n, "=cancelled"))
-	}
-	r := &registry{lists: map[string]string{}, events: map[string]string{}}
-	f, clock, net, home, other := watched(t, r, nil)
-	r.lists[home] = strings.Join(ids, " ")
-	f.step(context.Background())
-	r.lists[home], r.lists[other], r.events[home] = "", "", strings.Join(append(events, "i0=registered"), " ")
-	net.took()
-	pollAgain(f, clock)
-	equal(t, "registered again", idsOf(f.list()), "i0")
-	equal(t, "pages", net.took()[1:5], []string{
-		"GET " + home + "/v1/events?service=s&limit=1000", "GET " + home + "/v1/events?service=s&limit=1000&after=0",
-		"GET " + home + "/v1/events?service=s&limit=1000&after=1000", "GET " + home + "/v1/events?service=s&limit=1000&after=2000",
-	})
-}
-
 // Goal: the first poll replaces a list from disk if the registry is healthy. Method: with a list on disk, the registry
 // is healthy, down or silent. Without one, the registry starts late.
 func TestTheFirstPoll(t *testing.T) {

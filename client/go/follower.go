@@ -4,57 +4,40 @@ import "time"
 
 // The part of a finder that gets its lists from a stream.
 
-// tell passes a list of the stream to the finder. Without a list, it confirms the last one. If the stream covers the
-// service, no polls are needed.
-func (f *finder) tell(list *news, heard time.Duration, covered bool) {
+// tell uses a list of the stream, also while a poll waits for a node that hangs. Without a list, it confirms the last
+// one. With replacesPolls, polls end, unless instances are preserved.
+func (f *finder) tell(list *news, heard time.Duration, replacesPolls bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.heard, f.covered = heard, covered
 	if list == nil {
+		if f.watched {
+			f.view.confirmed = greatest(heard, f.view.confirmed)
+		}
 		return
 	}
-	causes := map[string]string{}
-	if f.newest != nil { // perhaps the finder has not used it yet
-		causes = f.newest.causes
+	if !equalLists(list.endpoints, f.view.lastResponse) {
+		f.view.tag = ""
 	}
-	for id, cause := range list.causes {
-		causes[id] = cause
-	}
-	f.newest = &news{list.endpoints, causes}
+	f.view.forget(list.causes, list.endpoints)
+	f.view.accept(list.endpoints, greatest(heard, f.view.confirmed))
+	f.polled, f.watched = true, replacesPolls && len(f.view.preserved) == 0
+	f.firstPollDone()
 	select {
 	case f.woken <- struct{}{}:
 	default: // the message that is there is enough
 	}
 }
 
+// isWatched reports whether the client uses the list of the stream.
+func (f *finder) isWatched() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.watched
+}
+
 // unwatch makes the finder poll again.
 func (f *finder) unwatch() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.covered, f.watched = false, false
-}
-
-// follow uses the last list of the stream. It returns false if the service must be polled: because no stream covers it,
-// or because the list is suspicious, and polls find out why.
-func (f *finder) follow() bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.newest == nil {
-		return false
-	}
-	list := f.newest.endpoints
-	f.view.forget(removed(f.newest.causes))
-	f.newest.causes = map[string]string{}
-	if !f.covered {
-		f.newest = nil
-	}
-	usable := !f.view.suspicious(list)
-	if f.watched = usable && f.covered; !usable {
-		return false
-	}
-	if !equalLists(list, f.view.lastResponse) {
-		f.view.tag = ""
-	}
-	f.view.accept(list, false, greatest(f.heard, f.view.confirmed))
-	return f.watched
+	f.watched = false
 }

@@ -162,6 +162,9 @@ func (h *Handle) register() error {
 	fields := objectOf(got.body)
 	h.caller.count(func(s *Stats) { s.Registrations++ })
 	h.accepted, h.interval = true, seconds(intervalOf(got.body))
+	if duration := numberOf(objectOf(fields["lease"])["duration_s"]); duration > 0 {
+		h.renewal = greatest(seconds(duration)-h.interval, h.interval)
+	}
 	h.plan()
 	h.mu.Lock()
 	h.current, h.address = Registered, textOf(fields["address"])

@@ -50,9 +50,10 @@ type Endpoint struct {
 	Metadata   map[string]string
 	Weight     int // 0 to 10000, from the metadata "weight"; default 100
 
-	lease       time.Duration
-	incarnation int64
-	document    json.RawMessage // all fields of the API
+	lease        time.Duration
+	incarnation  int64
+	registeredAt string
+	document     json.RawMessage // all fields of the API
 }
 
 // HostPort returns the address for a call: "10.0.0.7:8080".
@@ -184,7 +185,7 @@ func endpointOf(document json.RawMessage) (*Endpoint, error) {
 		ID: id, Status: Status(status), Address: textOf(fields["address"]), Zone: textOf(fields["zone"]),
 		Port: portOf(fields["port"]), SecurePort: portOf(fields["secure_port"]), Metadata: metadata, Weight: weightOf(metadata),
 		HostName: textOf(fields["host_name"]), lease: leaseOf(fields["lease"]), document: compact.Bytes(),
-		incarnation: numberOf(fields["incarnation"]),
+		incarnation: numberOf(fields["incarnation"]), registeredAt: textOf(fields["registered_at"]),
 	}, nil
 }
 

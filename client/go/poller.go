@@ -6,127 +6,64 @@ import (
 	"net/http"
 )
 
-const (
-	eventsLimit = 1000 // the maximum number of events on a page
-	pagesMax    = 20
-)
+const eventsLimit = 1000
 
 // poll asks for the list and updates the view. It reports whether a node responded.
 func (f *finder) poll(ctx context.Context) bool {
-	got, err := f.ask(ctx, apiRequest{tag: f.view.tag})
-	if err == nil {
-		f.caller.count(func(s *Stats) {
-			s.Polls++
-			if got.status == http.StatusNotModified {
-				s.NotModified++
-			}
-		})
-	}
-	if f.follow() {
-		return true // a stream has begun in the meantime, and its list is newer
-	}
+	got, err := f.ask(ctx)
 	if err != nil {
 		return false // the caller has counted the failure
 	}
-	endpoints, preserve := f.resolve(ctx, got)
+	f.caller.count(func(s *Stats) {
+		s.Polls++
+		if got.status == http.StatusNotModified {
+			s.NotModified++
+		}
+	})
 	f.mu.Lock()
-	before := f.view.preserved()
-	f.view.accept(endpoints, preserve, f.clock.now())
-	after := f.view.preserved()
+	suspicious := !f.watched && f.view.suspicious(got.endpoints)
 	f.mu.Unlock()
-	if after > before {
-		f.config.Logf("muster: preserving %d instances of %s: %s no longer lists them, and no node knows why",
-			after, f.view.service, got.node)
+	var causes map[string]string
+	if suspicious {
+		causes = f.causes(ctx, got.node)
+	}
+	f.mu.Lock()
+	if f.watched { // a stream has begun in the meantime, and its list is newer
+		f.mu.Unlock()
+		return true
+	}
+	f.view.forget(causes, got.endpoints)
+	f.view.accept(got.endpoints, f.clock.now())
+	if f.view.tag = ""; got.status < 400 {
+		f.view.tag = got.etag
+	}
+	count, warned := len(f.view.preserved), f.view.warned
+	f.view.warned = count > 0
+	f.mu.Unlock()
+	if count > 0 && !warned {
+		f.config.Logf("muster: preserving %d instances of %s: %s no longer lists them, and may have lost its data",
+			count, f.view.service, got.node)
 	}
 	return true
 }
 
-// resolve returns the endpoints for the new list. They come from this response, or from another node that has a better
-// list. If preserve is true, the list also keeps the instances that the response lacks.
-func (f *finder) resolve(ctx context.Context, got *apiResponse) (endpoints map[string]*Endpoint, preserve bool) {
-	asked := f.clock.now()
-	f.setTag(got)
-	if !f.view.suspicious(got.endpoints) {
-		return got.endpoints, false
-	}
-	f.forgetRemoved(ctx, got)
-	if !f.view.suspicious(got.endpoints) {
-		return got.endpoints, false
-	}
-	other, err := f.ask(ctx, apiRequest{without: got.node, attempts: 1})
-	if err != nil || other.isolated {
-		return got.endpoints, true
-	}
-	if f.view.suspicious(other.endpoints) {
-		f.forgetRemoved(ctx, other)
-		if !f.view.suspicious(got.endpoints) {
-			return got.endpoints, false
-		}
-		if f.view.suspicious(other.endpoints) {
-			return got.endpoints, true
-		}
-	}
-	f.config.Logf("muster: sending no requests to %s for a while: it lacks instances of %s that %s has",
-		got.node, f.view.service, other.node)
-	f.caller.nodes.failed(got.node, asked, "")
-	f.setTag(other)
-	return other.endpoints, false
-}
-
-func (f *finder) setTag(got *apiResponse) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.view.tag = ""
-	if got.status < 400 {
-		f.view.tag = got.etag
-	}
-}
-
-// forgetRemoved asks the node for events, and drops the lost instances that were removed on purpose.
-func (f *finder) forgetRemoved(ctx context.Context, got *apiResponse) {
-	gone := removed(f.causesOf(ctx, got.node, f.view.lost(got.endpoints)))
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.view.forget(gone)
-}
-
-// causesOf returns the cause of the latest event of each lost instance. It reads all events if the newest page is not
-// enough.
-func (f *finder) causesOf(ctx context.Context, node string, lost map[string]*Endpoint) map[string]string {
-	newest := map[string]string{}
-	count, _ := f.events(ctx, node, "", lost, newest)
-	if count < eventsLimit || len(newest) == len(lost) {
-		return newest
-	}
-	all, after := map[string]string{}, int64(0)
-	for page := 0; page < pagesMax; page++ {
-		count, next := f.events(ctx, node, fmt.Sprint("&after=", after), lost, all)
-		if count < 0 {
-			break
-		}
-		if count < eventsLimit {
-			return all
-		}
-		after = next
-	}
-	return newest // not all pages could be read, so `all` lacks the latest events
-}
-
-// events reads one page of events, and records the latest cause of each instance in latest. It returns the number of
-// events, or -1 if the node did not respond.
-func (f *finder) events(ctx context.Context, node, after string, of map[string]*Endpoint, latest map[string]string) (count int, next int64) {
+// causes maps the instances in the node's newest events to the cause of their latest one.
+func (f *finder) causes(ctx context.Context, node string) map[string]string {
 	got, err := f.caller.ask(ctx, apiRequest{
 		method: http.MethodGet, only: node,
-		path: fmt.Sprintf("/v1/events?service=%s&limit=%d%s", escaped(f.view.service), eventsLimit, after),
+		path: fmt.Sprintf("/v1/events?service=%s&limit=%d", escaped(f.view.service), eventsLimit),
 	})
 	if err != nil {
-		return -1, 0
+		return nil // the reason stays unknown
 	}
-	return causes(got.body, of, latest)
+	return latestCauses(got.body)
 }
 
-func (f *finder) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
-	q.method, q.path, q.kinds = http.MethodGet, f.path, []string{"unknown-service"}
+func (f *finder) ask(ctx context.Context) (*apiResponse, error) {
+	f.mu.Lock()
+	tag, confirmed := f.view.tag, f.view.lastResponse
+	f.mu.Unlock()
+	q := apiRequest{method: http.MethodGet, path: f.path, tag: tag, kinds: []string{"unknown-service"}}
 	q.check = func(got *apiResponse) (err error) {
 		if got.status != http.StatusNotModified {
 			got.endpoints, err = endpointsOf(got.body)
@@ -140,7 +77,7 @@ func (f *finder) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
 	}
 	switch {
 	case got.status == http.StatusNotModified:
-		got.endpoints = f.view.lastResponse
+		got.endpoints = confirmed
 	case got.status >= 400:
 		got.endpoints = map[string]*Endpoint{}
 	}

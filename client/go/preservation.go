@@ -7,95 +7,70 @@ import (
 
 const lossMin = 2 // it is normal that a single instance disappears
 
-// loss is an instance that is missing from responses for no known reason. lasted is how long it has been missing.
-type loss struct {
-	endpoint *Endpoint
-	lasted   time.Duration
-}
-
-// suspicious reports whether a response lacks so many instances that the client must look for the reason.
+// suspicious reports whether a response looks like that of a node that has lost its data.
 func (v *view) suspicious(response map[string]*Endpoint) bool {
-	if len(response) == 0 && len(v.known) > 0 {
-		return true
-	}
-	if v.old {
-		return false
-	}
-	all := len(v.known)
-	if !v.preserving {
-		all += len(v.unexplained)
-	}
-	lost := v.lost(response)
-	for id := range lost {
-		if _, before := v.unexplained[id]; before && v.preserving {
-			return true
-		}
-	}
-	return len(lost) >= lossMin && 2*len(lost) > all
-}
-
-// lost returns the known instances that the response lacks.
-func (v *view) lost(response map[string]*Endpoint) map[string]*Endpoint {
-	lost := map[string]*Endpoint{}
+	lost, anew, preserved := 0, 0, false
 	for id, one := range v.known {
-		if _, there := response[id]; !there {
-			lost[id] = one
+		if listed := response[id]; listed == nil {
+			_, before := v.preserved[id]
+			lost, preserved = lost+1, preserved || before
+		} else if listed.registeredAt != one.registeredAt {
+			anew++
 		}
 	}
-	for id, one := range v.unexplained {
-		if _, there := response[id]; !there {
-			lost[id] = one.endpoint
-		}
+	if lost == 0 || len(response) == 0 {
+		return lost > 0
 	}
-	return lost
+	return !v.old && (preserved || (lost+anew >= lossMin && 2*(lost+anew) > len(v.known)))
 }
 
-// forget drops instances that were removed on purpose.
-func (v *view) forget(gone []string) {
-	if len(gone) == 0 {
+// forget drops the instances that the response lacks, if the causes of their latest events explain that.
+func (v *view) forget(causes map[string]string, response map[string]*Endpoint) {
+	if len(causes) == 0 {
 		return
 	}
 	known := make(map[string]*Endpoint, len(v.known))
 	for id, one := range v.known {
-		known[id] = one
-	}
-	for _, id := range gone {
-		delete(known, id)
-		delete(v.unexplained, id)
-	}
-	v.set(known)
-}
-
-// accept replaces the list with the response. With preserve, instances that the response lacks stay in the list until
-// their time is over. Without it they leave the list, but the client still counts them as unexplained, so that small
-// losses add up.
-func (v *view) accept(response map[string]*Endpoint, preserve bool, now time.Duration) {
-	var step time.Duration
-	if v.confirmed != never {
-		step = least(now-v.confirmed, 2*v.poll)
-	}
-	known, unexplained := make(map[string]*Endpoint, len(response)), map[string]loss{}
-	for id, one := range response {
-		known[id] = one
-	}
-	for id, one := range v.lost(response) {
-		lasted := time.Duration(0)
-		if before, again := v.unexplained[id]; again {
-			lasted = before.lasted + step
-		}
-		if lasted >= v.preserveTimeOf(one) || (v.old && !preserve) {
-			continue // if it still ran, it would have registered again; its address may belong to another service now
-		}
-		unexplained[id] = loss{one, lasted}
-		if preserve {
+		if response[id] == nil && explains(causes[id], response) {
+			delete(v.preserved, id)
+		} else {
 			known[id] = one
 		}
 	}
 	v.set(known)
-	if v.preserving || preserve {
+}
+
+func explains(cause string, response map[string]*Endpoint) bool {
+	switch cause {
+	case "cancelled", "preservation_expired", "preservation_released":
+		return true
+	}
+	return cause == "expired" && len(response) > 0
+}
+
+// accept replaces the list with the response. If that is suspicious, the instances that it lacks stay until their time
+// is over.
+func (v *view) accept(response map[string]*Endpoint, now time.Duration) {
+	known, preserved := make(map[string]*Endpoint, len(response)), map[string]time.Duration{}
+	for id, one := range response {
+		known[id] = one
+	}
+	if v.suspicious(response) {
+		for id, one := range v.known {
+			lasted, again := v.preserved[id]
+			if again {
+				lasted += least(now-v.confirmed, 2*v.poll)
+			}
+			if response[id] == nil && lasted < v.preserveTimeOf(one) {
+				known[id], preserved[id] = one, lasted
+			}
+		}
+	}
+	v.set(known)
+	if len(v.preserved)+len(preserved) > 0 {
 		v.shown = nil
 	}
-	v.unexplained, v.preserving = unexplained, preserve
+	v.preserved, v.warned = preserved, v.warned && len(preserved) > 0
 	v.lastResponse, v.confirmed, v.source, v.old = response, now, FromRegistry, false
 }
 
@@ -106,31 +81,16 @@ func (v *view) preserveTimeOf(one *Endpoint) time.Duration {
 	return least(one.lease, preserveMax)
 }
 
-// causes reads the cause of the latest event of each of these ids from a response of /v1/events. It returns the number
-// of events, and the number after which the next page starts.
-func causes(document []byte, of map[string]*Endpoint, latest map[string]string) (count int, next int64) {
-	fields := objectOf(document)
+// latestCauses maps each instance in a response of /v1/events to the cause of its latest event.
+func latestCauses(document []byte) map[string]string {
 	var events []json.RawMessage
-	if json.Unmarshal(fields["events"], &events) != nil {
-		return 0, 0
+	if json.Unmarshal(objectOf(document)["events"], &events) != nil {
+		return nil
 	}
+	latest := map[string]string{}
 	for _, one := range events {
 		event := objectOf(one)
-		if id := textOf(event["id"]); of[id] != nil {
-			latest[id] = textOf(event["cause"])
-		}
+		latest[textOf(event["id"])] = textOf(event["cause"])
 	}
-	return len(events), numberOf(fields["next"])
-}
-
-// removed returns the ids of the instances that were removed on purpose, according to their latest events.
-func removed(latest map[string]string) []string {
-	var gone []string
-	for id, cause := range latest {
-		switch cause {
-		case "cancelled", "preservation_expired", "preservation_released":
-			gone = append(gone, id)
-		}
-	}
-	return gone
+	return latest
 }

@@ -76,6 +76,7 @@ type Handle struct {
 	accepted      bool          // whether a node has accepted the registration
 	cancelling    bool          // only the cancel may be sent now
 	interval      time.Duration // between heartbeats
+	renewal       time.Duration // how long a request may take at all nodes together, so that the lease holds
 	nextHeartbeat time.Duration // when the next one is due
 
 	requests     context.Context // the context of all requests except the cancel; it ends at latest()
@@ -109,7 +110,7 @@ func newHandle(c *Client, service string, given Registration, incarnation int64)
 		requests: requests, stopRequests: stop, config: &c.config, caller: c.caller, clock: c.clock, rng: c.rng, service: service, id: given.ID,
 		path:   "/v1/services/" + escaped(service) + "/instances/" + escaped(given.ID),
 		fields: fields, given: given.Address, wake: make(chan struct{}, 1), settled: make(chan struct{}), ended: make(chan struct{}),
-		interval: intervalStandard, current: Registering, wanted: given.Status, incarnation: incarnation, giveUpAt: never, drainingSince: never,
+		interval: intervalStandard, renewal: durationMax, current: Registering, wanted: given.Status, incarnation: incarnation, giveUpAt: never, drainingSince: never,
 	}, nil
 }
 

@@ -21,6 +21,7 @@ type stream struct {
 	heard    time.Duration // when the last event arrived
 	cursors  int           // how many have arrived
 	synced   bool          // whether the node has sent everything
+	trusted  bool          // whether the stream before was proven, so that this one replaces polls at once
 	proven   bool          // whether more than the beginning has arrived; some proxies let only that pass
 	isolated bool          // whether the node reaches less than half of its peers
 	retry    time.Duration // the node is stopping, and wants this pause
@@ -77,10 +78,15 @@ func (s *stream) read(ctx context.Context, transport http.RoundTripper, path, cu
 	}
 }
 
-// tell passes the new lists to the services, and confirms the others. Polls go on until the stream is proven.
-func (s *stream) tell(lists map[string]*news) {
+// tell passes the new lists to the services, and confirms the others. A service that is polled gets its list again,
+// since polls may have changed it.
+func (s *stream) tell(changed map[string]*news, all map[string]map[string]*Endpoint) {
 	for service, one := range s.finders {
-		one.tell(lists[service], s.heard, s.proven)
+		list := changed[service]
+		if endpoints, known := all[service]; list == nil && known && !one.isWatched() {
+			list = &news{endpoints: endpoints}
+		}
+		one.tell(list, s.heard, s.proven || s.trusted)
 	}
 }
 

@@ -30,7 +30,7 @@ func TestOnChange(t *testing.T) {
 		endpoints, _ := endpointsOf([]byte(listOf(ids...)))
 		finder.mu.Lock()
 		defer finder.mu.Unlock()
-		finder.view.accept(endpoints, false, 0)
+		finder.view.accept(endpoints, 0)
 	}
 	change("a", "b")
 	change("a", "b", "c")

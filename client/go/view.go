@@ -22,9 +22,9 @@ type view struct {
 	service        string
 	poll, preserve time.Duration
 	known          map[string]*Endpoint
-	lastResponse   map[string]*Endpoint // still valid after a 304
-	unexplained    map[string]loss
-	preserving     bool // whether the list includes the unexplained instances
+	lastResponse   map[string]*Endpoint     // still valid after a 304
+	preserved      map[string]time.Duration // the instances of known that responses lack, and for how long
+	warned         bool                     // whether the log has a line about them
 	tag            string
 	source         Source
 	confirmed      time.Duration // when a node last responded; `never` if none has since the start
@@ -41,7 +41,7 @@ type view struct {
 func newView(service string, poll, preserve time.Duration) *view {
 	return &view{
 		service: service, poll: poll, preserve: preserve, known: map[string]*Endpoint{}, lastResponse: map[string]*Endpoint{},
-		unexplained: map[string]loss{}, source: FromNowhere, confirmed: never, diskAge: never, subscribers: map[chan struct{}]bool{},
+		source: FromNowhere, confirmed: never, diskAge: never, subscribers: map[chan struct{}]bool{},
 	}
 }
 
@@ -61,14 +61,6 @@ func equalLists(a, b map[string]*Endpoint) bool {
 		}
 	}
 	return len(a) == len(b)
-}
-
-// preserved returns how many instances stay in the list although the last response lacked them.
-func (v *view) preserved() int {
-	if !v.preserving {
-		return 0
-	}
-	return len(v.unexplained)
 }
 
 // ------------------------------------------------------------------------------------------------ disk
@@ -134,7 +126,7 @@ func (v *view) document(now time.Duration, wall time.Time, nodes []string) []byt
 	made := serviceDocument{
 		Nodes: nodes, Service: v.service, ConfirmedAt: wall.Add(v.confirmed - now).UnixMilli(), Instances: []json.RawMessage{},
 	}
-	if v.preserved() == 0 {
+	if len(v.preserved) == 0 {
 		made.Etag = v.tag
 	}
 	for _, one := range v.sorted() {
@@ -166,10 +158,8 @@ func (v *view) list(now time.Duration) *List {
 		for _, one := range v.sorted() {
 			v.shown.Endpoints = append(v.shown.Endpoints, *one)
 		}
-		for id := range v.unexplained {
-			if v.preserving {
-				v.shown.Preserved = append(v.shown.Preserved, id)
-			}
+		for id := range v.preserved {
+			v.shown.Preserved = append(v.shown.Preserved, id)
 		}
 		sort.Strings(v.shown.Preserved)
 		v.shown.fillDeprecated()

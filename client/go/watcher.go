@@ -10,7 +10,7 @@ const (
 	gatherTime = 100 * time.Millisecond // so that services which a program finds together need one request
 	spreadTime = 100 * time.Millisecond // the clients of a node that fails open their next streams within this time
 	aliveMin   = time.Second            // the limits of alive_ms
-	aliveMax   = time.Minute
+	aliveMax   = 2 * time.Second
 	notDue     = 2 * durationMax
 )
 
@@ -21,26 +21,28 @@ var (
 
 // watcher follows one stream for all services of a client, on a goroutine of its own.
 type watcher struct {
-	config  *Config
-	caller  *caller
-	clock   clock
-	rng     *rng
-	finders func() map[string]*finder // all services of the client
+	config   *Config
+	caller   *caller
+	clock    clock
+	rng      *rng
+	finders  func() map[string]*finder // all services of the client
+	discover func()                    // makes node discovery ask now
 
 	added     chan struct{} // has a message if there are new services
-	responded chan string   // a node that has responded to node discovery
+	responded chan string   // a node that has responded to node discovery, and is not isolated
 
 	// The goroutine owns these.
 	stream   *stream
 	changes  changes
 	failures int             // streams that failed in a row
+	trusted  bool            // whether the last stream that sent a cursor was proven
 	avoided  map[string]bool // the nodes whose streams have failed since one worked
 	due      time.Duration   // when to open the next stream
 }
 
 func newWatcher(c *Client) *watcher {
 	return &watcher{
-		config: &c.config, caller: c.caller, clock: c.clock, rng: c.rng, finders: c.allFinders, due: notDue,
+		config: &c.config, caller: c.caller, clock: c.clock, rng: c.rng, finders: c.allFinders, discover: c.discovery.askNow, due: notDue,
 		added: make(chan struct{}, 1), responded: make(chan string, 1), changes: changes{lists: map[string]map[string]*Endpoint{}},
 		avoided: map[string]bool{},
 	}
@@ -84,13 +86,13 @@ func (w *watcher) step(ctx context.Context) {
 			w.due = least(w.due, w.clock.now()+gatherTime)
 		}
 	case node := <-w.responded:
-		if w.stream != nil && !w.avoided[node] && w.caller.nodes.before(node, w.stream.node) {
+		if s := w.stream; s != nil && node != s.node && !w.avoided[node] && (s.isolated || w.caller.nodes.before(node, s.node)) {
 			w.open(ctx, node)
 		}
 	case one, more := <-events:
 		var err error
 		if more {
-			err = w.take(ctx, one)
+			err = w.take(one)
 		} else {
 			err = w.stream.err
 		}
@@ -113,7 +115,10 @@ func (w *watcher) next() time.Duration {
 	return least(w.due, w.silentAt())
 }
 
-func (w *watcher) silentAt() time.Duration { return w.stream.heard + w.alive()*5/2 }
+// silentAt returns when the stream has failed if nothing arrives.
+func (w *watcher) silentAt() time.Duration {
+	return w.stream.heard + w.alive() + w.config.RequestTimeout/4*3
+}
 
 // alive returns the longest time between two cursors.
 func (w *watcher) alive() time.Duration { return greatest(aliveMin, least(w.config.Poll, aliveMax)) }
@@ -124,15 +129,17 @@ func (w *watcher) wake(ctx context.Context) {
 	case now < w.next(): // an old alarm
 	case w.stream != nil && !w.stream.synced:
 		w.failed(errNotSynced)
-	case now >= w.due:
+	case w.stream == nil:
 		w.open(ctx, "")
+	case now >= w.due:
+		w.open(ctx, w.stream.node)
 	default:
 		w.failed(errSilent)
 	}
 }
 
 // take handles an event.
-func (w *watcher) take(ctx context.Context, one event) error {
+func (w *watcher) take(one event) error {
 	s := w.stream
 	s.heard = w.clock.now()
 	s.retry = one.retry
@@ -150,20 +157,16 @@ func (w *watcher) take(ctx context.Context, one event) error {
 		return nil
 	}
 	if s.isolated {
-		if other, found := w.caller.nodes.peek(map[string]bool{s.node: true}, true); found {
-			w.open(ctx, other)
-			return nil
-		}
-	}
-	for service, list := range w.changes.lists {
-		if !s.proven && lists[service] == nil { // polls may have changed it
-			lists[service] = &news{endpoints: list}
+		w.caller.succeeded(s.node, true)
+		if _, found := w.caller.nodes.peek(map[string]bool{s.node: true}, true); found {
+			w.discover() // the stream stays until another node has responded, since all others may hang
 		}
 	}
 	if s.proven = s.cursors > 1; s.proven {
 		w.avoided = map[string]bool{}
 	}
-	s.tell(lists)
+	w.trusted = s.proven
+	s.tell(lists, w.changes.lists)
 	return nil
 }
 
@@ -187,7 +190,7 @@ func (w *watcher) open(ctx context.Context, node string) {
 		node, _ = w.caller.nodes.peek(nil, false)
 	}
 	if node == "" { // every node sent Retry-After
-		w.due = w.clock.now() + w.pause(false, 0)
+		w.due = w.clock.now() + w.pause(false, 0, false)
 		return
 	}
 	services := w.finders()
@@ -195,7 +198,7 @@ func (w *watcher) open(ctx context.Context, node string) {
 	w.caller.count(func(s *Stats) { s.Requests++ })
 	w.stream = openStream(ctx, w.config.Transport, node, path, w.changes.cursor)
 	w.stream.finders, w.stream.sent, w.stream.heard = services, w.clock.now(), w.clock.now()
-	w.due = notDue
+	w.stream.trusted, w.due = w.trusted, notDue
 }
 
 func (w *watcher) close() {
@@ -211,25 +214,29 @@ func (w *watcher) close() {
 func (w *watcher) failed(err error) {
 	s := w.stream
 	w.close()
-	w.due = w.clock.now() + w.pause(s.proven, s.retry)
+	if s.retry == 0 {
+		w.avoided[s.node] = true
+	}
+	_, untried := w.caller.nodes.peek(w.avoided, false)
+	w.due = w.clock.now() + w.pause(s.proven, s.retry, untried)
 	if s.retry > 0 { // the node is stopping
 		return
 	}
-	w.avoided[s.node] = true
 	if _, refused := err.(notAStream); !refused { // a node that is old, or has too many streams, can serve other requests
 		_ = w.caller.failed(s.node, s.heard, "", err)
 	}
 }
 
 // pause returns how long to wait after a stream. If its node has announced the end, retry is the time that the node wants.
-func (w *watcher) pause(proven bool, retry time.Duration) time.Duration {
+// untried means that there is a node whose stream has not failed.
+func (w *watcher) pause(proven bool, retry time.Duration, untried bool) time.Duration {
 	if proven {
 		w.failures = 0
 	}
 	if retry > 0 {
 		return least(retry, w.config.QuarantineMax)
 	}
-	if w.failures++; w.failures == 1 {
+	if w.failures++; w.failures == 1 || (w.failures == 2 && untried) {
 		return w.rng.spread(spreadTime, 0, 1)
 	}
 	return w.rng.spread(doubled(w.config.Poll, w.failures-2, w.config.QuarantineMax), 0.5, 1)

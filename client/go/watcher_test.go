@@ -146,7 +146,7 @@ func TestChangesArriveWithoutPolls(t *testing.T) {
 	node := newStreamNode(t)
 	w := newWatching(t, node)
 	stream := w.next(node)
-	equal(t, "first request", []any{stream.path, stream.cursor}, []any{"/v1/watch?alive_ms=5000&service=s", ""})
+	equal(t, "first request", []any{stream.path, stream.cursor}, []any{"/v1/watch?alive_ms=2000&service=s", ""})
 	stream.texts <- serviceEvent("s", "a", "b")
 	stream.texts <- synced + "id: c1\n\n"
 	w.sees("s", "a b")
@@ -165,7 +165,7 @@ func TestChangesArriveWithoutPolls(t *testing.T) {
 
 	w.sees("t", "polled")
 	stream = w.next(node)
-	equal(t, "second request", []any{stream.path, stream.cursor}, []any{"/v1/watch?alive_ms=5000&service=s&service=t&full=t", "c2"})
+	equal(t, "second request", []any{stream.path, stream.cursor}, []any{"/v1/watch?alive_ms=2000&service=s&service=t&full=t", "c2"})
 	stream.texts <- serviceEvent("t", "x")
 	stream.texts <- synced + "id: c3\n\n"
 	w.sees("t", "x")
@@ -187,6 +187,7 @@ func TestTheNextStreamContinues(t *testing.T) {
 	stream.texts <- synced + "id: c2\n\n"
 	w.until("the second stream", func() bool { return w.Stats().Watching })
 	w.sees("s", "a")
+	w.clock.advance(w.config.RequestTimeout) // the time limit for silence is shorter
 	stream = w.next(home)
 	equal(t, "after silence", []any{stream.cursor, w.Stats().Failures}, []any{"c2", 2})
 	stream.texts <- synced + "id: c3\n\n"
@@ -207,6 +208,9 @@ func TestTheClientFollowsTheBestNode(t *testing.T) {
 	stream.texts <- serviceEvent("s", "a") + synced + "id: c1\n\n"
 	w.sees("s", "a")
 	stream.texts <- "event: synced\ndata: {\"isolated\": true}\nid: c2\n\n"
+	w.until("a request for node discovery", func() bool { return len(w.discovery.wanted) > 0 })
+	equal(t, "it stays until another node responds", w.Stats().Watching, true)
+	w.watcher.discovered(second.url)
 	stream = <-second.requests
 	equal(t, "cursor", stream.cursor, "c2")
 	stream.texts <- synced + "id: c3\n\n"
@@ -214,6 +218,24 @@ func TestTheClientFollowsTheBestNode(t *testing.T) {
 	w.watcher.discovered(home.url)
 	equal(t, "cursor", (<-home.requests).cursor, "c3")
 	equal(t, "failures", w.Stats().Failures, 0)
+}
+
+// Goal: a poll of a node that hangs does not hold up the stream. Method: a list arrives while a poll waits.
+func TestAPollDoesNotHoldUpTheStream(t *testing.T) {
+	asked, release := make(chan struct{}), make(chan struct{})
+	client, _, _ := testClient(t, func(c *Config) { c.Nodes = []string{nodeA} }, script{"GET /v1/services/": func() (int, string, map[string]string) {
+		close(asked)
+		<-release
+		return 200, listOf("old"), nil
+	}}.respond)
+	f, polled := newFinder(client, "s"), make(chan bool)
+	go func() { polled <- f.poll(context.Background()) }()
+	<-asked
+	f.tell(&news{endpoints: endpointsNamed([]string{"new"})}, 0, true)
+	equal(t, "during the poll", idsOf(f.list()), "new")
+	close(release)
+	<-polled
+	equal(t, "after it", idsOf(f.list()), "new")
 }
 
 // Goal: a service whose name nodes write in another way is polled. Method: a stream sends the list of such a service.

@@ -27,8 +27,6 @@ const TLS_WARNING_MS = 60_000; // and so does one failed handshake
  * @property {(response: ApiResponse) => string|null} [check] checks a successful response; returns an error
  *   text if another node must be asked
  * @property {string|null} [only] the only node to ask
- * @property {string[]} [without] nodes not to ask
- * @property {number} [attempts]
  * @property {number} [deadline] the monotonic time at which the request must end
  * @property {() => boolean} [giveUp] called before each attempt; if it returns true, the request ends
  */
@@ -72,13 +70,13 @@ export class Caller {
    * @returns {Promise<ApiResponse>}
    */
   async ask(method, path, how = {}) {
-    const { only = null, without = [], attempts = ATTEMPTS_MAX, deadline = Infinity, giveUp = () => false } = how;
-    const tried = new Set(without);
+    const { only = null, deadline = Infinity, giveUp = () => false } = how;
+    const tried = new Set();
     let isolated = null;
     let reason = '';
     let lastDenial = '';
-    for (let left = only ? 1 : attempts; left > 0; left -= 1) {
-      const node = only ?? this.nodes.next(tried, left === 1 && attempts > 1);
+    for (let left = only ? 1 : ATTEMPTS_MAX; left > 0; left -= 1) {
+      const node = only ?? this.nodes.next(tried, left === 1);
       const time = deadline - this.#clock.now();
       if (isolated && !(node && this.nodes.isUsable(node))) break;
       if (giveUp() || time <= 0) {

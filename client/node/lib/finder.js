@@ -76,7 +76,8 @@ export class Finder {
     this.#settings = parts.settings;
     this.#caller = parts.caller;
     this.#poller = new Poller(parts, () => this.#isStopped);
-    this.#watcher = new Watcher(parts, this.#poller, () => new Map([...this.#services].map(([key, { view }]) => [key, view])));
+    const views = () => new Map([...this.#services].map(([key, { view }]) => [key, view]));
+    this.#watcher = new Watcher(parts, this.#poller, views, () => this.#discoveryPause.wake());
     this.#cache = parts.cache;
     this.#clock = parts.clock;
     this.#warn = parts.warn;
@@ -261,7 +262,7 @@ export class Finder {
   async #discoverOnce() {
     const how = { kinds: ['forbidden'], giveUp: () => this.#isStopped }; // a token without the role `read` discovers no nodes
     const response = await this.#caller.ask('GET', '/v1/peers', how).catch(() => null);
-    if (response) this.#watcher.responded(response.node);
+    if (response && !response.isIsolated) this.#watcher.responded(response.node);
     if (response) this.#nodesDirty = this.#caller.nodes.discover(response.document?.nodes, [response.node]) || this.#nodesDirty;
     return response !== null;
   }

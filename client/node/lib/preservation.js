@@ -7,19 +7,19 @@ const LOSS_MIN = 2; // it is normal that a single instance disappears
 const REMOVALS = new Set(['cancelled', 'preservation_expired', 'preservation_released']);
 
 /**
- * Whether the response lacks so many instances that the client must look for the reason. Each argument is a Map by id.
- * @param {Map<string, unknown>} list
- * @param {Map<string, unknown>} unexplained instances that were missing from earlier responses for no known reason;
- * those in the list are preserved
- * @param {Map<string, unknown>} received
+ * Whether the response looks like that of a node that has lost its data. The first three arguments are maps by id.
+ * @param {Map<string, import('./listing.js').Endpoint>} list
+ * @param {Map<string, unknown>} preserved
+ * @param {Map<string, import('./listing.js').Endpoint>} received
  * @param {boolean} isOutdated whether the list is an old one from disk
  */
-export function isSuspicious(list, unexplained, received, isOutdated = false) {
-  if (list.size && !received.size) return true;
+export function isSuspicious(list, preserved, received, isOutdated = false) {
+  const lost = lostOf(list, received);
+  if (!lost.length || !received.size) return lost.length > 0;
   if (isOutdated) return false;
-  const all = new Map([...unexplained, ...list]);
-  const lost = lostOf(all, received);
-  return lost.some((id) => list.has(id) && unexplained.has(id)) || (lost.length >= LOSS_MIN && 2 * lost.length > all.size);
+  const isAnew = ([id, one]) => list.has(id) && list.get(id).document.registered_at !== one.document.registered_at;
+  const changed = lost.length + [...received].filter(isAnew).length;
+  return lost.some((id) => preserved.has(id)) || (changed >= LOSS_MIN && 2 * changed > list.size);
 }
 
 /** The known ids that the response lacks. */
@@ -28,14 +28,13 @@ export function lostOf(known, received) {
 }
 
 /**
- * The ids in `lost` of instances that were removed on purpose, according to their latest events.
+ * The known ids that the response lacks, if their latest events explain that.
  * @param {any[]} events oldest first
- * @param {string[]} lost
+ * @param {Map<string, unknown>} known
+ * @param {Map<string, unknown>} received
  */
-export function explained(events, lost) {
-  const latest = new Map(lost.map((id) => [id, null]));
-  for (const event of events) {
-    if (latest.has(event?.id)) latest.set(event.id, event.cause);
-  }
-  return lost.filter((id) => REMOVALS.has(latest.get(id)));
+export function explained(events, known, received) {
+  const latest = new Map(events.map((event) => [event?.id, event?.cause]));
+  const explains = (cause) => REMOVALS.has(cause) || (cause === 'expired' && received.size > 0);
+  return lostOf(known, received).filter((id) => explains(latest.get(id)));
 }

@@ -35,6 +35,7 @@ export class Registration extends EventEmitter {
   #incarnation;
   #wasAccepted = false; // whether any node has accepted the registration
   #intervalMs = INTERVAL_MS;
+  #renewalMs = Infinity; // how long a request may take at all nodes together, so that the lease holds
   #nextHeartbeat = 0;
   #failures = 0;
   #leaving = null; // {drain, at, end}: the drain time; when to send the cancel; when to give up
@@ -274,7 +275,7 @@ export class Registration extends EventEmitter {
     const { stopTimeoutMs } = this.#settings;
     const deadline = this.#leaving
       ? Math.min(this.#clock.now() + stopTimeoutMs, this.#leaving.end - stopTimeoutMs / 2)
-      : Infinity;
+      : this.#clock.now() + this.#renewalMs;
     return this.#caller.ask(method, this.#path + part, { document, giveUp, deadline, ...how });
   }
 
@@ -302,6 +303,8 @@ export class Registration extends EventEmitter {
     if (this.#incarnation === null) this.#workers?.share(response.document.incarnation);
     this.#incarnation ??= response.document.incarnation ?? null;
     this.#intervalMs = 1000 * response.document.lease.interval_s;
+    const duration = response.document.lease.duration_s;
+    if (Number.isInteger(duration)) this.#renewalMs = Math.max(1000 * duration - this.#intervalMs, this.#intervalMs);
     this.#plan();
     this.#setState('registered');
   }

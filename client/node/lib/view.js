@@ -15,6 +15,8 @@ export class View {
   tag = '';
   /** Whether a stream sends all changes, so that no polls are needed. */
   isWatched = false;
+  /** Whether the program was warned of the preserved instances. */
+  hasWarned = false;
   source = 'none';
   /** Whether the service ever had an instance. */
   wasSeen = false;
@@ -25,8 +27,7 @@ export class View {
   #settings;
   #known = new Map(); // the list that the program gets
   #inOrder = null; // the same list, sorted by id; null until it is sorted again after a change
-  // Maps ids to {endpoint, time}: the instances that are missing from responses for no known reason, and for how long.
-  #unexplained = new Map();
+  #preserved = new Map(); // the instances of the list that responses lack, and for how long
   #confirmedAt = null; // when a node last responded
   #readAt = 0;
   #diskAge = null; // the age of the list when it was read from disk
@@ -46,70 +47,55 @@ export class View {
 
   /** The instances that stay in the list although they are missing from the last response. */
   get preserved() {
-    return [...this.#unexplained.keys()].filter((id) => this.#known.has(id)).sort(byBytes);
+    return [...this.#preserved.keys()].sort(byBytes);
   }
 
   // -------------------------------------------------------------------------------------- responses
 
   isSuspicious(response) {
-    return isSuspicious(this.#known, this.#unexplained, response, this.#isOld);
+    return isSuspicious(this.#known, this.#preserved, response, this.#isOld);
   }
 
-  /** The known ids that the response lacks. */
-  lost(response) {
-    return lostOf(new Map([...this.#unexplained, ...this.#known]), response);
-  }
-
-  /** Drops the lost instances that were removed on purpose, according to these events. */
+  /** Drops the instances that the response lacks, if these events explain that. */
   forget(events, response) {
-    for (const id of explained(events, this.lost(response))) {
-      if (this.#known.delete(id)) this.#isDirty = true;
+    for (const id of explained(events, this.#known, response)) {
+      this.#known.delete(id);
+      this.#preserved.delete(id);
+      this.#isDirty = true;
       this.#inOrder = null;
-      this.#unexplained.delete(id);
-      this.onChange();
     }
   }
 
-  /**
-   * Replaces the list with the response. The client still remembers the missing instances as unexplained until their
-   * time is over, so that small losses add up.
-   */
-  accept(response, now) {
-    this.#unexplained = this.#isOld ? new Map() : this.#unexplainedBy(response, now);
-    this.#confirm(response, response, now);
-  }
-
-  /** Replaces the list with the response. Instances that it lacks stay in the list until their time is over. */
-  preserve(response, now) {
-    this.#unexplained = this.#unexplainedBy(response, now);
-    const kept = [...this.#unexplained].map(([id, { endpoint }]) => [id, endpoint]);
-    this.#confirm(new Map([...response, ...kept]), response, now);
+  /** Accepts the list of a stream. The tag stays if it is that of the same list, which spares the node a whole one. */
+  follow(streamed, now) {
+    if (!isSame(streamed, this.lastResponse)) this.tag = '';
+    this.accept(new Map(streamed), now);
   }
 
   /** The last response is still complete. */
   confirm(now) {
-    if (this.#unexplained.size) this.accept(this.lastResponse, now);
     this.#confirmedAt = now;
   }
 
-  #unexplainedBy(response, now) {
+  /** Replaces the list with the response. If that is suspicious, the instances that it lacks stay until their time is over. */
+  accept(response, now) {
     const step = this.#confirmedAt === null ? 0 : Math.min(now - this.#confirmedAt, 2 * this.#settings.pollMs);
-    const unexplained = new Map();
-    for (const id of this.lost(response)) {
-      const before = this.#unexplained.get(id);
-      const endpoint = before?.endpoint ?? this.#known.get(id);
-      const time = before ? before.time + step : 0;
-      if (time < Math.min(this.#settings.preserveMs || endpoint.leaseMs, PRESERVE_MAX_MS)) unexplained.set(id, { endpoint, time });
+    const known = new Map(response);
+    const preserved = new Map();
+    for (const id of this.isSuspicious(response) ? lostOf(this.#known, response) : []) {
+      const endpoint = this.#known.get(id);
+      const time = this.#preserved.has(id) ? this.#preserved.get(id) + step : 0;
+      if (time >= Math.min(this.#settings.preserveMs || endpoint.leaseMs, PRESERVE_MAX_MS)) continue;
+      known.set(id, endpoint);
+      preserved.set(id, time);
     }
-    return unexplained;
-  }
-
-  #confirm(known, response, now) {
+    this.#preserved = preserved;
+    this.hasWarned &&= preserved.size > 0;
     if (!isSame(known, this.#known)) {
       this.#isDirty = true;
       this.#inOrder = null;
     }
-    this.#known = new Map(known);
+    this.#known = known;
     this.wasSeen ||= known.size > 0;
     this.lastResponse = response;
     this.#confirmedAt = now;

@@ -6,13 +6,19 @@ import { backOff, uniform } from './clock.js';
 import { Endpoint, endpointsOf } from './listing.js';
 
 const ALIVE_MIN_MS = 1000;
-const ALIVE_MAX_MS = 60_000;
+const ALIVE_MAX_MS = 2000;
+const LATENESS = 0.75; // a sign of life may be late by this part of `requestTimeoutMs`
 const PATH_BYTES_MAX = 8000; // many proxies refuse longer ones
 const SPREAD_MS = 100; // the clients of a node that failed open their next streams within this time
 
 /** The longest time between two signs of life of a stream. */
 export function aliveMs({ pollMs }) {
   return Math.round(Math.min(Math.max(pollMs, ALIVE_MIN_MS), ALIVE_MAX_MS));
+}
+
+/** A stream has failed after this time without a sign of life. */
+export function silenceMs(settings) {
+  return aliveMs(settings) + LATENESS * settings.requestTimeoutMs;
 }
 
 /** Events change the lists as soon as an `id` follows them. */
@@ -22,11 +28,16 @@ export class WatchedLists {
   /** By service, a map from ids to endpoints. */
   lists = new Map();
   #ids = 0; // of the current stream
+  #isTrusted = false; // whether the last stream that sent an `id` was proven
   #waiting = []; // the changes since the last `id`
 
   /** Whether the stream has sent more than its beginning. Some proxies let only that pass. */
   get isProven() {
     return this.#ids > 1;
+  }
+
+  get replacesPolls() {
+    return this.isProven || this.#isTrusted;
   }
 
   /**
@@ -48,6 +59,7 @@ export class WatchedLists {
     }
     this.lists = watched;
     this.#waiting = [];
+    if (this.#ids) this.#isTrusted = this.isProven;
     this.#ids = 0;
     return path;
   }
@@ -101,12 +113,13 @@ export class StreamPause {
    * How many milliseconds to wait after a stream.
    * @param {boolean} isProven
    * @param {number} [retryMs] the node announced the end
+   * @param {boolean} [hasUntried] whether there is a node whose stream has not failed
    */
-  after(isProven, retryMs) {
+  after(isProven, retryMs, hasUntried = false) {
     if (isProven) this.#failures = 0;
     if (retryMs !== undefined) return Math.min(retryMs, this.#settings.quarantineMaxMs);
     this.#failures += 1;
-    if (this.#failures === 1) return uniform(this.#random, 0, SPREAD_MS);
+    if (this.#failures <= (hasUntried ? 2 : 1)) return uniform(this.#random, 0, SPREAD_MS);
     return backOff(this.#random, this.#settings.pollMs, this.#failures - 2, this.#settings.quarantineMaxMs);
   }
 }

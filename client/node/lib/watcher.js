@@ -1,9 +1,7 @@
 /** Follows the stream of changes of all services, and opens another one when it ends. docs/client-contract.md has the rules. */
 import { Pause } from './clock.js';
 import { EventParser } from './event_stream.js';
-import { aliveMs, StreamPause, WatchedLists } from './watched.js';
-
-const SILENCE = 2.5; // a stream has failed after this many times `aliveMs` without a sign of life
+import { aliveMs, silenceMs, StreamPause, WatchedLists } from './watched.js';
 
 export class Watcher {
   /** The node whose stream works, or null. */
@@ -12,13 +10,16 @@ export class Watcher {
   #clock;
   #views;
   #poller;
+  #discover;
   #aliveMs;
+  #silenceMs;
   #lists = new WatchedLists();
   #pause;
   #rest;
   #failed = new Set(); // the nodes whose streams have failed since one worked
   #isStopped = false;
   #mustLeave = false; // whether to open another stream instead of this one
+  #target = null; // the node for it
   #opened = null;
   // About the current stream: when something arrived last, whether its node is isolated, how long to wait if it ends now,
   // and the events of the services that have changed.
@@ -31,13 +32,16 @@ export class Watcher {
    * @param {object} parts of the client
    * @param {import('./poller.js').Poller} poller
    * @param {() => Map<string, import('./view.js').View>} views the services to watch
+   * @param {() => void} discover makes node discovery ask now
    */
-  constructor({ settings, caller, clock, random }, poller, views) {
+  constructor({ settings, caller, clock, random }, poller, views, discover) {
     this.#caller = caller;
     this.#clock = clock;
     this.#views = views;
     this.#poller = poller;
+    this.#discover = discover;
     this.#aliveMs = aliveMs(settings);
+    this.#silenceMs = silenceMs(settings);
     this.#pause = new StreamPause(settings, random);
     this.#rest = new Pause(clock);
   }
@@ -51,16 +55,18 @@ export class Watcher {
     }
   }
 
-  /** Opens a stream for the services that the program uses now. It replaces the one before. */
-  reopen() {
+  /** Opens a stream for the services that the program uses now. It replaces the one before, by default at its node. */
+  reopen(node = this.node) {
+    this.#target = node;
     this.#mustLeave = true;
     this.#opened?.close();
   }
 
-  /** Call it when a node has responded. If the client prefers this node to that of the stream, it opens the stream there. */
+  /** Moves to this node, which has responded and is not isolated, if that of the stream is isolated or comes later. */
   responded(node) {
     const { order } = this.#caller.nodes;
-    if (this.node && order.indexOf(node) < order.indexOf(this.node) && !this.#failed.has(node)) this.reopen();
+    if (!this.node || node === this.node || this.#failed.has(node)) return;
+    if (this.#isIsolated || order.indexOf(node) < order.indexOf(this.node)) this.reopen(node);
   }
 
   stop() {
@@ -72,7 +78,8 @@ export class Watcher {
   /** Follows one stream until it ends. Resolves to the number of milliseconds to wait before the next one. */
   async #follow() {
     const { nodes } = this.#caller;
-    let node = nodes.next(this.#failed);
+    let node = this.#target ?? nodes.next(this.#failed);
+    this.#target = null;
     if (node === null) {
       this.#failed.clear();
       node = nodes.next();
@@ -84,7 +91,7 @@ export class Watcher {
     this.#opened = await this.#caller.open(node, path, headers);
     if (!this.#opened) {
       this.#failed.add(node);
-      return this.#pause.after(false);
+      return this.#pause.after(false, undefined, nodes.next(this.#failed) !== null);
     }
     const fault = await this.#read(node, this.#opened);
     this.#opened.close();
@@ -96,7 +103,7 @@ export class Watcher {
       this.#failed.add(node);
       this.#caller.failed(node, this.#heardAt, fault);
     }
-    return this.#pause.after(this.#lists.isProven, this.#retryMs);
+    return this.#pause.after(this.#lists.isProven, this.#retryMs, nodes.next(this.#failed) !== null);
   }
 
   /** Resolves to the reason why the stream has ended. */
@@ -112,7 +119,7 @@ export class Watcher {
         this.#heardAt = this.#clock.now();
         this.#add(node, parser.feed(piece));
         if (this.#mustLeave) break;
-        if (this.node) opened.waitAtMost(SILENCE * this.#aliveMs);
+        if (this.node) opened.waitAtMost(this.#silenceMs);
       }
     } catch (error) {
       return `${node}: cannot follow the stream of changes: ${error.message}`; // perhaps an event is not as expected
@@ -136,7 +143,8 @@ export class Watcher {
     if (!this.#isIsolated) return;
     nodes.succeeded(node);
     nodes.failed(node, this.#heardAt); // the quarantine does not grow if this happens again
-    if (nodes.order.some((url) => url !== node && nodes.isUsable(url))) this.#mustLeave = true;
+    // The stream stays until another node has responded, since all others may hang.
+    if (nodes.order.some((url) => url !== node && nodes.isUsable(url))) this.#discover();
   }
 
   #synced(node, { isolated }) {

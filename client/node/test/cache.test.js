@@ -149,8 +149,8 @@ inFolder('a list from disk has its age, unless the clock was set back', async (f
   assert.equal(young.tag, 'W/"x"');
   assert.equal((await read(clock.wall() + 5000)).listing(clock.now()).ageMs, null);
   const many = { instances: ['a', 'b', 'c', 'd'].map((id) => instance(id)) };
-  assert.equal((await read(clock.wall() - 3_600_000, many)).isSuspicious(new Map([['a', 0]])), true);
-  assert.equal((await read(clock.wall() - 3_600_001, many)).isSuspicious(new Map([['a', 0]])), false);
+  assert.equal((await read(clock.wall() - 3_600_000, many)).isSuspicious(new Map([['a', { document: {} }]])), true);
+  assert.equal((await read(clock.wall() - 3_600_001, many)).isSuspicious(new Map([['a', { document: {} }]])), false);
   assert.equal((await read(0, { service: 'other' })).hasList, false);
   assert.equal((await read(0, { instances: [{ id: 'a' }] })).hasList, false);
   assert.equal(cache.ignored, 2);

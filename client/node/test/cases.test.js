@@ -43,7 +43,7 @@ function weighted(id, { weight, ...fields }) {
   return instance(id, { metadata: weight === undefined ? {} : { weight: String(weight) }, ...fields });
 }
 
-const idsOf = (ids = []) => new Map(ids.map((id) => [id, null]));
+const idsOf = (ids = [], anew = []) => new Map(ids.map((id) => [id, { document: anew.includes(id) ? { registered_at: 'later' } : {} }]));
 
 /**
  * One function for each file, which runs a case. `tools` has a clock, and `random`, which always returns `tools.value`.
@@ -93,8 +93,8 @@ const checks = {
     assert.equal(endpointsOf({ instances: [instance('a', { metadata })] }).get('a').weight, weight);
   },
 
-  suspicious_responses({ list, unexplained, response, outdated, suspicious }) {
-    assert.equal(isSuspicious(idsOf(list), idsOf(unexplained), idsOf(response), outdated), suspicious);
+  suspicious_responses({ list, preserved, response, anew, outdated, suspicious }) {
+    assert.equal(isSuspicious(idsOf(list), idsOf(preserved), idsOf(response, anew), outdated), suspicious);
   },
 
   async balancer({ settings, instances, steps }, tools) {
@@ -204,8 +204,8 @@ const checks = {
   },
 
   async preservation({ settings: given, polls }, { clock, random }) {
-    const registry = {}; // the instances and the events that the nodes `home` and `other` have
-    const settings = settingsOf({ poll_ms: 1000, ...given }, { nodes: NODES.slice(0, 2) });
+    const registry = {}; // the instances and the events that the node has
+    const settings = settingsOf({ poll_ms: 1000, ...given }, { nodes: NODES.slice(0, 1) });
     const nodes = new Nodes(settings, clock, random);
     const caller = new Caller(settings, nodes, new FakeCluster((call) => responseOf(registry, call)), clock);
     const view = new View('s', settings);
@@ -217,8 +217,6 @@ const checks = {
         await poller.poll(view);
         const { endpoints, preserved } = view.listing(clock.now());
         assert.deepEqual([endpoints.map((one) => one.id), preserved], [poll.list, poll.preserved ?? []], JSON.stringify(poll));
-        const isQuarantined = nodes.quarantined.some(([url]) => url === NODES[0]);
-        assert.equal(isQuarantined, poll.home_quarantined ?? false, JSON.stringify(poll));
       }
     }
   },
@@ -247,7 +245,7 @@ const checks = {
 
   stream_pauses({ settings, streams }, { random }) {
     const pause = new StreamPause(settingsOf(settings), random);
-    const found = streams.map(({ ids, retry_ms: retryMs }) => pause.after(ids > 1, retryMs));
+    const found = streams.map(({ ids, retry_ms: retryMs, untried }) => pause.after(ids > 1, retryMs, untried));
     assert.deepEqual(
       found,
       streams.map((one) => one.wait_ms),
@@ -342,14 +340,10 @@ async function balancerStep(balancer, { instances, random, advance_ms: ms }, too
   if (ms) await tools.clock.advance(ms);
 }
 
-function responseOf(registry, { node: url, path }) {
-  const node = url === NODES[0] ? 'home' : 'other';
-  if (!(node in registry)) return null;
-  const headers = registry[`${node}_isolated`] ? { 'muster-isolated': 'true' } : {};
-  const events = registry[`${node}_events`] ?? [];
-  if (path.startsWith('/v1/events')) return respond(200, { events: events.map(([id, cause]) => ({ id, cause })) }, headers);
-  if (registry[node] === null) return problem(404, 'unknown-service');
-  return respond(200, { instances: registry[node].map((id) => instance(id)) }, headers);
+function responseOf({ home, home_events: events = [] }, { path }) {
+  if (path.startsWith('/v1/events')) return respond(200, { events: events.map(([id, cause]) => ({ id, cause })) });
+  if (home === null) return problem(404, 'unknown-service');
+  return respond(200, { instances: home.map((id) => instance(id)) });
 }
 
 checks.selection = checks.balancer;

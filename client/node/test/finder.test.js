@@ -125,40 +125,6 @@ test('a failed poll changes only the age', async () => {
   assert.deepEqual([(await service.find()).state, (await service.find()).ageMs], ['stale', 25_000]);
 });
 
-test('all pages of events are read if the newest is not enough', async () => {
-  const all = ['a', 'b', 'c'].map((id) => ({ id, cause: 'cancelled' }));
-  while (all.length < 2500) all.push({ id: 'x', cause: 'changed' });
-  const paged = (call) => {
-    const { pathname, searchParams } = new URL(call.url);
-    if (pathname !== '/v1/events') return null;
-    const after = searchParams.get('after');
-    const from = after === null ? all.length - 1000 : Number(after);
-    return respond(200, { events: all.slice(from, from + 1000), next: Math.min(from + 1000, all.length) });
-  };
-  const { service, cluster, clock } = made(lists(() => abc));
-  await service.find();
-  cluster.rules = [lists(() => listOf()), paged];
-  await clock.advance(5000);
-  assert.equal(ids(await service.find()), '');
-  assert.deepEqual(
-    cluster.asked('GET', '/v1/events').map((call) => new URL(call.url).searchParams.get('after')),
-    [null, '0', '1000', '2000'],
-  );
-});
-
-test('a node that lacks several services at the same time has one failure', async () => {
-  const { cluster, clock, client } = made((call) => (call.path.startsWith('/v1/services/') ? abc : null));
-  const names = ['p', 'q', 'r', 's'];
-  for (const name of names) await client.service(name).find();
-  const { current } = await client.nodes();
-  cluster.rules = [
-    (call) => (call.path.startsWith('/v1/services/') ? (call.node === current ? listOf() : abc) : null),
-    events(),
-  ];
-  await clock.advance(5000);
-  assert.ok((await client.nodes()).quarantined[current] <= 1000);
-});
-
 test('node discovery is repeated soon after a failure', async () => {
   for (const [peersMs, wanted] of [
     [300_000, 5],

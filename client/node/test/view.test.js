@@ -76,7 +76,7 @@ test('the file is written when the content changes, and every 5 minutes', async 
   view.accept(some('a'), 500);
   assert.equal(view.isWriteDue(10_000), false);
   assert.equal(view.isWriteDue(300_000), true);
-  view.preserve(some(), 600);
+  view.accept(some(), 600);
   view.accept(some('b'), 700);
   assert.equal(view.isWriteDue(999), false, 'at most once a second');
   assert.equal(view.isWriteDue(1000), true);
@@ -95,7 +95,7 @@ test('the file has no tag while instances are preserved', async () => {
   const view = new View('s', settle());
   view.accept(some('a', 'b'), 0);
   view.tag = 'W/"1"';
-  view.preserve(some('a'), 10);
+  view.accept(some(), 10);
   await view.write(cache, { now: () => 10, wall: () => 10 });
   assert.deepEqual([written.etag, written.instances.map((one) => one.id)], ['', ['a', 'b']]);
 });

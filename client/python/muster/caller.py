@@ -60,17 +60,17 @@ class Caller:
 
     def ask(self, method: str, path: str, document: Any = None, tag: str = "", kinds: Collection[str] = (),
             check: Callable[[ApiResponse], Optional[str]] = lambda _: None, only: Optional[str] = None,
-            without: Collection[str] = (), attempts: int = ATTEMPTS_MAX, deadline: float = float("inf"),
+            deadline: float = float("inf"),
             give_up: Callable[[], bool] = is_false, kept: Optional[Kept] = None) -> ApiResponse:
-        """Sends the request to up to `attempts` nodes. Returns the first success, or a problem whose kind is in `kinds`.
+        """Sends the request to up to three nodes. Returns the first success, or a problem whose kind is in `kinds`.
         `check` examines each response. If it returns an error text, the client asks the next node. `kept` has the
         connection to reuse. Raises Refused for a problem of another kind, and Unavailable if no node responded or
         allowed the request."""
-        tried: Set[str] = set(without)
+        tried: Set[str] = set()
         isolated: Optional[ApiResponse] = None  # the first response of an isolated node; used only if no other node responds
         reason = "every node sent Retry-After, so the client must wait"
         last_denial = ""
-        for others in range(0 if only else attempts - 1, -1, -1):
+        for others in range(0 if only else ATTEMPTS_MAX - 1, -1, -1):
             left = deadline - self._clock.now()
             if left <= 0 or give_up():
                 break

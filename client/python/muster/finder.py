@@ -37,7 +37,7 @@ class Finder:
         self._changed = threading.Condition()  # guards the fields below
         self._poller = Poller(caller, clock, self._changed, lambda: self._stopped)
         self._views: Dict[str, View] = {}
-        self.watcher = Watcher(settings, caller, clock, rng, self._views, self._poller)
+        self.watcher = Watcher(settings, caller, clock, rng, self._views, self._poller, self._discover_now)
         # When each service is polled next, or NEVER while a poll runs and before the first response of a node.
         self._due: Dict[str, float] = {DISCOVERY: NEVER}
         self._started, self._stopped, self._any_response = False, False, False
@@ -194,6 +194,11 @@ class Finder:
                     self._any_response = True
                     self._plan(DISCOVERY, self._clock.now())
 
+    def _discover_now(self) -> None:
+        with self._changed:
+            if self._due[DISCOVERY] != NEVER:
+                self._plan(DISCOVERY, self._clock.now())
+
     # --------------------------------------------------------------------------------- threads that poll
 
     def _add_thread(self) -> None:
@@ -260,7 +265,8 @@ class Finder:
             # A token without the role `read` discovers no nodes.
             response = self._caller.ask("GET", "/v1/peers", kinds=("forbidden",))
             found = response.document.get("nodes") if isinstance(response.document, dict) else None
-            self.watcher.responded(response.node)
+            if not response.isolated:
+                self.watcher.responded(response.node)
             if isinstance(found, list):
                 self._nodes_dirty |= self._caller.nodes.discover(found, response.node)
         except MusterError:

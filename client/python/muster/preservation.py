@@ -1,34 +1,36 @@
 """Decides which responses are suspicious, and which events explain a loss. docs/client-contract.md has the rules."""
 from __future__ import annotations
 
-from typing import AbstractSet, Any, Dict, List
+from typing import AbstractSet, Any, Dict, Mapping
+
+from .listing import Endpoint
 
 LOSS_MIN = 2  # it is normal that a single instance disappears
 # Events with these causes mean that the instance was removed on purpose.
 REMOVALS = ("cancelled", "preservation_expired", "preservation_released")
 
 
-def is_suspicious(listed: AbstractSet[str], unexplained: AbstractSet[str], received: AbstractSet[str], outdated: bool = False) -> bool:
-    """Whether the response lacks so many instances that the client must ask for the reason.
-
-    `listed`: the instances in the client's list.
-    `unexplained`: the instances that were missing from earlier responses for no known reason. The listed ones are
-    preserved. `outdated`: the list was read from disk and is old."""
-    if listed and not received:
-        return True
+def is_suspicious(listed: Mapping[str, Endpoint], preserved: AbstractSet[str], received: Mapping[str, Endpoint],
+                  outdated: bool = False) -> bool:
+    """Whether the response looks like that of a node that has lost its data. `outdated`: the list is an old one from disk."""
+    lost = listed.keys() - received.keys()
+    if not lost or not received:
+        return bool(lost)
     if outdated:
         return False
-    known = listed | unexplained
-    lost = known - received
-    return bool(lost & listed & unexplained) or (len(lost) >= LOSS_MIN and 2 * len(lost) > len(known))
+    anew = sum(one.document.get("registered_at") != received[name].document.get("registered_at")
+               for name, one in listed.items() if name in received)
+    changed = len(lost) + anew
+    return bool(lost & preserved) or (changed >= LOSS_MIN and 2 * changed > len(listed))
 
 
-def events_in(document: Any) -> List[Dict[str, Any]]:
-    """The events of a response of /v1/events, the oldest first."""
-    found = document.get("events") if isinstance(document, dict) else None
-    return [event for event in found if isinstance(event, dict)] if isinstance(found, list) else []
+def explains(cause: Any, received: Mapping[str, Endpoint]) -> bool:
+    """Whether an instance that the response lacks leaves the list after an event with this cause."""
+    return cause in REMOVALS or (cause == "expired" and bool(received))
 
 
-def latest_causes(events: List[Dict[str, Any]], lost: AbstractSet[str]) -> Dict[str, Any]:
-    """Maps each instance in `lost` to the cause of its latest event. Leaves out instances without events."""
-    return {event["id"]: event.get("cause") for event in events if isinstance(event.get("id"), str) and event["id"] in lost}
+def latest_causes(document: Any) -> Dict[str, Any]:
+    """Maps each instance in a response of /v1/events to the cause of its latest event."""
+    events = document.get("events") if isinstance(document, dict) else None
+    return {event["id"]: event.get("cause") for event in (events if isinstance(events, list) else ())
+            if isinstance(event, dict) and isinstance(event.get("id"), str)}

@@ -40,6 +40,7 @@ class Registration:
         self._incarnation: Optional[int] = incarnation
         self._accepted = False       # whether a node has accepted the registration
         self._interval_ms = 30_000.0
+        self._renewal_ms = float("inf")  # how long a request may take at all nodes together, so that the lease holds
         self._next_heartbeat, self._failures = 0.0, 0
         self._cancel_at: Optional[float] = None   # the latest time for the first cancel request
         self._give_up_at: Optional[float] = None  # when to stop trying to cancel
@@ -232,10 +233,10 @@ class Registration:
         return float("inf") if due is None else due
 
     def _ask(self, method: str, path: str, document: Any = None, **how: Any) -> ApiResponse:
-        """Sends a request. While the instance leaves, each request has a deadline. A request that was sent before the
-        instance began to leave is not repeated at another node."""
+        """Sends a request. One that was sent before the instance began to leave is not repeated at another node."""
         began = self._cancel_at
         how["give_up"] = lambda: self._cancel_at != began
+        how["deadline"] = self._clock.now() + self._renewal_ms
         if self._give_up_at is not None:
             how["deadline"] = min(self._clock.now() + self._settings.stop_timeout_ms, self._give_up_at)
         return self._caller.ask(method, self._path + path, document, kept=self._kept, **how)
@@ -281,6 +282,9 @@ class Registration:
                 if self._workers is not None and isinstance(self._incarnation, int):
                     self._workers.share(self._incarnation)
             self._interval_ms = 1000.0 * response.document["lease"]["interval_s"]
+            duration = response.document["lease"].get("duration_s")
+            if isinstance(duration, int):
+                self._renewal_ms = max(1000.0 * duration - self._interval_ms, self._interval_ms)
             self._plan()
             self._start_drain()
             self._changed.notify_all()

@@ -1,16 +1,20 @@
 """What the client knows about one service, and how each response changes it. The caller passes the time."""
 from __future__ import annotations
 
-from typing import AbstractSet, Any, Dict, Iterable, List, Optional, Set, Tuple
+from typing import Any, Dict, List, Mapping, Optional, Tuple
 
 from .cache import Cache, WriteSchedule, file_name
 from .listing import Endpoint, Listing, endpoints_of
-from .preservation import is_suspicious
+from .preservation import explains, is_suspicious
 
 PRESERVE_MAX_MS = 600_000
 OLD_MS = 3_600_000  # a list from disk that is older is replaced by any response that is not empty
 REWRITE_MS = 300_000  # the file is written again after this time, to update its date
 FRESH_POLLS = 3
+
+
+def _documents(endpoints: Dict[str, Endpoint]) -> Dict[str, Mapping[str, Any]]:
+    return {name: one.document for name, one in endpoints.items()}
 
 
 class View:
@@ -25,8 +29,8 @@ class View:
         self._poll_ms, self._preserve_ms = poll_ms, preserve_ms
         self.known: Dict[str, Endpoint] = {}          # the list that the program gets
         self.last_response: Dict[str, Endpoint] = {}  # the list that a 304 confirms
-        # The instances that responses lack for no known reason, and for how long.
-        self.unexplained: Dict[str, Tuple[Endpoint, float]] = {}
+        self.preserved: Dict[str, float] = {}         # the instances of `known` that responses lack, and for how long
+        self.warned = False                           # whether the log has a line about them
         self.tag = ""
         self.source = "none"
         self._confirmed: Optional[float] = None  # when a node last responded
@@ -39,51 +43,43 @@ class View:
 
     # -------------------------------------------------------------------------------------- responses
 
-    @property
-    def preserved(self) -> AbstractSet[str]:
-        """The instances that stay in the list although they are missing from the last response."""
-        return self.known.keys() & self.unexplained.keys()
-
-    def lost(self, response: Dict[str, Endpoint]) -> Set[str]:
-        return (self.known.keys() | self.unexplained.keys()) - response.keys()
-
     def is_suspicious(self, response: Dict[str, Endpoint]) -> bool:
-        return is_suspicious(self.known.keys(), self.unexplained.keys(), response.keys(), self._old)
+        return is_suspicious(self.known, self.preserved.keys(), response, self._old)
 
-    def forget(self, names: Iterable[str]) -> None:
-        """Drops instances that were removed on purpose."""
-        for name in names:
-            self.unexplained.pop(name, None)
-            if self.known.pop(name, None) is not None:
+    def forget(self, causes: Mapping[str, Any], response: Dict[str, Endpoint]) -> None:
+        """Drops the instances that the response lacks, if the causes of their latest events explain that."""
+        for name, cause in causes.items():
+            if name in self.known and name not in response and explains(cause, response):
+                del self.known[name]
+                self.preserved.pop(name, None)
                 self._sorted, self._dirty = None, True
 
-    def accept(self, response: Dict[str, Endpoint], now: float, preserve: bool = False) -> None:
-        """Replaces the list with the response. With `preserve`, instances that the response lacks stay in the list
-        until their time is over. Without it they leave the list, but the client still counts them as unexplained, so
-        that small losses add up."""
+    def accept(self, response: Dict[str, Endpoint], now: float) -> None:
+        """Replaces the list with the response. If that is suspicious, the instances that it lacks stay until their time
+        is over."""
         step = 0.0 if self._confirmed is None else min(now - self._confirmed, 2 * self._poll_ms)
-        unexplained = {}
-        for name in self.lost(response) if preserve or not self._old else ():
-            endpoint, time = self.unexplained.get(name) or (self.known[name], -step)
-            if time + step < self._time_of(endpoint):
-                unexplained[name] = endpoint, time + step
-        self.unexplained = unexplained
-        kept = {name: endpoint for name, (endpoint, _) in unexplained.items()} if preserve else {}
-        self._set({**response, **kept})
+        lost = self.known.keys() - response.keys() if self.is_suspicious(response) else ()
+        times = {name: self.preserved.get(name, -step) + step for name in lost}
+        self.preserved = {name: time for name, time in times.items() if time < self._time_of(self.known[name])}
+        self.warned &= bool(self.preserved)
+        self._set({**response, **{name: self.known[name] for name in self.preserved}})
         self.last_response, self._confirmed, self.source, self._old = dict(response), now, "registry", False
+
+    def follow(self, streamed: Dict[str, Endpoint], now: float) -> None:
+        """Accepts the list of a stream. The tag stays if it is that of the same list, which spares the node a whole one."""
+        if _documents(streamed) != _documents(self.last_response):
+            self.tag = ""
+        self.accept(streamed, now)
 
     def confirm(self, now: float) -> None:
         """The last response is still complete."""
-        if self.unexplained:
-            self.accept(self.last_response, now)
         self._confirmed = now
 
     def _time_of(self, endpoint: Endpoint) -> float:
         return min(self._preserve_ms or endpoint.lease_ms, PRESERVE_MAX_MS)
 
     def _set(self, known: Dict[str, Endpoint]) -> None:
-        documents = {name: one.document for name, one in known.items()}
-        if documents != {name: one.document for name, one in self.known.items()} or self.source == "none":
+        if _documents(known) != _documents(self.known) or self.source == "none":
             self._dirty = True
         self.known, self._sorted, self.seen = known, None, self.seen or bool(known)
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import json
 import random
-from typing import Dict, Iterable, List, NamedTuple, Optional, Set
+from typing import Any, Dict, Iterable, List, NamedTuple, Optional
 from urllib.parse import quote
 
 from .event_stream import Event
 from .listing import Endpoint, endpoint_of, endpoints_of
-from .preservation import REMOVALS
 from .settings import Settings
 
-ALIVE_MIN_MS, ALIVE_MAX_MS = 1000, 60_000
+ALIVE_MIN_MS, ALIVE_MAX_MS = 1000, 2000
+LATENESS = 0.75         # a sign of life may be late by this part of `request_timeout_ms`
 PATH_BYTES_MAX = 8000   # many proxies refuse longer ones
 SPREAD_MS = 100         # the clients of a node that failed open their next streams within this time
 DOUBLINGS_MAX = 16
@@ -23,6 +23,11 @@ def alive_ms(settings: Settings) -> int:
     return int(min(max(settings.poll_ms, ALIVE_MIN_MS), ALIVE_MAX_MS))
 
 
+def silence_ms(settings: Settings) -> float:
+    """A stream has failed after this time without a sign of life."""
+    return alive_ms(settings) + LATENESS * settings.request_timeout_ms
+
+
 class _Change(NamedTuple):
     """What an event changes: the whole list, or one instance."""
 
@@ -30,7 +35,7 @@ class _Change(NamedTuple):
     full: Optional[Dict[str, Endpoint]]
     id: str = ""
     endpoint: Optional[Endpoint] = None  # None: the instance was removed
-    on_purpose: bool = False
+    cause: Any = None                    # of a removal
 
 
 def _change_in(event: Event) -> _Change:
@@ -40,7 +45,7 @@ def _change_in(event: Event) -> _Change:
         if event.name == "service":
             return _Change(document["service"], endpoints_of(document))
         if document["instance"] is None:
-            return _Change(document["service"], None, document["id"], on_purpose=document.get("cause") in REMOVALS)
+            return _Change(document["service"], None, document["id"], cause=document.get("cause"))
         return _Change(document["service"], None, document["id"], endpoint_of(document["instance"]))
     except (KeyError, TypeError) as error:
         raise ValueError(f"the event {event.name} lacks a field: {error!r}") from error
@@ -53,6 +58,7 @@ class WatchedLists:
         self.cursor, self.ids = "", 0  # `ids` counts those of the current stream
         self.lists: Dict[str, Dict[str, Endpoint]] = {}
         self._waiting: List[_Change] = []
+        self._trusted = False  # whether the last stream that sent an `id` was proven
 
     def path(self, services: Iterable[str], alive: int) -> str:
         """The path for the next stream. Forgets what the last one sent without an `id`, and the lists of services that the
@@ -65,19 +71,20 @@ class WatchedLists:
                 path += more
                 if known is not None:
                     watched[service] = known
+        self._trusted = self.proven if self.ids else self._trusted
         self.lists, self._waiting, self.ids = watched, [], 0
         return path
 
-    def add(self, event: Event, removed: Dict[str, Set[str]]) -> bool:
+    def add(self, event: Event, causes: Dict[str, Dict[str, Any]]) -> bool:
         """Returns whether the event has an `id`, so that the lists are complete. Then adds the services whose lists have
-        changed to `removed`, with the instances that were removed on purpose. Raises ValueError for an event that is not
-        as the API describes it."""
+        changed to `causes`, with the cause of each removal. Raises ValueError for an event that is not as the API
+        describes it."""
         if event.name in ("service", "change"):
             self._waiting.append(_change_in(event))
         if event.id is None:
             return False
         for change in self._waiting:
-            self._apply(change, removed)
+            self._apply(change, causes)
         self.cursor, self._waiting, self.ids = event.id, [], self.ids + 1
         return True
 
@@ -86,7 +93,11 @@ class WatchedLists:
         """Whether the stream has sent more than its beginning. Some proxies let only that pass."""
         return self.ids > 1
 
-    def _apply(self, change: _Change, removed: Dict[str, Set[str]]) -> None:
+    @property
+    def replaces_polls(self) -> bool:
+        return self.proven or self._trusted
+
+    def _apply(self, change: _Change, causes: Dict[str, Dict[str, Any]]) -> None:
         if change.full is not None:
             self.lists[change.service] = change.full
         elif change.service not in self.lists:
@@ -95,7 +106,7 @@ class WatchedLists:
             self.lists[change.service][change.id] = change.endpoint
         else:
             self.lists[change.service].pop(change.id, None)
-        removed.setdefault(change.service, set()).update([change.id] if change.on_purpose else [])
+        causes.setdefault(change.service, {})[change.id] = change.cause
 
 
 class Pause:
@@ -104,14 +115,15 @@ class Pause:
     def __init__(self, settings: Settings, rng: random.Random):
         self._settings, self._rng, self._failures = settings, rng, 0
 
-    def after(self, proven: bool, retry_ms: Optional[int] = None) -> float:
-        """How many milliseconds to wait after a stream. `retry_ms`: the node announced the end."""
+    def after(self, proven: bool, retry_ms: Optional[int] = None, untried: bool = False) -> float:
+        """How many milliseconds to wait after a stream. `retry_ms`: the node announced the end. `untried`: there is
+        a node whose stream has not failed."""
         if proven:
             self._failures = 0
         if retry_ms is not None:
             return min(retry_ms, self._settings.quarantine_max_ms)
         self._failures = min(self._failures + 1, DOUBLINGS_MAX)
-        if self._failures == 1:
+        if self._failures <= (2 if untried else 1):
             return SPREAD_MS * self._rng.uniform(0, 1)
         longest = min(self._settings.poll_ms * 2 ** (self._failures - 2), self._settings.quarantine_max_ms)
         return longest * self._rng.uniform(0.5, 1)

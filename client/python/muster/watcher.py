@@ -5,7 +5,7 @@ import json
 import logging
 import random
 import threading
-from typing import Dict, List, Optional, Set
+from typing import Any, Callable, Dict, List, Optional, Set
 
 from .caller import Caller
 from .clock import Clock
@@ -15,48 +15,53 @@ from .poller import Poller
 from .settings import Settings
 from .transport import Opened
 from .view import View
-from .watched import Pause, WatchedLists, alive_ms
+from .watched import Pause, WatchedLists, alive_ms, silence_ms
 
-SILENCE = 2.5  # a stream has failed after this many times `alive_ms` without a sign of life
 LOG = logging.getLogger("muster")
 
 
 class Watcher:
-    """Has one thread, which starts with the first call of `open`. `views` are the services to watch."""
+    """Has one thread, which starts with the first call of `open`. `views` are the services to watch. `discover` makes
+    node discovery ask now."""
 
-    def __init__(self, settings: Settings, caller: Caller, clock: Clock, rng: random.Random, views: Dict[str, View], poller: Poller):
+    def __init__(self, settings: Settings, caller: Caller, clock: Clock, rng: random.Random, views: Dict[str, View], poller: Poller,
+                 discover: Callable[[], None]):
         self._settings, self._caller, self._clock, self._views, self._poller = settings, caller, clock, views, poller
         self._lists, self._pause, self._alive_ms = WatchedLists(), Pause(settings, rng), alive_ms(settings)
+        self._discover = discover
         self._failed: Set[str] = set()  # the nodes whose streams have failed since one worked
         self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._run, name="muster-watcher", daemon=True)
-        self._lock = threading.Lock()  # guards the next two fields
+        self._lock = threading.Lock()  # guards the next three fields
         self._leave = False            # whether to open another stream instead of this one
+        self._target: Optional[str] = None  # the node for it
         self._opened: Optional[Opened] = None
         self.node: Optional[str] = None  # the node whose stream works
         # About the current stream: when something arrived last, whether its node is isolated, and how long to wait if it ends now.
         self._heard, self._isolated = 0.0, False
         self._retry_ms: Optional[int] = None
-        # The services that have changed, with the instances that were removed on purpose.
-        self._removed: Dict[str, Set[str]] = {}
+        # The services that have changed, with the cause of each removal.
+        self._causes: Dict[str, Dict[str, Any]] = {}
 
     # ------------------------------------------------------------------------------------- any thread
 
-    def open(self) -> None:
-        """Opens a stream for the services that the program uses now. It replaces the one before."""
+    def open(self, node: Optional[str] = None) -> None:
+        """Opens a stream for the services that the program uses now. It replaces the one before, by default at its node."""
         if self._thread.ident is None:
             self._thread.start()
             return
         with self._lock:
-            self._leave = True
+            self._leave, self._target = True, node or self.node
             if self._opened is not None:
                 self._opened.interrupt()
 
     def responded(self, node: str) -> None:
-        """Returns to this node if it comes before that of the stream."""
+        """Moves to this node, which is not isolated, if that of the stream is isolated or comes later."""
         order, current = self._caller.nodes.order, self.node
-        if current in order and node in order[:order.index(current)] and node not in self._failed:
-            self.open()
+        if current in (None, node) or node in self._failed:
+            return
+        if self._isolated or current in order and node in order[:order.index(current)]:
+            self.open(node)
 
     def stop(self) -> None:
         self._stopped.set()
@@ -68,15 +73,15 @@ class Watcher:
     def _run(self) -> None:
         while True:
             with self._lock:
-                self._leave, self._opened = False, None
+                node, self._leave, self._target, self._opened = self._target, False, None, None
             if self._stopped.is_set():  # checked after `_leave` is reset, which `stop` has set
                 return
-            self._stopped.wait(self._follow() / 1000)
+            self._stopped.wait(self._follow(node) / 1000)
 
-    def _follow(self) -> float:
+    def _follow(self, node: Optional[str]) -> float:
         """Follows one stream until it ends. Returns how many milliseconds to wait before the next one."""
         nodes = self._caller.nodes
-        node = nodes.peek(self._failed)
+        node = node or nodes.peek(self._failed)
         if node is None:
             self._failed.clear()
             node = nodes.peek()
@@ -89,7 +94,7 @@ class Watcher:
         except TransportError as error:
             LOG.debug("muster: the client polls: %s", error)
             self._failed.add(node)
-            return self._pause.after(False)
+            return self._pause.after(False, untried=nodes.peek(self._failed) is not None)
         with opened:
             fault = self._read(node, opened)
         self.node = None
@@ -99,11 +104,11 @@ class Watcher:
         if self._retry_ms is None:
             self._failed.add(node)
             self._caller.failed(node, self._heard, fault)
-        return self._pause.after(self._lists.proven, self._retry_ms)
+        return self._pause.after(self._lists.proven, self._retry_ms, nodes.peek(self._failed) is not None)
 
     def _read(self, node: str, opened: Opened) -> str:
         """Returns why the stream has ended."""
-        self._heard, self._isolated, self._retry_ms, self._removed = self._clock.now(), False, None, {}
+        self._heard, self._isolated, self._retry_ms, self._causes = self._clock.now(), False, None, {}
         with self._lock:
             self._opened = opened
         parser = EventParser()
@@ -115,7 +120,7 @@ class Watcher:
                 self._heard = self._clock.now()
                 self._add(node, parser.feed(piece))
                 if self.node is not None:
-                    opened.wait_at_most(SILENCE * self._alive_ms)
+                    opened.wait_at_most(silence_ms(self._settings))
         except Exception as error:  # pylint: disable=broad-except
             return f"{node}: cannot follow the stream of changes: {error!r}"  # perhaps an event is not as expected
         return f"{node}: the stream of changes has ended"
@@ -126,18 +131,18 @@ class Watcher:
             self._caller.count("changes", event.name in ("service", "change"))
             if event.name == "synced":
                 self._synced(node, json.loads(event.data))
-            complete |= self._lists.add(event, self._removed)
+            complete |= self._lists.add(event, self._causes)
             self._retry_ms = event.retry_ms
         if self.node is None or not complete:
             return
-        self._poller.follow(self._views, self._lists, self._removed)
-        self._removed = {}
+        self._poller.follow(self._views, self._lists, self._causes)
+        self._causes = {}
         if self._lists.proven:
             self._failed.clear()
         if self._isolated:
             self._caller.nodes.isolated(node, self._heard)
             if self._caller.nodes.peek((node,), healthy_only=True):
-                self._leave = True
+                self._discover()  # the stream stays until another node has responded, since all others may hang
 
     def _synced(self, node: str, document: Dict[str, object]) -> None:
         if self.node is None:

@@ -102,8 +102,10 @@ class SharedCases(unittest.TestCase):
         self.assertEqual(weight_of(case["metadata"]), case["weight"])
 
     def check_suspicious_responses(self, case):
-        known, unexplained, response = (set(case.get(name, ())) for name in ("list", "unexplained", "response"))
-        self.assertEqual(is_suspicious(known, unexplained, response, case.get("outdated", False)), case["suspicious"])
+        known = endpoints_of({"instances": [instance(name) for name in case["list"]]})
+        response = endpoints_of({"instances": [{**instance(name), **({"registered_at": "later"} if name in case.get("anew", ()) else {})}
+                                               for name in case["response"]]})
+        self.assertEqual(is_suspicious(known, set(case.get("preserved", ())), response, case.get("outdated", False)), case["suspicious"])
 
     # ---------------------------------------------------------------------------------------- balancer
 
@@ -238,8 +240,8 @@ class SharedCases(unittest.TestCase):
     # ------------------------------------------------------------------------------------ preservation
 
     def check_preservation(self, case):
-        settings = Settings(nodes=NODES[:2], client_id="client-12", **{"poll_ms": 1000, "ready_timeout_ms": 0, **case.get("settings", {})})
-        registry = {}  # the instances and the events that the nodes `home` and `other` have
+        settings = Settings(nodes=NODES[:1], **{"poll_ms": 1000, "ready_timeout_ms": 0, **case.get("settings", {})})
+        registry = {}  # the instances and the events that the node has
         nodes = Nodes(settings, self.clock, self.rng)
         caller = Caller(settings, nodes, Script(lambda _, url, __: self.respond(registry, url)), self.clock)
         finder = Finder(settings, caller, Cache(None, settings.nodes), self.clock, self.rng)
@@ -251,19 +253,14 @@ class SharedCases(unittest.TestCase):
                 finder.poll(finder._views["s"])
                 listing = finder.find("s")
                 self.assertEqual(([one.id for one in listing.endpoints], list(listing.preserved)), (poll["list"], poll.get("preserved", [])), poll)
-                self.assertEqual(NODES[0] in nodes.quarantined, poll.get("home_quarantined", False), poll)
 
     @staticmethod
     def respond(registry, url):
-        node = "home" if url.startswith(NODES[0]) else "other"
-        if node not in registry:
-            return None
-        headers = {"Muster-Isolated": "true"} if registry.get(node + "_isolated") else {}
         if "/v1/events" in url:
-            return 200, {"events": [{"id": name, "cause": cause} for name, cause in registry.get(node + "_events", [])]}, headers
-        if registry[node] is None:
-            return 404, {"type": "urn:muster:problem:unknown-service"}, headers
-        return 200, {"instances": [instance(name) for name in registry[node]]}, headers
+            return 200, {"events": [{"id": name, "cause": cause} for name, cause in registry.get("home_events", [])]}, {}
+        if registry["home"] is None:
+            return 404, {"type": "urn:muster:problem:unknown-service"}, {}
+        return 200, {"instances": [instance(name) for name in registry["home"]]}, {}
 
     # ---------------------------------------------------------------------------------------- watching
 
@@ -288,7 +285,7 @@ class SharedCases(unittest.TestCase):
     def check_stream_pauses(self, case):
         pause = Pause(Settings(nodes=NODES, **case.get("settings", {})), self.rng)
         for stream in case["streams"]:
-            self.assertEqual(pause.after(stream["ids"] > 1, stream.get("retry_ms")), stream["wait_ms"], stream)
+            self.assertEqual(pause.after(stream["ids"] > 1, stream.get("retry_ms"), "untried" in stream), stream["wait_ms"], stream)
 
     def check_watching(self, case):
         settings = Settings(nodes=NODES[:1], watch=False, ready_timeout_ms=0)

@@ -152,13 +152,6 @@ class FinderTest(unittest.TestCase):
             self.assertEqual((self.finder.find("s").state, len(self.caller.nodes.order)), (state, known), nodes)
             self.assertEqual(self.cache.errors + self.cache.ignored, 0)
 
-    def test_all_pages_of_events_are_read_if_the_newest_is_not_enough(self):
-        names = [f"i{number:04}" for number in range(1500)]
-        self.begin(*names)
-        self.lists["all"] = None
-        self.events = [{"id": name, "cause": "cancelled"} for name in names] + [{"cause": "preservation_began"}] * 700
-        self.assertEqual(self.poll(), ([], []))
-
     def test_a_poll_reads_no_events_after_the_stop(self):
         self.begin("a")
         self.lists["all"], self.events = None, [{"id": "a", "cause": "cancelled"}]

@@ -73,7 +73,7 @@ class WatcherTest(unittest.TestCase):
         return server.url
 
     def client(self, *nodes, **options):
-        made = Client(nodes=nodes, rng=random.Random(1), **{"poll_ms": 600_000, "client_id": "test", **options})
+        made = Client(nodes=nodes, rng=random.Random(1), **{"poll_ms": 600_000, "request_timeout_ms": 60_000, "client_id": "test", **options})
         self.addCleanup(made.close)
         return made
 
@@ -92,7 +92,7 @@ class WatcherTest(unittest.TestCase):
         client = self.client(self.node(), self.node())
         client.find("s")
         first = self.opened()
-        self.assertEqual((first.query, first.cursor), ({"alive_ms": ["60000"], "service": ["s"]}, None))
+        self.assertEqual((first.query, first.cursor), ({"alive_ms": ["2000"], "service": ["s"]}, None))
         first.send(full("s", "a", "b"), event("synced", {}, "c1"))
         self.soon(client, "s", "a", "b")
         first.send(event("change", {"service": "s", "id": "lost", "cause": "registered", "instance": instance("lost")}))

@@ -68,6 +68,9 @@ class Admin {
     std::string node = {};
     std::string name = {};  ///< `service`, `change` or `synced`. Ignore others.
     std::string data = {};  ///< JSON.
+    /// Of `synced`: the lists before it may lack instances that still run. The node is isolated, lacks writes that
+    /// this watch has seen, or its cluster has started without data since the stream before.
+    bool doubtful = false;
   };
 
   /// A stream of changes that resumes at another node if its node fails or is isolated. It does not need the Admin that

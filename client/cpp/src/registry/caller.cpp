@@ -36,7 +36,6 @@ Caller::Caller(const Settings& settings, const Environment& environment, NodeSet
 
 boost::asio::awaitable<Result<Reply>> Caller::ask(const Question& question, Stop& stop) {
   std::set<std::string> tried;
-  tried.insert(question.without);
   std::string reason = "every node sent Retry-After, so the client must wait";
   std::optional<Reply> isolated;  // the first reply of an isolated node; used only if no other node responds
   std::string last_denial;
@@ -61,7 +60,7 @@ boost::asio::awaitable<Result<Reply>> Caller::ask(const Question& question, Stop
   if (isolated) co_return expected(std::move(*isolated), question);
   if (!last_denial.empty()) co_return Error(ErrorKind::unavailable, last_denial);
   Error error = unavailable(question, reason);
-  if (question.only.empty() && question.without.empty() && !stop.requested()) log_outage(error);
+  if (question.only.empty() && !stop.requested()) log_outage(error);
   co_return error;
 }
 

@@ -45,8 +45,7 @@ struct Question {
   std::vector<std::string_view> problems = {};  ///< Problems of these types are replies, not errors.
   /// Checks a successful reply. After an error the next node is asked.
   std::function<Result<void>(Reply&)> check = {};
-  std::string only = {};     ///< The only node to ask.
-  std::string without = {};  ///< A node not to ask.
+  std::string only = {};  ///< The only node to ask.
   int attempts = attempts_max;
   std::function<Duration()> deadline = {};  ///< Called before each attempt. Without it there is no deadline.
   std::function<bool()> give_up = {};       ///< Called before each attempt but the first. True ends the request.

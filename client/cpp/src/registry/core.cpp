@@ -184,7 +184,7 @@ void Core::watch() {
     will_watch_ = false;
     if (stopped || closed_) return;
     if (watcher_) return watcher_->reopen();
-    watcher_ = std::make_shared<Watcher>(engine_, finders_);
+    watcher_ = std::make_shared<Watcher>(engine_, finders_, [this] { discovery_->ask_now(); });
     Task::start(watcher_);
   });
 }

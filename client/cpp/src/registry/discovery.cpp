@@ -24,6 +24,11 @@ Discovery::Discovery(Engine& engine, std::function<void(const std::string& node)
   saved_ = std::move(nodes);
 }
 
+void Discovery::ask_now() {
+  due_ = Duration(0);
+  wake();
+}
+
 boost::asio::awaitable<std::optional<Duration>> Discovery::step() {
   if (due_ <= environment_.now()) co_await discover();
   Duration next = due_;
@@ -43,7 +48,7 @@ boost::asio::awaitable<void> Discovery::discover() {
   } else if (reply->document) {
     engine_.nodes.discover(texts_of(member(*reply->document, "nodes")), reply->node);
   }
-  if (reply) responded_(reply->node);
+  if (reply && !reply->isolated) responded_(reply->node);
   due_ = environment_.now() + environment_.spread(period, 0.8, 1.2);
 }
 

@@ -12,8 +12,11 @@ namespace muster::registry {
 class Discovery final : public Task {
  public:
   /// Reads the nodes from disk.
-  /// `responded` gets each node that has responded.
+  /// `responded` gets each node that has responded and is not isolated.
   Discovery(Engine& engine, std::function<void(const std::string& node)> responded);
+
+  /// Makes the next request due, unless one is under way.
+  void ask_now();
 
  protected:
   boost::asio::awaitable<std::optional<Duration>> step() override;

@@ -27,7 +27,6 @@ struct Engine {
   std::unique_ptr<Transport> transport;
   Caller caller;
   Cache cache;
-  LogLimit worse_lists{1};  ///< Lines about nodes whose lists lack instances.
 };
 
 }  // namespace muster::registry

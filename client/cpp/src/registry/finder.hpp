@@ -1,9 +1,7 @@
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
-#include <map>
 #include <memory>
-#include <set>
 #include <string>
 
 #include "client/cpp/src/registry/engine.hpp"
@@ -11,16 +9,6 @@
 #include "client/cpp/src/registry/service_view.hpp"
 
 namespace muster::registry {
-
-/// The cause of the latest event of each instance, by id.
-using Causes = std::map<std::string, std::string>;
-
-/// A page of events.
-struct EventPage {
-  std::string after;      ///< The query that selects the page. Empty: the newest events.
-  std::int64_t next = 0;  ///< The number after which the next page starts.
-  Causes causes;
-};
 
 /// Polls one service, and keeps its file up to date.
 class Finder final : public Task {
@@ -41,9 +29,9 @@ class Finder final : public Task {
   /// Asks for the list once. Returns whether a node responded.
   boost::asio::awaitable<bool> poll();
 
-  /// Uses the list of a stream. `removed`: what was removed on purpose. If the stream is `proven`, polls end, unless
-  /// the list is suspicious.
-  void follow(const Instances& list, const std::set<std::string>& removed, bool proven);
+  /// Uses the list of a stream. `causes`: those of its removals. With `replaces_polls`, polls end, unless instances are
+  /// preserved.
+  void follow(const Instances& list, const Causes& causes, bool replaces_polls);
   /// The stream has ended, so the service is polled.
   void unwatch();
   bool watched() const { return watched_; }
@@ -53,27 +41,13 @@ class Finder final : public Task {
   boost::asio::awaitable<void> finish() override;
 
  private:
-  /// What becomes the list.
-  struct Resolved {
-    Resolved(Reply& reply, bool and_preserve)
-        : instances(std::move(reply.instances)), isolated(reply.isolated), preserve(and_preserve) {}
-    Instances instances;
-    bool isolated;  ///< Whether the node was isolated.
-    bool preserve;  ///< Whether the list also keeps the instances that the response lacks.
-  };
-
   boost::asio::awaitable<void> open();
   void wait_at_most(Duration length);
   boost::asio::awaitable<void> poll_when_due();
   boost::asio::awaitable<void> write();
 
-  boost::asio::awaitable<Result<Reply>> ask(Question question);
-  bool suspicious(const Reply& reply) const;
-  boost::asio::awaitable<Resolved> resolve(Reply reply);
-  boost::asio::awaitable<void> forget_removed(std::string node, const Instances& response);
-  boost::asio::awaitable<Causes> causes_of(std::string node, const Instances& lost);
-  boost::asio::awaitable<int> read_events(const std::string& node, const Instances& lost, EventPage& page);
-  void set_tag(const Reply& reply);
+  boost::asio::awaitable<Result<Reply>> ask();
+  boost::asio::awaitable<Causes> causes_at(std::string node);
   void publish();
 
   Engine& engine_;
@@ -88,6 +62,7 @@ class Finder final : public Task {
   bool opened_ = false;
   bool polled_ = false;
   bool watched_ = false;  ///< A stream sends all changes, so that no polls are needed.
+  bool warned_of_loss_ = false;
   bool warned_of_weight_ = false;
 };
 

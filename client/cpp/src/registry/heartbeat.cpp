@@ -112,9 +112,10 @@ boost::asio::awaitable<Result<Reply>> Keeper::ask(Question question) {
   question.method = "PUT";
   question.path = path_ + question.path;
   question.give_up = [this] { return cancel_due(); };
-  // The request has no deadline until the instance leaves, which may happen during the request.
+  // Nodes that hang must leave time to renew at another one. The instance may begin to leave during the request.
   question.deadline = [this, began = environment_.now()] {
-    if (!give_up_at_) return environment_.now() + longest;
+    if (!give_up_at_)
+      return began + (accepted_ ? std::max<Duration>(lease_ - interval_, interval_) : Duration(longest));
     return std::min<Duration>(began + engine_.settings.stop_timeout, *give_up_at_);
   };
   auto reply = co_await engine_.caller.ask(question, *requests_);

@@ -18,6 +18,7 @@ class HttpStream final : public Stream {
   explicit HttpStream(http::Response response) : response_(std::move(response)) {}
 
   int status() const override { return static_cast<int>(response_.status); }
+  bool refilling() const override { return response_.header("Muster-Refilling") == "true"; }
   asio::awaitable<Result<std::string>> piece(Duration limit) override {
     std::string text;
     const boost::system::error_code error = co_await response_.stream->read(text, limit);

@@ -69,6 +69,7 @@ std::shared_ptr<const Listed> instance_of(const Json& document) {
   const std::int64_t lease = number_of(member(member(document, "lease"), "duration_s"));
   endpoint.lease = std::chrono::milliseconds(milliseconds_of(lease > 0 ? seconds_of(lease) : lease_standard));
   made->document = compact(document);
+  made->registered_at = text_of(member(document, "registered_at"));
   return made;
 }
 

@@ -15,6 +15,7 @@ namespace muster::registry {
 struct Listed {
   Endpoint endpoint;
   std::string document;  ///< All fields of the API, in JSON, for the cache file.
+  std::string registered_at;
 };
 
 /// By id.

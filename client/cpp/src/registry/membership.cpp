@@ -9,69 +9,62 @@ namespace {
 constexpr std::size_t loss_min = 2;  // the loss of a single instance is normal
 constexpr std::chrono::minutes preserve_max(10);
 
+bool explains(const std::string& cause, const Instances& response) {
+  if (cause == "expired") return !response.empty();
+  return cause == "cancelled" || cause == "preservation_expired" || cause == "preservation_released";
+}
+
 }  // namespace
 
-Membership::Membership(Instances known, std::map<std::string, Loss> unexplained, bool outdated)
-    : known_(std::move(known)), unexplained_(std::move(unexplained)), outdated_(outdated) {
-  preserving_ = std::any_of(unexplained_.begin(), unexplained_.end(),
-                            [&](const auto& one) { return known_.contains(one.first); });
-}
+Membership::Membership(Instances known, std::map<std::string, Duration> preserved, bool outdated)
+    : known_(std::move(known)), preserved_(std::move(preserved)), outdated_(outdated) {}
 
 bool Membership::suspicious(const Instances& response) const {
-  if (response.empty() && !known_.empty()) return true;
-  if (outdated_) return false;
-  const Instances missing = lost(response);
-  const auto again = [&](const auto& one) { return unexplained_.contains(one.first); };
-  if (preserving_ && std::any_of(missing.begin(), missing.end(), again)) return true;
-  const std::size_t all = known_.size() + (preserving_ ? 0 : unexplained_.size());
-  return missing.size() >= loss_min && 2 * missing.size() > all;
-}
-
-Instances Membership::lost(const Instances& response) const {
-  Instances missing;
+  std::size_t lost = 0;
+  std::size_t anew = 0;
+  bool again = false;
   for (const auto& [id, one] : known_) {
-    if (!response.contains(id)) missing[id] = one;
+    const auto listed = response.find(id);
+    if (listed == response.end()) {
+      ++lost;
+      again = again || preserved_.contains(id);
+    } else if (listed->second->registered_at != one->registered_at) {
+      ++anew;
+    }
   }
-  for (const auto& [id, one] : unexplained_) {
-    if (!response.contains(id)) missing[id] = one.instance;
-  }
-  return missing;
+  if (lost == 0 || response.empty()) return lost > 0;
+  return !outdated_ && (again || (lost + anew >= loss_min && 2 * (lost + anew) > known_.size()));
 }
 
-void Membership::forget(const std::vector<std::string>& gone) {
-  for (const std::string& id : gone) {
+void Membership::forget(const Causes& causes, const Instances& response) {
+  for (const auto& [id, cause] : causes) {
+    if (response.contains(id) || !explains(cause, response)) continue;
     known_.erase(id);
-    unexplained_.erase(id);
+    preserved_.erase(id);
   }
 }
 
-void Membership::accept(const Instances& response, bool preserve, Duration step, Duration preserve_time) {
+void Membership::accept(const Instances& response, Duration step, Duration preserve_time) {
   Instances known = response;
-  std::map<std::string, Loss> unexplained;
-  for (const auto& [id, one] : lost(response)) {
-    const auto before = unexplained_.find(id);
-    const Duration lasted = before == unexplained_.end() ? Duration(0) : before->second.lasted + step;
-    const Duration time = preserve_time > Duration(0) ? preserve_time : one->endpoint.lease;
-    // After its time a running instance has registered again. An outdated address may belong to another service.
-    if (lasted >= std::min<Duration>(time, preserve_max) || (outdated_ && !preserve)) continue;
-    unexplained[id] = Loss{one, lasted};
-    if (preserve) known[id] = one;
+  std::map<std::string, Duration> preserved;
+  if (suspicious(response)) {
+    for (const auto& [id, one] : known_) {
+      const auto before = preserved_.find(id);
+      const Duration lasted = before == preserved_.end() ? Duration(0) : before->second + step;
+      const Duration time = preserve_time > Duration(0) ? preserve_time : one->endpoint.lease;
+      if (lasted < std::min<Duration>(time, preserve_max) && known.emplace(id, one).second) preserved[id] = lasted;
+    }
   }
   known_ = std::move(known);
-  unexplained_ = std::move(unexplained);
-  preserving_ = preserve;
+  preserved_ = std::move(preserved);
   outdated_ = false;
 }
 
 std::vector<std::string> Membership::preserved() const {
   std::vector<std::string> ids;
-  if (!preserving_) return ids;
-  for (const auto& one : unexplained_) ids.push_back(one.first);
+  ids.reserve(preserved_.size());
+  for (const auto& one : preserved_) ids.push_back(one.first);
   return ids;
-}
-
-bool is_on_purpose(std::string_view cause) {
-  return cause == "cancelled" || cause == "preservation_expired" || cause == "preservation_released";
 }
 
 bool same_instances(const Instances& a, const Instances& b) {

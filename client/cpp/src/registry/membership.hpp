@@ -1,9 +1,7 @@
 #pragma once
 
 #include <map>
-#include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "client/cpp/src/registry/environment.hpp"
@@ -11,11 +9,8 @@
 
 namespace muster::registry {
 
-/// An instance that responses lack for no known reason.
-struct Loss {
-  std::shared_ptr<const Listed> instance;
-  Duration lasted{0};
-};
+/// The cause of the latest event of each instance, by id.
+using Causes = std::map<std::string, std::string>;
 
 /// Which instances are in the list of a service. A node that has lost its data sends an empty list, so each response is
 /// checked before it replaces the list. "Preserving instances" in docs/client-contract.md has the rules.
@@ -23,21 +18,17 @@ class Membership {
  public:
   Membership() = default;
   /// `outdated`: the list is an old one from disk.
-  Membership(Instances known, std::map<std::string, Loss> unexplained, bool outdated);
+  Membership(Instances known, std::map<std::string, Duration> preserved, bool outdated);
 
-  /// Returns whether a response lacks so many instances that the client asks why.
+  /// Returns whether a response looks like that of a node that has lost its data.
   bool suspicious(const Instances& response) const;
 
-  /// Returns the known instances that the response lacks.
-  Instances lost(const Instances& response) const;
+  /// Drops the instances that the response lacks, if the causes explain that.
+  void forget(const Causes& causes, const Instances& response);
 
-  /// Drops instances that were removed on purpose.
-  void forget(const std::vector<std::string>& gone);
-
-  /// Replaces the list with the response. With `preserve`, instances that the response lacks stay in the list until
-  /// their time is over. Without it they leave the list, but still count as unexplained, so that small losses add up.
-  /// `step` is the time since the last response. `preserve_time` 0 means the lease duration of each instance.
-  void accept(const Instances& response, bool preserve, Duration step, Duration preserve_time);
+  /// Replaces the list with the response. If that is suspicious, the instances that it lacks stay until their time is
+  /// over. `step` is the time since the last response. `preserve_time` 0 means the lease duration of each instance.
+  void accept(const Instances& response, Duration step, Duration preserve_time);
 
   const Instances& known() const { return known_; }
   /// Returns the ids that stay in the list although the last response lacked them. Sorted.
@@ -45,13 +36,9 @@ class Membership {
 
  private:
   Instances known_;
-  std::map<std::string, Loss> unexplained_;
-  bool preserving_ = false;  ///< Whether the unexplained instances are in the list.
+  std::map<std::string, Duration> preserved_;  ///< The known instances that responses lack, and for how long.
   bool outdated_ = false;
 };
-
-/// Returns whether an instance with this latest event was removed on purpose.
-bool is_on_purpose(std::string_view cause);
 
 /// Returns whether two lists have the same instances with the same fields.
 bool same_instances(const Instances& a, const Instances& b);

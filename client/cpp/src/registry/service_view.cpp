@@ -57,15 +57,11 @@ Result<void> ServiceView::load(const Json& document, Duration now, std::int64_t 
   return {};
 }
 
-void ServiceView::forget(const std::vector<std::string>& gone) {
-  members_.forget(gone);
-  dirty_ = dirty_ || !gone.empty();
-}
-
-void ServiceView::accept(const Instances& response, bool preserve, Duration now) {
+void ServiceView::accept(const Instances& response, const Causes& causes, Duration now) {
   const Duration step = confirmed_ ? std::min<Duration>(now - *confirmed_, 2 * settings_.poll) : Duration(0);
   const Instances before = members_.known();
-  members_.accept(response, preserve, step, settings_.preserve);
+  members_.forget(causes, response);
+  members_.accept(response, step, settings_.preserve);
   dirty_ = dirty_ || source_ == Source::none || !same_instances(before, members_.known());
   seen_ = seen_ || !members_.known().empty();
   last_response_ = response;

@@ -39,10 +39,8 @@ class ServiceView {
   /// Loads the list from the document of a cache file.
   Result<void> load(const Json& document, Duration now, std::int64_t wall_ms);
 
-  /// Drops instances that were removed on purpose.
-  void forget(const std::vector<std::string>& gone);
-
-  void accept(const Instances& response, bool preserve, Duration now);
+  /// Drops the lost instances that the causes explain, and then replaces the list with the response.
+  void accept(const Instances& response, const Causes& causes, Duration now);
 
   /// Returns when to write the file, or nothing if there is nothing to write.
   std::optional<Duration> write_due() const;

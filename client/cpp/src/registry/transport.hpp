@@ -39,6 +39,8 @@ class Stream {
  public:
   virtual ~Stream() = default;
   virtual int status() const = 0;
+  /// The header Muster-Refilling.
+  virtual bool refilling() const = 0;
   /// Waits for the next part of the body. It is empty at the end of the response.
   virtual boost::asio::awaitable<Result<std::string>> piece(Duration limit) = 0;
   /// Ends the response, also while `piece` waits.

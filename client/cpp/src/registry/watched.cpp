@@ -4,7 +4,6 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "client/cpp/src/registry/membership.hpp"
 #include "client/cpp/src/registry/names.hpp"
 
 namespace muster::registry {
@@ -14,7 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds alive_min(1'000);
-constexpr milliseconds alive_max(60'000);
+constexpr milliseconds alive_max(2'000);
 constexpr std::size_t path_bytes_max = 8'000;  // many proxies refuse longer ones
 constexpr milliseconds spread(100);      // the clients of a node that failed open their next streams within this time
 constexpr int stream_failures_max = 40;  // keeps the number small; the longest pause is reached long before
@@ -27,6 +26,10 @@ Error unexpected(const StreamEvent& event) {
 
 milliseconds alive_time(const Settings& settings) {
   return std::clamp(settings.poll, alive_min, alive_max);
+}
+
+Duration silence_time(const Settings& settings) {
+  return alive_time(settings) + settings.request_timeout * 3 / 4;
 }
 
 std::string WatchedLists::path(const std::set<std::string>& services, milliseconds alive) {
@@ -43,6 +46,7 @@ std::string WatchedLists::path(const std::set<std::string>& services, millisecon
   }
   lists_ = std::move(kept);
   waiting_.clear();
+  if (ids_ > 0) trusted_ = proven();
   ids_ = 0;
   return path;
 }
@@ -64,13 +68,13 @@ Result<bool> WatchedLists::add(const StreamEvent& event, Changes& changes) {
 Result<WatchedLists::Change> WatchedLists::change_in(const StreamEvent& event) {
   const auto document = parse_json(event.data);
   if (!document) return unexpected(event);
-  Change change{text_of(member(*document, "service")), text_of(member(*document, "id")), {}, false};
+  Change change{text_of(member(*document, "service")), text_of(member(*document, "id")), {}, {}};
   const bool all = event.name == "service";
   const bool removed = !all && document->contains("instance") && document->at("instance").is_null();
   if (change.service.empty() || (!all && change.id.empty())) return unexpected(event);
   if (all) change.id.clear();
   if (removed) {
-    change.on_purpose = is_on_purpose(text_of(member(*document, "cause")));
+    change.cause = text_of(member(*document, "cause"));
     return change;
   }
   const Json one = {{"instances", Json::array({member(*document, "instance")})}};
@@ -90,15 +94,14 @@ void WatchedLists::apply(Change& change, Changes& changes) {
   } else {
     list->second[change.id] = std::move(change.instances.begin()->second);
   }
-  std::set<std::string>& removed = changes[change.service];
-  if (change.on_purpose) removed.insert(change.id);
+  changes[change.service][change.id] = change.cause;
 }
 
-Duration StreamPause::after(bool proven, std::optional<milliseconds> retry) {
+Duration StreamPause::after(bool proven, std::optional<milliseconds> retry, bool untried) {
   if (proven) failures_ = 0;
   if (retry) return std::min(*retry, settings_.quarantine_max);
   failures_ = std::min(failures_ + 1, stream_failures_max);
-  if (failures_ == 1) return environment_.spread(spread, 0, 1);
+  if (failures_ <= (untried ? 2 : 1)) return environment_.spread(spread, 0, 1);
   return environment_.spread(doubled(settings_.poll, failures_ - 2, settings_.quarantine_max), 0.5, 1);
 }
 

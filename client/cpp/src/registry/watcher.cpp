@@ -11,21 +11,18 @@ namespace {
 
 constexpr std::chrono::seconds confirm_apart(1);
 
-/// A stream has failed after this time without a sign of life.
-Duration silence(std::chrono::milliseconds alive) {
-  return alive * 5 / 2;
-}
-
 }  // namespace
 
-Watcher::Watcher(Engine& engine, const Finders& finders)
+Watcher::Watcher(Engine& engine, const Finders& finders, std::function<void()> discover)
     : Task(engine.loop, engine.environment),
       engine_(engine),
       finders_(finders),
+      discover_(std::move(discover)),
       alive_(alive_time(engine.settings)),
       pause_(engine.settings, engine.environment) {}
 
 void Watcher::reopen() {
+  target_ = node_;
   leave_ = true;
   if (stream_) stream_->close();
 }
@@ -33,8 +30,11 @@ void Watcher::reopen() {
 void Watcher::responded(const std::string& node) {
   const auto& order = engine_.nodes.order();
   const auto current = std::find(order.begin(), order.end(), node_);
-  if (current == order.end() || failed_.contains(node)) return;  // there is no stream, or its node left the cluster
-  if (std::find(order.begin(), current, node) != current) reopen();
+  if (!watching() || node == node_ || failed_.contains(node)) return;
+  const bool earlier = current != order.end() && std::find(order.begin(), current, node) != current;
+  if (!isolated_ && !earlier) return;
+  reopen();
+  target_ = node;
 }
 
 /// Follows one stream until it ends. Returns the time until the next one.
@@ -52,7 +52,7 @@ boost::asio::awaitable<std::optional<Duration>> Watcher::step() {
   auto stream = co_await engine_.caller.open(request, stop_);
   if (!stream) {
     failed_.insert(*node);
-    co_return pause_.after(false);
+    co_return pause_.after(false, std::nullopt, has_untried());
   }
   const std::string why = co_await read(*node, stream, end);
   unwatch();
@@ -61,11 +61,16 @@ boost::asio::awaitable<std::optional<Duration>> Watcher::step() {
     failed_.insert(*node);
     engine_.caller.failed(*node, heard_, "", why);
   }
-  co_return pause_.after(lists_.proven(), retry_);
+  co_return pause_.after(lists_.proven(), retry_, has_untried());
 }
 
-/// Returns the first node whose streams have not failed, or the first one of all.
+bool Watcher::has_untried() const {
+  return engine_.nodes.peek(failed_, false).has_value();
+}
+
+/// Returns the target, or the first node whose streams have not failed, or the first one of all.
 std::optional<std::string> Watcher::choose() {
+  if (!target_.empty()) return std::exchange(target_, {});
   auto node = engine_.nodes.peek(failed_, false);
   if (!node) {
     failed_.clear();
@@ -91,7 +96,7 @@ boost::asio::awaitable<std::string> Watcher::read(std::string node, std::shared_
   const Stop::Waiting ends(stop_, [this] { stream_->close(); });
   std::string why = "the stream of changes has ended";
   while (!leave_ && !stop_.requested()) {
-    const auto piece = co_await stream->piece(watching() ? silence(alive_) : end - environment_.now());
+    const auto piece = co_await stream->piece(watching() ? silence_time(engine_.settings) : end - environment_.now());
     if (!piece) why = "the stream of changes has ended: " + piece.error().message;
     if (!piece || piece->empty()) break;
     heard_ = environment_.now();
@@ -120,7 +125,7 @@ Result<void> Watcher::add(const std::string& node, const std::vector<StreamEvent
   if (!watching() || !complete) return {};
   follow();
   if (lists_.proven()) failed_.clear();
-  if (isolated_) leave_isolated(node);
+  if (isolated_) look_for_another(node);
   return {};
 }
 
@@ -144,18 +149,17 @@ void Watcher::follow() {
     const auto changed = changes_.find(service);
     if (finder == finders_.end()) continue;
     if (all || changed != changes_.end() || !finder->second->watched()) {
-      finder->second->follow(list, changed == changes_.end() ? std::set<std::string>() : changed->second,
-                             lists_.proven());
+      finder->second->follow(list, changed == changes_.end() ? Causes() : changed->second, lists_.replaces_polls());
     }
   }
   changes_.clear();
 }
 
-/// Leaves a node that is cut off from the others, if another one can be used.
-void Watcher::leave_isolated(const std::string& node) {
+/// The stream of an isolated node stays until another node has responded, since all others may hang.
+void Watcher::look_for_another(const std::string& node) {
   engine_.nodes.succeeded(node);
   engine_.nodes.failed(node, heard_, "");  // the quarantine does not grow if this happens again
-  if (engine_.nodes.peek({node}, true)) leave_ = true;
+  if (engine_.nodes.peek({node}, true)) discover_();
 }
 
 void Watcher::unwatch() {

@@ -18,13 +18,12 @@ class Watcher final : public Task {
  public:
   using Finders = std::map<std::string, std::shared_ptr<Finder>>;
 
-  /// `finders`: the services to watch, by name.
-  Watcher(Engine& engine, const Finders& finders);
+  /// `finders`: the services to watch, by name. `discover` makes node discovery ask now.
+  Watcher(Engine& engine, const Finders& finders, std::function<void()> discover);
 
-  /// Opens a stream for the services that the program uses now. It replaces the one before.
+  /// Opens a stream for the services that the program uses now. It replaces the one before, at its node.
   void reopen();
-  /// Call it when a node has responded. If the client prefers this node to that of the stream, it opens the stream
-  /// there.
+  /// Moves to this node, which has responded and is not isolated, if that of the stream is isolated or comes later.
   void responded(const std::string& node);
 
   /// Returns whether a stream works.
@@ -35,21 +34,24 @@ class Watcher final : public Task {
 
  private:
   std::optional<std::string> choose();
+  bool has_untried() const;
   std::set<std::string> services() const;
   boost::asio::awaitable<std::string> read(std::string node, std::shared_ptr<Stream> stream, Duration end);
   Result<void> add(const std::string& node, const std::vector<StreamEvent>& events);
   Result<void> synced(const std::string& node, const StreamEvent& event);
   void follow();
-  void leave_isolated(const std::string& node);
+  void look_for_another(const std::string& node);
   void unwatch();
 
   Engine& engine_;
   const Finders& finders_;
+  const std::function<void()> discover_;
   const std::chrono::milliseconds alive_;
   WatchedLists lists_;
   StreamPause pause_;
   std::set<std::string> failed_;  ///< The nodes whose streams have failed since one worked.
   bool leave_ = false;            ///< Whether to open another stream instead of this one.
+  std::string target_;            ///< The node for it. Empty: any.
 
   // About the current stream.
   std::shared_ptr<Stream> stream_;

@@ -43,9 +43,10 @@ Case fields_of(const Endpoint& endpoint) {
           {"lease_ms", endpoint.lease.count()}};
 }
 
-std::shared_ptr<const Listed> instance_named(const std::string& id) {
+std::shared_ptr<const Listed> instance_named(const std::string& id, const std::string& registered_at = "") {
   auto made = std::make_shared<Listed>();
   made->endpoint.id = id;
+  made->registered_at = registered_at;
   return made;
 }
 
@@ -156,10 +157,12 @@ TEST_CASE("instances: lists have the same fields in all languages") {
 
 TEST_CASE("suspicious_responses: a response that lacks many instances is suspicious") {
   each_case("suspicious_responses", [](const Case& one, double) {
-    std::map<std::string, Loss> unexplained;
-    for (const std::string id : one.value("unexplained", Case::array())) unexplained[id].instance = instance_named(id);
-    const Membership members(instances_named(one.at("list")), unexplained, one.value("outdated", false));
-    CHECK(members.suspicious(instances_named(one.at("response"))) == one.at("suspicious"));
+    std::map<std::string, Duration> preserved;
+    for (const std::string id : one.value("preserved", Case::array())) preserved[id] = Duration(0);
+    const Membership members(instances_named(one.at("list")), preserved, one.value("outdated", false));
+    Instances response = instances_named(one.at("response"));
+    for (const std::string id : one.value("anew", Case::array())) response[id] = instance_named(id, "later");
+    CHECK(members.suspicious(response) == one.at("suspicious"));
   });
 }
 

@@ -42,24 +42,16 @@ void check_nodes(World& world, const Case& step) {
   }
 }
 
-/// Responds as the nodes `home` and `other`. `registry` has what they know.
+/// Responds as the node. `registry` has what it knows.
 HttpResponse respond(const Case& registry, const HttpRequest& request) {
-  const std::string node = request.node == "http://a:1" ? "home" : "other";
-  if (!registry.contains(node)) return HttpResponse();
-  HttpResponse answer;
   if (request.path.starts_with("/v1/events")) {
     Case events = Case::array();
-    for (const Case& event : registry.value(node + "_events", Case::array())) {
+    for (const Case& event : registry.value("home_events", Case::array())) {
       events.push_back({{"id", event[0]}, {"cause", event[1]}});
     }
-    answer = response(200, Case({{"events", events}}).dump());
-  } else if (registry.at(node).is_null()) {
-    answer = problem(404, "unknown-service");
-  } else {
-    answer = list_of(registry.at(node));
+    return response(200, Case({{"events", events}}).dump());
   }
-  if (registry.value(node + "_isolated", false)) answer.isolated = "true";
-  return answer;
+  return registry.at("home").is_null() ? problem(404, "unknown-service") : list_of(registry.at("home"));
 }
 
 void check_list(World& world, Finder& finder, const Case& poll) {
@@ -68,7 +60,6 @@ void check_list(World& world, Finder& finder, const Case& poll) {
   for (const Endpoint& one : list.endpoints()) ids.push_back(one.id);
   CHECK(ids == poll.at("list"));
   CHECK(Case(list.preserved()) == poll.value("preserved", Case::array()));
-  CHECK(world.engine.nodes.show().quarantined.contains("http://a:1") == poll.value("home_quarantined", false));
 }
 
 }  // namespace

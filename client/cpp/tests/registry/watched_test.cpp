@@ -113,7 +113,8 @@ TEST_CASE("stream_pauses: the time between two streams") {
       INFO(stream.dump());
       std::optional<std::chrono::milliseconds> retry;
       if (stream.contains("retry_ms")) retry = std::chrono::milliseconds(stream.at("retry_ms"));
-      CHECK(milliseconds_of(pause.after(stream.at("ids") > 1, retry)) == stream.at("wait_ms"));
+      CHECK(milliseconds_of(pause.after(stream.at("ids") > 1, retry, stream.contains("untried"))) ==
+            stream.at("wait_ms"));
     }
   });
 }
@@ -142,7 +143,7 @@ TEST_CASE("watching: how events change the list") {
       WatchedLists::Changes changes;
       const auto complete = lists.add(event_in(step), changes);
       REQUIRE(complete);
-      if (*complete) finder.follow(lists.lists().at("s"), changes["s"], lists.proven());
+      if (*complete) finder.follow(lists.lists().at("s"), changes["s"], lists.replaces_polls());
       check_step(finder.front()->published().list(world.now), step);
       CHECK(lists.cursor() == step.value("cursor", lists.cursor()));
       CHECK(!finder.watched() == step.value("polled", !finder.watched()));

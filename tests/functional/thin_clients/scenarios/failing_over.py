@@ -271,6 +271,19 @@ class Slow(Scenario):
             self.assertEqual(awake.ids("frozen"), ["f"])
         self.soon_equal(lambda: agent.ask("nodes")["current"], home)
 
+    def test_heartbeats_pass_nodes_that_hang_within_the_lease(self):
+        """Goal: the time limit of a request does not cost an instance its lease. Method: that limit is longer than the
+        scenario, and the first two of three real nodes are frozen."""
+        nodes = self.cluster()
+        agent = self.agent(*nodes, request_timeout_ms=600_000)
+        agent.ask("register", service="hung", instance="h", status="UP", interval_s=1, duration_s=6)
+        first, second, last = (next(node for node in nodes if url.endswith(node.address)) for url in agent.ask("nodes")["nodes"])
+        nodes.wait_equal()
+        with first.frozen(), second.frozen():
+            beats = agent.state("hung", "h")["renewals"]
+            self.soon(lambda: self.assertGreaterEqual(agent.state("hung", "h")["renewals"], beats + 2), "heartbeats")
+            self.assertEqual((last.ids("hung"), last.causes("hung", "expired")), (["h"], []))
+
 
 class RetryAfter(Scenario):
     def refuse(self, node, status):

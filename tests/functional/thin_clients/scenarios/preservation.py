@@ -4,6 +4,7 @@ clients test the details."""
 import signal
 import time
 
+import cluster
 from stand_in import problem
 
 from .base import Scenario, names, some
@@ -108,6 +109,17 @@ class Shrunken(Scenario):
             self.soon_equal(lambda count=count: len(agent.ids("day")), count)
             self.assertEqual(agent.ask("find", service="day")["preserved"], [])
 
+    def test_an_instance_that_has_left_does_not_return(self):
+        """Goal: only the registry brings an instance back. Method: a stand-in loses one instance after another."""
+        node = self.stand_in(gone=some(4))
+        agent = self.agent(node)
+        for count in (4, 3, 2, 1):
+            node.has("gone", *some(count))
+            self.soon_equal(lambda count=count: len(agent.ids("gone")), count)
+        node.has("gone")
+        self.soon_equal(lambda: agent.ask("find", service="gone")["preserved"], ["i0"])
+        self.assertEqual(agent.ids("gone"), ["i0"])
+
 
 class Reasons(Scenario):
     def test_a_shutdown_takes_effect_at_once(self):
@@ -121,36 +133,6 @@ class Reasons(Scenario):
             daemon.delete(f"/v1/services/shutdown/instances/i{number}")
         self.soon_equal(lambda: agent.ids("shutdown"), [])
         self.assertEqual(agent.ask("find", service="shutdown")["preserved"], [])
-
-    def test_the_shutdown_of_a_large_service_takes_effect_at_once(self):
-        """Goal: the client reads all events, even if there are more than one page of /v1/events can have. Method: 1100
-        instances are cancelled at a real daemon while the caller is frozen."""
-        daemon = self.daemon()
-        paths = [f"/v1/services/large/instances/i{number}" for number in range(1100)]
-        with daemon.connect() as connection:
-            for path in paths:
-                connection.exchange("PUT", path, {"Content-Type": "application/json"}, b"{}")
-            agent = self.agent(daemon, preserve_ms=LONG)
-            self.soon_equal(lambda: len(agent.ids("large")), 1100)
-            agent.process.send_signal(signal.SIGSTOP)
-            for path in paths:
-                connection.exchange("DELETE", path, {})
-            agent.process.send_signal(signal.SIGCONT)
-        self.soon_equal(lambda: agent.ids("large"), [])
-
-    def test_all_events_of_a_slow_node_are_read(self):
-        """Goal: the time limit of a request applies to each page of events, not to all together. Method: a stand-in has
-        five pages, and needs a quarter of that limit for each. The cancels are on the oldest page."""
-        node = self.stand_in(slow=some(4))
-        agent = self.agent(node, request_timeout_ms=2000)
-        self.assertEqual(len(agent.ids("slow")), 4)
-        for one in some(4):
-            node.event("slow", one["id"], "cancelled")
-        for _ in range(4000):
-            node.event("slow", "another", "changed")
-        node.rules = [lambda request: time.sleep(0.5) if request.path == "/v1/events" else None]
-        node.services = {}
-        self.soon_equal(lambda: agent.ids("slow"), [])
 
     def test_an_expired_lease_removes_nothing_at_once(self):
         """Goal: if the network fails between the registry and a service, callers still know the service. Method: a
@@ -169,19 +151,6 @@ class Reasons(Scenario):
         for one in some(3):
             node.event("cut", one["id"], "preservation_expired")
         self.soon_equal(lambda: agent.ids("cut"), ["i3"])
-
-    def test_another_node_has_the_whole_list(self):
-        """Goal: if a node lost its data, the client uses another node that still has them. Method: one of two
-        stand-ins, the home node, loses all instances."""
-        home, other = self.two_stand_ins(better=some(4))
-        agent = self.agent(home, other, quarantine_ms=2000, quarantine_max_ms=2000)
-        self.assertEqual(len(agent.ids("better")), 4)
-        home.services = {}
-        self.soon(lambda: self.assertIn(home.url, agent.ask("nodes")["quarantined"]))
-        asked = len(other.asked("GET", "/better$"))
-        self.soon(lambda: self.assertGreater(len(other.asked("GET", "/better$")), asked + 2))
-        found = agent.ask("find", service="better")
-        self.assertEqual((len(found["instances"]), found["preserved"]), (4, []))
 
 
 class Bad(Scenario):
@@ -229,4 +198,38 @@ class Wiped(Scenario):
         callees.process.send_signal(signal.SIGCONT)
         self.soon_equal(preserved, 0, "full again")
         self.assertEqual(len(node.ids("wiped")), 6)
+        self.assertEqual(counts, {6}, "it dipped")
+
+    def test_all_nodes_restart_empty(self):
+        """Goal: no caller loses an instance, however many have registered again when it first looks. Method: three real
+        nodes lose their data. Two callers run on; two are frozen until four of six instances are back. One of each pair
+        watches, the other polls."""
+        nodes, ids = self.cluster(), [f"i{number}" for number in range(6)]
+
+        def register(names_):
+            for name in names_:
+                nodes[0].put(f"/v1/services/all/instances/{name}", {"port": 80, "lease": {"interval_s": 30, "duration_s": 90}})
+            nodes.wait_equal()
+
+        def preserve(callers, missing):
+            def shown(caller):
+                found = caller.ask("find", service="all")
+                counts.add(len(found["instances"]))
+                return found["preserved"]
+            self.soon_equal(lambda: [shown(caller) for caller in callers], [missing] * len(callers))
+        counts = set()
+        register(ids)
+        prompt, late = ([self.agent(*nodes, watch=watch, preserve_ms=0) for watch in ("true", "false")] for _ in range(2))
+        preserve(prompt + late, [])
+        for caller in late:
+            caller.process.send_signal(signal.SIGSTOP)
+        nodes.together(cluster.Node.crash)
+        nodes.together(lambda node: node.restart(wipe=True))
+        preserve(prompt, ids)
+        register(ids[:4])
+        for caller in late:
+            caller.process.send_signal(signal.SIGCONT)
+        for back in (4, 5, 6):
+            register(ids[back - 1:back])
+            preserve(prompt + late, ids[back:])
         self.assertEqual(counts, {6}, "it dipped")

@@ -1,10 +1,11 @@
 """Goal: a caller learns of a change at once, and polls only while no stream works. Method: agents follow the streams of real daemons, and
 of stand-ins that behave like old nodes and bad proxies. Polls are rare where a scenario shows what the stream does."""
+import signal
 import time
 
 from stand_in import instance
 
-from .base import Scenario, names, some
+from .base import Scenario, names, ordered, some, url_of
 
 RARE_MS = 600_000  # no poll within a scenario
 
@@ -97,6 +98,23 @@ class Changes(Watching):
         self.change(daemon, services, range(1000))
         self.same(agent, daemon, services)
 
+    def test_the_shutdown_of_a_large_service(self):
+        """Goal: cancelled instances leave at once, also more than one page of /v1/events can have. Method: 1100 instances
+        are cancelled at a real daemon while the caller is frozen."""
+        daemon = self.daemon()
+        paths = [f"/v1/services/large/instances/i{number}" for number in range(1100)]
+        with daemon.connect() as connection:
+            for path in paths:
+                connection.exchange("PUT", path, {"Content-Type": "application/json"}, b"{}")
+            agent = self.agent(daemon, poll_ms=RARE_MS, request_timeout_ms=30_000)
+            self.follow(agent, "large")
+            self.assertEqual(len(agent.ids("large")), 1100)
+            agent.process.send_signal(signal.SIGSTOP)
+            for path in paths:
+                connection.exchange("DELETE", path, {})
+            agent.process.send_signal(signal.SIGCONT)
+        self.soon_equal(lambda: agent.ids("large"), [])
+
     def test_a_node_that_lost_its_data(self):
         """Goal: if a node sends an empty list, the program keeps its instances. Method: a stand-in loses them, and gets
         them back."""
@@ -131,6 +149,28 @@ class Failures(Watching):
         other.put("/v1/services/kept0/instances/b", {})
         self.soon_equal(lambda: agent.ids("kept0"), ["a", "b"])
         self.assertEqual(agent.ask("stats")["changes"], 6)
+
+    def test_nodes_hang(self):
+        """Goal: the stream passes nodes that hang without a long pause, gets no whole list, and stays with the last node
+        although that is isolated. Method: freezes the first two of three real nodes. Polls are so rare, and pauses so
+        long, that only a stream that moves at once can bring the new instance."""
+        nodes = self.cluster()
+        by_url = {url_of(node): node for node in nodes}
+        first, second, last = (by_url[url] for url in ordered("kit", by_url))
+        first.put("/v1/services/hung/instances/a", {})
+        nodes.wait_equal()
+        agent = self.agent(*nodes, poll_ms=RARE_MS, peers_ms=RARE_MS, quarantine_max_ms=RARE_MS)
+        self.follow(agent, "hung")
+        with first.frozen(), second.frozen():
+            last.put("/v1/services/hung/instances/b", {})
+            self.soon_equal(lambda: agent.ids("hung"), ["a", "b"])
+            self.soon_equal(lambda: last.get("/v1/services/hung").headers.get("muster-isolated"), "true")
+            failures = agent.ask("stats")["failures"]
+            self.soon(lambda: self.assertGreater(agent.ask("stats")["failures"], failures), "a look at another node")
+            last.put("/v1/services/hung/instances/c", {})
+            self.soon_equal(lambda: agent.ids("hung"), ["a", "b", "c"])
+            found = agent.ask("stats")
+        self.assertEqual((found["streams"], found["changes"], found["polls"]), (2, 3, 1))
 
     def test_many_moves_between_nodes(self):
         """Goal: however often the client moves to another node, it misses no change. Method: kills one node of three after

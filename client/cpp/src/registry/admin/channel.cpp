@@ -139,6 +139,14 @@ boost::asio::awaitable<void> AdminChannel::learn_nodes(std::string node, Stop& s
   }
 }
 
+boost::asio::awaitable<bool> AdminChannel::reaches_its_peers(std::string node, Stop& stop) {
+  Question question;
+  question.path = "/v1/peers";
+  question.only = std::move(node);
+  const auto reply = co_await caller_.ask(question, stop);
+  co_return reply && !reply->isolated;
+}
+
 std::string target_of(std::string path, const Admin::Query& query) {
   char separator = '?';
   for (const auto& [name, value] : query) {

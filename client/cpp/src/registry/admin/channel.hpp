@@ -37,6 +37,8 @@ class AdminChannel {
 
   /// Asks the node for the others, unless that was done recently.
   boost::asio::awaitable<void> learn_nodes(std::string node, Stop& stop);
+  /// Returns whether the node responds, and is not isolated.
+  boost::asio::awaitable<bool> reaches_its_peers(std::string node, Stop& stop);
   /// Adds the nodes that were learned to those that get requests, and returns whether these changed. It waits for a
   /// failure, since an operator's machine often reaches only the configured nodes.
   bool use_learned_nodes() { return nodes.discover(learned_, ""); }

@@ -90,7 +90,9 @@ boost::asio::awaitable<void> AdminStream::open(std::string node) {
   if (!opened) co_return leave(opened.error().message);
   stream_ = *opened;
   parser_ = EventParser();
+  isolated_ = false;
   if (stream_->status() == 200) {
+    refilling_ = stream_->refilling();
     co_await channel_.learn_nodes(node_, stop_);
     co_return;
   }
@@ -105,7 +107,7 @@ boost::asio::awaitable<void> AdminStream::open(std::string node) {
 
 boost::asio::awaitable<void> AdminStream::read() {
   const Stop::Waiting ends(stop_, [this] { stream_->close(); });
-  const auto piece = co_await stream_->piece(alive_time(channel_.settings) * 5 / 2);
+  const auto piece = co_await stream_->piece(silence_time(channel_.settings));
   if (!piece) co_return leave("the stream has ended: " + piece.error().message);
   if (piece->empty()) co_return leave("the stream has ended");
   const auto events = parser_.feed(*piece);
@@ -113,23 +115,35 @@ boost::asio::awaitable<void> AdminStream::read() {
   for (const StreamEvent& event : *events) {
     if (stream_) take(event);
   }
+  if (stream_ && isolated_ && channel_.environment.now() >= look_at_) co_await look_for_another();
+}
+
+/// The stream of an isolated node stays until another node has responded, since all others may hang.
+boost::asio::awaitable<void> AdminStream::look_for_another() {
+  channel_.use_learned_nodes();
+  const auto other = channel_.nodes.peek({node_}, true);
+  if (!other) co_return;
+  const bool better = co_await channel_.reaches_its_peers(*other, stop_);
+  look_at_ = channel_.environment.now() + between_rounds;
+  if (!better) co_return;
+  leave("it is isolated");
+  tried_.clear();  // it is still better than none
+  failures_ = NodeFailures();
 }
 
 void AdminStream::take(const StreamEvent& event) {
   if (event.retry) return leave("the node starts, stops or has too many watchers");
-  if (event.name == "synced" && says_isolated(event)) {
-    channel_.use_learned_nodes();
-    // The event is passed on all the same: it completes those before it.
-    if (channel_.nodes.peek({node_}, true)) leave("it is isolated");
-    tried_.clear();  // it is still better than none
-    failures_ = NodeFailures();
-  } else if (event.name == "synced") {
-    channel_.nodes.succeeded(node_);
+  bool doubtful = false;
+  if (event.name == "synced") {
+    isolated_ = says_isolated(event);
+    doubtful = isolated_ || (refilling_ && was_full_);
+    was_full_ = !refilling_;
+    if (!isolated_) channel_.nodes.succeeded(node_);
     tried_.clear();
     failures_ = NodeFailures();
   }
   if (event.id) cursor_ = clean_tag(*event.id);
-  if (!event.name.empty()) events_.push_back({node_, event.name, event.data});
+  if (!event.name.empty()) events_.push_back({node_, event.name, event.data, doubtful});
 }
 
 void AdminStream::leave(const std::string& why) {

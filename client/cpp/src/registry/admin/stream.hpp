@@ -26,6 +26,7 @@ class AdminStream {
   boost::asio::awaitable<void> connect();
   boost::asio::awaitable<void> open(std::string node);
   boost::asio::awaitable<void> read();
+  boost::asio::awaitable<void> look_for_another();
   void take(const StreamEvent& event);
   void leave(const std::string& why);
 
@@ -43,6 +44,10 @@ class AdminStream {
   std::string node_;
   std::shared_ptr<Stream> stream_;
   EventParser parser_;
+  bool isolated_ = false;
+  bool refilling_ = false;
+  bool was_full_ = false;  ///< Whether the last `synced` came from a node that was not refilling.
+  Duration look_at_{0};    ///< When to look for a node that is not isolated.
 
   std::vector<Admin::Event> events_;
   std::optional<Error> error_;
