@@ -71,6 +71,25 @@ class Failover(CommandTest):
         self.soon(lambda: self.assertIn("trying again", events.text("err")))
         self.soon(lambda: self.assertIn("trying again", watch.text("err")))
 
+    def test_watch_passes_a_node_that_hangs_and_outlasts_a_loss_of_data(self):
+        nodes = self.enterContext(cluster.Cluster(2))
+        register(nodes[0], "orders", "o1")
+        nodes.wait_equal()
+        watch = self.start("watch", "orders", "--json", MUSTER_NODES=",".join(url(node) for node in nodes))
+
+        def saw(*wanted):
+            self.soon(lambda: self.assertEqual([one["id"] for one in watch.objects()], list(wanted)))
+        saw("o1")
+        for hung, other, name in ((nodes[0], nodes[1], "o2"), (nodes[1], nodes[0], "o3")):
+            with hung.frozen():
+                register(other, "orders", name)
+                self.soon(lambda name=name: self.assertEqual(watch.objects()[-1]["id"], name))
+            nodes.wait_equal()
+        nodes.together(cluster.Node.crash)
+        nodes.together(lambda node: node.restart(wipe=True))
+        register(nodes[0], "orders", "o4")
+        saw("o1", "o2", "o3", "o4")
+
     def test_a_starting_node_does_not_pass_for_an_empty_registry(self):
         starting = cluster.Node(cluster.free_port(), peers=[closed_url(), closed_url()])
         self.addCleanup(starting.clean)

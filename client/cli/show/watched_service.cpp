@@ -1,11 +1,12 @@
 #include "client/cli/show/watched_service.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 namespace muster::cli {
 namespace {
+
+constexpr std::int64_t preserve_max_s = 600;
 
 /// Leaves out what differs between nodes, so that a failover is no change.
 std::string content_of(const Document& instance) {
@@ -26,6 +27,11 @@ std::vector<Document> WatchedService::changes(std::chrono::milliseconds limit) {
     return {};
   }
   for (const Admin::Event& event : *events) apply(event);
+  const auto now = std::chrono::steady_clock::now();
+  for (auto place = preserved_.begin(); synced_ && place != preserved_.end();) {
+    const auto [id, end] = *place++;
+    if (end <= now) replace(id, {}, "unlisted");
+  }
   return std::exchange(changes_, {});
 }
 
@@ -38,6 +44,7 @@ void WatchedService::apply(const Admin::Event& event) {
     replace(data["id"].text(), data["instance"], data["cause"]);
   } else if (event.name == "synced") {
     if (!std::exchange(listed_, false) && data["complete"]) replace_all({});
+    remove_unlisted(event.doubtful);
     session_.heard(event.node, bool(data["isolated"]));
     synced_ = true;
     outage_.reset();
@@ -45,16 +52,21 @@ void WatchedService::apply(const Admin::Event& event) {
 }
 
 void WatchedService::replace_all(const std::vector<Document>& instances) {
-  std::set<std::string> gone;
-  for (const auto& [id, instance] : instances_) gone.insert(id);
-  for (const Document& instance : instances) {
-    gone.erase(instance["id"].text());
-    replace(instance["id"].text(), instance, "listed");
+  for (const auto& [id, instance] : instances_) unlisted_.insert(id);
+  for (const Document& instance : instances) replace(instance["id"].text(), instance, "listed");
+}
+
+void WatchedService::remove_unlisted(bool doubtful) {
+  for (const std::string& id : std::exchange(unlisted_, {})) {
+    const std::chrono::seconds lease(std::min(instances_.at(id)["lease"]["duration_s"].number(), preserve_max_s));
+    if (doubtful) preserved_.try_emplace(id, std::chrono::steady_clock::now() + lease);
+    if (!preserved_.contains(id)) replace(id, {}, "unlisted");
   }
-  for (const std::string& id : gone) replace(id, {}, "unlisted");
 }
 
 void WatchedService::replace(const std::string& id, const Document& instance, const Document& cause) {
+  unlisted_.erase(id);
+  preserved_.erase(id);
   const auto known = instances_.find(id);
   const Document before = known == instances_.end() ? Document() : known->second;
   if (content_of(before) == content_of(instance)) return;

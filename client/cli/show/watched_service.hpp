@@ -3,6 +3,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -10,7 +11,8 @@
 
 namespace muster::cli {
 
-/// The instances of one service, kept current by a stream.
+/// The instances of one service, kept current by a stream. Those that a whole list lacks stay for their lease duration
+/// if the node may have lost its data.
 class WatchedService {
  public:
   WatchedService(Session& session, const std::string& service);
@@ -30,11 +32,14 @@ class WatchedService {
  private:
   void apply(const Admin::Event& event);
   void replace_all(const std::vector<Document>& instances);
+  void remove_unlisted(bool doubtful);
   void replace(const std::string& id, const Document& instance, const Document& cause);
 
   Session& session_;
   Admin::Watch watch_;
   std::map<std::string, Document> instances_;
+  std::set<std::string> unlisted_;                                          ///< Until the next `synced`.
+  std::map<std::string, std::chrono::steady_clock::time_point> preserved_;  ///< Until when.
   std::vector<Document> changes_;
   std::optional<Error> outage_;
   bool synced_ = false;

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t steps_of_a_turn = 2000;  // then other services are served
 constexpr std::size_t advice_max = 10'000;     // then it may be repeated
+constexpr unsigned preserve_max_s = 600;
 
 template <class Map>
 std::vector<std::string> keys_of(const Map& map) {
@@ -159,12 +160,24 @@ void Mirror::set_list(const std::string& key, const std::string& value, std::opt
 
 // --- muster
 
-void Mirror::muster_listed(const std::string& service, Items items) {
+void Mirror::muster_listed(const std::string& service, Items items, std::optional<Time> doubted_at) {
   if (!covers(link_, service)) return;
-  for (const std::string& id : keys_of(services_[service].state.items.muster))
-    if (!items.contains(id)) set(Side::muster, service, id, std::nullopt, std::nullopt);
+  Service& known = services_[service];
+  for (const std::string& id : keys_of(known.state.items.muster)) {
+    if (items.contains(id)) continue;
+    const Item& lost = known.state.items.muster.at(id);
+    if (doubted_at && !lost.own) {
+      const Time end = *doubted_at + std::chrono::seconds(std::min(lost.lease_s, preserve_max_s));
+      Time& kept = known.preserved.try_emplace(id, end).first->second;
+      if (sources_.muster != Source::complete) kept = end;  // it could not register meanwhile
+      compare_at(service, kept);
+    } else if (!known.preserved.contains(id)) {
+      set(Side::muster, service, id, std::nullopt, std::nullopt);
+    }
+  }
   while (!items.empty()) {
     auto item = items.extract(items.begin());
+    known.preserved.erase(item.key());
     set(Side::muster, service, item.key(), std::move(item.mapped()), std::nullopt);
   }
 }
@@ -173,12 +186,26 @@ void Mirror::muster_changed(const std::string& service, const std::string& id, s
                             Time now) {
   if (!covers(link_, service)) return;
   set(Side::muster, service, id, std::move(item), now);
+  services_[service].preserved.erase(id);
   if (cancelled) services_[service].state.lost.muster.erase(id);
 }
 
-void Mirror::muster_has_only(const std::set<std::string>& services) {
+void Mirror::muster_has_only(const std::set<std::string>& services, std::optional<Time> doubted_at) {
   for (const std::string& service : keys_of(services_))
-    if (!services.contains(service)) muster_listed(service, {});
+    if (!services.contains(service)) muster_listed(service, {}, doubted_at);
+}
+
+void Mirror::end_preservation(const std::string& service, Time now) {
+  if (sources_.muster != Source::complete) return;
+  auto& preserved = services_.at(service).preserved;
+  for (auto place = preserved.begin(); place != preserved.end();) {
+    if (place->second > now) {
+      compare_at(service, (place++)->second);
+      continue;
+    }
+    set(Side::muster, service, place->first, std::nullopt, now);
+    place = preserved.erase(place);
+  }
 }
 
 // --- host names
@@ -219,8 +246,9 @@ std::optional<std::string> Mirror::next_service(Time now) {
   std::string name = std::move(queue_.front());
   queue_.pop_front();
   Service& service = services_.at(name);
-  service.queued = false;
   timers_.erase({std::exchange(service.again, Time::max()), name});
+  end_preservation(name, now);
+  service.queued = false;
   return name;
 }
 

@@ -27,12 +27,14 @@ class Mirror {
 
   void other_listed(std::map<std::string, std::string> records);
   void other_changed(const std::string& key, const std::optional<std::string>& value, Time now);
-  void muster_listed(const std::string& service, Items items);
+  /// `doubted_at` is the present time if the node may have lost its data. The originals that the list lacks are then
+  /// preserved for their lease duration, in which those that still run register again.
+  void muster_listed(const std::string& service, Items items, std::optional<Time> doubted_at = {});
   /// `cancelled`: somebody has removed it on purpose.
   void muster_changed(const std::string& service, const std::string& id, std::optional<Item> item, bool cancelled,
                       Time now);
   /// Empties all other services of muster.
-  void muster_has_only(const std::set<std::string>& services);
+  void muster_has_only(const std::set<std::string>& services, std::optional<Time> doubted_at = {});
 
   /// Returns the host names of the other registry that have appeared since the last call.
   std::vector<std::string> take_new_hosts() { return std::exchange(new_hosts_, {}); }
@@ -70,6 +72,7 @@ class Mirror {
     ServiceState state;
     BySide<Pacer> pacers;
     BySide<std::map<std::string, std::string>> skipped;
+    std::map<std::string, Time> preserved;  ///< originals that muster has lost, and when they end
     bool queued = false;
     Time again = Time::max();
   };
@@ -83,6 +86,7 @@ class Mirror {
   void set_obstacle(const std::string& key, std::optional<Obstacle> obstacle);
   void set_list(const std::string& key, const std::string& value, std::optional<Time> now);
   void count_host(const std::string& service, const Item& item, int change);
+  void end_preservation(const std::string& service, Time now);
   void queue(const std::string& service);
 
   const Link& link_;

@@ -40,8 +40,9 @@ struct Item {
   std::string ip = {};     ///< In muster: the IP address. The host of a copy may be a name.
   /// In muster: further `HOST:PORT` that lead to it.
   std::vector<std::string> aliases = {};
-  bool ending = false;  ///< In muster: a copy with the lease `ending_lease_s`.
-  bool dead = false;    ///< In muster: an original that is DOWN or UNKNOWN, as opposed to starting or drained.
+  bool ending = false;   ///< In muster: a copy with the lease `ending_lease_s`.
+  bool dead = false;     ///< In muster: an original that is DOWN or UNKNOWN, as opposed to starting or drained.
+  unsigned lease_s = 0;  ///< In muster: of an instance that is not a copy of this link.
 
   bool operator==(const Item&) const = default;
 };

@@ -63,6 +63,7 @@ Item item_of(const Json& instance, const std::string& link) {
   entry.host = item.ip.empty() ? name : item.ip;
   const std::string status = text_of(member(instance, "status"));
   entry.up = status == "UP";
+  item.lease_s = static_cast<unsigned>(number_of(member(member(instance, "lease"), "duration_s")));
   item.dead = status == "DOWN" || status == "UNKNOWN";
   if (name != entry.host) item.aliases.push_back(address_of({.host = name, .port = entry.port}));
   if (plain != 0 && secure != 0) item.aliases.push_back(address_of({.host = entry.host, .port = secure}));

@@ -14,6 +14,7 @@ struct MusterEvent {
   Items items = {};         ///< A list, or the instance of a change unless it was removed.
   bool cancelled = false;   ///< The cause of a change.
   bool complete = false;    ///< Of `synced`.
+  bool doubtful = false;    ///< Of a list: the node may lack instances that still run.
   unsigned interval_s = 0;  ///< The shortest renewal interval of the link's copies among the items, or 0.
 };
 

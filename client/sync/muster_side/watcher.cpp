@@ -40,6 +40,7 @@ bool MusterWatcher::take(const Admin::Event& event) {
     watched_.set(node_);
     beginning_ = true;
     listed_.clear();
+    held_.clear();
   }
   auto read = read_event(event.data, link_);
   if (!read) {
@@ -47,20 +48,32 @@ bool MusterWatcher::take(const Admin::Event& event) {
     return false;
   }
   if (event.name == "synced") {
+    doubtful_ = doubtful_ || event.doubtful;
     // In the middle of a stream it is not clear with which event the complete lists began.
     if (read->complete && !beginning_) return false;
-    listener_.muster_synced(read->complete ? std::optional(std::move(listed_)) : std::nullopt);
+    for (MusterEvent& held : std::exchange(held_, {})) pass_on(std::move(held));
+    listener_.muster_synced(read->complete ? std::optional(std::move(listed_)) : std::nullopt, doubtful_);
+    doubtful_ = false;
     listed_ = {};
     beginning_ = false;
     return true;
   }
   if (beginning_) listed_.insert(read->service);
-  if (event.name == "service") {
-    listener_.muster_listed(*std::move(read));
+  if (event.name == "service" || !held_.empty()) {
+    held_.push_back(*std::move(read));
   } else {
-    listener_.muster_changed(*std::move(read));
+    pass_on(*std::move(read));
   }
   return true;
+}
+
+void MusterWatcher::pass_on(MusterEvent event) {
+  event.doubtful = doubtful_;
+  if (event.id.empty()) {
+    listener_.muster_listed(std::move(event));
+  } else {
+    listener_.muster_changed(std::move(event));
+  }
 }
 
 }  // namespace muster::sync

@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "client/sync/muster_side/connection.hpp"
 #include "client/sync/muster_side/events.hpp"
@@ -19,7 +20,7 @@ class MusterWatcher {
     virtual void muster_listed(MusterEvent event) = 0;
     virtual void muster_changed(MusterEvent event) = 0;
     /// All is known now. If there are `services`, no others exist.
-    virtual void muster_synced(std::optional<std::set<std::string>> services) = 0;
+    virtual void muster_synced(std::optional<std::set<std::string>> services, bool doubtful) = 0;
     virtual void muster_unreachable(std::string why) = 0;
   };
 
@@ -29,13 +30,17 @@ class MusterWatcher {
   void run(const std::stop_token& stop);
   /// Returns false if the watch must begin again without a cursor.
   bool take(const Admin::Event& event);
+  void pass_on(MusterEvent event);
 
   Connection connection_;
   WatchedNode& watched_;
   std::string link_;
   Listener& listener_;
   std::string node_;
-  bool beginning_ = true;         ///< this stream has had no `synced` yet
+  /// The events since the first list that no `synced` has followed yet. Those without an id are lists.
+  std::vector<MusterEvent> held_;
+  bool doubtful_ = false;  ///< outlasts a new beginning, since a node tells of lost data only if it gets a cursor
+  bool beginning_ = true;  ///< this stream has had no `synced` yet
   std::set<std::string> listed_;  ///< the services that it has named until then
   std::jthread thread_;
 };

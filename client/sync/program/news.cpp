@@ -12,6 +12,10 @@ namespace {
 constexpr std::chrono::seconds between_chores(30);
 constexpr std::chrono::seconds between_reminders(60);
 
+std::optional<Time> now_if(bool doubtful) {
+  return doubtful ? std::optional(std::chrono::steady_clock::now()) : std::nullopt;
+}
+
 }  // namespace
 
 News::News(const Link& link, const Layout& layout, BySide<std::string> names)
@@ -96,7 +100,7 @@ void News::unreachable(std::string why) {
 void News::muster_listed(MusterEvent event) {
   post([this, list = std::move(event)]() mutable {
     note_interval(list);
-    mirror_.muster_listed(list.service, std::move(list.items));
+    mirror_.muster_listed(list.service, std::move(list.items), now_if(list.doubtful));
   });
 }
 
@@ -110,9 +114,9 @@ void News::muster_changed(MusterEvent event) {
   });
 }
 
-void News::muster_synced(std::optional<std::set<std::string>> services) {
-  post([this, only = std::move(services)] {
-    if (only) mirror_.muster_has_only(*only);
+void News::muster_synced(std::optional<std::set<std::string>> services, bool doubtful) {
+  post([this, only = std::move(services), doubtful] {
+    if (only) mirror_.muster_has_only(*only, now_if(doubtful));
     found(Side::muster);
   });
 }

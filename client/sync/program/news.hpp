@@ -45,7 +45,7 @@ class News final : public Observer, public MusterWatcher::Listener {
   void unreachable(std::string why) override;
   void muster_listed(MusterEvent event) override;
   void muster_changed(MusterEvent event) override;
-  void muster_synced(std::optional<std::set<std::string>> services) override;
+  void muster_synced(std::optional<std::set<std::string>> services, bool doubtful) override;
   void muster_unreachable(std::string why) override;
 
  private:

@@ -45,6 +45,46 @@ TEST_CASE_METHOD(Compared, "an import follows its original, and is not exported"
   CHECK(mirror.plan(Side::muster, "shop").kept.empty());
 }
 
+TEST_CASE_METHOD(Compared, "originals that a node may have lost keep their copies for one lease") {
+  const auto at = [](int seconds) { return Time() + std::chrono::seconds(seconds); };
+  const auto original = [](const std::string& address) {
+    Item item = in_muster("shop", address);
+    item.lease_s = 90;
+    return item;
+  };
+  const auto pass_time = [&](int seconds) {
+    while (mirror.next_service(at(seconds))) {
+    }
+  };
+  for (const char* address : {"10.0.0.1:80", "10.0.0.2:80", "10.0.0.3:80"}) muster(original(address));
+  for (const Step& step : mirror.plan(Side::other, "shop").steps) other(step.write.key, step.write.value);
+  mirror.muster_has_only({}, at(10));
+  mirror.muster_listed("shop", {{"10.0.0.2:80", original("10.0.0.2:80")}});
+  pass_time(99);
+  CHECK(steps(Side::other).empty());
+  CHECK(mirror.next_time() == at(100));
+
+  SECTION("a cancel takes effect at once") {
+    mirror.muster_changed("shop", "10.0.0.1:80", std::nullopt, true, at(99));
+    CHECK(steps(Side::other) == Texts{"-/shop/" + copy_1});
+  }
+  SECTION("those that have not registered again end") {
+    muster(original("10.0.0.3:80"));
+    pass_time(100);
+    CHECK(steps(Side::other) == Texts{"-/shop/" + copy_1});
+  }
+  SECTION("after an outage and another loss, the time begins anew") {
+    mirror.set_source(Side::muster, Source::unreachable);
+    pass_time(200);
+    mirror.muster_has_only({}, at(200));
+    mirror.set_source(Side::muster, Source::complete);
+    pass_time(289);
+    CHECK(steps(Side::other).empty());
+    pass_time(290);
+    CHECK(steps(Side::other).size() == 3);
+  }
+}
+
 TEST_CASE_METHOD(Compared, "only instances that are up are exported, and an original at the same address wins") {
   muster(in_muster("shop", "10.0.0.1:80"));
   muster(in_muster("shop", "10.0.0.2:80", false));

@@ -147,17 +147,25 @@ class Nodes(MusterTest):
             self.assertEqual(done.stderr.count(text), 1, done.stderr)
             self.assertNotRegex(done.stderr, "unreachable|Authorization|token_file")
 
-    def test_a_node_that_has_lost_its_state_gets_the_imports_again(self):
+    def test_a_node_that_has_lost_its_state_gets_the_imports_again_and_exports_last_one_lease(self):
         self.fill()
-        self.register("gone", C)
+        self.register("gone", C, lease={"interval_s": 3, "duration_s": 10})
         self.start_sync("both", lease_s=60)
         self.muster.listen = f"127.0.0.1:{self.muster.port}"
         self.muster.stop()
         self.muster.process.stderr.close()
         shutil.rmtree(self.muster.data_dir)
         self.muster.start()
-        self.expect_both(A)
+        self.expect(self.muster, "orders", A)
         self.expect(self.other, "gone")
+        self.assertEqual(self.other.endpoints("orders"), [A, B], "B has a longer lease, and may register again")
+
+    def test_it_passes_two_nodes_that_hang(self):
+        nodes = self.enterContext(Cluster(3))
+        self.start_sync("export", muster_port=nodes[0].port, lease_s=60)
+        with nodes[0].frozen(), nodes[1].frozen():
+            nodes[2].put("/v1/services/orders/instances/b", {"port": 7002})
+            self.expect(self.other, "orders", B)
 
     def test_it_moves_to_another_node_without_rewriting_a_copy(self):
         nodes = self.enterContext(Cluster(3))
