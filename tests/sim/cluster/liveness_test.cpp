@@ -235,6 +235,35 @@ TEST_CASE("the only survivor shows the dead as DOWN that have registered since i
   CHECK(zones.status(0, "1") == model::Status::down);
 }
 
+TEST_CASE("probes reach a fleet of 100,000 instances, and find its lost zone within the default lease") {
+  constexpr std::size_t size = 100'000;
+  Fleet fleet;
+  bool lost = false;
+  for (std::size_t node = 0; node < 3; ++node)
+    fleet.cluster.machine(node).connect_by([&lost](const core::ProbeTarget& target) {
+      return lost && target.port == 8000 ? core::ProbeResult::unknown : core::ProbeResult::connected;
+    });
+  fleet.cluster.run_for(5s);
+  for (std::size_t i = 0; i < size; ++i) {
+    model::Instance instance;
+    instance.address =
+        "10." + std::to_string(i >> 16) + '.' + std::to_string(i >> 8 & 255) + '.' + std::to_string(i & 255);
+    instance.port = {static_cast<std::uint16_t>(8000 + i % 3), true};
+    core::Register command = registration(std::to_string(i), 1, i % 3 == 0 ? 30 : 3000, i % 3 == 0 ? 90 : 9000);
+    command.key.service = "service-" + std::to_string(i / 30);
+    command.payload = model::pack(instance);
+    fleet.cluster.machine(i % 3).ask(command, std::make_shared<core::Caller>(core::Caller{instance.address}));
+    if (i % 1000 == 999) fleet.cluster.run_for(100ms);
+  }
+  fleet.cluster.run_for(60s);
+  for (std::size_t node = 0; node < 3; ++node) CHECK(fleet.cluster.node(node).counters().crashes.probes >= size);
+  lost = true;
+  fleet.cut_off(0);
+  fleet.cluster.machine(0).pause();
+  fleet.cluster.run_for(100s);
+  CHECK(fleet.cluster.node(1).gauges().presumed_dead == (size + 2) / 3);
+}
+
 TEST_CASE("a node that is behind hides nothing because its probes time out") {
   Zones zones(3);
   zones.start();

@@ -53,6 +53,7 @@ TEST_CASE("a message loses exactly what the dialect cannot read") {
     CHECK(gives(dialect, Renewals{{{odd, 1ms}, {kept.key, 2ms}}}, Renewals{{{kept.key, 2ms}}}));
     CHECK(gives(dialect, LeaseStates{true, {{odd, model::LeaseState::late}}}, LeaseStates{true, {}}));
     CHECK_FALSE(readable_part(dialect, ProbeRequest{1, odd, 1}));
+    CHECK_FALSE(readable_part(dialect, OpenPorts{{{odd, {}}}}));
   }
   Report report{{test::a_preservation()}, {}};
   report.preservations[0].preserved.push_back(odd);

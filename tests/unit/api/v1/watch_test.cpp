@@ -346,6 +346,16 @@ TEST_CASE("a watcher that continues gets no long list that is older than its cur
   CHECK(data_of(watcher.read())["instances"][0]["port"] == 2);
 }
 
+TEST_CASE("a reader that has seen more than its cursor names gets whole lists") {
+  Fixture fixture;
+  register_instance(fixture, "orders", "a");
+  const bool knows_more = GENERATE(false, true);
+  const std::string cursor = api::v1::write_cursor(fixture.registry.node().known(), knows_more);
+  CHECK(api::v1::read_cursor(cursor).value().known == fixture.registry.node().known());
+  Watcher watcher(fixture, "/v1/watch?service=orders&after=" + cursor);
+  CHECK(events(watcher.read()) == (knows_more ? Texts{"service", "synced"} : Texts{"synced"}));
+}
+
 TEST_CASE("a node that stops sends the last cursor and a time to wait") {
   Fixture fixture;
   Watcher watcher(fixture, "/v1/watch?service=orders");
