@@ -16,13 +16,27 @@ bool would_be_up(const Slot& slot) {
   return slot.entry->visible == Status::up || slot.entry->presumed_dead();
 }
 
-/// Precondition: the lease is overdue.
-bool is_doubtful(const Slot* slot) {
-  return would_be_up(*slot) && slot->evidence.port != Port::open;
+/// Whether the lease has just become late, and its first probe has no result yet.
+bool awaits_probe(const Slot& slot) {
+  const PortEvidence& evidence = slot.evidence;
+  return slot.lease == LeaseState::late && evidence.contact == Contact::made && evidence.port == Port::unknown &&
+         !evidence.failed;
 }
 
-std::size_t doubtful_among(std::span<Slot* const> overdue) {
-  return static_cast<std::size_t>(std::count_if(overdue.begin(), overdue.end(), is_doubtful));
+/// How many of some overdue leases are of instances that may not serve.
+struct Doubtful {
+  std::size_t at_least = 0;
+  std::size_t at_most = 0;  ///< with those that await a probe
+};
+
+Doubtful doubtful_among(std::span<Slot* const> overdue) {
+  Doubtful out;
+  for (const Slot* slot : overdue) {
+    if (!would_be_up(*slot) || slot->evidence.port == Port::open) continue;
+    ++out.at_most;
+    if (!awaits_probe(*slot)) ++out.at_least;
+  }
+  return out;
 }
 
 }  // namespace
@@ -56,25 +70,30 @@ void Liveness::review() {
   const std::vector<Slot*> overdue(catalog.overdue().begin(), catalog.overdue().end());
   next_review_ =
       time_.running() + std::max(review_pause_min, review_pause_per_lease * static_cast<int>(overdue.size()));
-  const bool registry_short = is_below_floor(doubtful_among(overdue), catalog.up() + catalog.presumed_dead());
+  const Doubtful doubtful = doubtful_among(overdue);
+  const std::size_t all = catalog.up() + catalog.presumed_dead();
   for (auto first = overdue.begin(); first != overdue.end();) {
     const auto end = first + static_cast<std::ptrdiff_t>((*first)->service->lease_states.size());
-    review_service({first, end}, registry_short);
+    review_service({first, end}, is_below_floor(doubtful.at_least, all), is_below_floor(doubtful.at_most, all));
     first = end;
   }
 }
 
-void Liveness::review_service(std::span<Slot* const> overdue, bool registry_short) {
+void Liveness::review_service(std::span<Slot* const> overdue, bool registry_short, bool registry_may_be_short) {
   Service& service = *overdue.front()->service;
   const std::size_t all = service.up() + service.presumed_dead;
-  const std::size_t doubtful = doubtful_among(overdue);
-  const bool is_short = registry_short || doubtful == all || is_below_floor(doubtful, all);
+  const Doubtful doubtful = doubtful_among(overdue);
+  const auto too_few_serve = [&](std::size_t count) { return count == all || is_below_floor(count, all); };
+  const bool is_short = registry_short || too_few_serve(doubtful.at_least);
+  // One late renewal must not bring back the dead. But until its probe has a result, nobody else is presumed dead.
+  const bool may_be_short = registry_may_be_short || too_few_serve(doubtful.at_most);
   for (Slot* slot : overdue) {
     if (settings_.self_preservation.enabled) ports_.watch(*slot);
     const bool dead = looks_dead(*slot);
     if (dead && is_short) service.short_at = time_.running();
     const std::chrono::seconds interval(slot->entry->record.registration->lease.interval_s);
-    records_.presume_dead(*slot, dead && time_.running() > service.short_at + 2 * interval);
+    const bool waits = may_be_short && !slot->entry->presumed_dead();
+    records_.presume_dead(*slot, dead && !waits && time_.running() > service.short_at + 2 * interval);
   }
 }
 

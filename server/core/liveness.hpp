@@ -41,7 +41,7 @@ class Liveness {
  private:
   bool looks_dead(const Slot& slot) const;
   bool is_below_floor(std::size_t doubtful, std::size_t all) const;
-  void review_service(std::span<Slot* const> overdue, bool registry_short);
+  void review_service(std::span<Slot* const> overdue, bool registry_short, bool registry_may_be_short);
 
   const Settings& settings_;
   const RunningTime& time_;
