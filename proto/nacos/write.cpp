@@ -4,12 +4,6 @@
 #include <charconv>
 
 namespace muster::nacos {
-namespace {
-
-/// How often clients without a stream poll. They get no push over UDP, so this is their delay.
-constexpr std::int64_t poll_period_ms = 1'000;
-
-}  // namespace
 
 std::string weight_text(double weight) {
   std::array<char, 32> digits{};

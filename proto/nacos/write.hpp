@@ -12,6 +12,9 @@
 // Writes the JSON for Nacos's clients. It never has null: some of them refuse it.
 namespace muster::nacos {
 
+/// How often clients without a stream poll. They get no push over UDP, so this is their delay.
+inline constexpr std::int64_t poll_period_ms = 1'000;
+
 /// An instance in a list.
 struct HostOut {
   std::string_view id, ip, cluster;

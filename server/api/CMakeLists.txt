@@ -16,6 +16,7 @@ target_sources(muster_api PRIVATE
   counted_api.cpp
   document.cpp
   http.cpp
+  leaving.cpp
   problem.cpp
   request_filter.cpp
   router.cpp

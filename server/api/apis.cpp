@@ -15,7 +15,7 @@ v1::Settings native_settings_of(const Apis::Settings& settings) {
 
 Apis::Apis(Registry& registry, Background& background, Access& access, Settings settings, Sources sources)
     : access_(access),
-      eureka_api_(registry, background, access, std::move(settings.eureka), std::move(sources.replicas)),
+      eureka_api_(registry, background, access, send_away_, std::move(settings.eureka), std::move(sources.replicas)),
       native_api_(registry, background, access, native_settings_of(settings), std::move(sources.documents)),
       operations_api_(access, std::move(sources.operations)),
       filter_settings_(std::move(settings.filter)),

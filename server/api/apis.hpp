@@ -59,6 +59,8 @@ class Apis {
   void add_watchers(WatcherSource source) { watcher_sources_.push_back(std::move(source)); }
 
   Access& access() { return access_; }
+  /// For the APIs whose clients do not know `Muster-Isolated`.
+  core::SendAway& send_away() { return send_away_; }
   eureka::EurekaApi& eureka() { return eureka_api_; }
 
   void reconfigure(Settings settings);
@@ -85,6 +87,7 @@ class Apis {
   };
 
   Access& access_;
+  core::SendAway send_away_;
   eureka::EurekaApi eureka_api_;
   v1::NativeApi native_api_;
   ops::OperationsApi operations_api_;

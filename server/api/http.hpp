@@ -12,6 +12,7 @@
 
 #include "server/api/access/certificate_name.hpp"
 #include "server/core/command.hpp"
+#include "server/core/send_away.hpp"
 
 // The interface between `server/net`, which owns the sockets, and the APIs in `server/api`, which execute requests.
 namespace muster::api {
@@ -37,6 +38,7 @@ struct Connection {
   /// The names in the verified certificate of the client. None if the client sent no certificate.
   std::optional<std::vector<CertificateName>> certificate_names;
   std::shared_ptr<Login> login;  ///< what Access knows from the last request
+  core::SendAway::Reader reader = {};
 };
 
 /// One complete request. All views point into the session's buffers. They are valid as long as its Responder, also

@@ -146,6 +146,7 @@ void Cluster::check_peers() {
     const net::PeersStatus status = peers_.status();
     count_expected(status);
     log_isolation();
+    if (send_away_) update_send_away(status);
     log_withheld();
     log_refusals(status.refusals);
     log_self_reference(status);
@@ -164,6 +165,24 @@ void Cluster::log_isolation() {
         "responses have Muster-Isolated: true. See GET /v1/peers");
   else
     log_->info("no longer isolated: at least half of the other nodes are reachable again");
+}
+
+void Cluster::update_send_away(const net::PeersStatus& status) {
+  if (!isolated_) {
+    sending_away_logged_ = false;
+    return send_away_->set({});
+  }
+  const auto reachable = static_cast<std::size_t>(
+      std::ranges::count_if(registry_.peers_now(), [](const core::PeerView& peer) { return peer.reachable; }));
+  const std::size_t may_run = nodes_that_may_run(status, own_url_);
+  send_away_->set({.isolated = true,
+                   .peers = expected(),
+                   .silent = may_run - std::min(may_run, reachable),
+                   .behind = registry_.gauges().behind});
+  if (send_away_->active() && !std::exchange(sending_away_logged_, true))
+    log_->warn(
+        "sending clients away: the other nodes are silent and may still serve, so some heartbeats and reads of Eureka "
+        "and Nacos clients fail here. Clients that come back are served");
 }
 
 void Cluster::log_withheld() {

@@ -22,6 +22,7 @@
 #include "server/app/registry_loop.hpp"
 #include "server/app/settings_comparison.hpp"
 #include "server/app/watchers_document.hpp"
+#include "server/core/send_away.hpp"
 #include "server/net/peers/peers.hpp"
 
 namespace muster::app {
@@ -43,6 +44,9 @@ struct ClusterCounts {
 std::size_t expected_nodes(const std::vector<net::PeerAddressStatus>& addresses,
                            const std::vector<net::PeerEndpointStatus>& discovered = {},
                            const std::string& own_url = {});
+
+/// Like expected_nodes(), but without the addresses that refuse connections.
+std::size_t nodes_that_may_run(net::PeersStatus status, const std::string& own_url = {});
 
 /// If this node and a listed node refuse each other until an operator changes their settings, returns the other node's
 /// address and the reason. Otherwise returns an empty text. It does not count if this node uses a name or a balancer,
@@ -85,6 +89,8 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   /// Sets a function to call with `true` when this node becomes isolated, and with `false` when that ends. A node is
   /// isolated if less than half of the other nodes have been reachable for three seconds.
   void on_isolated(std::function<void(bool)> changed) { isolated_changed_ = std::move(changed); }
+  /// Keeps `rule` informed of whether this node is cut off. It must outlive this object.
+  void inform(core::SendAway& rule) { send_away_ = &rule; }
   /// The number of other nodes: see expected_nodes().
   std::size_t expected() const { return expected_.value_or(0); }
   /// See refused_for_good().
@@ -147,6 +153,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   void await_deadline();
   void check_peers();
   void log_isolation();
+  void update_send_away(const net::PeersStatus& status);
   void log_withheld();
   void log_refusals(const std::vector<net::PeerRefusalStatus>& refusals);
   void log_self_reference(const net::PeersStatus& status);
@@ -174,6 +181,8 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   std::string own_url_;  ///< see advertised_url()
   unsigned checks_ = 0;
   bool isolated_ = false;
+  core::SendAway* send_away_ = nullptr;
+  bool sending_away_logged_ = false;                               ///< in this isolation
   std::set<std::pair<std::string, std::string>> logged_refusals_;  ///< addresses and reasons
   unsigned self_reference_checks_ = 0;  ///< consecutive checks at which the list led only to this node
   std::function<void()> expected_changed_;

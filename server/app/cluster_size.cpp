@@ -3,6 +3,8 @@
 #include <set>
 #include <utility>
 
+#include <boost/asio/error.hpp>
+
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/peer_address.hpp"
@@ -27,6 +29,12 @@ std::string routed_name(const std::string& entry, const std::string& own_url) {
   std::string name = model::to_lower(place->host);
   if (name.ends_with('.')) name.pop_back();
   return name == "localhost" || (own_place && own_place->host == name) ? std::string() : name;
+}
+
+/// Whether the last attempt to dial found a host there, but no process.
+bool refuses_connections(const net::PeerEndpointStatus& endpoint) {
+  return endpoint.state == net::PeerState::unavailable &&
+         endpoint.reason == boost::system::error_code(boost::asio::error::connection_refused).message();
 }
 
 }  // namespace
@@ -67,6 +75,14 @@ std::size_t expected_nodes(const std::vector<net::PeerAddressStatus>& addresses,
   for (const auto& [endpoints, names] : names_at)
     behind_proxies += names.size() - std::min(names.size(), endpoints.size());
   return nodes.size() + unknown.size() + behind_proxies + (unresolved ? 1 : 0);
+}
+
+std::size_t nodes_that_may_run(net::PeersStatus status, const std::string& own_url) {
+  std::erase_if(status.discovered, refuses_connections);
+  for (net::PeerAddressStatus& address : status.addresses)
+    if (std::erase_if(address.endpoints, refuses_connections) > 0 && address.endpoints.empty())
+      address.state = net::PeerState::invalid;  // without endpoints, it would count as an unresolved name
+  return expected_nodes(status.addresses, status.discovered, own_url);
 }
 
 }  // namespace muster::app

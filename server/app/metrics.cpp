@@ -270,6 +270,8 @@ void add_cluster(Families& out, const MetricsSnapshot& now) {
   out.gauge("muster_peers_expected", "Other nodes in the list of peers.", now.cluster.expected);
   out.gauge("muster_peers_linked", "Other nodes with a link to this one.", now.cluster.links.links.size());
   out.gauge("muster_isolated", "1 if less than half of the other nodes are reachable.", now.gauges.isolated ? 1 : 0);
+  out.counter("muster_clients_sent_away_total", "Times that this node, while cut off, sent a client to other nodes.",
+              now.clients_sent_away);
   out.begin("muster_state", "1 for the current state of this node.", MetricType::Gauge);
   for (const auto state :
        {core::NodeState::cold, core::NodeState::syncing, core::NodeState::warming, core::NodeState::ready})

@@ -46,6 +46,7 @@ struct MetricsSnapshot {
   std::size_t background_jobs = 0;
   ClusterFacts cluster;
   ClusterCounts cluster_counts;
+  std::uint64_t clients_sent_away = 0;
   std::uint64_t unusable_saved_records = 0;
   std::optional<SnapshotFigures> snapshots;  ///< none without a data directory
   std::vector<bridges::Metric> parts;

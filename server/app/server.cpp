@@ -176,6 +176,7 @@ void Server::join_cluster() {
   cluster_.emplace(loop_, std::move(identity), data_directory_.has_value(), registry_, log_);
   cluster_->on_expected([this] { reconfigure_registry(); });
   cluster_->on_isolated([this](bool isolated) { apis_.set_isolated(isolated); });
+  cluster_->inform(apis_.send_away());
   cluster_->on_watchers(
       [this](const model::Origin& from, peer::WatchersMessage message) { census_.receive(from, std::move(message)); });
   net_.set_upgrades(&cluster_->peers());

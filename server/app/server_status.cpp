@@ -111,6 +111,7 @@ MetricsSnapshot Server::metrics_now() {
   now.background_jobs = background_.jobs();
   now.cluster = cluster_facts();
   if (cluster_) now.cluster_counts = cluster_->counts();
+  now.clients_sent_away = apis_.send_away().sent_away();
   now.unusable_saved_records = unusable_saved_records_;
   if (snapshots_) now.snapshots = snapshots_->figures();
   now.parts = parts_.metrics();

@@ -89,19 +89,21 @@ bool SendAway::is_urgent(Known& known, Monotonic away, Monotonic period) {
   return true;
 }
 
-bool SendAway::fails_roamer(Client client, Monotonic period, std::uint64_t content, Monotonic now) {
+bool SendAway::fails_roamer(Client client, Monotonic period, std::optional<std::uint64_t> content, Monotonic now) {
   if (!active_) return false;
   const auto found = clients_.find(client);
-  const Monotonic away = found == clients_.end() ? Monotonic::max() : now - found->second.seen;
+  const bool is_new = found == clients_.end();
+  const Monotonic away = is_new ? Monotonic::max() : now - found->second.seen;
   Known* const known = remember(client, now);
   if (!known) return false;
+  if (is_new) known->served = now;
   if (is_urgent(*known, away, period) || known->content != content || now - known->served >= roamer_wait_max) {
     known->content = content;
+    known->is_failing = false;
     known->served = now;
     return false;
   }
-  if (known->failed <= known->served) ++sent_away_;
-  known->failed = now;
+  if (!std::exchange(known->is_failing, true)) ++sent_away_;
   return true;
 }
 

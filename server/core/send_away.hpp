@@ -72,8 +72,8 @@ class SendAway {
   /// For a client that comes every `period`, chooses any node each time, and tries the next after a failure. Its return
   /// proves nothing, so it is failed until it has tried three times at once, or six times without missing a period.
   /// In a split it does neither, as it waits for the other nodes. So it is also served if `content`, a hash of the
-  /// response, is new to it, and after `roamer_wait_max`.
-  bool fails_roamer(Client client, Monotonic period, std::uint64_t content, Monotonic now);
+  /// list that it reads, is new to it, and after `roamer_wait_max`.
+  bool fails_roamer(Client client, Monotonic period, std::optional<std::uint64_t> content, Monotonic now);
 
   /// For a client that keeps one connection, and goes to its next node when that ends. Call it when one opens.
   Stay stay_of_connection(Client client, Monotonic now) const;
@@ -92,6 +92,7 @@ class SendAway {
     std::uint32_t retries = 0;  ///< that are still to fail
     // Only for fails_roamer():
     std::uint32_t urgency = 0;
+    bool is_failing = false;
     Monotonic served{0};
     std::optional<std::uint64_t> content;  ///< with which it was served last
   };

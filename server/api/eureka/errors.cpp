@@ -5,6 +5,7 @@
 
 #include "proto/model/escape.hpp"
 #include "server/api/content.hpp"
+#include "server/api/leaving.hpp"
 #include "server/api/problem.hpp"
 
 namespace muster::api::eureka {
@@ -73,6 +74,12 @@ Response error_response(unsigned status, std::string_view reason, Format format)
   }
   if (status == 401) response.add_header("WWW-Authenticate", basic_challenge);
   response.add_header("X-Muster-Error", reason);
+  return response;
+}
+
+Response cut_off_response(Format format) {
+  Response response = error_response(502, cut_off_reason, format);
+  response.close = true;  // so a balancer of connections chooses again
   return response;
 }
 

@@ -17,6 +17,10 @@ Response error_response(unsigned status, std::string_view reason, Format format)
 void respond_error(Responder& responder, unsigned status, std::string_view reason, Format format);
 void respond_error(const Exchange& exchange, unsigned status, std::string_view reason);
 
+/// Sends a client to its next node. The status is 502: after 503, Spring's HTTP library would wait for a second and ask
+/// this node again, at each try of the Eureka client.
+Response cut_off_response(Format format);
+
 /// The Eureka name of a field: "hostName" for "host_name". "metadata.owner" stays as it is.
 std::string eureka_field(std::string_view field);
 

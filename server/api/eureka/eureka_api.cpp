@@ -15,6 +15,7 @@
 #include "server/api/eureka/path_names.hpp"
 #include "server/api/eureka/reads.hpp"
 #include "server/api/eureka/writes.hpp"
+#include "server/api/leaving.hpp"
 
 namespace muster::api::eureka {
 namespace {
@@ -51,6 +52,11 @@ Traffic traffic_of(const EurekaRoute& route) {
   if (route.handler == RouteHandler(&Writes::renew)) return Traffic::heartbeat;
   if (route.method != Method::get) return route.role == Role::replicate ? Traffic::heartbeat : Traffic::write;
   return route.handler == RouteHandler(&Reads::registry) ? Traffic::full_read : Traffic::read;
+}
+
+/// Whether clients keep what they read here, and so lose nothing if a read fails.
+bool is_cached_by_clients(ReadHandler read) {
+  return read == &Reads::registry || read == &Reads::delta || read == &Reads::vip || read == &Reads::secure_vip;
 }
 
 /// Whether `segment` is `word`. Ignores the matrix parameters (`;name=value`) that may follow each segment.
@@ -118,12 +124,14 @@ struct Search {
 
 class EurekaApi::Impl {
  public:
-  Impl(Registry& registry, Background& background, Access& access, Settings settings, ReplicasNow replicas)
+  Impl(Registry& registry, Background& background, Access& access, core::SendAway& send_away, Settings settings,
+       ReplicasNow replicas)
       : registry_(registry),
         access_(access),
+        send_away_(send_away),
         settings_(std::move(settings)),
         reads_(registry, background, settings_, [] { return std::chrono::steady_clock::now(); }),
-        writes_(registry, access, settings_),
+        writes_(registry, access, send_away, settings_),
         batches_(registry, access, settings_),
         status_page_(settings_, std::move(replicas), registry.wall_ms()) {}
 
@@ -141,6 +149,7 @@ class EurekaApi::Impl {
 
   Registry& registry_;
   Access& access_;
+  core::SendAway& send_away_;
   Settings settings_;  ///< the next four members refer to it
   Reads reads_;
   Writes writes_;
@@ -238,12 +247,17 @@ void EurekaApi::Impl::run(const EurekaRoute& route, Exchange& exchange) {
   }
   if (const auto* const batch = std::get_if<BatchHandler>(&handler)) return (batches_.**batch)(exchange);
   if (const auto* const show = std::get_if<StatusHandler>(&handler)) return (status_page_.**show)(exchange);
-  (reads_.*std::get<ReadHandler>(handler))(std::make_shared<const Exchange>(std::move(exchange)));
+  const ReadHandler read = std::get<ReadHandler>(handler);
+  if (is_cached_by_clients(read) && fails_list_read(send_away_, exchange.request, exchange.request.path(),
+                                                    read == &Reads::delta, registry_.monotonic()))
+    return exchange.respond(cut_off_response(exchange.error_format));
+  (reads_.*read)(std::make_shared<const Exchange>(std::move(exchange)));
 }
 
-EurekaApi::EurekaApi(Registry& registry, Background& background, Access& access, Settings settings,
-                     ReplicasNow replicas)
-    : impl_(std::make_unique<Impl>(registry, background, access, std::move(settings), std::move(replicas))) {}
+EurekaApi::EurekaApi(Registry& registry, Background& background, Access& access, core::SendAway& send_away,
+                     Settings settings, ReplicasNow replicas)
+    : impl_(std::make_unique<Impl>(registry, background, access, send_away, std::move(settings), std::move(replicas))) {
+}
 
 EurekaApi::~EurekaApi() = default;
 

@@ -51,7 +51,8 @@ class JavaServers {
 /// If encoding and compressing a body would block the loop for too long, `background` does it.
 class EurekaApi final : public Handler {
  public:
-  EurekaApi(Registry& registry, Background& background, Access& access, Settings settings, ReplicasNow replicas);
+  EurekaApi(Registry& registry, Background& background, Access& access, core::SendAway& send_away, Settings settings,
+            ReplicasNow replicas);
   ~EurekaApi() override;
   void handle(const Request& request, Responder& responder) override;
   void reconfigure(Settings settings);

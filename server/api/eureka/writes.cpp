@@ -8,6 +8,7 @@
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/reads.hpp"
+#include "server/api/leaving.hpp"
 
 namespace muster::api::eureka {
 namespace {
@@ -91,10 +92,24 @@ void Writes::run(Exchange& exchange, core::Command command) {
   registry_.execute(std::move(exchange.request.caller), std::move(command), outcome_callback(exchange));
 }
 
+/// The lease is renewed in any case, and a client that must register again gets its 404.
+void Writes::renew_and_send_away(Exchange& exchange, core::Renew renew) {
+  const auto client = core::SendAway::client({exchange.request.caller->address, renew.key.service, renew.key.id});
+  registry_.execute(std::move(exchange.request.caller), std::move(renew),
+                    [this, client, responder = exchange.responder, format = exchange.error_format,
+                     respond = outcome_callback(exchange)](const core::Outcome& outcome) {
+                      if (core::executed(outcome.result) && send_away_.fails_renewal(client, registry_.monotonic()))
+                        return responder->respond(cut_off_response(format));
+                      respond(outcome);
+                    });
+}
+
 void Writes::renew(Exchange& exchange) {
   const DirtyTimestamp dirty = dirty_timestamp(exchange.target);
   if (!dirty.readable) return refuse(exchange, bad_timestamp);
   core::Renew renew{std::move(exchange.key), dirty.ms, renewal_rules, is_replicated(exchange.request)};
+  if (send_away_.active() && !renew.from_server && !is_from_script(exchange.request))
+    return renew_and_send_away(exchange, std::move(renew));
   if (!renew.from_server)
     return registry_.execute(std::move(exchange.request.caller), std::move(renew), /*confirm=*/false,
                              outcome_callback(exchange));

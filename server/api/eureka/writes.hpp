@@ -18,8 +18,8 @@ namespace muster::api::eureka {
 /// Executes the requests that change the registry. Handlers may move parts out of their exchange.
 class Writes {
  public:
-  Writes(Registry& registry, Access& access, const Settings& settings)
-      : registry_(registry), access_(access), settings_(settings) {}
+  Writes(Registry& registry, Access& access, core::SendAway& send_away, const Settings& settings)
+      : registry_(registry), access_(access), send_away_(send_away), settings_(settings) {}
 
   /// POST apps/{app}. Checks the body in the order and with the messages of Netflix's server. See registration.cpp.
   void register_instance(Exchange& exchange);
@@ -35,9 +35,11 @@ class Writes {
   /// `reason` is of static lifetime. An instance that has the status `unless` gets 200.
   void refuse(Exchange& exchange, std::string_view reason, std::optional<model::Status> unless = {});
   void run(Exchange& exchange, core::Command command);
+  void renew_and_send_away(Exchange& exchange, core::Renew renew);
 
   Registry& registry_;
   Access& access_;
+  core::SendAway& send_away_;
   const Settings& settings_;
 };
 

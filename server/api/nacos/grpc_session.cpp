@@ -77,6 +77,7 @@ GrpcSession::GrpcSession(Naming& naming, PushSchedule& schedule, grpc::Channel& 
       registrations_(naming),
       subscriber_(naming, schedule, channel),
       connected_at_(naming.registry.monotonic()),
+      stay_(naming.send_away.stay_of_connection(client(), connected_at_)),
       heard_at_(connected_at_) {
   ++naming_.counts.connections;
 }
@@ -97,8 +98,13 @@ void GrpcSession::heard() {
 std::size_t GrpcSession::tick() {
   if (closed_) return 0;
   if (asked_for_life_) return close(), 0;
-  asked_for_life_ = naming_.registry.monotonic() - heard_at_ >= client_silence_max;
+  const core::Monotonic now = naming_.registry.monotonic();
+  asked_for_life_ = now - heard_at_ >= client_silence_max;
   const std::size_t renewals = registrations_.renew();
+  // A ConnectResetRequest would not do: Go's client stays with a node that passes its health check.
+  core::SendAway& rule = naming_.send_away;
+  if (rule.active() && used_since_ && rule.closes_connection(client(), stay_, now - *used_since_, now))
+    return close(), renewals;
   if (asked_for_life_ || registrations_.has_lost()) subscriber_.ask_for_life();
   subscriber_.repeat_unconfirmed();
   return renewals;
@@ -172,6 +178,7 @@ void GrpcSession::on_call(grpc::CallId id, std::string_view message) {
   call.body = std::get<wire::Body>(std::move(read));
   call.reply = {id, type == nullptr ? error_response : type->response, std::move(call.body.request_id)};
   if (!admitted) return fail(call.reply, *refused);
+  if (!used_since_ && type->role.value_or(Role::open) != Role::open) used_since_ = heard_at_;
   (this->*type->handler)(call);
 }
 

@@ -22,8 +22,8 @@ class GrpcSession final : public grpc::Client {
 
   /// Expires with this object.
   std::weak_ptr<GrpcSession> weak() const { return self_; }
-  /// Call it every Registrations::renewal_interval. Renews the instances, or closes a silent connection. Returns the
-  /// number of renewals.
+  /// Call it every Registrations::renewal_interval. Renews the instances, and closes the connection if it is silent or
+  /// its client should go to another node. Returns the number of renewals.
   std::size_t tick();
   /// Whether the client has had a minute to show a token with a role, and has not.
   bool is_stranger();
@@ -47,6 +47,7 @@ class GrpcSession final : public grpc::Client {
 
   static const CallType* find_type(std::string_view name);
   void heard();
+  core::SendAway::Client client() const { return core::SendAway::client({caller_->address}); }
   std::optional<wire::Failure> admit(const CallType* type, const wire::Payload& payload, Request& request);
   void succeed(const Reply& reply, std::string_view fields = {});
   void fail(const Reply& reply, const wire::Failure& failure);
@@ -70,6 +71,9 @@ class GrpcSession final : public grpc::Client {
   Registrations registrations_;
   Subscriber subscriber_;
   const core::Monotonic connected_at_;
+  const core::SendAway::Stay stay_;
+  /// The time of its first request for naming. Python's client repeats these up to 30 s after it has connected.
+  std::optional<core::Monotonic> used_since_;
   core::Monotonic heard_at_;
   bool asked_for_life_ = false;  ///< since the last message, and for its silence
   bool checked_without_setup_ = false;

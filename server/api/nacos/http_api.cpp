@@ -1,11 +1,14 @@
 #include "server/api/nacos/http_api.hpp"
 
+#include <chrono>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "proto/nacos/read.hpp"
 #include "server/api/content.hpp"
 #include "server/api/exchange.hpp"
+#include "server/api/leaving.hpp"
 #include "server/api/nacos/parameters.hpp"
 #include "server/api/routes.hpp"
 #include "server/api/uri.hpp"
@@ -32,6 +35,12 @@ Response counted_failure(Naming& naming, const wire::Failure& failure) {
   ++naming.counts.failures[failure.code];
   return plain_text_error(failure.code == wire::Code::not_ready ? 503 : static_cast<unsigned>(failure.code),
                           failure.message);
+}
+
+Response sent_away_response() {
+  Response out = plain_text_error(503, cut_off_reason);
+  out.close = true;  // so a balancer of connections chooses again
+  return out;
 }
 
 /// Java's client adopts the interval of the response.
@@ -149,19 +158,27 @@ struct HttpCall : Exchange {
     const std::string_view spelling = known ? naming.lists.spelling(*known) : std::string_view();
     const bool of_other_service = !spelling.empty() && spelling != service->spelled;
     if (of_other_service && beat.empty()) return respond(beat_response(beat_of_unknown, nullptr));
+    std::optional<core::SendAway::Client> client;
+    if (naming.send_away.active() && known && !is_from_script(request))
+      client = core::SendAway::client({request.caller->address, key.service, key.id});
     core::Command command = core::Renew{std::move(key)};
     if (!beat.empty() && (!known || of_other_service || known->visible == core::Status::unknown)) {
       auto again = registration(*service, std::move(*host));
       if (!again) return;
       command = std::move(*again);
     }
-    naming.registry.execute(request.caller, std::move(command),
-                            [&shared = naming, &to = *responder, known](const core::Outcome& outcome) {
-                              if (const auto failure = write_failure(outcome))
-                                return to.respond(counted_failure(shared, *failure));
-                              to.respond(beat_response(core::executed(outcome.result) ? beat_accepted : beat_of_unknown,
-                                                       known ? known : outcome.state.entry));
-                            });
+    naming.registry.execute(
+        request.caller, std::move(command),
+        [&shared = naming, &to = *responder, known, client](const core::Outcome& outcome) {
+          if (const auto failure = write_failure(outcome)) return to.respond(counted_failure(shared, *failure));
+          const bool accepted = core::executed(outcome.result);
+          if (accepted && client) {
+            const std::chrono::seconds interval{known->record.registration->lease.interval_s};
+            if (shared.send_away.fails_roamer(*client, interval, std::nullopt, shared.registry.monotonic()))
+              return to.respond(sent_away_response());
+          }
+          to.respond(beat_response(accepted ? beat_accepted : beat_of_unknown, known ? known : outcome.state.entry));
+        });
   }
 
   void read_instance() {
@@ -176,15 +193,28 @@ struct HttpCall : Exchange {
     respond(std::move(response));
   }
 
+  /// A subscriber names a port for pushes. It polls, chooses any node each time, and keeps its list after a failure.
+  bool sends_reader_away(const ListQuery& query, std::string_view hosts) const {
+    core::SendAway& rule = naming.send_away;
+    const core::Monotonic now = naming.registry.monotonic();
+    const std::string_view push_port = parameters.text("udpPort");
+    if (push_port.empty() || push_port == "0") return fails_list_read(rule, request, query.service.key, false, now);
+    if (!rule.active() || is_from_script(request)) return false;
+    const auto client = core::SendAway::client({request.caller->address, push_port, query.service.key, query.clusters});
+    return rule.fails_roamer(client, std::chrono::milliseconds(wire::poll_period_ms),
+                             std::hash<std::string_view>{}(hosts), now);
+  }
+
   void list_instances() {
     const auto query = list_query();
     if (!query) return;
+    const auto hosts = naming.lists.hosts(*query);
+    if (sends_reader_away(*query, hosts->json)) return respond(sent_away_response());
     naming.on_poll(request, query->service.key);
     Response response = nacos_response(nacos_json_type, {});
     muster::v1::JsonWriter out(response.text);
     wire::open_service_info(out, wire::grouped_name(query->names), query->names.group, query->clusters,
                             naming.lists.next_time());
-    const auto hosts = naming.lists.hosts(*query);
     // No message is around the info, so its brace is left out.
     response.shared.push_back({hosts, std::string_view(hosts->json).substr(0, hosts->json.size() - 1)});
     respond(std::move(response));

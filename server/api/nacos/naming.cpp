@@ -38,8 +38,13 @@ void OpenCommands::close() {
   state_->finish_one();
 }
 
-Naming::Naming(Registry& of_node, Access& rules, std::size_t slot, Settings initial, Warn warn)
-    : registry(of_node), access(rules), settings(std::move(initial)), lists(of_node, slot), warn_(std::move(warn)) {}
+Naming::Naming(Registry& of_node, Access& rules, core::SendAway& leaving, std::size_t slot, Settings initial, Warn warn)
+    : registry(of_node),
+      access(rules),
+      send_away(leaving),
+      settings(std::move(initial)),
+      lists(of_node, slot),
+      warn_(std::move(warn)) {}
 
 std::optional<wire::Failure> Naming::admit(Request& request, Role role, Traffic traffic) {
   const auto problem = access.admit(request, role, traffic, Overload::delay);

@@ -53,7 +53,7 @@ class Naming {
   using Warn = std::function<void(const std::string&)>;
 
   /// The references must outlive this object. `slot` is one of core::Bodies.
-  Naming(Registry& of_node, Access& rules, std::size_t slot, Settings initial, Warn warn);
+  Naming(Registry& of_node, Access& rules, core::SendAway& leaving, std::size_t slot, Settings initial, Warn warn);
 
   /// Clients over a rate limit are delayed and never refused: some would not repeat a registration.
   std::optional<wire::Failure> admit(Request& request, Role role, Traffic traffic);
@@ -75,6 +75,7 @@ class Naming {
 
   Registry& registry;
   Access& access;
+  core::SendAway& send_away;
   Settings settings;
   Lists lists;
   Counts counts;

@@ -16,7 +16,8 @@ class NacosPart final : public bridges::Part {
  public:
   explicit NacosPart(const bridges::Surroundings& surroundings)
       : surroundings_(surroundings),
-        api_(surroundings.registry, surroundings.apis.access(), surroundings.apis.new_slot(), {}, surroundings.warn) {
+        api_(surroundings.registry, surroundings.apis.access(), surroundings.apis.send_away(),
+             surroundings.apis.new_slot(), {}, surroundings.warn) {
     api_.on_poll([this](const api::Request& request, std::string_view service) {
       const api::Registry& registry = surroundings_.registry;
       polls_.note(service, api::v1::watch_client_of(request), core::Monotonic{0},

@@ -31,6 +31,23 @@ TEST_CASE("a node is counted once, however many names it has, and this node is n
                         entry({at("10.0.0.3:1", PeerState::unavailable, 3)})}) == 2);
 }
 
+TEST_CASE("a node may run unless all of its addresses refuse connections") {
+  const auto failed = [](std::string endpoint, std::uint64_t node, std::string reason) {
+    PeerEndpointStatus out = at(std::move(endpoint), PeerState::unavailable, node);
+    out.reason = std::move(reason);
+    return out;
+  };
+  const std::string refused = "Connection refused", silent = "connecting took too long";
+  net::PeersStatus status;
+  status.addresses = {entry({at("10.0.0.1:1", PeerState::ourselves)}), entry({failed("10.0.0.2:1", 2, refused)}),
+                      entry({failed("10.0.0.3:1", 0, refused)})};
+  status.discovered = {failed("10.0.0.4:1", 4, refused)};
+  CHECK(nodes_that_may_run(status) == 0);
+  status.addresses.push_back(entry({failed("[fd00::5]:1", 0, refused), failed("10.0.0.5:1", 5, silent)}));
+  status.discovered.push_back(failed("10.0.0.6:1", 6, silent));
+  CHECK(nodes_that_may_run(status) == 2);
+}
+
 TEST_CASE("an address that has never answered counts as one node") {
   CHECK(expected_nodes({entry({at("10.0.0.2:1", PeerState::unavailable)}),
                         entry({at("10.0.0.2:1", PeerState::unavailable)})}) == 1);

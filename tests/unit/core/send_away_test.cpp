@@ -99,6 +99,7 @@ TEST_CASE_METHOD(CutOffNode, "a read on a new connection fails only if the clien
 TEST_CASE_METHOD(CutOffNode, "a roamer that other nodes serve gets only what is new, and one response a minute") {
   CHECK(roam(21, 3s) == "." + std::string(19, 'x') + ".");
   CHECK(roam(3, 3s, 2) == ".xx");
+  CHECK(rule.sent_away() == 2);
 }
 
 TEST_CASE_METHOD(CutOffNode, "a roamer without another node is served") {

@@ -2,6 +2,7 @@ muster_test_program(muster_unit_api_eureka TEST unit_api_eureka LABELS unit
   LIBRARIES muster_api muster_test_support ZLIB::ZLIB PkgConfig::deflate
   SOURCES
     command_test.cpp
+    cut_off_test.cpp
     document_test.cpp
     entry_out_test.cpp
     hostile_test.cpp

@@ -55,10 +55,11 @@ struct EurekaServer {
   InlineBackground background;
   api::eureka::Replicas replicas;
   api::Access access;
+  core::SendAway send_away;
   api::eureka::EurekaApi api;
 
   explicit EurekaServer(api::eureka::Settings settings = {})
-      : api(registry, background, access, std::move(settings), [this] { return replicas; }) {}
+      : api(registry, background, access, send_away, std::move(settings), [this] { return replicas; }) {}
 
   Answer send(std::string method, std::string target, Headers headers = {}, std::string body = {}) {
     Call call;

@@ -201,7 +201,8 @@ TEST_CASE("a large list is encoded in the background, and its reader waits") {
       registry.run(std::move(command));
     }
     api::Access access;
-    api::eureka::EurekaApi api(registry, background, access, {}, [] { return api::eureka::Replicas{}; });
+    core::SendAway send_away;
+    api::eureka::EurekaApi api(registry, background, access, send_away, {}, [] { return api::eureka::Replicas{}; });
     keep.responses.clear();
     const api::Header accept{"Accept", "application/json"};
     api::Connection connection;

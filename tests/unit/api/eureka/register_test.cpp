@@ -167,7 +167,8 @@ TEST_CASE("a full registry names the limit that was reached") {
   test::NodeRegistry registry(settings);
   test::InlineBackground background;
   api::Access access;
-  api::eureka::EurekaApi api(registry, background, access, {}, [] { return api::eureka::Replicas{}; });
+  core::SendAway send_away;
+  api::eureka::EurekaApi api(registry, background, access, send_away, {}, [] { return api::eureka::Replicas{}; });
   test::Call call;
   call.method = "POST";
   call.target = "/eureka/apps/BILLING";

@@ -2,6 +2,7 @@ muster_test_program(muster_unit_api_nacos TEST unit_api_nacos LABELS unit
   LIBRARIES muster_api muster_test_support nlohmann_json::nlohmann_json
   SOURCES
     connection_test.cpp
+    cut_off_test.cpp
     fixture.cpp
     http_test.cpp
     mapping_test.cpp

@@ -31,6 +31,7 @@ struct Node {
 
   NodeRegistry registry;
   api::Access access;
+  core::SendAway send_away;
   Texts warnings;
   api::nacos::NacosApi api;
   std::uint64_t connections = 0;
