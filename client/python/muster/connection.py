@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from .attempts import Attempts, Seconds
+from .response_head import FinalResponse
 
 Response = TypeVar("Response")
 # The request by name that this thread sends now. Pools reuse a connection for many requests, also for those by address.
@@ -43,6 +44,7 @@ def seconds_of(timeout: object) -> Seconds:
 class Limited(http.client.HTTPConnection):
     """Put it before the class of a connection. Also tells the attempt whose fault an error is."""
 
+    response_class: type[http.client.HTTPResponse] = FinalResponse
     _attempts: Attempts | None = None
     _socket_error: BaseException | None = None
     _sent_at: float | None = None  # between two pieces of a request, http.client reads the program's body

@@ -60,8 +60,10 @@ def close_on_sigterm(client: "Client", then: Then, is_later: bool = False) -> No
 
 
 def forget(client: "Client") -> None:
-    _clients.pop(client, None)
     _inherited.pop(client, None)
+    if _clients.pop(client, False) is not False and not _clients:
+        with contextlib.suppress(ValueError):  # this is not the main thread
+            _step_aside()
 
 
 def resume(client: "Client") -> None:

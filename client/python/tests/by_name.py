@@ -32,6 +32,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.server.log.append((self.command, self.path, self.headers["Host"], body))
         self.server.cookies.append(self.headers["Cookie"])
         self.close_connection = True
+        if self.path == "/hints":
+            self.wfile.write(b"HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n")
         if self.path == "/old":
             self.send_response(302)
             self.send_header("Location", "/new")
@@ -129,6 +131,9 @@ class ByName:
         with mock.patch.object(client, "find", return_value=client.find("orders")) as find:
             self.assertEqual(self.get(client, "http://Dev/"), (200, "ok"))
         find.assert_called_with("dev@@shop@@orders")
+
+    def test_an_interim_response_is_skipped(self):
+        self.assertEqual(self.get(self.client(self.server()), "http://orders/hints"), (200, "ok"))
 
     def test_a_relative_redirect_goes_to_the_service(self):
         first, second = self.server(), self.server()

@@ -154,6 +154,13 @@ print(os.WTERMSIG(os.wait()[1]), flush=True)""")
         self.assertEqual((output, code), (["15", "DELETE a None", "DELETE b None", "PUT a UP", "PUT b UP",
                                            "PUT b/status OUT_OF_SERVICE"], 0))
 
+    def test_a_closed_client_leaves_no_handler(self):
+        output, code = self.run_program("""
+with client("a", drain_ms=0) as closed:
+    closed.close_on_sigterm()
+print(signal.getsignal(signal.SIGTERM) is signal.SIG_DFL)""")
+        self.assertEqual((output, code), (["DELETE a None", "PUT a UP", "True"], 0))
+
     def test_an_exception_cancels(self):
         output, code = self.run_program("""
 kept = client("a")
