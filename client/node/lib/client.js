@@ -93,6 +93,7 @@ export class Service {
 export class Client extends EventEmitter {
   #settings;
   #parts;
+  #fetchParts;
   #cache;
   #transport;
   #finder;
@@ -127,6 +128,7 @@ export class Client extends EventEmitter {
     };
     this.#parts = { settings: this.#settings, caller, cache: this.#cache, clock, random, warn, log, onIgnoredKey };
     this.#finder = new Finder(this.#parts);
+    this.#fetchParts = { settings: this.#settings, clock, finder: this.#finder };
     /** Public for tests, which change its wall time. */
     this.clock = clock;
   }
@@ -216,7 +218,7 @@ export class Client extends EventEmitter {
    * `fetch` for URLs such as `http://orders/path`: sends the request to an instance of the service `orders`, and to
    * another one if that fails. This is a property, so that it can be passed to libraries as their `fetch`.
    */
-  fetch = (input, init, how) => fetchByName({ ...this.#parts, finder: this.#finder }, input, init, how);
+  fetch = (input, init, how) => fetchByName(this.#fetchParts, input, init, how);
 
   /** All nodes in their order, where they come from, and which one gets the next request. */
   async nodes() {

@@ -13,6 +13,11 @@ import { MusterError } from './errors.js';
 const KEEPS_RESPONSES = parseInt(process.versions.undici ?? '5', 10) < 6;
 const forgotten = new FinalizationRegistry((body) => body.locked || body.cancel(FORGOTTEN).catch(() => {}));
 
+const ORIGIN = /^https?:\/\/[\w.:-]+(?=[/?#]|$)/;
+const ORIGINS_MAX = 1024;
+/** The results of `serviceIn` by origin, since parsing a URL is slow. */
+const services = new Map();
+
 /** Limits the retries of one service to a fifth of its requests, as the retry budget of Finagle does. */
 export class RetryBudget {
   #fifths = 50; // whole numbers, since sums of 0.2 are not exact
@@ -79,6 +84,14 @@ function dispatcherOf(finder, own, shared) {
 
 /** The service that a URL names; null if its host has a dot, a colon or a port, or is `localhost`. */
 export function serviceIn(text) {
+  const origin = ORIGIN.exec(text)?.[0];
+  if (!origin) return parsedService(text);
+  if (services.size >= ORIGINS_MAX) services.clear();
+  if (!services.has(origin)) services.set(origin, parsedService(origin));
+  return services.get(origin);
+}
+
+function parsedService(text) {
   const { protocol, hostname } = new URL(text);
   const hasPort = /^[^/]*\/\/[^/?#]*:\d*([/?#]|$)/.test(text); // URL does not tell if it is the default port
   const isName = /^https?:$/.test(protocol) && !/[.:]/.test(hostname) && !hasPort && hostname !== 'localhost';

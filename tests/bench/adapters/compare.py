@@ -17,6 +17,7 @@ sys.path.insert(0, str(ROOT / "tests" / "functional"))
 from musterd import Daemon
 
 REQUESTS = {"urllib": 300, "requests": 200, "httpx": 200, "httpx-async": 200, "node": 1000, "go": 2000}  # of a round
+WARM_UP_ROUNDS = {"node": 3}  # 1 for the others, which compile nothing while they run
 IN_FLIGHT = (1, 100)
 BODY = json.dumps({"id": 7, "text": "x" * 200}).encode()
 
@@ -62,10 +63,11 @@ def main():
         environment.update(MUSTER_NODES=f"http://127.0.0.1:{daemon.port}", PYTHONPATH=str(ROOT / "client" / "python"))
         for row in options.rows.split(","):
             for in_flight in IN_FLIGHT:
-                # Each round has three times: without the adapter, by name, and by address. The first round warms up.
-                plan = {"urls": urls, "inFlight": in_flight, "requests": REQUESTS[row], "rounds": options.rounds + 1}
+                # Each round has three times: without the adapter, by name, and by address.
+                count = WARM_UP_ROUNDS.get(row, 1) + options.rounds
+                plan = {"urls": urls, "inFlight": in_flight, "requests": REQUESTS[row], "rounds": count}
                 command = commands.get(row, [options.python, "-B", HERE / "caller.py", row])
-                rounds = json.loads(subprocess.check_output([*command, json.dumps(plan)], env=environment))[1:]
+                rounds = json.loads(subprocess.check_output([*command, json.dumps(plan)], env=environment))[-options.rounds:]
                 alone = statistics.median(one[0] for one in rounds) / REQUESTS[row] * 1e6
                 by_name, by_address = (statistics.median(one[at] / one[0] for one in rounds) for at in (1, 2))
                 print(f"| {row} | {in_flight} | {alone:.0f} | {by_name:.2f} | {by_address:.2f} |", flush=True)

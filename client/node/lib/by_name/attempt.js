@@ -54,8 +54,8 @@ export class Attempt {
     countConnections();
     try {
       this.origin = originOf(this.#endpoint, this.#url);
-      this.#limitConnecting();
       send(this.origin, this.#handler());
+      if (!this.#abort && !this.#isOver) this.#limitConnecting();
     } catch (error) {
       this.#fail(error);
     }

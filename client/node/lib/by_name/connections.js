@@ -3,7 +3,7 @@
  * public way to change one setting of a dispatcher, so this reads its fields. One that lacks them is used as it is.
  */
 import { subscribe } from 'node:diagnostics_channel';
-import { isIP, isIPv6 } from 'node:net';
+import { isIP, isIPv4, isIPv6 } from 'node:net';
 import tls from 'node:tls';
 
 /** @typedef {{dispatch: (request: any, handler: any) => unknown, isMockActive?: boolean}} Dispatcher */
@@ -59,11 +59,12 @@ export function dispatcherFor(dispatcher, endpoint, url) {
  * @returns {Dispatcher}
  */
 function direct(dispatcher) {
-  const tunnel = field(dispatcher, 'proxy agent'); // of a ProxyAgent
-  if (tunnel && !withoutProxy.has(dispatcher)) {
-    withoutProxy.set(dispatcher, new tunnel.constructor({ connect: field(dispatcher, 'request tls settings') }));
+  if (!withoutProxy.has(dispatcher)) {
+    const tunnel = field(dispatcher, 'proxy agent'); // of a ProxyAgent
+    const copy = tunnel && new tunnel.constructor({ connect: field(dispatcher, 'request tls settings') });
+    withoutProxy.set(dispatcher, copy ?? field(dispatcher, 'no proxy agent') ?? dispatcher);
   }
-  return withoutProxy.get(dispatcher) ?? field(dispatcher, 'no proxy agent') ?? dispatcher;
+  return withoutProxy.get(dispatcher) ?? dispatcher;
 }
 
 /**
@@ -116,6 +117,7 @@ export class WrongName extends Error {
  * @param {URL} url of the service
  */
 export function originOf({ address, port, securePort }, { protocol }) {
+  if (protocol === 'http:' && port !== 80 && isIPv4(String(address))) return `http://${address}:${port}`; // saves time
   const host = isIPv6(String(address)) ? `[${address}]` : address;
   return new URL(`${protocol}//${host}:${protocol === 'https:' ? securePort : port}`).origin;
 }

@@ -58,12 +58,15 @@ export class Exchange {
    * @param {import('./connections.js').Dispatcher} dispatcher of the program
    */
   constructor(fetch, request, handler, dispatcher) {
-    const all = Object.entries(request.headers);
-    const headers = Object.fromEntries(all.filter(([name]) => name.toLowerCase() !== 'proxy-authorization'));
-    const bytes = Number(all.find(([name]) => name.toLowerCase() === 'content-length')?.[1]);
+    const { headers } = request; // `fetch` makes them for this request
+    let bytes = NaN;
+    for (const name in headers) {
+      if (name.toLowerCase() === 'content-length') bytes = Number(headers[name]);
+      if (name.toLowerCase() === 'proxy-authorization') delete headers[name];
+    }
     this.#fetch = fetch;
     const body = typeof request.body?.next === 'function' ? this.#watched(request.body) : request.body;
-    this.#request = { ...request, headers, body };
+    this.#request = body === request.body ? request : { ...request, body };
     this.#url = new URL(request.origin);
     this.#handler = isNewer(handler) ? asOlder(handler) : /** @type {Handler} */ (handler);
     this.#convert = isNewer(handler) ? asNewer : (/** @type {Handler} */ one) => one;
