@@ -4,7 +4,6 @@ import argparse
 import asyncio
 import json
 import os
-import statistics
 import subprocess
 import sys
 import threading
@@ -16,8 +15,8 @@ sys.path.insert(0, str(ROOT / "tests" / "functional"))
 
 from musterd import Daemon
 
-REQUESTS = {"urllib": 300, "requests": 200, "httpx": 200, "httpx-async": 200, "node": 1000, "go": 2000}  # of a round
-WARM_UP_ROUNDS = {"node": 3}  # 1 for the others, which compile nothing while they run
+REQUESTS = {"urllib": 200, "requests": 200, "httpx": 200, "httpx-async": 200, "node": 200, "go": 500}  # of a round
+WARM_UP_ROUNDS = {"node": 10}  # 1 for the others, which compile nothing while they run
 IN_FLIGHT = (1, 100)
 BODY = json.dumps({"id": 7, "text": "x" * 200}).encode()
 
@@ -50,11 +49,12 @@ def start_instances(daemon, count):
 def main():
     parser = argparse.ArgumentParser(prog="tests/bench/run adapters", description=__doc__)
     parser.add_argument("--rows", default=",".join(REQUESTS), help="default: %(default)s")
-    parser.add_argument("--rounds", type=int, default=9)
+    parser.add_argument("--rounds", type=int, default=30)
     parser.add_argument("--instances", type=int, default=4)
     parser.add_argument("--python", default=sys.executable, help="one that has httpx and requests")
     parser.add_argument("--program", help="the caller in Go")
     options = parser.parse_args()
+    sys.stdout.reconfigure(line_buffering=True)
     commands = {"node": ["node", HERE / "caller.mjs"], "go": [options.program]}
     print("| adapter | in flight | µs without it | by name | by address |\n|---|---|---|---|---|")
     with Daemon() as daemon:
@@ -68,9 +68,9 @@ def main():
                 plan = {"urls": urls, "inFlight": in_flight, "requests": REQUESTS[row], "rounds": count}
                 command = commands.get(row, [options.python, "-B", HERE / "caller.py", row])
                 rounds = json.loads(subprocess.check_output([*command, json.dumps(plan)], env=environment))[-options.rounds:]
-                alone = statistics.median(one[0] for one in rounds) / REQUESTS[row] * 1e6
-                by_name, by_address = (statistics.median(one[at] / one[0] for one in rounds) for at in (1, 2))
-                print(f"| {row} | {in_flight} | {alone:.0f} | {by_name:.2f} | {by_address:.2f} |", flush=True)
+                alone, by_name, by_address = map(sum, zip(*rounds, strict=True))
+                each = alone / options.rounds / REQUESTS[row] * 1e6
+                print(f"| {row} | {in_flight} | {each:.0f} | {by_name / alone:.2f} | {by_address / alone:.2f} |")
 
 
 if __name__ == "__main__":
