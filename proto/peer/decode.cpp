@@ -13,6 +13,7 @@ namespace {
 /// The level of the leaves in the digest tree. The root has level 0.
 constexpr std::uint64_t leaf_level = 4;
 constexpr std::uint64_t probe_attempts_max = 10;
+constexpr std::uint64_t wall_s_max = std::uint64_t{1} << 50;  ///< its milliseconds fit into a signed number
 constexpr std::uint64_t parts_of_place = 16;
 /// The length of the shortest key with a value: two texts of one letter, and a number.
 constexpr std::size_t keyed_bytes_min = 5;
@@ -258,14 +259,19 @@ Decoded read_message(RecordReader& in, std::size_t items, std::size_t fields) {
   return finish(in.cbor(), items - fields - later, std::move(message));
 }
 
-/// The version vector is absent if it is empty, as in nearly every beacon.
+/// The version vector is absent if it is empty and no notes follow, as in most beacons.
 Decoded read_beacon(RecordReader& in, std::size_t items) {
   if (items < 1) in.cbor().refuse("The message", "has no fields; a beacon has a state");
   Message message{std::in_place_type<Beacon>};
   auto& beacon = std::get<Beacon>(message);
   read(in, beacon);
   if (items > 1) beacon.known = in.vector("known");
-  return finish(in.cbor(), items > 2 ? items - 2 : 0, std::move(message));
+  if (items < 5) return finish(in.cbor(), items > 2 ? items - 2 : 0, std::move(message));
+  BeaconNotes& notes = beacon.notes.emplace();
+  notes.wall_s = in.cbor().number("wall_s", wall_s_max);
+  notes.refill = in.cbor().choice("refill", RefillPhase::refilling);
+  notes.refill_s = in.cbor().number("refill_s", std::numeric_limits<std::uint32_t>::max());
+  return finish(in.cbor(), items - 5, std::move(message));
 }
 
 Decoded read_kind(RecordReader& in, Kind kind, std::size_t items) {

@@ -92,9 +92,14 @@ void write(RecordWriter& out, const ChunkApplied& message) {
 }
 
 void write(RecordWriter& out, const Beacon& message) {
-  const bool has_known = !message.known.clocks().empty();
-  begin(out, Kind::beacon, has_known ? 2 : 1).bytes(pack_state(message));
+  const bool has_known = message.notes || !message.known.clocks().empty();
+  CborWriter& cbor = begin(out, Kind::beacon, message.notes ? 5 : has_known ? 2 : 1);
+  cbor.bytes(pack_state(message));
   if (has_known) out.vector(message.known);
+  if (!message.notes) return;
+  cbor.number(message.notes->wall_s);
+  cbor.number(static_cast<std::uint64_t>(message.notes->refill));
+  cbor.number(message.notes->refill_s);
 }
 
 void write(RecordWriter& out, const Renewals& message) {

@@ -81,6 +81,23 @@ struct HomeLeases {
   bool operator==(const HomeLeases&) const = default;
 };
 
+/// Whether instances of an earlier life of the cluster may still be missing. See server/core/refill.hpp.
+enum class RefillPhase : std::uint8_t {
+  complete,
+  unread,     ///< the cluster has started without data, and no reader has got an instance from it yet
+  read,       ///< it has started without data, and has given a reader a list with instances
+  refilling,  ///< a client of an earlier life has shown up
+};
+
+/// What a beacon adds every two seconds, and always while `refill` is not complete. 0.2.0 and earlier send none.
+struct BeaconNotes {
+  std::uint64_t wall_s = 0;  ///< the sender's wall clock in seconds; 0 if that has stepped and is in doubt
+  RefillPhase refill = RefillPhase::complete;
+  std::uint64_t refill_s = 0;  ///< how long it is still refilling
+
+  bool operator==(const BeaconNotes&) const = default;
+};
+
 /// Sent twice a second. It shows what the sender knows, and confirms all leases of which it is the home node. Its size
 /// does not depend on their number.
 struct Beacon {
@@ -94,6 +111,7 @@ struct Beacon {
   std::uint64_t content = 0;  ///< the root of the digest tree of the sender
   HomeLeases leases;
   std::vector<std::pair<Origin, std::uint64_t>> relayed;  ///< the last ticks that the sender got from other nodes
+  std::optional<BeaconNotes> notes = {};
 };
 
 /// Heartbeats that the sender received for leases of another home node, with their ages. On the wire, ages are

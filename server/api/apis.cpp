@@ -43,8 +43,19 @@ void Apis::reconfigure(Settings settings) {
 }
 
 void Apis::set_isolated(bool isolated) {
-  native_.set_extra_headers(isolated ? "Muster-Isolated: true\r\n" : "");
+  isolated_ = isolated;
+  set_native_headers();
   native_api_.set_isolated(isolated);
+}
+
+void Apis::set_refilling(bool refilling) {
+  refilling_ = refilling;
+  set_native_headers();
+}
+
+void Apis::set_native_headers() {
+  native_.set_extra_headers(std::string(isolated_ ? "Muster-Isolated: true\r\n" : "") +
+                            (refilling_ ? "Muster-Refilling: true\r\n" : ""));
 }
 
 std::vector<std::pair<std::string_view, CountedApi::Counts>> Apis::counts() const {

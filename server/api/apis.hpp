@@ -67,6 +67,8 @@ class Apis {
   /// While `isolated`, all responses of the native API have the header `Muster-Isolated`. A client can then choose
   /// another node.
   void set_isolated(bool isolated);
+  /// While `refilling`, they have the header `Muster-Refilling`: lists may lack instances after a loss of data.
+  void set_refilling(bool refilling);
   const v1::WatchCounts& watches() const { return native_api_.watches(); }
   /// Those of all APIs at this node.
   peer::Watchers watchers_of(const v1::WatchersQuery& query) const;
@@ -86,6 +88,8 @@ class Apis {
     CountedApi counted;
   };
 
+  void set_native_headers();
+
   Access& access_;
   core::SendAway send_away_;
   eureka::EurekaApi eureka_api_;
@@ -97,6 +101,8 @@ class Apis {
   Router router_;
   CountedApi& native_;
   std::size_t next_slot_ = first_free_slot;
+  bool isolated_ = false;
+  bool refilling_ = false;
 };
 
 }  // namespace muster::api

@@ -59,6 +59,9 @@ class Registry {
   /// respond to reads with 503.
   virtual bool ready() const = 0;
 
+  /// See core::Reader.
+  virtual void notice(core::Reader reader) = 0;
+
   // Each view includes every write that was completed before the call.
 
   /// Null if the service has no live instance. All other views are never null.

@@ -291,7 +291,7 @@ void add_cluster(Families& out, const MetricsSnapshot& now) {
   out.begin("muster_unusable_records_total", "Records that could not be used and were left out.", MetricType::Counter);
   out.add({{"source", "snapshot"}}, static_cast<double>(now.unusable_saved_records));
   out.add({{"source", "peer"}}, static_cast<double>(now.cluster_counts.records_unusable));
-  out.counter("muster_peer_clocks_refused_total", "Messages refused because the peer's clock is more than a day ahead.",
+  out.counter("muster_peer_clocks_refused_total", "Messages refused because the peer's clock is too far ahead.",
               now.cluster_counts.clocks_refused);
   out.counter("muster_peer_messages_unknown_total", "Messages of an unknown kind, from newer versions.",
               now.cluster_counts.kinds_unknown);

@@ -103,8 +103,14 @@ void RegistryLoop::on_subscribers_changed() {
 void RegistryLoop::notify(core::Event event) {
   const core::Now now = Clock::now();
   core::Effects effects = node_.handle(std::move(event), now);
+  if (refill_changed_ && node_.refill().may_lack != may_lack_) refill_changed_(may_lack_ = !may_lack_);
   apply(effects, now.wall_ms);
   for (core::Reply& reply : effects.replies) complete(std::move(reply));
+}
+
+void RegistryLoop::on_refill(std::function<void(bool)> changed) {
+  refill_changed_ = std::move(changed);
+  refill_changed_(may_lack_ = node_.refill().may_lack);
 }
 
 /// This may be called while a request is executed. So the core is told later, and only if it needs to know: clients

@@ -48,11 +48,14 @@ class RegistryLoop final : public api::Registry {
   void on_probe(std::function<void(const core::Probe&)> probe) { probe_ = std::move(probe); }
   /// Sets the function to call when the state of the node has changed.
   void on_state(std::function<void(core::NodeState)> changed) { state_changed_ = std::move(changed); }
+  /// Sets the function to call with core::RefillView::may_lack, now and whenever that has changed.
+  void on_refill(std::function<void(bool)> changed);
 
   using api::Registry::execute;
   void execute(core::CallerPtr caller, core::Command command, bool confirm,
                std::function<void(core::Outcome)> done) override;
   bool ready() const override { return node_.state() == core::NodeState::ready; }
+  void notice(core::Reader reader) override { notify(reader); }
   core::ServiceViewPtr service(std::string_view name) const override { return node_.service(name); }
   core::RegistryViewPtr registry() override { return node_.registry(); }
   core::DeltaViewPtr delta() override { return node_.delta(); }
@@ -108,6 +111,8 @@ class RegistryLoop final : public api::Registry {
   PeerTransport* transport_ = nullptr;
   std::function<void(const core::Probe&)> probe_;
   std::function<void(core::NodeState)> state_changed_;
+  std::function<void(bool)> refill_changed_;
+  bool may_lack_ = false;
   core::NodeState state_ = core::NodeState::cold;
   std::vector<Subscriber*> subscribers_;
   bool follows_commands_ = false;  ///< one of the subscribers does

@@ -163,6 +163,7 @@ void Server::join_cluster() {
   if (!registry_.ready())
     log_->info("state={}: reads respond with 503 until READY", core::to_string(registry_.state()));
   registry_.on_state(log_state);
+  registry_.on_refill([this](bool refilling) { apis_.set_refilling(refilling); });
   net::PeerIdentity identity;
   identity.origin = origin_;
   identity.cluster = settings.cluster.id;

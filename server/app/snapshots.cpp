@@ -41,9 +41,10 @@ void Snapshots::wait(std::chrono::milliseconds span) {
   });
 }
 
-/// Versions also follow the clocks of other nodes, which may be ahead of this one's.
+/// Versions also follow the clocks of other nodes, which may be ahead of this one's. The result is lower than before
+/// if the clock was ahead and no version was made with it.
 std::uint64_t Snapshots::mark_wanted() const {
-  const std::uint64_t now = std::max(core::HybridClock::clock_at(Clock::wall_ms()), registry_.clock());
+  const std::uint64_t now = std::max(core::HybridClock::clock_at(registry_.core().trusted_ms()), registry_.clock());
   return now + core::HybridClock::clock_at((period_ + mark_ahead).count());
 }
 
@@ -69,7 +70,7 @@ void Snapshots::write() {
   under_way_ = true;
   const auto job = [this, snapshot, result, mark, changed] {
     if (changed) *result = write_file(*snapshot);
-    if (auto problem = mark_.reserve(mark); problem && !result->problem) result->problem = std::move(problem);
+    if (auto problem = mark_.set(mark); problem && !result->problem) result->problem = std::move(problem);
   };
   const auto done = [this, snapshot, result, changed, content = registry_.content_root()] {
     under_way_ = false;
@@ -113,7 +114,7 @@ bool Snapshots::write_last() {
   const core::Snapshot snapshot = registry_.snapshot();
   const std::uint64_t failed_before = figures_.failed;
   if (changed_since(snapshot)) finished(write_file(snapshot));
-  const auto problem = mark_.reserve(mark_wanted());
+  const auto problem = mark_.set(mark_wanted());
   if (problem) log_->error("{}", *problem);
   return !problem && figures_.failed == failed_before;
 }

@@ -24,6 +24,7 @@ add_library(muster_core STATIC
   node_events.cpp
   node_gateway.cpp
   node_names.cpp
+  node_notes.cpp
   node_registration.cpp
   node_status.cpp
   node_store.cpp
@@ -39,6 +40,7 @@ add_library(muster_core STATIC
   probes.cpp
   record.cpp
   records.cpp
+  refill.cpp
   replication.cpp
   rules.cpp
   running_time.cpp
@@ -49,6 +51,7 @@ add_library(muster_core STATIC
   successors.cpp
   timer_wheel.cpp
   tombstones.cpp
+  trusted_clock.cpp
   view.cpp
   write_times.cpp
 )

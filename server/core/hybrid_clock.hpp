@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <utility>
 
 #include "proto/model/version.hpp"
 #include "server/core/time.hpp"
@@ -12,10 +14,10 @@ namespace muster::core {
 /// forward. If the wall clock stands still or is set back, it counts up from its last value. So every new version wins
 /// over all earlier ones.
 ///
-/// It also follows the clocks of other nodes, unless they are more than a day ahead of this node's own clock. Otherwise
-/// one wrong clock near the end of the range would spread to all nodes for ever. The own clock is the latest time that
-/// the wall clock has shown or the disk has stored. So nodes whose wall clocks were all set back, even to 1970, still
-/// accept each other after a restart.
+/// It also follows the clocks of other nodes, even far into the future: a node that has made versions with a wrong
+/// clock cannot take them back, and refusing them would split it off. Only a century ahead of this node's own clock is
+/// too far. Otherwise one wrong clock near the end of the range would spread to all nodes for ever. The own clock is
+/// the latest time that the wall clock has shown or the disk has stored.
 class HybridClock {
  public:
   explicit HybridClock(model::Origin origin) : origin_(origin) {}
@@ -26,14 +28,27 @@ class HybridClock {
     return {last_, origin_};
   }
 
-  /// Call it when a version of another node arrives. Precondition: its clock was at most limit() at that time.
+  /// Call it when a version of another node arrives. Precondition: its clock was within the limit at that time.
   void observe(const model::Version& version) { last_ = std::max(last_, version.clock); }
 
   /// Call it when this node's own clock has reached this value, in this boot or in an earlier one.
   void own(std::uint64_t clock) { own_ = std::max(own_, std::min(clock, clock_last)); }
   /// The limit for clocks of other nodes. Greater ones are refused.
-  std::uint64_t limit() const { return std::min(own_ + clock_at(ahead_max_ms), clock_last); }
+  std::uint64_t far_limit() const { return std::min(own_ + clock_at(100 * 365 * ahead_max_ms), clock_last); }
+  /// The limit that 0.2.0 and earlier have. It applies while such a node is a member, which would refuse every node
+  /// that follows a clock beyond it.
+  std::uint64_t limit() const { return std::min(std::max(own_, kept_) + clock_at(ahead_max_ms), clock_last); }
   static constexpr WallMs ahead_max_ms = 86'400'000;
+  /// Call it while far_limit() applies, so that limit() will not refuse what all nodes follow already.
+  void keep_lead() { kept_ = last_; }
+
+  /// Call it as time passes. Far ahead of the wall clock, this clock runs at half speed. So later writes still win over
+  /// earlier ones on the other side of a split, and the wall clock catches up in the end.
+  void pass_time(WallMs wall_ms, Monotonic now) {
+    const Monotonic span = now - std::exchange(passed_, now).value_or(now);
+    if (last_ > clock_at(wall_ms) + clock_at(usual_lead_max_ms))
+      last_ = std::min(last_ + clock_at(span.count() / 2000), clock_last);
+  }
 
   /// The greatest clock that was created or received.
   std::uint64_t last() const { return last_; }
@@ -51,10 +66,13 @@ class HybridClock {
   static constexpr unsigned counter_bits = 16;
   static constexpr std::uint64_t clock_last = model::clock_max - 1;
   static constexpr WallMs wall_ms_max = static_cast<WallMs>(model::clock_max >> counter_bits) - 365 * ahead_max_ms;
+  static constexpr WallMs usual_lead_max_ms = 600'000;  ///< above the lead that the stored mark gives after a start
 
   model::Origin origin_;
   std::uint64_t last_ = 0;
   std::uint64_t own_ = 0;
+  std::uint64_t kept_ = 0;
+  std::optional<Monotonic> passed_;
 };
 
 }  // namespace muster::core

@@ -6,6 +6,11 @@
 #include "server/core/rules.hpp"
 
 namespace muster::core {
+namespace {
+
+constexpr std::uint64_t beacons_per_notes = 4;
+
+}  // namespace
 
 Membership::Member& Membership::member(const model::Origin& origin, Monotonic now) {
   Member& member = members_[origin.node];
@@ -55,6 +60,8 @@ Membership::Member* Membership::apply(const model::Origin& peer, const peer::Bea
   from.tick = std::max(from.tick, beacon.tick);
   from.last_message = from.last_beacon = now;
   from.ready = beacon.ready;
+  from.refill = beacon.notes ? beacon.notes->refill : peer::RefillPhase::complete;
+  from.sends_notes = from.sends_notes || beacon.notes;
   from.content = beacon.content;
   from.leases = beacon.leases;
   from.known_before = from.known;
@@ -91,6 +98,8 @@ peer::Beacon Membership::beacon(const model::Origin& to, Link& link, const OwnSt
   out.ready = own.ready;
   out.full = std::exchange(link.send_all, false);
   out.repeat = link.missed;
+  if (out.full || tick_ % beacons_per_notes == 0 || own.notes.refill != peer::RefillPhase::complete)
+    out.notes = own.notes;
   out.known_digest = own.known.digest();
   if (out.full) link.sent = {};
   for (const auto& [origin, clock] : own.known.clocks()) {

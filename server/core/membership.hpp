@@ -23,6 +23,7 @@ struct OwnState {
   const model::VersionVector& known;
   std::function<Sums(peer::Dialect)> sums;  ///< of the records that a peer of this dialect gets
   bool ready = false;
+  peer::BeaconNotes notes = {};
 };
 
 /// The other nodes: which are reachable, and what each of them knows. Nodes send a beacon twice a second on every link.
@@ -65,6 +66,9 @@ class Membership {
     Monotonic confirmed{0};           ///< when a beacon last renewed its leases
     unsigned lease_mismatches = 0;    ///< beacons in a row whose leases differ from those known here
     unsigned content_mismatches = 0;  ///< beacons in a row that knew the same writes but had other content
+    /// From its last beacon. Empty before the first.
+    std::optional<peer::RefillPhase> refill;
+    bool sends_notes = false;  ///< false for 0.2.0 and earlier
 
     /// How long the node is remembered while it is away.
     Monotonic memory() const { return lasting ? member_memory : passing_member_memory; }

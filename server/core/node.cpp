@@ -53,7 +53,7 @@ void Node::Impl::reconfigure(const Settings& changed) {
 
 Effects Node::Impl::handle(Event&& event, Now now) {
   time.advance(now);
-  records.clock().own(HybridClock::clock_at(now.wall_ms));
+  records.clock().own(HybridClock::clock_at(time.trusted().ms()));
   std::visit([this](auto& each) { on(std::move(each)); }, event);
   if (records.take_emptied()) liveness.review();
   // This is done at the end, because commands still use their slots.
@@ -76,6 +76,7 @@ void Node::Impl::on(Request&& request) {
                              ? execute_from_gateway(request.command, std::visit(KeyOfCommand{}, request.command))
                              : dispatch(request.command)};
   Outcome& outcome = done.outcome;
+  if (refill.phase() != RefillPhase::complete) watch_for_earlier_life(request.command, outcome);
   caller = nullptr;
   via_gateway = false;
   records.set_by({});

@@ -73,7 +73,13 @@ struct Backlog {
   bool behind = false;
 };
 
-using Event = std::variant<Request, Timer, PeerUp, PeerDown, PeerMessage, ConnectionClosed, Probed, Backlog>;
+/// What an API has seen of a reader. Not needed once Node::refill() is complete.
+enum class Reader : std::uint8_t {
+  got_instances,    ///< it got a full list that was not empty
+  of_earlier_life,  ///< it has a list that this cluster cannot have given it
+};
+
+using Event = std::variant<Request, Timer, PeerUp, PeerDown, PeerMessage, ConnectionClosed, Probed, Backlog, Reader>;
 
 struct Reply {
   RequestId id = 0;
@@ -167,6 +173,14 @@ struct PeerView {
   std::optional<Comparison> comparison;  ///< the last comparison; `at` is the time since then
 };
 
+/// See Refill.
+struct RefillView {
+  peer::RefillPhase phase = peer::RefillPhase::complete;
+  bool may_lack = false;  ///< lists may lack instances that have not registered again yet
+  bool empty = false;     ///< there is no live instance
+  bool single = false;    ///< the node neither has nor expects a peer
+};
+
 /// Everything that a node keeps on disk, at one moment. Immutable, for any thread.
 struct Snapshot {
   StateCut state;
@@ -237,9 +251,10 @@ class Node {
   Snapshot snapshot();
   /// The clock of the latest version that this node has created or received. Keep Settings::clock_mark ahead of it.
   std::uint64_t clock() const;
-  /// The limit for clocks of messages and links. Refuse greater ones: they are more than a day ahead of this node's
-  /// clock.
+  /// The limit for clocks of messages and links. Refuse greater ones. See HybridClock.
   std::uint64_t clock_limit() const;
+  /// The wall clock at the last event, without steps that are in doubt. See TrustedClock.
+  WallMs trusted_ms() const;
   /// Call restore() for each record of a snapshot before the first event, then restored() once. Leases start a full
   /// term.
   void restore(const KeyedRecord& item);
@@ -248,6 +263,7 @@ class Node {
   void corrupt(const Key& key);
 
   NodeState state() const;
+  RefillView refill() const;
   /// See Startup::has_waited().
   bool may_import() const;
   /// Whether the node needs to know when this connection is closed.

@@ -15,6 +15,7 @@ constexpr unsigned content_mismatches_max = 2;
 }  // namespace
 
 void Node::Impl::on(Timer) {
+  follow_clock();
   if (time.leases_may_expire()) expire();
   leases.send();
   reply(confirmations.pass_time());
@@ -42,7 +43,7 @@ OwnState Node::Impl::own_state() const {
   const auto sums = [this](Dialect dialect) {
     return OwnState::Sums{tree().root(dialect), tree().leases_at(settings.origin, dialect)};
   };
-  return {replication.known(), sums, startup.ready()};
+  return {replication.known(), sums, startup.ready(), own_notes()};
 }
 
 void Node::Impl::on(PeerUp up) {
@@ -106,6 +107,7 @@ void Node::Impl::on(PeerMessage received) {
 void Node::Impl::apply_beacon(const model::Origin& peer, const peer::Beacon& beacon) {
   Membership::Member* member = membership.apply(peer, beacon, time.running());
   if (!member) return;
+  if (beacon.notes) hear(*beacon.notes);
   replication.compare(*member, time.running());
   // A beacon renews the leases of the peer only if both sides agree which leases these are. If they disagree although
   // all writes of the peer are known here, a third node has just moved a lease, or something is wrong. Renewing them
@@ -126,6 +128,7 @@ void Node::Impl::apply_beacon(const model::Origin& peer, const peer::Beacon& bea
 }
 
 void Node::Impl::update_startup() {
+  update_refill();
   if (startup.ready()) return;
   Startup::View view;
   view.expected = settings.peers;

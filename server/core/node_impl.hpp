@@ -18,6 +18,7 @@
 #include "server/core/outbox.hpp"
 #include "server/core/overrides.hpp"
 #include "server/core/records.hpp"
+#include "server/core/refill.hpp"
 #include "server/core/replication.hpp"
 #include "server/core/running_time.hpp"
 #include "server/core/startup.hpp"
@@ -41,6 +42,7 @@ inline Incarnation incarnation_of(std::int64_t dirty_ms) {
 /// * node.cpp: passes events on
 /// * node_events.cpp: messages from peers, and the passing of time
 /// * node_registration.cpp, node_commands.cpp: commands
+/// * node_notes.cpp: steps of the clock, and a start without data
 /// * node_gateway.cpp: commands that another registry passes on
 /// * node_status.cpp: overrides of the kind `status`
 /// * node_endings.cpp: evicts instances, and forgets them
@@ -66,6 +68,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   Confirmations confirmations;
   AntiEntropy anti_entropy;
   Startup startup;
+  Refill refill{settings.lease.defaults.interval_s, time.running()};
   NodeNames names;
   Probes probes;
   PortWatch ports;
@@ -125,6 +128,16 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   Outcome dispatch(const Command& command) {
     return std::visit([this](const auto& each) { return execute(each); }, command);
   }
+
+  // node_notes.cpp
+  void on(Reader reader);
+  peer::BeaconNotes own_notes() const;
+  void hear(const peer::BeaconNotes& notes);
+  bool has_member_without_notes() const;
+  void follow_clock();
+  void update_refill();
+  void watch_for_earlier_life(const Command& command, const Outcome& outcome);
+  void announce_refill(RefillPhase before);
 
   // node_gateway.cpp
   Outcome execute_from_gateway(Command command, const Key& key);

@@ -128,7 +128,7 @@ void Node::Impl::install(Slot& slot, Record record) {
 /// Whether the client renewed here after the deletes that the sender of the last full state has forgotten. Renewals
 /// before the start of this node do not count: the instance may have been cancelled since.
 bool Node::Impl::renewed_since_forgotten(const Slot& slot) const {
-  const WallMs renewed_ms = time.wall_ms() - (time.monotonic() - slot.renewed_here).count() / 1000;
+  const WallMs renewed_ms = time.trusted().ms() - (time.monotonic() - slot.renewed_here).count() / 1000;
   return slot.renewed_here > began && HybridClock::clock_at(renewed_ms) > full_state.forgotten;
 }
 
@@ -203,7 +203,7 @@ void Node::Impl::apply_live(Slot& slot, Record record) {
 bool Node::Impl::left_before_start(const Slot& slot, const Record& record) const {
   if (startup.ready() || !record.registration || !record.tombstone || records.log().has(slot.change)) return false;
   const auto left_ms = static_cast<WallMs>(HybridClock::physical_ms(record.tombstone->version()));
-  return time.wall_ms() - left_ms < std::chrono::milliseconds(settings.change_retention).count();
+  return time.trusted().ms() - left_ms < std::chrono::milliseconds(settings.change_retention).count();
 }
 
 void Node::Impl::apply_removed(Slot& slot, Record record) {

@@ -8,7 +8,11 @@
 namespace muster::core {
 
 std::uint64_t Node::Impl::clock_limit() const {
-  return applies(Rule::plausible_clocks) ? records.clock().limit() : model::clock_max;
+  if (!applies(Rule::plausible_clocks)) return model::clock_max;
+  // A step that is in doubt raises the limit only while it lasts. Earlier releases follow a step at once.
+  HybridClock clock = records.clock();
+  clock.own(HybridClock::clock_at(time.wall_ms()));
+  return has_member_without_notes() ? clock.limit() : clock.far_limit();
 }
 
 Gauges Node::Impl::gauges() const {

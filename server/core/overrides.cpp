@@ -1,6 +1,7 @@
 #include "server/core/overrides.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace muster::core {
 namespace {
@@ -12,6 +13,9 @@ constexpr Monotonic home_silence_max{60'000'000};
 /// How long it waits for a reachable node that does not end its override.
 constexpr std::chrono::hours overdue{24};
 constexpr std::chrono::hours orphaned_memory{24};  ///< an override outlives its instance by this time at most
+/// A machine that was suspended learns within this time which of its drains others have ended. Writing these again
+/// would bring them back.
+constexpr Monotonic correction_delay{5'000'000};
 
 bool same(const Override& a, const Override& b) {
   return a.value == b.value && a.until_ms == b.until_ms && a.reason == b.reason && a.by == b.by &&
@@ -75,7 +79,7 @@ void Overrides::update(Slot& slot) {
 /// Returns the end that the operator set, in awake time.
 Monotonic Overrides::until(const Override& override_) const {
   if (override_.until_ms == 0) return none;
-  const WallMs now = time_.wall_ms();
+  const WallMs now = is_own(override_) ? time_.wall_ms() : time_.trusted().ms();
   const WallMs latest = now + std::chrono::milliseconds(model::override_ttl_max).count();
   return time_.awake() + std::chrono::milliseconds(std::clamp(override_.until_ms, now, latest) - now);
 }
@@ -83,6 +87,42 @@ Monotonic Overrides::until(const Override& override_) const {
 /// Returns the time at which the override of the slot ends.
 Monotonic Overrides::until(const Slot& slot, const End& end) const {
   return slot.live ? end.until : std::min<Monotonic>(end.until, time_.awake_at(slot.ended()) + orphaned_memory);
+}
+
+std::vector<Slot*> Overrides::with_end() const {
+  std::vector<Slot*> out;
+  for (const auto& [due, slot] : dues_)
+    if (slot->entry->record.override_->until_ms != 0) out.push_back(slot);
+  return out;
+}
+
+void Overrides::follow_clock() {
+  if (const std::uint64_t corrections = time_.trusted().corrections(); corrections != corrections_) {
+    corrections_ = corrections;
+    correct_at_ = time_.awake() + correction_delay;
+    for (Slot* slot : with_end()) {
+      const Override& override_ = *slot->entry->record.override_;
+      if (is_own(override_)) continue;
+      End& end = ends_.at(slot);
+      end.until = until(override_);
+      set_due(*slot, end, until(*slot, end));
+    }
+  }
+  if (time_.awake() < correct_at_ || time_.trusted().in_doubt()) return;
+  correct_at_ = none;
+  for (Slot* slot : with_end()) correct_end(*slot);
+}
+
+/// Only this node knows how long its drain has left. Others, and its own next boot, go by the end in the record.
+void Overrides::correct_end(Slot& slot) {
+  const Override& before = *slot.entry->record.override_;
+  const WallMs left_ms = (ends_.at(&slot).until - time_.awake()).count() / 1000;
+  const WallMs until_ms = time_.wall_ms() + left_ms;
+  if (!is_own(before) || before.ends_with_cancel || left_ms <= 0) return;
+  if (std::abs(until_ms - before.until_ms) <= TrustedClock::step_max_ms) return;
+  auto corrected = std::make_shared<Override>(before);
+  corrected->until_ms = until_ms;
+  put(slot, std::move(corrected));
 }
 
 void Overrides::set_due(Slot& slot, End& end, Monotonic due) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -36,6 +37,10 @@ class Overrides {
   /// Call it after every other change that may set or clear the override of a slot, or start or end its instance.
   void update(Slot& slot);
 
+  /// Call it as time passes. After a correction of the clock it computes the ends of others' overrides again, and
+  /// corrects the wall-clock ends of the drains that this node has accepted.
+  void follow_clock();
+
   const std::map<Key, Slot*>& orphaned() const { return orphaned_; }
 
  private:
@@ -48,6 +53,9 @@ class Overrides {
 
   Monotonic until(const Override& override_) const;
   Monotonic until(const Slot& slot, const End& end) const;
+  bool is_own(const Override& override_) const { return override_.version.origin == records_.self(); }
+  std::vector<Slot*> with_end() const;
+  void correct_end(Slot& slot);
   void set_due(Slot& slot, End& end, Monotonic due);
 
   const RunningTime& time_;
@@ -56,6 +64,8 @@ class Overrides {
   boost::unordered_flat_map<const Slot*, End> ends_;  ///< the ends of all overrides that are set
   std::map<std::pair<Monotonic, Key>, Slot*> dues_;
   std::map<Key, Slot*> orphaned_;
+  std::uint64_t corrections_ = 0;  ///< those of the clock that have been followed
+  Monotonic correct_at_ = none;    ///< when to correct the ends of own drains
 };
 
 }  // namespace muster::core

@@ -42,10 +42,11 @@ class Records {
   const ChangeLog& log() const { return log_; }
   /// The revision of the last change of content.
   std::uint64_t revision() const { return revision_; }
+  const model::Origin& self() const { return self_; }
   HybridClock& clock() { return clock_; }
   const HybridClock& clock() const { return clock_; }
   /// Returns a version for a new write to this record.
-  Version next_version(const Record& record) { return clock_.next(time_.wall_ms(), newest(record)); }
+  Version next_version(const Record& record) { return clock_.next(time_.trusted().ms(), newest(record)); }
 
   /// Changes the record of an instance that is live after the change. Readers see new content. If the change is a write
   /// of this node, the record gets the two times that all nodes share. `times.registered_ms` is 0 if this node learns

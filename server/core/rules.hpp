@@ -21,7 +21,7 @@ enum class Rule {
   lease_sums_match,        ///< beacons renew leases only if both sides agree on which leases the sender has
   clock_mark,              ///< versions stay above those of earlier boots, whatever the wall clock does
   anti_entropy_repairs,    ///< registries that differ although they know the same writes are compared and repaired
-  plausible_clocks,        ///< no node follows a clock that is a day ahead of its own
+  plausible_clocks,        ///< no node follows a clock that is too far ahead of its own
   own_writes_known_best,   ///< what a node reports about its own writes wins over what others report
   absence_explained,       ///< a full state removes a record only if its sender has forgotten a delete that explains it
   refusal_after_success,   ///< a refused connection means nothing if the port has never accepted one

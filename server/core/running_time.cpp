@@ -13,11 +13,12 @@ constexpr Monotonic expiry_delay_max{250'000};
 }  // namespace
 
 RunningTime::RunningTime(Now now)
-    : monotonic_(now.monotonic), wall_ms_(now.wall_ms), wake_up_(now.monotonic + wake_period) {}
+    : monotonic_(now.monotonic), wall_ms_(now.wall_ms), trusted_(now), wake_up_(now.monotonic + wake_period) {}
 
 void RunningTime::advance(Now now) {
   const Monotonic before = std::exchange(monotonic_, std::max(monotonic_, now.monotonic));
   wall_ms_ = now.wall_ms;
+  trusted_.advance({monotonic_, wall_ms_});
   // A call that is in time proves that the node runs, even if its timer waits behind requests.
   const Monotonic late = monotonic_ - std::max(wake_up_, before);
   const Monotonic pause = late >= pause_min ? late : Monotonic{0};

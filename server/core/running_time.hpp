@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "server/core/time.hpp"
+#include "server/core/trusted_clock.hpp"
 
 namespace muster::core {
 
@@ -43,6 +44,9 @@ class RunningTime {
   /// The caller's clock.
   Monotonic monotonic() const { return monotonic_; }
   WallMs wall_ms() const { return wall_ms_; }
+  /// The wall clock without its mistakes.
+  TrustedClock& trusted() { return trusted_; }
+  const TrustedClock& trusted() const { return trusted_; }
   /// Running time and wall-clock time.
   Now now() const { return {running(), wall_ms_}; }
   /// Converts a time of the caller's clock to running time.
@@ -65,6 +69,7 @@ class RunningTime {
 
   Monotonic monotonic_;
   WallMs wall_ms_;
+  TrustedClock trusted_;
   Monotonic wake_up_;
 
   Monotonic paused_{0};  ///< the sum of all pauses

@@ -13,6 +13,7 @@
 #include "server/core/hybrid_clock.hpp"
 #include "server/core/probe_obstacle.hpp"
 #include "server/core/status_rules.hpp"
+#include "server/core/trusted_clock.hpp"
 
 namespace muster::core {
 namespace {
@@ -164,7 +165,9 @@ void write_times(Record& record, const Times& times, const Version& version) {
 }
 
 WallMs time_of_own_write(const Version& version, WallMs now_ms) {
-  return version_ms(version) - now_ms <= version_lead_max_ms ? version_ms(version) : now_ms;
+  // A version lags behind the wall clock while that is in doubt.
+  const WallMs lead_ms = version_ms(version) - now_ms;
+  return lead_ms <= version_lead_max_ms && lead_ms >= -TrustedClock::step_max_ms ? version_ms(version) : now_ms;
 }
 
 WallMs time_of_content(const Record& record, WallMs now_ms) {

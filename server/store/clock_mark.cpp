@@ -74,6 +74,11 @@ ClockMark::Reading ClockMark::read() {
 Problem ClockMark::reserve(std::uint64_t value) {
   if (!was_read_) read();
   if (durable_ && value <= *durable_) return std::nullopt;
+  return set(value);
+}
+
+Problem ClockMark::set(std::uint64_t value) {
+  was_read_ = true;
   const std::string temporary = path_ + ".new";
   FileDescriptor file = create_file(temporary);
   if (!file.is_open()) return failure(temporary, "written", errno);

@@ -8,9 +8,9 @@
 
 namespace muster::store {
 
-/// A number on disk that only grows, across restarts. It is kept in the file `clock` of a directory: the value and a
-/// checksum, each with 16 hexadecimal digits. Numbers are reserved before they are used, so a crash can waste some but
-/// never repeats one.
+/// A number on disk that stays above all that were used, across restarts. It is kept in the file `clock` of a
+/// directory: the value and a checksum, each with 16 hexadecimal digits. Numbers are reserved before they are used, so
+/// a crash can waste some but never repeats one.
 ///
 /// Blocks on the disk. Use one object for each directory.
 class ClockMark {
@@ -28,6 +28,8 @@ class ClockMark {
   /// Raises the mark to at least `value`, durably. The mark is never lowered, unless it was damaged. If a problem is
   /// returned, the file has either the old or the new mark.
   Problem reserve(std::uint64_t value);
+  /// Like reserve(), but also lowers the mark. Precondition: no number above `value` has been used.
+  Problem set(std::uint64_t value);
 
  private:
   std::string directory_;

@@ -53,6 +53,7 @@ muster_batches(muster_sim
 muster_test_program(sim_tests
   LIBRARIES muster_sim
   SOURCES
+    cluster/clock_steps_test.cpp
     cluster/crash_test.cpp
     cluster/eureka_status_test.cpp
     cluster/evaluation_test.cpp
@@ -68,6 +69,7 @@ muster_test_program(sim_tests
     cluster/overrides_test.cpp
     cluster/random_cluster_test.cpp
     cluster/gateway_test.cpp
+    cluster/refill_test.cpp
     cluster/replication_test.cpp
     cluster/return_test.cpp
     cluster/rules_test.cpp

@@ -67,6 +67,7 @@ class NodeRegistry final : public api::Registry {
   const std::vector<core::Change>& changes() const { return changes_; }
   const std::vector<core::PreservationChange>& preservations() const { return preservations_; }
 
+  void notice(core::Reader reader) override { apply(node_.handle(reader, now_)); }
   void execute(core::CallerPtr caller, core::Command command, bool confirm,
                std::function<void(core::Outcome)> done) override {
     core::Request request;

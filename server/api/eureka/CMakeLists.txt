@@ -1,6 +1,7 @@
 target_sources(muster_api PRIVATE
   batches.cpp
   document.cpp
+  earlier_readers.cpp
   encode.cpp
   entry_out.cpp
   errors.cpp

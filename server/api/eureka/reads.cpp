@@ -54,6 +54,14 @@ void respond_unchanged(const Exchange& exchange, const std::string& tag) {
   exchange.respond(std::move(response));
 }
 
+void respond_refilling(const Exchange& exchange) {
+  Response response = error_response(
+      503, "the registry has started without its data, and instances are registering again; keep your list for now",
+      exchange.error_format);
+  response.add_header("Retry-After", "5");
+  exchange.respond(std::move(response));
+}
+
 LiveDocument::Done document_callback(const ExchangePtr& exchange) {
   return [exchange](const DocumentPtr& read, std::chrono::milliseconds age) { respond_document(*exchange, read, age); };
 }
@@ -169,6 +177,7 @@ bool Reads::drop_idle() {
 }
 
 void Reads::registry(const ExchangePtr& exchange) {
+  if (const core::CallerPtr& caller = exchange->request.caller) earlier_readers_.gets_list(caller);
   if (respond_with_last(full_, *exchange)) return;
   const core::RegistryViewPtr view = registry_.registry();
   const Form form = list_form(exchange->request);
@@ -182,6 +191,8 @@ void Reads::registry(const ExchangePtr& exchange) {
 }
 
 void Reads::delta(const ExchangePtr& exchange) {
+  const core::CallerPtr& caller = exchange->request.caller;
+  if (caller && earlier_readers_.must_wait(*caller)) return respond_refilling(*exchange);
   if (!settings_.delta)
     return respond_error(*exchange, 403, "apps/delta is disabled on this node (eureka.delta); use apps");
   if (respond_with_last(delta_, *exchange)) return;

@@ -8,6 +8,7 @@
 
 #include "server/api/background.hpp"
 #include "server/api/eureka/cost.hpp"
+#include "server/api/eureka/earlier_readers.hpp"
 #include "server/api/eureka/encode.hpp"
 #include "server/api/eureka/eureka_api.hpp"
 #include "server/api/eureka/exchange.hpp"
@@ -54,6 +55,7 @@ class Reads {
   std::uint64_t presentations_ = 0;  ///< how often it has changed
   CostModel costs_;                  ///< for the registry and for applications
   CostModel list_costs_;             ///< for deltas and VIP lists, which are compressed as a whole
+  EarlierReaders earlier_readers_{registry_};
   Live full_;
   Live delta_;
   std::shared_ptr<bool> alive_;

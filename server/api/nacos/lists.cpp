@@ -169,7 +169,9 @@ void Lists::write_services(muster::v1::JsonWriter& out, std::string_view member,
 
 std::int64_t Lists::next_time() {
   const auto shared_ms = static_cast<std::int64_t>(core::HybridClock::physical_ms({registry_.core().clock(), {}}));
-  const std::int64_t now_ms = std::max<std::int64_t>(registry_.wall_ms(), shared_ms);
+  // After a time from a clock that was ahead, clients would take every later list for outdated.
+  const std::int64_t wall_ms = std::min(registry_.wall_ms(), registry_.core().trusted_ms() + 1000);
+  const std::int64_t now_ms = std::max(wall_ms, shared_ms);
   time_ms_ = std::max({time_ms_, now_ms, std::min(time_ms_ + 1, now_ms + time_lead_max_ms)});
   return time_ms_;
 }

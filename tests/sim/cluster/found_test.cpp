@@ -32,16 +32,16 @@ TEST_CASE("a cut-off node that evicted instances does not remove them at the nod
   }
 }
 
-/// A client moves to node 2 and back, while node 2 is cut off and its clock is an hour ahead. Then the cut ends.
+/// A client moves to node 2 and back, while node 2 is cut off and its clock is 55 s ahead. Then the cut ends.
 struct Ahead : Fleet {
   Ahead(std::uint64_t seed, Time cut) : Fleet(with_seed(seed)) {
-    cluster.machine(2).clock().step_wall(1h);
+    cluster.machine(2).clock().step_wall(55s);
     Tenant& a = tenant("a", 0);
     cluster.run_for(10s);
     cut_off(2);
     cluster.run_for(1s);
     a.move(2);
-    a.set_payload("two");  // the version of this write is an hour ahead
+    a.set_payload("two");  // the version of this write is 55 s ahead
     a.move(0);
     cluster.run_for(1s);
     a.set_payload("three");

@@ -193,16 +193,16 @@ void a_node_lost_a_record() {
   demand(fleet.listed_by_all("0") && fleet.listed_by_all("5"), "a node did not get back the records that it had lost");
 }
 
-/// The node's clock was an hour ahead. While the node is down, its clock is corrected and its snapshots are lost. Its
+/// The node's clock was 55 s ahead. While the node is down, its clock is corrected and its snapshots are lost. Its
 /// next write must still count as the later one.
 void a_clock_is_set_right_over_a_restart() {
   Fleet fleet;
-  fleet.cluster.machine(0).clock().step_wall(1h);
+  fleet.cluster.machine(0).clock().step_wall(55s);
   fleet.cluster.machine(0).ask(registration("a", 1, 600, 3000));
   fleet.cluster.run_for(1s);
   cut_off(fleet, 0);
   fleet.cluster.machine(0).kill();
-  fleet.cluster.machine(0).clock().step_wall(-1h);
+  fleet.cluster.machine(0).clock().step_wall(-55s);
   fleet.cluster.machine(0).start(DiskFate::lost);
   fleet.cluster.run_for(5s);
   core::Register again = registration("a", 1, 600, 3000);

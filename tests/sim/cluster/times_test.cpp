@@ -80,7 +80,7 @@ TEST_CASE("an instance that registers under a drain is UP since the end of the d
 
 TEST_CASE("an instance registers at the time of its node, also if the versions of that node are ahead") {
   TimedFleet fleet;
-  fleet.cluster.machine(1).clock().step_wall(1h);
+  fleet.cluster.machine(1).clock().step_wall(55s);
   fleet.later(1, registration("other"));
   const core::WallMs registered = fleet.later(0, lasting_registration());
   fleet.expect_through_restarts({registered, registered});
@@ -89,7 +89,7 @@ TEST_CASE("an instance registers at the time of its node, also if the versions o
 TEST_CASE("writes on both sides of a split keep their times, also if versions are ahead") {
   TimedFleet fleet;
   fleet.later(0, lasting_registration());
-  fleet.cluster.machine(1).clock().step_wall(1h);
+  fleet.cluster.machine(1).clock().step_wall(55s);
   fleet.later(1, registration("other"));
   fleet.cluster.run_for(1s);
   fleet.cut_off(2);

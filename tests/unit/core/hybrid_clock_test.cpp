@@ -14,7 +14,7 @@ constexpr WallMs day = 86'400'000;
 
 }  // namespace
 
-TEST_CASE("a node follows the clocks of its peers up to a day ahead of its own clock") {
+TEST_CASE("beside earlier releases a node follows the clocks of its peers up to a day ahead of its own clock") {
   HybridClock clock(self);
   clock.own(HybridClock::clock_at(now));
   CHECK(clock.limit() == HybridClock::clock_at(now + day));

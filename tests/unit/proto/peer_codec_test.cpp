@@ -210,6 +210,13 @@ TEST_CASE("a steady beacon is encoded as these bytes, at most 90") {
         "f1f2f3f4f5f6f7fbcbbfd9f29e34fdffff7f");
 }
 
+TEST_CASE("the notes of a beacon follow its version vector, where earlier releases skip them") {
+  peer::Beacon beacon = steady_beacon();
+  beacon.notes = peer::BeaconNotes{1'760'000'000, peer::RefillPhase::refilling, 40};
+  CHECK(same(peer::Message(beacon), understood(encode(beacon))));
+  CHECK(hex(encode(beacon)) == "86" + hex(encode(steady_beacon())).substr(2) + "80" + "1a68e77800" + "03" + "1828");
+}
+
 TEST_CASE("a message contains each origin in full only once") {
   const std::string one = encode(peer::Repair{1, {registered_record()}, {}});
   const std::string two = encode(peer::Repair{1, {registered_record(), registered_record()}, {}});

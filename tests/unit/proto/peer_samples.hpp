@@ -126,6 +126,7 @@ inline std::vector<peer::Message> a_message_of_every_kind() {
   peer::Beacon beacon = steady_beacon();
   beacon.full = beacon.repeat = true;
   beacon.known = a_vector();
+  beacon.notes = peer::BeaconNotes{1'760'000'000, peer::RefillPhase::refilling, 40};
   using namespace std::chrono_literals;
   return {
       peer::Changes{node_b, clock_0, clock_0 + 8, true, records, "10.0.0.9"},
@@ -211,7 +212,7 @@ inline bool same(const peer::Beacon& a, const peer::Beacon& b) {
   const auto all = [](const peer::Beacon& m) {
     return std::tie(m.tick, m.ready, m.full, m.repeat, m.known_digest, m.known, m.content, m.leases, m.relayed);
   };
-  return all(a) == all(b);
+  return all(a) == all(b) && a.notes == b.notes;
 }
 inline bool same(const peer::Renewals& a, const peer::Renewals& b) {
   return a.renewed == b.renewed;

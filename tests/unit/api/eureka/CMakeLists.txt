@@ -4,6 +4,7 @@ muster_test_program(muster_unit_api_eureka TEST unit_api_eureka LABELS unit
     command_test.cpp
     cut_off_test.cpp
     document_test.cpp
+    earlier_readers_test.cpp
     entry_out_test.cpp
     hostile_test.cpp
     live_document_test.cpp

@@ -59,7 +59,9 @@ struct EurekaServer {
   api::eureka::EurekaApi api;
 
   explicit EurekaServer(api::eureka::Settings settings = {})
-      : api(registry, background, access, send_away, std::move(settings), [this] { return replicas; }) {}
+      : api(registry, background, access, send_away, std::move(settings), [this] { return replicas; }) {
+    registry.node().restored({}, {});  // a node that starts without data refuses some deltas
+  }
 
   Answer send(std::string method, std::string target, Headers headers = {}, std::string body = {}) {
     Call call;
