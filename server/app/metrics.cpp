@@ -330,6 +330,7 @@ void add_security(Families& out, const MetricsSnapshot& now) {
 
 void add_process(Families& out, const MetricsSnapshot& now) {
   out.gauge("muster_ready", "1 if /readyz responds 200.", now.ready ? 1 : 0);
+  out.gauge("muster_behind", "1 while more requests arrive than this node can serve.", flag(now.net.behind));
   out.gauge("muster_loop_lag_seconds", "Longest delay of the event loop in about the last minute.",
             static_cast<double>(now.loop_lag.count()) / 1e6);
   out.gauge("muster_background_jobs", "Encoding jobs that wait or run.", now.background_jobs);

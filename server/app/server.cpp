@@ -99,6 +99,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
           loop_, [this] { return registry_.gauges(); }, [this] { return apis_.drop_idle(); }) {
   saved_.reset();
   detect_crashes();
+  watch_overload();
   apply_credentials();
   if (const std::string& file = configuration_.settings.audit.file; !file.empty())
     registry_.set_audit(audit_.emplace(loop_, log_, file, origin_));
@@ -195,6 +196,17 @@ void Server::detect_crashes() {
                   [this, id = probe.id](std::optional<core::ProbeResult> result) {
                     registry_.notify(core::Probed{id, result.value_or(core::ProbeResult::unknown), result.has_value()});
                   });
+  });
+}
+
+void Server::watch_overload() {
+  net_.set_health_paths({"/healthz", "/readyz", "/metrics"});
+  net_.on_behind([this](bool behind) {
+    registry_.notify(core::Backlog{behind});
+    if (behind)
+      log_->warn("behind: more requests arrive than this node can serve; no lease ends until it has caught up");
+    else
+      log_->info("caught up: requests are served in time again");
   });
 }
 

@@ -52,6 +52,7 @@ class Server {
   core::Settings core_settings_now() const;
   core::Settings core_settings_at_start(const SavedState& saved) const;
   void detect_crashes();
+  void watch_overload();
   api::Access::Sources access_sources();
   void apply_credentials();
   void log_exposure();

@@ -2,6 +2,7 @@ if(MUSTER_SANITIZE)
   add_compile_options(-O0)  # with sanitizers, optimising Asio's templates takes five times as long as compiling them
 endif()
 add_library(muster_net STATIC
+  accept_limit.cpp
   byte_stream.cpp
   coarse_clock.cpp
   fair_share.cpp
@@ -26,8 +27,10 @@ add_library(muster_net STATIC
   peers/status.cpp
   peers/web_socket.cpp
   poller.cpp
+  precedence.cpp
   prober.cpp
   request_reader.cpp
+  reserved_callers.cpp
   response_writer.cpp
   server.cpp
   session.cpp

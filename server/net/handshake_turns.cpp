@@ -17,14 +17,15 @@ constexpr unsigned steps_per_new_handshake = 5;
 constexpr std::size_t remembered_networks_max = 65'536;
 
 template <typename Items>
-auto& alternate_end(Items& items, bool& newest_is_next) {
-  return std::exchange(newest_is_next, !newest_is_next) ? items.back() : items.front();
+auto& alternate_end(Items& items, unsigned& steps, unsigned steps_per_oldest) {
+  return steps++ % steps_per_oldest == 0 ? items.front() : items.back();
 }
 
 }  // namespace
 
-void HandshakeTurns::Queue::add(Waiting& waiting, std::uint64_t network) {
+void HandshakeTurns::Queue::add(Waiting& waiting, std::uint64_t network, bool behind) {
   Network& place = networks_[network];
+  if (behind && place.newcomer && place.waiting.empty()) place.unlink();
   if (!place.is_linked()) {
     place.id = network;
     newcomers_.push_back(place);
@@ -36,18 +37,19 @@ void HandshakeTurns::Queue::add(Waiting& waiting, std::uint64_t network) {
   if (networks_.size() > remembered_networks_max && !idle_.empty()) forget_if_idle(idle_.front().id);
 }
 
-HandshakeTurns::Waiting* HandshakeTurns::Queue::take() {
+HandshakeTurns::Waiting* HandshakeTurns::Queue::take(unsigned steps_per_oldest) {
   while (!newcomers_.empty() || !ring_.empty()) {
     const bool from_ring = newcomers_.empty() || (ring_is_next_ && !ring_.empty());
-    Network& network = from_ring ? ring_.front() : alternate_end(newcomers_, newest_is_next_);
+    Network& network = from_ring ? ring_.front() : alternate_end(newcomers_, newcomer_steps_, steps_per_oldest);
     if (network.waiting.empty()) {  // its clients have left
       forget_if_idle(network.id);
       continue;
     }
     ring_is_next_ = !from_ring;
-    Waiting& next = alternate_end(network.waiting, network.newest_is_next);
+    Waiting& next = alternate_end(network.waiting, network.steps, steps_per_oldest);
     next.Hook::unlink();
     network.unlink();
+    network.newcomer = false;
     network.idle = network.waiting.empty();
     (network.idle ? idle_ : ring_).push_back(network);
     return &next;
@@ -73,7 +75,7 @@ void HandshakeTurns::note_admitted(std::uint64_t network) {
 
 void HandshakeTurns::add(Waiting& waiting, std::uint64_t network, bool begun) {
   if (waiting.Hook::is_linked()) return;
-  (begun ? begun_ : new_).add(waiting, network);
+  (begun ? begun_ : new_).add(waiting, network, precedence_->behind());
   if (!std::exchange(running_, true)) post_turn();
 }
 
@@ -84,6 +86,7 @@ void HandshakeTurns::post_turn() {
 }
 
 void HandshakeTurns::take_turn() {
+  if (precedence_->sits_out(Work::handshakes)) return post_turn();
   const auto until = std::chrono::steady_clock::now() + handshakes_turn;
   while (Waiting* const next = take_next()) {
     next->on_turn();
@@ -94,8 +97,9 @@ void HandshakeTurns::take_turn() {
 
 HandshakeTurns::Waiting* HandshakeTurns::take_next() {
   steps_ = (steps_ + 1) % steps_per_new_handshake;
-  Waiting* const next = (steps_ == 0 ? new_ : begun_).take();
-  return next ? next : (steps_ == 0 ? begun_ : new_).take();
+  const unsigned steps_per_oldest = precedence_->behind() ? 8 : 2;
+  Waiting* const next = (steps_ == 0 ? new_ : begun_).take(steps_per_oldest);
+  return next ? next : (steps_ == 0 ? begun_ : new_).take(steps_per_oldest);
 }
 
 }  // namespace muster::net

@@ -4,9 +4,12 @@
 #include <memory>
 #include <string_view>
 #include <unordered_map>
+#include <utility>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/intrusive/list.hpp>
+
+#include "server/net/precedence.hpp"
 
 namespace muster::net {
 
@@ -15,8 +18,9 @@ namespace muster::net {
 ///
 /// * Networks take one step each, in a ring. Newcomers get every other step, so a client does
 ///   not wait for a flood from elsewhere.
-/// * Among newcomers, and within a network, the oldest and the newest alternate. Under overload the oldest are about to
-///   give up, and work for them alone would all be wasted.
+/// * Among newcomers, and within a network, the oldest and the newest alternate. While the server is behind, the
+///   oldest get only one step in eight: they are about to give up, and most work for them is wasted. For the same
+///   reason, a newcomer whose client has given up and returns then counts as the newest.
 /// * Handshakes that have begun get four steps in five, so they end before their clients give up.
 class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
  public:
@@ -33,7 +37,8 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
     virtual ~Waiting() = default;
   };
 
-  explicit HandshakeTurns(boost::asio::io_context& loop) : loop_(loop) {}
+  HandshakeTurns(boost::asio::io_context& loop, std::shared_ptr<Precedence> precedence)
+      : loop_(loop), precedence_(std::move(precedence)) {}
 
   /// Returns what the other members take as `network`. Here, `network` is network_of() the `address`.
   static std::uint64_t network_key(std::uint64_t network, std::string_view address);
@@ -52,17 +57,18 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
 
   class Queue {
    public:
-    void add(Waiting& waiting, std::uint64_t network);
-    /// Returns null if nobody waits.
-    Waiting* take();
+    void add(Waiting& waiting, std::uint64_t network, bool behind);
+    /// Returns null if nobody waits. The oldest gets one of `steps_per_oldest`.
+    Waiting* take(unsigned steps_per_oldest);
     void forget_if_idle(std::uint64_t network);
 
    private:
     struct Network : Hook {
       std::uint64_t id = 0;
       List<Waiting> waiting;
-      bool newest_is_next = false;
-      bool idle = false;  ///< it is in `idle_`
+      unsigned steps = 0;
+      bool idle = false;     ///< it is in `idle_`
+      bool newcomer = true;  ///< it is in `newcomers_`
     };
 
     std::unordered_map<std::uint64_t, Network> networks_;  ///< each is in one of the three lists
@@ -70,7 +76,7 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
     List<Network> ring_;
     List<Network> idle_;  ///< they return to the ring, not as newcomers; forgotten when nobody waits
     bool ring_is_next_ = false;
-    bool newest_is_next_ = false;
+    unsigned newcomer_steps_ = 0;
   };
 
   void post_turn();
@@ -78,6 +84,7 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
   Waiting* take_next();
 
   boost::asio::io_context& loop_;
+  const std::shared_ptr<Precedence> precedence_;
   Queue new_;
   Queue begun_;
   unsigned steps_ = 0;

@@ -65,6 +65,7 @@ struct Stats {
   std::size_t unsent_bytes = 0;
   std::size_t request_bytes = 0;
   std::size_t open = 0;
+  bool behind = false;  ///< see Server::on_behind()
 };
 
 }  // namespace muster::net

@@ -1,16 +1,21 @@
 #include "server/net/listener.hpp"
 
 #include <fcntl.h>
+#include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <chrono>
 #include <optional>
+#include <string_view>
 #include <system_error>
 #include <utility>
+
+#include <boost/asio/post.hpp>
 
 #include "server/net/response_writer.hpp"
 
@@ -22,6 +27,8 @@ using boost::system::error_code;
 
 // A burst of new clients must not delay the existing ones.
 constexpr unsigned accepts_per_turn = 64;
+// A connection costs much more after it is accepted. Those that the server cannot serve soon are left to the kernel.
+constexpr unsigned accepts_per_busy_turn = 8;
 // Long enough to save processor time, short enough that clients do not time out.
 constexpr std::chrono::milliseconds pause_time{100};
 
@@ -56,10 +63,46 @@ bool concerns_one_connection(int error) {
   }
 }
 
+/// Whether the client has left already, and has sent nothing that outlives it: see Session::process(). Even a short
+/// queue has many of these, since the kernel of a client repeats its last packets until they find room.
+bool is_worthless(int connection) {
+  pollfd state{.fd = connection, .events = POLLRDHUP, .revents = 0};
+  if (::poll(&state, 1, 0) != 1) return false;
+  char bytes[4096];
+  const ssize_t count = ::recv(connection, bytes, sizeof bytes, MSG_PEEK);
+  const std::string_view sent(bytes, count > 0 ? static_cast<std::size_t>(count) : 0);
+  return !sent.starts_with("DELETE ") && !(sent.starts_with("PUT ") && sent.ends_with("\r\n\r\n"));
+}
+
+std::size_t queued_connections(int acceptor) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(acceptor, IPPROTO_TCP, TCP_INFO, &info, &size);
+  return info.tcpi_unacked;  // its meaning for a listening socket
+}
+
+std::uint32_t dropped_connections(int acceptor) {
+  std::uint32_t figures[SK_MEMINFO_VARS]{};
+  socklen_t size = sizeof figures;
+  ::getsockopt(acceptor, SOL_SOCKET, SO_MEMINFO, figures, &size);
+  return figures[SK_MEMINFO_DROPS];
+}
+
+bool share_port(int acceptor, bool shared) {
+  const int on = shared ? 1 : 0;
+  return ::setsockopt(acceptor, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) == 0;
+}
+
 }  // namespace
 
-Listener::Listener(boost::asio::io_context& loop, Owner& owner, api::Refuse refuse)
-    : loop_(loop), owner_(&owner), refuse_(refuse), acceptor_(loop), resume_(loop) {}
+Listener::Listener(boost::asio::io_context& loop, Owner& owner, api::Refuse refuse,
+                   std::shared_ptr<Precedence> precedence)
+    : loop_(loop),
+      owner_(&owner),
+      refuse_(refuse),
+      acceptor_(loop),
+      resume_(loop),
+      precedence_(std::move(precedence)) {}
 
 Listener::~Listener() {
   if (spare_ >= 0) ::close(spare_);
@@ -69,8 +112,9 @@ void Listener::open(const tcp::endpoint& endpoint) {
   tcp::acceptor acceptor(loop_);
   acceptor.open(endpoint.protocol());
   acceptor.set_option(tcp::acceptor::reuse_address(true));
+  if (work_ == Work::reserved_accepts) share_port(acceptor.native_handle(), true);
   acceptor.bind(endpoint);
-  acceptor.listen(boost::asio::socket_base::max_listen_connections);
+  acceptor.listen(static_cast<int>(work_ == Work::accepts ? limit_.value() : ReservedCallers::callers_max));
   acceptor.native_non_blocking(true);
   acceptor_ = std::move(acceptor);
   reserve_spare();
@@ -82,6 +126,46 @@ void Listener::close() {
   error_code ignored;
   acceptor_.close(ignored);
   resume_.cancel();
+  if (reserved_) reserved_->close();
+}
+
+bool Listener::check() {
+  if (!owner_) return false;
+  const int descriptor = acceptor_.native_handle();
+  const auto now = std::chrono::steady_clock::now();
+  const std::uint32_t drops = dropped_connections(descriptor);
+  sample_.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(now - std::exchange(checked_, now));
+  sample_.dropped = drops != std::exchange(drops_, drops);
+  sample_.queued = queued_connections(descriptor);
+  const std::size_t before = limit_.value();
+  const bool overloaded = limit_.add(std::exchange(sample_, {}));
+  if (limit_.value() != before) ::listen(descriptor, static_cast<int>(limit_.value()));
+  return overloaded;
+}
+
+void Listener::lift_limit() {
+  limit_ = {};
+  if (owner_) ::listen(acceptor_.native_handle(), static_cast<int>(limit_.value()));
+}
+
+void Listener::reserve_for(std::span<const ReservedCallers::Key> callers) {
+  if (!owner_) return;
+  if (!reserved_ && !callers.empty()) open_reserved();
+  if (!reserved_ || steer_to_second_listener(acceptor_.native_handle(), callers)) return;
+  std::exchange(reserved_, nullptr)->close();  // it would get half of all connections
+}
+
+/// The port is shared only now that it is bound. So another musterd, which binds without sharing, still finds it taken.
+void Listener::open_reserved() {
+  auto second = std::make_shared<Listener>(loop_, *owner_, refuse_, precedence_);
+  second->work_ = Work::reserved_accepts;
+  if (!share_port(acceptor_.native_handle(), true)) return;
+  try {
+    second->open(acceptor_.local_endpoint());
+    reserved_ = std::move(second);
+  } catch (const boost::system::system_error&) {
+    share_port(acceptor_.native_handle(), false);
+  }
 }
 
 void Listener::await() {
@@ -91,13 +175,23 @@ void Listener::await() {
 }
 
 void Listener::accept_waiting() {
+  if (precedence_->sits_out(work_))
+    return boost::asio::post(loop_, [self = shared_from_this()] {
+      if (self->owner_) self->accept_waiting();
+    });
   reserve_spare();
-  for (unsigned count = 0; count < accepts_per_turn && owner_; ++count) {
+  const bool busy = precedence_->behind() || precedence_->crowded(Work::requests);
+  unsigned room = busy ? accepts_per_busy_turn : accepts_per_turn;
+  for (unsigned count = 0; count < accepts_per_turn && room > 0 && owner_; ++count) {
     tcp::endpoint peer;
     std::unique_ptr<ByteStream> stream = accept_one(acceptor_.native_handle(), peer);
     if (stream) {
+      ++sample_.accepted;
+      if (precedence_->behind() && is_worthless(stream->descriptor())) continue;
+      --room;
       owner_->accepted(std::move(stream), peer);
     } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
+      sample_.emptied = true;
       break;
     } else if (!concerns_one_connection(errno)) {
       return pause(errno);

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 
 #include <boost/asio/io_context.hpp>
@@ -9,7 +11,10 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "server/api/http.hpp"
+#include "server/net/accept_limit.hpp"
 #include "server/net/byte_stream.hpp"
+#include "server/net/precedence.hpp"
+#include "server/net/reserved_callers.hpp"
 
 namespace muster::net {
 
@@ -29,7 +34,7 @@ class Listener : public std::enable_shared_from_this<Listener> {
   };
 
   /// `owner` must live until close(). If `refuse` is null, clients are turned away without a response.
-  Listener(boost::asio::io_context& loop, Owner& owner, api::Refuse refuse);
+  Listener(boost::asio::io_context& loop, Owner& owner, api::Refuse refuse, std::shared_ptr<Precedence> precedence);
   ~Listener();
   Listener(const Listener&) = delete;
   Listener& operator=(const Listener&) = delete;
@@ -39,7 +44,17 @@ class Listener : public std::enable_shared_from_this<Listener> {
   std::uint16_t port() const { return acceptor_.local_endpoint().port(); }
   void close();
 
+  /// Call it each tick. Limits the queue of the kernel: see AcceptLimit. Returns whether connections wait too long
+  /// there, or are dropped.
+  bool check();
+  /// Call it when the server has caught up.
+  void lift_limit();
+  /// Gives new connections from these callers a queue of their own, in place of the callers before. Has no effect if
+  /// the kernel cannot do that.
+  void reserve_for(std::span<const ReservedCallers::Key> callers);
+
  private:
+  void open_reserved();
   void await();
   void accept_waiting();
   void pause(int error);
@@ -51,6 +66,13 @@ class Listener : public std::enable_shared_from_this<Listener> {
   const api::Refuse refuse_;
   boost::asio::ip::tcp::acceptor acceptor_;
   boost::asio::steady_timer resume_;
+  const std::shared_ptr<Precedence> precedence_;
+  Work work_ = Work::accepts;
+  AcceptLimit limit_;
+  AcceptLimit::Sample sample_;  ///< since `checked_`
+  std::chrono::steady_clock::time_point checked_ = std::chrono::steady_clock::now();
+  std::uint32_t drops_ = 0;             ///< the count of the kernel at `checked_`
+  std::shared_ptr<Listener> reserved_;  ///< shares the port; opened when first needed
   int spare_ = -1;
 };
 

@@ -53,7 +53,7 @@ class OpenPair final : public PortPair {
 
 void OpenPort::open(const std::string& address, std::uint16_t number) {
   auto listener = std::make_shared<Listener>(loop_, static_cast<Listener::Owner&>(*this),
-                                             shared_.service ? nullptr : shared_.refuse);
+                                             shared_.service ? nullptr : shared_.refuse, owner_.shared_precedence());
   listener->open({boost::asio::ip::make_address(address), number});
   number_ = listener->port();
   listener_ = std::move(listener);

@@ -14,6 +14,7 @@ namespace muster::net {
 class OpenPort final : private Listener::Owner {
  public:
   struct Owner {
+    virtual std::shared_ptr<Precedence> shared_precedence() const = 0;
     virtual void opened(OpenPort& port) = 0;
     /// Must close the sessions of the port.
     virtual void closing(OpenPort& port) = 0;
@@ -38,6 +39,8 @@ class OpenPort final : private Listener::Owner {
   void close();
 
   std::uint16_t number() const { return number_; }
+  /// Only while the port is open.
+  Listener& listener() { return *listener_; }
   const Port& shared() const { return shared_; }
 
  private:

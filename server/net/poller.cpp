@@ -1,8 +1,12 @@
 #include "server/net/poller.hpp"
 
+#include <sys/eventfd.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <utility>
 
 #include <boost/asio/post.hpp>
 #include <boost/system/system_error.hpp>
@@ -21,7 +25,12 @@ int make_set() {
 
 }  // namespace
 
-Poller::Poller(boost::asio::io_context& loop) : set_(loop, make_set()) {}
+Poller::Poller(boost::asio::io_context& loop, std::shared_ptr<Precedence> precedence, Work work)
+    : set_(loop, make_set()), precedence_(std::move(precedence)), work_(work) {}
+
+Poller::~Poller() {
+  if (mark_.descriptor >= 0) ::close(mark_.descriptor);
+}
 
 void Poller::stop() {
   boost::system::error_code ignored;
@@ -41,6 +50,14 @@ void Poller::remove(int descriptor, Watched& watched) {
     if (events_[i].data.ptr == &watched) events_[i].data.ptr = nullptr;
 }
 
+bool Poller::check(const CoarseClock& clock) {
+  if (mark_.is_set() || !precedence_->crowded(work_)) return mark_.is_overdue(clock);
+  if (mark_.descriptor < 0) mark_.descriptor = ::eventfd(0, EFD_CLOEXEC);
+  remove(mark_.descriptor, mark_);
+  if (add(mark_.descriptor, mark_)) mark_.set(clock);
+  return false;
+}
+
 void Poller::await() {
   set_.async_wait(boost::asio::posix::stream_descriptor::wait_read,
                   [weak = weak_from_this()](const boost::system::error_code& error) {
@@ -51,6 +68,7 @@ void Poller::await() {
 }
 
 void Poller::deliver() {
+  if (precedence_->sits_out(work_)) return deliver_later();
   if (next_ == end_) {
     next_ = 0;
     end_ = std::max(0, ::epoll_wait(set_.native_handle(), events_.data(), events_per_turn, 0));
@@ -67,7 +85,12 @@ void Poller::deliver() {
     if (next_ < end_ && std::chrono::steady_clock::now() > until) break;
   }
   if (!set_.is_open()) return;
-  if (next_ == end_) return await();  // Fires at once if more sockets are ready.
+  precedence_->set_crowded(work_, next_ < end_ || end_ == events_per_turn);
+  if (next_ == end_ && end_ < events_per_turn) return await();  // Fires at once if more sockets are ready.
+  deliver_later();
+}
+
+void Poller::deliver_later() {
   boost::asio::post(set_.get_executor(), [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->deliver();
   });

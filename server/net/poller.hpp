@@ -8,6 +8,9 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 
+#include "server/net/precedence.hpp"
+#include "server/net/queue_mark.hpp"
+
 namespace muster::net {
 
 /// Notifies sessions when their sockets can be read or written. Call every member on its loop.
@@ -33,7 +36,8 @@ class Poller : public std::enable_shared_from_this<Poller> {
   };
 
   /// Throws boost::system::system_error when the process is out of file descriptors.
-  explicit Poller(boost::asio::io_context& loop);
+  Poller(boost::asio::io_context& loop, std::shared_ptr<Precedence> precedence, Work work);
+  ~Poller();
   Poller(const Poller&) = delete;
   Poller& operator=(const Poller&) = delete;
 
@@ -45,13 +49,27 @@ class Poller : public std::enable_shared_from_this<Poller> {
   /// Call it before closing the descriptor; on_ready() may call it too. `watched` is not notified afterwards.
   void remove(int descriptor, Watched& watched);
 
+  /// Call it each tick. Returns whether ready sockets wait too long for their notification.
+  bool check(const CoarseClock& clock);
+
  private:
+  /// The kernel reports sockets in the order in which they became ready. So a descriptor that is always ready marks the
+  /// end of that queue.
+  struct Mark final : Watched, QueueMark {
+    void on_ready(Ready) override { clear(); }
+    int descriptor = -1;  ///< opened when first needed
+  };
+
   static constexpr int events_per_turn = 64;
 
   void await();
   void deliver();
+  void deliver_later();
 
   boost::asio::posix::stream_descriptor set_;
+  const std::shared_ptr<Precedence> precedence_;
+  const Work work_;
+  Mark mark_;
   std::array<epoll_event, events_per_turn> events_;
   int next_ = 0;  ///< events_[next_, end_) are not delivered yet
   int end_ = 0;

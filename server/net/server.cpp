@@ -1,6 +1,7 @@
 #include "server/net/server.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <deque>
 #include <memory>
@@ -31,6 +32,8 @@ constexpr std::chrono::seconds rare_report_interval{10};
 /// To choose which connections to close, the server must visit all of them. So it frees a hundredth of the limit at a
 /// time.
 constexpr std::size_t freed_part = 100;
+/// How long the server stays behind after the last sign. Dropped clients pause before they return.
+constexpr milliseconds catch_up_time{3'000};
 
 /// Returns a quarter of the shortest time-out. Deadlines are up to two ticks late.
 milliseconds tick_for(const Limits& limits) {
@@ -60,6 +63,7 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
 
   OpenPort& main_port() { return main_; }
 
+  std::shared_ptr<Precedence> shared_precedence() const override { return precedence; }
   void opened(OpenPort& port) override;
   void closing(OpenPort& port) override;
   void accepted(const Port& port, std::unique_ptr<ByteStream> stream, const tcp::endpoint& peer) override;
@@ -81,11 +85,16 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
     });
   }
   void on_closed(Closed closed) { closed_ = std::move(closed); }
+  void on_behind(std::function<void(bool)> changed) { behind_changed_ = std::move(changed); }
 
  private:
   void report_rarely(std::chrono::steady_clock::time_point& next, const std::string& sentence);
   void start_ticking();
   void tick();
+  void check_sessions_and_queues();
+  bool check_resumed();
+  void set_behind(bool behind);
+  std::array<Poller*, 3> pollers() const { return {poller.get(), heartbeat_poller.get(), newcomer_poller.get()}; }
   void finish_draining_if_empty();
   void post_resume();
   void cut_slow_readers();
@@ -112,6 +121,12 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
   bool polling_ = false;
   boost::intrusive::list<Session> sessions_;
   std::deque<SessionPtr> to_resume_;  ///< while it is not empty, a turn is posted or runs
+  QueueMark resume_mark_;
+  std::size_t before_resume_mark_ = 0;  ///< how many of `to_resume_`
+  std::function<void(bool)> behind_changed_;
+  milliseconds behind_until_{0};
+  std::vector<ReservedCallers::Key> steered_;  ///< the callers that have their own queue now
+  std::uint64_t accepted_at_tick_ = 0;
   std::size_t refused_open_ = 0;
   boost::asio::steady_timer tick_;
   boost::asio::steady_timer drain_deadline_;
@@ -127,8 +142,7 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
 void Server::Impl::opened(OpenPort& port) {
   ports_.push_back(&port);
   if (std::exchange(polling_, true)) return;
-  poller->start();
-  heartbeat_poller->start();
+  for (Poller* one : pollers()) one->start();
 }
 
 void Server::Impl::closing(OpenPort& port) {
@@ -154,19 +168,19 @@ void Server::Impl::accepted(const Port& port, std::unique_ptr<ByteStream> stream
   auto caller = std::make_shared<core::Caller>();
   if (!full) caller->address = plain(peer.address()).to_string();
   if (!full) caller->connection = stats.accepted;
-  const int descriptor = stream->descriptor();
   const SessionPtr session(
       new Session(*this, port, std::move(stream), std::move(caller), network_of(peer.address()), !full));
   sessions_.push_back(*session);
   intrusive_ptr_add_ref(session.get());  // The list's reference.
-  if (!poller->add(descriptor, *session)) {
+  if (!session->start_polling()) {
     report(std::string("cannot watch a connection, which is closed: ") + std::generic_category().message(errno));
     return session->close();
   }
   if (full) {
     session->refuse();
   } else {
-    session->serve();
+    session->serve(port.for_peers && precedence->behind() &&
+                   reserved.admit(ReservedCallers::key_of(peer.address()), std::chrono::steady_clock::now()));
   }
 }
 
@@ -231,11 +245,14 @@ void Server::Impl::post_resume() {
   boost::asio::post(loop, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
+    if (self->precedence->sits_out(Work::resumed)) return self->post_resume();
     const auto until = std::chrono::steady_clock::now() + resume_turn;
     do {
       self->to_resume_.front()->resume();
       self->to_resume_.pop_front();
+      if (self->resume_mark_.is_set() && --self->before_resume_mark_ == 0) self->resume_mark_.clear();
     } while (!self->to_resume_.empty() && std::chrono::steady_clock::now() < until);
+    self->precedence->set_crowded(Work::resumed, !self->to_resume_.empty());
     if (!self->to_resume_.empty()) self->post_resume();
   });
 }
@@ -292,13 +309,48 @@ void Server::Impl::tick() {
     const auto self = weak.lock();
     if (!self || !self->ticking_) return;
     self->clock.tick();
-    self->for_each_session([](Session& session) { session.check_deadline(); });
-    if (self->sessions_.empty()) {
+    self->check_sessions_and_queues();
+    const bool accepted = std::exchange(self->accepted_at_tick_, self->stats.accepted) != self->stats.accepted;
+    if (self->sessions_.empty() && (self->draining || !(accepted || self->precedence->behind()))) {
       self->ticking_ = false;
     } else {
       self->tick();
     }
   });
+}
+
+void Server::Impl::check_sessions_and_queues() {
+  bool overloaded = check_resumed();
+  for_each_session([&overloaded](Session& session) {
+    overloaded |= session.handshake_waits_too_long();
+    session.check_deadline();
+  });
+  for (Poller* one : pollers()) overloaded |= one->check(clock);
+  for (OpenPort* port : ports_) overloaded |= port->listener().check();
+  if (overloaded) behind_until_ = clock.now() + catch_up_time;
+  set_behind(clock.now() < behind_until_);
+}
+
+bool Server::Impl::check_resumed() {
+  if (resume_mark_.is_set() || to_resume_.empty()) return resume_mark_.is_overdue(clock);
+  resume_mark_.set(clock);
+  before_resume_mark_ = to_resume_.size();
+  return false;
+}
+
+void Server::Impl::set_behind(bool behind) {
+  std::vector<ReservedCallers::Key> callers;
+  if (behind) callers = reserved.keys(std::chrono::steady_clock::now());
+  if (callers != steered_) {
+    steered_ = std::move(callers);
+    for (OpenPort* port : ports_)
+      if (port->shared().for_peers) port->listener().reserve_for(steered_);
+  }
+  if (behind == precedence->behind()) return;
+  precedence->set_behind(behind);
+  if (!behind)
+    for (OpenPort* port : ports_) port->listener().lift_limit();
+  if (behind_changed_) behind_changed_(behind);
 }
 
 void Server::Impl::drain(milliseconds deadline, std::function<void()> done) {
@@ -317,8 +369,7 @@ void Server::Impl::drain(milliseconds deadline, std::function<void()> done) {
 void Server::Impl::finish_draining_if_empty() {
   if (!draining || !drained_ || !sessions_.empty()) return;
   drain_deadline_.cancel();
-  poller->stop();
-  heartbeat_poller->stop();
+  for (Poller* one : pollers()) one->stop();
   boost::asio::post(loop, std::exchange(drained_, nullptr));
 }
 
@@ -326,8 +377,7 @@ void Server::Impl::close() {
   drained_ = nullptr;
   ticking_ = false;
   while (!ports_.empty()) ports_.back()->close();
-  poller->stop();
-  heartbeat_poller->stop();
+  for (Poller* one : pollers()) one->stop();
   tick_.cancel();
   drain_deadline_.cancel();
 }
@@ -347,6 +397,14 @@ void Server::set_upgrades(Upgrades* upgrades) {
 
 void Server::on_closed(Closed closed) {
   impl_->on_closed(std::move(closed));
+}
+
+void Server::on_behind(std::function<void(bool behind)> changed) {
+  impl_->on_behind(std::move(changed));
+}
+
+void Server::set_health_paths(std::vector<std::string> paths) {
+  impl_->health_paths = std::move(paths);
 }
 
 void Server::listen(const std::string& address, std::uint16_t port) {
@@ -381,6 +439,7 @@ void Server::drain(std::chrono::milliseconds deadline, std::function<void()> don
 const Stats& Server::stats() const {
   impl_->stats.unsent_bytes = impl_->unsent.bytes();
   impl_->stats.request_bytes = impl_->request_bytes;
+  impl_->stats.behind = impl_->precedence->behind();
   return impl_->stats;
 }
 

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include <boost/asio/io_context.hpp>
 
@@ -33,6 +34,13 @@ class Server {
   /// it. Do not call this object from there.
   using Closed = std::function<void(std::uint64_t connection, bool by_client)>;
   void on_closed(Closed closed);
+
+  /// Calls `changed` when the server falls behind, and when it has caught up for 3 s. It is behind if connections,
+  /// handshakes or requests wait for more than half a second while the loop runs, or if the kernel drops connections.
+  /// Never called during a request.
+  void on_behind(std::function<void(bool behind)> changed);
+  /// Callers that request one of these paths become ReservedCallers.
+  void set_health_paths(std::vector<std::string> paths);
 
   /// Binds and starts accepting. `address` is an IP address; port 0 picks one. Throws boost::system::system_error.
   void listen(const std::string& address, std::uint16_t port);

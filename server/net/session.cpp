@@ -13,6 +13,12 @@ constexpr std::chrono::microseconds requests_turn{200};
 // How long a connection stays open after its last response, so that a client that is still sending can read it.
 constexpr std::chrono::milliseconds linger_time{2'000};
 
+/// Whether a request is worth executing although its client has left: a cancel, or a heartbeat of any API. These change
+/// what others see, and cost little.
+bool outlives_its_client(const api::Request& request) {
+  return request.method == api::Method::delete_ || (request.method == api::Method::put && request.body.empty());
+}
+
 }  // namespace
 
 Session::Session(ServerContext& server, const Port& port, std::unique_ptr<ByteStream> stream, core::CallerPtr caller,
@@ -20,12 +26,19 @@ Session::Session(ServerContext& server, const Port& port, std::unique_ptr<ByteSt
     : server_(&server),
       stream_(std::move(stream)),
       port_(&port),
+      poller_((server.precedence->behind() ? server.newcomer_poller : server.poller).get()),
       reader_(server.limits, std::move(caller), server.request_bytes),
       network_(network),
       last_active_(server.clock.now()),
+      accepted_at_(last_active_),
       counted_(counted) {}
 
-void Session::serve() {
+bool Session::start_polling() {
+  return poller_->add(stream_->descriptor(), *this);
+}
+
+void Session::serve(bool reserved) {
+  reserved_ = reserved;
   enter(server_->tls ? Phase::handshake : Phase::idle);
 }
 
@@ -157,6 +170,9 @@ void Session::process() {
     if (server_->tls && !connection().secure) ++server_->stats.plain_requests;
     if (lacks_tls()) return refuse_plain();
     if (reader_.request().target == server_->upgrade_path && port_->for_peers) return upgrade();
+    if (is_abandoned() && !outlives_its_client(reader_.request())) return close();
+    if (!preferred_ && port_->for_peers && std::ranges::count(server_->health_paths, reader_.request().target) > 0)
+      note_reserved_caller();
     call_handler();
     if (connection().renews && !preferred_ && is_open()) prefer();
     if (phase_ != Phase::idle) return;  // The response is not complete yet, or was the last one.
@@ -195,8 +211,18 @@ void Session::call_handler() {
 
 void Session::prefer() {
   note_admitted();
-  preferred_ = server_->heartbeat_poller->add(stream_->descriptor(), *this);
-  if (preferred_) server_->poller->remove(stream_->descriptor(), *this);
+  move_to(*server_->heartbeat_poller);
+  preferred_ = poller_ == server_->heartbeat_poller.get();
+}
+
+void Session::move_to(Poller& poller) {
+  if (poller.add(stream_->descriptor(), *this)) std::exchange(poller_, &poller)->remove(stream_->descriptor(), *this);
+}
+
+void Session::note_reserved_caller() {
+  boost::system::error_code error;
+  const auto address = boost::asio::ip::make_address(caller().address, error);
+  if (!error) server_->reserved.note(ReservedCallers::key_of(address), std::chrono::steady_clock::now());
 }
 
 /// Transfers the connection to the Upgrades, or refuses and closes it.
@@ -221,6 +247,7 @@ void Session::upgrade() {
   connection.certificate_expiry = certificate_expiry_;
   Upgrades& upgrades = *server_->upgrades;
   ++server_->stats.upgraded;
+  note_reserved_caller();
   note_admitted();
   connection.stream = leave();
   upgrades.accept(std::move(connection));
@@ -325,7 +352,7 @@ std::unique_ptr<ByteStream> Session::leave() {
   leave_throttle();
   writer_.clear();
   count_unsent(nullptr);
-  (preferred_ ? server_->heartbeat_poller : server_->poller)->remove(stream_->descriptor(), *this);
+  poller_->remove(stream_->descriptor(), *this);
   std::unique_ptr<ByteStream> stream = std::move(stream_);
   if (!response_due_) reader_.drop();
   reader_.stop_counting();  // the session may outlive the server if the handler has yet to respond

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/intrusive/list.hpp>
@@ -21,6 +22,7 @@
 #include "server/net/limits.hpp"
 #include "server/net/poller.hpp"
 #include "server/net/request_reader.hpp"
+#include "server/net/reserved_callers.hpp"
 #include "server/net/response_writer.hpp"
 #include "server/net/throttle.hpp"
 #include "server/net/tls_context.hpp"
@@ -46,8 +48,9 @@ struct ServerContext {
   ServerContext(boost::asio::io_context& io, Limits initial)
       : loop(io),
         limits(initial),
-        poller(std::make_shared<Poller>(io)),
-        heartbeat_poller(std::make_shared<Poller>(io)),
+        poller(std::make_shared<Poller>(io, precedence, Work::requests)),
+        heartbeat_poller(std::make_shared<Poller>(io, precedence, Work::heartbeats)),
+        newcomer_poller(std::make_shared<Poller>(io, precedence, Work::first_requests)),
         short_throttle(std::make_shared<Throttle>(io)),
         long_throttle(std::make_shared<Throttle>(io)) {}
   virtual ~ServerContext() = default;
@@ -56,13 +59,16 @@ struct ServerContext {
 
   boost::asio::io_context& loop;
   Limits limits;
+  std::shared_ptr<Precedence> precedence = std::make_shared<Precedence>();
   std::shared_ptr<Poller> poller;
   /// For connections with heartbeats. The pollers take turns, so a heartbeat does not wait for thousands of other
   /// sockets.
   std::shared_ptr<Poller> heartbeat_poller;
+  /// See Work::first_requests. Without it, clients that have a connection could keep all others from ever being served.
+  std::shared_ptr<Poller> newcomer_poller;
   /// Two queues, so that short responses do not wait behind long ones.
   std::shared_ptr<Throttle> short_throttle, long_throttle;
-  std::shared_ptr<HandshakeTurns> handshakes = std::make_shared<HandshakeTurns>(loop);
+  std::shared_ptr<HandshakeTurns> handshakes = std::make_shared<HandshakeTurns>(loop, precedence);
   TlsContextPtr tls;  ///< for new connections; null without TLS
   Stats stats;
   UnsentBodies unsent;
@@ -71,6 +77,8 @@ struct ServerContext {
   bool draining = false;
   Upgrades* upgrades = nullptr;   ///< accepts the links of other nodes; may be null
   std::string_view upgrade_path;  ///< where other nodes request links; empty before `upgrades` is first set
+  std::vector<std::string> health_paths;
+  ReservedCallers reserved;
 
   /// Removes the session from the server's list, which may destroy it.
   virtual void session_closed(Session& session) = 0;
@@ -101,12 +109,15 @@ class Session final : public api::Responder,
                       public boost::intrusive_ref_counter<Session, boost::thread_unsafe_counter>,
                       public boost::intrusive::list_base_hook<> {
  public:
-  /// The caller adds the stream's socket to the server's poller. `network` is a result of network_of(). `counted` is
-  /// false for refused connections, which Stats::open does not include.
+  /// `network` is a result of network_of(). `counted` is false for refused connections, which Stats::open does not
+  /// include.
   Session(ServerContext& server, const Port& port, std::unique_ptr<ByteStream> stream, core::CallerPtr caller,
           std::uint64_t network, bool counted);
 
-  void serve();
+  /// Call it first. Returns false with errno set if the kernel refuses.
+  bool start_polling();
+  /// `reserved` is the result of ReservedCallers::admit().
+  void serve(bool reserved);
   /// Responds 503 and closes, without waiting for a request.
   void refuse();
 
@@ -127,6 +138,7 @@ class Session final : public api::Responder,
 
   /// Called each tick. If the deadline has passed, closes the connection; an incomplete request gets a 408 before.
   void check_deadline();
+  bool handshake_waits_too_long() const;
   bool is_open() const { return phase_ != Phase::closed; }
   /// Whether it has a stream, or a request that waits for an event.
   bool is_watching() const { return long_request_ != nullptr; }
@@ -195,6 +207,10 @@ class Session final : public api::Responder,
   void call_handler();
   void note_admitted();
   void prefer();
+  void move_to(Poller& poller);
+  void note_reserved_caller();
+  /// Whether the client has left a server that is behind. Others also respond to one that has only stopped sending.
+  bool is_abandoned() const { return ended_ && server_->precedence->behind(); }
   void upgrade();
   void expect_more();
   void send_continue();
@@ -233,12 +249,14 @@ class Session final : public api::Responder,
   ServerContext* server_;               ///< null once closed
   std::unique_ptr<ByteStream> stream_;  ///< null once closed
   const Port* port_;                    ///< invalid once closed
+  Poller* poller_;                      ///< the one that has the socket; invalid once closed
   RequestReader reader_;
   ResponseWriter writer_;
   std::unique_ptr<grpc::Channel> grpc_;  ///< only in Phase::grpc
   const std::uint64_t network_;
   std::uint64_t handshake_network_ = 0;   ///< a result of HandshakeTurns::network_key()
   CoarseClock::Duration last_active_{0};  ///< when the client last sent or read something
+  const CoarseClock::Duration accepted_at_;
   CoarseClock::Duration deadline_{0};
   CertificateTime certificate_expiry_ = CertificateTime::max();  ///< of the client; the connection ends then
   std::size_t acknowledged_ = 0;  ///< the result of acknowledged() when the write deadline was set
@@ -249,6 +267,7 @@ class Session final : public api::Responder,
   const bool counted_;
   bool on_trial_ = false;      ///< the handshake is done, and no request was admitted yet
   bool preferred_ = false;     ///< the socket is in the poller for heartbeats
+  bool reserved_ = false;      ///< its handshake does not wait for turns
   bool readable_ = false;      ///< there may be unread input
   bool ended_ = false;         ///< the client has closed its side: reading on will find the end
   bool response_due_ = false;  ///< the handler has yet to respond, or to finish the stream

@@ -10,6 +10,8 @@ namespace {
 
 // A connection that always has more input or output must not delay the others.
 constexpr std::chrono::microseconds grpc_turn{200};
+// A client needs several calls before it has registered or subscribed.
+constexpr std::chrono::milliseconds grpc_newcomer_time{2'000};
 
 }  // namespace
 
@@ -34,6 +36,7 @@ void Session::begin_grpc() {
 
 void Session::serve_grpc() {
   const SessionPtr self(this);
+  if (is_abandoned()) return close();
   if (!grpc_) begin_grpc();
   if (server_->draining) grpc_->drain();
   const auto until = std::chrono::steady_clock::now() + grpc_turn;
@@ -85,7 +88,8 @@ bool Session::receive_grpc() {
   last_active_ = server_->clock.now();
   const std::size_t memory = grpc_->buffer_bytes();
   const std::uint64_t requests = server_->stats.requests;
-  grpc_->receive({room.data(), input.bytes});
+  const std::string_view bytes(room.data(), input.bytes);
+  server_->precedence->behind() ? grpc_->receive_late(bytes) : grpc_->receive(bytes);
   if (server_->tls && !connection().secure) server_->stats.plain_requests += server_->stats.requests - requests;
   if (grpc_->buffer_bytes() > memory && server_->request_bytes > server_->limits.request_bytes)
     server_->refuse_requests(*this);
@@ -118,6 +122,8 @@ void Session::end_grpc() {
 }
 
 void Session::check_grpc() {
+  if (poller_ == server_->newcomer_poller.get() && server_->clock.now() - accepted_at_ > grpc_newcomer_time)
+    move_to(*server_->poller);
   if (grpc_->reads_too_slowly()) return cut_as_too_slow();
   grpc_->check_deadlines();
 }

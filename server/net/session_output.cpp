@@ -31,6 +31,7 @@ void Session::respond(api::Response response) {
 void Session::respond(api::Response&& response, bool streamed) {
   const SessionPtr self = take_back();
   if (phase_ == Phase::closed) return;
+  if (is_abandoned()) return close();
   start_response(std::move(response), reader_.keep_alive(), streamed);
   if (std::exchange(connection().throttled, false) && !server_->draining) {
     enter(Phase::throttled);
@@ -239,6 +240,7 @@ void Session::finish_response() {
   }
   reader_.next();
   enter(Phase::idle);
+  if (poller_ == server_->newcomer_poller.get()) connection().renews ? prefer() : move_to(*server_->poller);
 }
 
 void Session::linger() {

@@ -33,7 +33,14 @@ void Session::shake_hands() {
     deadline_ = no_deadline;
     handshake_network_ = HandshakeTurns::network_key(network_, caller().address);
   }
+  if (reserved_) return on_turn();
+  if (!HandshakeTurns::Hook::is_linked()) last_active_ = server_->clock.now();
   server_->handshakes->add(*this, handshake_network_, begun);
+}
+
+bool Session::handshake_waits_too_long() const {
+  return phase_ == Phase::handshake && HandshakeTurns::Hook::is_linked() &&
+         has_waited_too_long(server_->clock, last_active_);
 }
 
 void Session::on_turn() {

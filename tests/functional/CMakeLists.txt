@@ -83,6 +83,7 @@ muster_functional_test(subproject SLOW ARGUMENTS Configure)
 muster_functional_test(quickstart SLOW)
 muster_functional_test(register SLOW)
 muster_functional_test(slow_clients SLOW ALONE)
+muster_functional_test(overload SLOW ALONE)
 muster_functional_test(prometheus LABELS prometheus)
 muster_functional_test(monitoring LABELS prometheus)
 

@@ -31,6 +31,8 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
   BATCH
     balanced_addresses_test.cpp
     handshake_turns_test.cpp
+    overload_rules_test.cpp
+    overload_test.cpp
 )
 set_target_properties(net_tests PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)
 if(MUSTER_SANITIZE MATCHES undefined)

@@ -127,7 +127,7 @@ TEST_CASE("a listener that had no descriptor to spare reserves one when some are
     }
   } owner;
   boost::asio::io_context loop{1};
-  const auto listener = std::make_shared<net::Listener>(loop, owner, api::refusal);
+  const auto listener = std::make_shared<net::Listener>(loop, owner, api::refusal, std::make_shared<net::Precedence>());
   {
     NoDescriptors none(1);  // for the listening socket
     listener->open({boost::asio::ip::address_v4::loopback(), 0});

@@ -39,7 +39,8 @@ struct LetteredSteps {
   }
 
   boost::asio::io_context loop{1};
-  std::shared_ptr<net::HandshakeTurns> turns = std::make_shared<net::HandshakeTurns>(loop);
+  std::shared_ptr<net::Precedence> precedence = std::make_shared<net::Precedence>();
+  std::shared_ptr<net::HandshakeTurns> turns = std::make_shared<net::HandshakeTurns>(loop, precedence);
   std::list<Step> steps;
   std::string order;
 };
@@ -127,6 +128,24 @@ TEST_CASE("the oldest and the newest handshake of a network alternate") {
   LetteredSteps all;
   for (const char letter : std::string("abcde")) all.add(letter, 1);
   CHECK(all.run() == "aebdc");
+}
+
+TEST_CASE("a server that is behind takes the newest handshakes, but not only them") {
+  LetteredSteps all;
+  all.precedence->set_behind(true);
+  for (const char letter : std::string("abcdefghijk")) all.add(letter, 1);
+  CHECK(all.run() == "akjihgfebdc");
+}
+
+TEST_CASE("at a server that is behind, a client that gives up and tries again is the newest") {
+  LetteredSteps all;
+  all.precedence->set_behind(true);
+  all.add('x', 1);
+  all.add('b', 2);
+  all.add('c', 3);
+  all.steps.pop_front();
+  all.add('a', 1);
+  CHECK(all.run() == "bac");
 }
 
 TEST_CASE("handshakes that have begun go first, but do not stop new ones") {

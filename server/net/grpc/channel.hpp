@@ -7,6 +7,8 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "server/api/grpc.hpp"
 #include "server/net/coarse_clock.hpp"
@@ -57,6 +59,8 @@ class Channel final : public api::grpc::Channel {
   Channel& operator=(const Channel&) = delete;
 
   void receive(std::string_view bytes);
+  /// For a server that is behind: executes unary calls only after all of `bytes`, and so skips those that they cancel.
+  void receive_late(std::string_view bytes);
   /// The next bytes to send. They stay the same until sent() has confirmed them.
   std::string_view output();
   void sent(std::size_t bytes);
@@ -130,6 +134,8 @@ class Channel final : public api::grpc::Channel {
   std::unique_ptr<nghttp2_session, void (*)(nghttp2_session*)> http2_;  ///< null before the first byte
   std::unique_ptr<api::grpc::Client> client_;                           ///< null before the first call
   std::map<api::grpc::CallId, Call> calls_;
+  /// Only during receive_late(): the unary calls and their messages.
+  std::vector<std::pair<api::grpc::CallId, std::string>>* postponed_ = nullptr;
   std::string output_;
   std::size_t output_sent_ = 0;
   CoarseClock::Duration output_deadline_ = never;  ///< like Outgoing::deadline

@@ -89,7 +89,25 @@ void Channel::read_data(Call& call, std::string_view bytes) {
   }
 }
 
+void Channel::receive_late(std::string_view bytes) {
+  std::vector<std::pair<api::grpc::CallId, std::string>> postponed;
+  postponed_ = &postponed;
+  receive(bytes);
+  postponed_ = nullptr;
+  for (const auto& one : postponed) {
+    const Call* const call = find(one.first);
+    if (!call || call->stage != Call::Stage::handling) continue;
+    ++around_.stats.requests;
+    tell(one.first, [this, &one] { client_->on_call(one.first, one.second); });
+  }
+}
+
 void Channel::deliver(Call& call) {
+  if (postponed_ && !call.streams) {
+    call.stage = Call::Stage::handling;
+    postponed_->emplace_back(call.id, call.reader.message());
+    return drop_input(call);
+  }
   ++around_.stats.requests;
   if (call.streams) {
     call.deadline = never;

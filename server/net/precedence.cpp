@@ -1,0 +1,33 @@
+#include "server/net/precedence.hpp"
+
+namespace muster::net {
+
+bool Precedence::count_round(Work work) {
+  unsigned& rounds = rounds_[static_cast<std::size_t>(work)];
+  if (++rounds < rounds_per_turn(work)) return true;
+  rounds = 0;
+  return false;
+}
+
+unsigned Precedence::rounds_per_turn(Work work) const {
+  constexpr unsigned fewest = 8;
+  const bool requests_wait =
+      crowded(Work::heartbeats) || crowded(Work::first_requests) || crowded(Work::requests) || crowded(Work::resumed);
+  switch (work) {
+    case Work::heartbeats:
+    case Work::reserved_accepts:
+      return fewest;
+    case Work::first_requests:
+    case Work::requests:
+    case Work::resumed:
+      return crowded(Work::heartbeats) ? 4 * fewest : fewest;
+    case Work::handshakes:
+      return requests_wait ? 8 * fewest : fewest;
+    // Accepts do not wait for handshakes: HandshakeTurns can be fair only to networks whose connections it has.
+    case Work::accepts:
+      return requests_wait ? 16 * fewest : fewest;
+  }
+  return fewest;
+}
+
+}  // namespace muster::net

@@ -1,0 +1,154 @@
+// Goal: the rules for overload shorten the queue of connections, divide the loop, and keep room for health checks.
+// Method: each rule gets made-up figures and times.
+#include <catch2/catch.hpp>
+
+#include <sys/socket.h>
+
+#include <map>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+
+#include "server/net/accept_limit.hpp"
+#include "server/net/precedence.hpp"
+#include "server/net/reserved_callers.hpp"
+
+namespace muster::test {
+namespace {
+
+using namespace std::chrono_literals;
+using net::AcceptLimit;
+using net::ReservedCallers;
+using net::Work;
+
+/// Adds the sample for a second, and returns the last verdict.
+bool add_for_a_second(AcceptLimit& limit, AcceptLimit::Sample sample) {
+  sample.elapsed = 250ms;
+  for (int i = 0; i < 3; ++i) limit.add(sample);
+  return limit.add(sample);
+}
+
+std::map<Work, int> turns_in_1280_rounds(net::Precedence& precedence) {
+  std::map<Work, int> turns;
+  for (int round = 0; round < 1280; ++round)
+    for (const Work work : {Work::heartbeats, Work::requests, Work::handshakes, Work::accepts})
+      turns[work] += precedence.sits_out(work) ? 0 : 1;
+  return turns;
+}
+
+}  // namespace
+
+TEST_CASE("a long queue of connections is cut to what is accepted in a quarter of a second") {
+  AcceptLimit limit;
+  CHECK(add_for_a_second(limit, {.accepted = 100, .queued = 3'000}));
+  CHECK(limit.value() == 100);
+  CHECK(add_for_a_second(limit, {.accepted = 1, .dropped = true, .queued = 100}));
+  CHECK(limit.value() == AcceptLimit::lowest);
+  CHECK(add_for_a_second(limit, {.accepted = 9, .emptied = true, .dropped = true}));
+  CHECK(limit.value() == 18);
+  for (int i = 0; i < 7; ++i) CHECK_FALSE(add_for_a_second(limit, {.emptied = true}));
+  CHECK(limit.value() == AcceptLimit::highest);
+}
+
+TEST_CASE("a queue of connections that is never empty, but short, is no overload") {
+  AcceptLimit limit;
+  CHECK_FALSE(add_for_a_second(limit, {.accepted = 1'000, .queued = 200}));
+  CHECK(limit.value() == AcceptLimit::highest);
+}
+
+TEST_CASE("connections that arrived while the process was stopped are no overload") {
+  AcceptLimit limit;
+  for (int stop = 0; stop < 5; ++stop) {
+    CHECK_FALSE(limit.add({.elapsed = 10s, .queued = 500}));
+    CHECK_FALSE(limit.add({.elapsed = 10s, .accepted = 500, .emptied = true, .queued = 500}));
+  }
+  CHECK(limit.value() == AcceptLimit::highest);
+}
+
+TEST_CASE("crowded work holds back what is less urgent, only while the server is behind, and never wholly") {
+  net::Precedence precedence;
+  precedence.set_crowded(Work::heartbeats, true);
+  for (const auto& [work, turns] : turns_in_1280_rounds(precedence)) CHECK(turns == 1280);
+  precedence.set_behind(true);
+  CHECK(
+      turns_in_1280_rounds(precedence) ==
+      std::map<Work, int>{{Work::heartbeats, 160}, {Work::requests, 40}, {Work::handshakes, 20}, {Work::accepts, 10}});
+  precedence.set_crowded(Work::heartbeats, false);
+  precedence.set_crowded(Work::requests, true);
+  CHECK(
+      turns_in_1280_rounds(precedence) ==
+      std::map<Work, int>{{Work::heartbeats, 160}, {Work::requests, 160}, {Work::handshakes, 20}, {Work::accepts, 10}});
+  precedence.set_crowded(Work::requests, false);
+  for (const auto& [work, turns] : turns_in_1280_rounds(precedence)) CHECK(turns == 160);
+}
+
+TEST_CASE("an address that checks health keeps its reserved place, unless it also forwards a flood") {
+  constexpr ReservedCallers::Key kubelet = 1, proxy = 2, stranger = 3;
+  ReservedCallers callers;
+  ReservedCallers::Time now{1h};
+  callers.note(kubelet, now);
+  callers.note(proxy, now);
+  CHECK_FALSE(callers.admit(stranger, now));
+  int admitted = 0;
+  for (int i = 0; i < 200; ++i, now += 100ms) {
+    REQUIRE(callers.admit(kubelet, now));
+    callers.note(kubelet, now);
+    for (int each = 0; each < 20; ++each) admitted += callers.admit(proxy, now) ? 1 : 0;
+    callers.note(proxy, now);
+  }
+  CHECK(admitted == 16);
+  CHECK(callers.keys(now) == std::vector{kubelet});
+  CHECK(callers.keys(now + 1min) == std::vector{kubelet, proxy});
+}
+
+TEST_CASE("new addresses take only the reserved places of quiet ones") {
+  ReservedCallers callers;
+  const ReservedCallers::Time now{1h};
+  for (ReservedCallers::Key key = 0; key < 1'000; ++key) callers.note(key, now);
+  CHECK(callers.keys(now).size() == ReservedCallers::callers_max);
+  callers.note(0, now + 1min);
+  callers.note(999, now + 2min);
+  CHECK(callers.keys(now).size() == ReservedCallers::callers_max);
+  CHECK(callers.admit(0, now + 2min));
+  CHECK(callers.admit(999, now + 2min));
+}
+
+TEST_CASE("the kernel gives the connections of reserved callers to the second listener") {
+  using boost::asio::ip::tcp;
+  const auto address = boost::asio::ip::make_address(GENERATE("127.0.0.1", "::1"));
+  boost::asio::io_context loop;
+  tcp::endpoint endpoint(address, 0);
+  std::vector<tcp::acceptor> listeners;
+  for (int i = 0; i < 2; ++i) {
+    tcp::acceptor& listener = listeners.emplace_back(loop);
+    boost::system::error_code error;
+    const int on = 1;
+    listener.open(endpoint.protocol(), error);
+    ::setsockopt(listener.native_handle(), SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
+    listener.bind(endpoint, error);
+    if (error && address.is_v6()) {
+      WARN("this machine has no IPv6");
+      return;
+    }
+    listener.listen();
+    listener.non_blocking(true);
+    endpoint = listener.local_endpoint();
+  }
+  const ReservedCallers::Key key = ReservedCallers::key_of(address);
+  for (const bool reserved : {true, false}) {
+    const std::vector<ReservedCallers::Key> keys{key + 1, reserved ? key : key + 2};
+    REQUIRE(net::steer_to_second_listener(listeners[0].native_handle(), keys));
+    for (int i = 0; i < 10; ++i) {
+      tcp::socket client(loop);
+      client.connect(endpoint);
+      bool arrived = false;
+      listeners[reserved ? 1 : 0].async_accept([&](const auto& error, tcp::socket) { arrived = !error; });
+      loop.restart();
+      loop.run_for(20s);
+      REQUIRE(arrived);
+    }
+  }
+}
+
+}  // namespace muster::test
