@@ -44,10 +44,10 @@ def of_this_run():
     return {"date": now.strftime("%Y-%m-%d %H:%M UTC"), "machine": machine(), "commit": commit()}
 
 
-def choose(parser, names, servers):
+def choose(parser, names, servers, rows="all"):
     """Adds the options for rows, servers and the output folder, and parses all options. `options.names` has the chosen
     rows."""
-    parser.add_argument("--rows", default="all",
+    parser.add_argument("--rows", default=rows,
                         help="rows to measure, or beginnings of their names, separated by commas: " + ", ".join(names))
     parser.add_argument("--servers", default=",".join(servers),
                         help=f"the servers to measure, separated by commas: {', '.join(servers)}")

@@ -192,9 +192,10 @@ class Nginx(Process):
     name = "nginx"
     ready_within = 10.0
 
-    def __init__(self, directory, core=None, port=None, locations=""):
+    def __init__(self, directory, core=None, port=None, locations="", connections=1024):
         super().__init__(directory, core, port)
         self.locations = locations
+        self.connections = connections
 
     def command(self):
         files = self.directory / "files"
@@ -203,7 +204,7 @@ class Nginx(Process):
         configuration.write_text(f"""
             daemon off; worker_processes 1; pid {self.directory}/nginx.pid; error_log {self.directory}/error.log warn;
             user root;
-            events {{ worker_connections 1024; }}
+            events {{ worker_connections {self.connections}; }}
             http {{
               access_log off; keepalive_requests 1000000000; keepalive_timeout 3600; sendfile on; tcp_nopush on;
               open_file_cache max=100 inactive=3600s; default_type application/json;

@@ -4,6 +4,9 @@ from dataclasses import dataclass
 
 MEGA = 1e6
 LOOP = "CPU of the busiest event loop, %"
+UNSERVED = "longest time without a successful registration, s"
+FAILED = "failed requests"
+LEASES_ENDED = "leases that ended"
 
 
 @dataclass
@@ -15,10 +18,12 @@ class Row:
 
 
 class Phase:
-    """`samples` has a pair for each running node: from the beginning and from the end of the phase."""
+    """`samples` has a pair for each running node: from the beginning and from the end of the phase. `between` has the
+    metrics of all nodes from every few seconds."""
 
-    def __init__(self, seconds, samples, resident_bytes):
+    def __init__(self, seconds, samples, between, resident_bytes):
         self.seconds, self.samples, self.resident_bytes = seconds, samples, resident_bytes
+        self.between = between
 
     def growth(self, name):
         """For each node, how much all series with this name have grown."""
@@ -32,6 +37,8 @@ class Phase:
         """The arguments are what the two load generators have measured in this phase."""
         clients, eureka = Counter(clients), Counter(eureka)
         percent, megabytes = 100 / self.seconds, 1 / MEGA / self.seconds
+        preserved = max(one["muster_preserved_instances"] for one in self.between)
+        behind = [one.get("muster_behind", 0) for one in self.between]
         return [
             Row("CPU of all nodes, % of a core", sum(self.growth("cpu_s")) * percent, cost=True),
             Row("CPU of the busiest node, %", max(self.growth("cpu_s")) * percent, cost=True),
@@ -49,11 +56,14 @@ class Phase:
             *(Row(f"{name}, {which}, ms", clients.get(f"{name}_{which}_ms"))
               for name in ("heartbeat", "event") for which in ("p50", "p99", "max")),
             Row("registration, p99, ms", clients.get("registration_p99_ms")),
+            Row(UNSERVED, clients["unserved_s"]),
             Row("Eureka delta, p99, ms", eureka.get("delta_p99_ms")),
             Row("clients that left a node", clients["moves"] + eureka["moves"]),
             Row("requests above a rate limit", sum(self.growth("muster_access_throttled_total"))),
             Row("late instances at its end", self.most("muster_late_instances")),
-            Row("failed requests", clients["failed"] + eureka["failed"], fault=True),
+            Row(FAILED, clients["failed"] + eureka["failed"], fault=True),
+            Row(LEASES_ENDED, sum(self.growth("muster_evictions_total")) + preserved, fault=True),
+            Row("nodes are behind, % of the time", 100 * sum(behind) / len(behind)),
             Row("false evictions", sum(self.growth("muster_evictions_total")), fault=True),
             Row("expired but preserved instances at its end", self.most("muster_preserved_instances"), fault=True),
             Row("falsely marked DOWN", sum(self.growth("muster_unreachable_total")), fault=True),

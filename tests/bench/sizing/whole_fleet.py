@@ -1,5 +1,6 @@
 """Three nodes with TLS and tokens serve a whole fleet, and one of them is killed. Called by `tests/bench/run fleet`.
-A size takes six minutes. Exits with 1 if a request fails, or an instance expires, is DOWN or is wrongly listed."""
+A size takes six minutes. Exits with 1 if a request fails, or an instance expires, is DOWN or is wrongly listed.
+With --busy, requests may fail."""
 import argparse
 import contextlib
 import functools
@@ -20,7 +21,7 @@ import surroundings
 from cluster_report import number
 from credentials import Credentials
 from load import LoadFailed
-from phase import LOOP, Phase, Row
+from phase import FAILED, LEASES_ENDED, LOOP, UNSERVED, Phase, Row
 from secure_node import SecureNode
 
 # The seconds of each phase. The instances register for 30 s, and stay in Eureka's delta for 180 s more. The node is
@@ -29,6 +30,7 @@ KILL, SURVIVORS = "kill", "two nodes"
 PHASES = {"start": 215, "steady": 30, KILL: 30, SURVIVORS: 75}
 QUICK_PHASES = {"start": 60, "steady": 5, KILL: 5, SURVIVORS: 5}
 SIZE_MIN = 1_000
+METRICS_PERIOD_S = 5
 
 
 def plan_for(size):
@@ -44,12 +46,16 @@ def follow_phases(cluster, phases, begin, say):
         if name == KILL:
             running.pop(0).stop(at_once=True)
         say(f"    {name}: {seconds} s")
-        end, resident = end + seconds, 0
+        end, resident, between, read_at = end + seconds, 0, [], time.time()
         while (left := end - time.time()) > 0:
             time.sleep(min(left, 0.5))
             resident = max(resident, *(node.resident_bytes() for node in running))
+            if time.time() >= read_at + METRICS_PERIOD_S and left > METRICS_PERIOD_S:
+                between += [node.metrics() for node in running]
+                read_at = time.time()
         before, samples = samples, {node: node.sample() for node in running}
-        measured.append(Phase(seconds, [(before[node], samples[node]) for node in running], resident))
+        pairs = [(before[node], samples[node]) for node in running]
+        measured.append(Phase(seconds, pairs, [*between, *samples.values()], resident))
     return measured
 
 
@@ -71,6 +77,9 @@ def run(size, options, work, say):
         # Linux may divide the cores among sessions, and each node has its own.
         start = functools.partial(subprocess.Popen, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
                                   start_new_session=True)
+        if options.busy:
+            spin = ["setpriv", "--pdeathsig", "KILL", "sh", "-c", "while :; do :; done"]
+            stack.callback(stack.enter_context(start(spin)).kill)
         loads = [stack.enter_context(start([options.program, *flags, plan])) for flags in ([], ["-eureka"])]
         phases = follow_phases(cluster, options.phases, begin, say)
         say("    checking the lists")
@@ -116,6 +125,9 @@ def report(tables):
                          for name, value in row["phases"].items() if value}
                   for what, row in tables[small].items() if row["cost"]}
         parts.append(text(f"growth for {large / small:g} times the fleet", ratios))
+    unserved, ended = (tables[large][what]["phases"].values() for what in (UNSERVED, LEASES_ENDED))
+    parts.append(f"At {large:,} instances, the longest time without a successful registration is "
+                 f"{max(unserved):.1f} s, and {sum(ended):.0f} leases ended.")
     if busy := tables[large][LOOP]["phases"][SURVIVORS]:
         room = 100 / busy
         parts.append(f"With two nodes, an event loop is full between {large * room ** 0.5:,.0f} instances (if all its "
@@ -124,10 +136,11 @@ def report(tables):
 
 
 def publish(tables, options):
-    document = {**surroundings.of_this_run(), "phases": options.phases, "rounds": options.rounds, "sizes": tables}
-    (options.out / "fleet.json").write_text(json.dumps(document, indent=1), encoding="utf-8")
+    document = {**surroundings.of_this_run(), "phases": options.phases, "rounds": options.rounds, "busy": options.busy,
+                "sizes": tables}
+    (options.out / f"{options.name}.json").write_text(json.dumps(document, indent=1), encoding="utf-8")
     table = f"{document['date']}, {document['machine']}, commit {document['commit']}\n\n{report(tables)}\n"
-    (options.out / "fleet.md").write_text(table, encoding="utf-8")
+    (options.out / f"{options.name}.md").write_text(table, encoding="utf-8")
     return table
 
 
@@ -135,6 +148,7 @@ def main():
     parser = argparse.ArgumentParser(prog="tests/bench/run fleet", description=__doc__)
     parser.add_argument("--size", type=int, action="append", help="the instances; may be repeated (10000 and 100000)")
     parser.add_argument("--quick", action="store_true", help="a trial of 80 s at size 10000, too short for evictions")
+    parser.add_argument("--busy", action="store_true", help="runs a program beside it that takes one core")
     parser.add_argument("--rounds", type=int, default=1, help="the runs of each size (1)")
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "bench", help="where the results go")
     parser.add_argument("--program", help=argparse.SUPPRESS)
@@ -143,6 +157,7 @@ def main():
     if min(sizes) < SIZE_MIN or options.rounds < 1:
         parser.error(f"--size must be at least {SIZE_MIN}, and --rounds at least 1")
     options.phases = QUICK_PHASES if options.quick else PHASES
+    options.name = "fleet-busy" if options.busy else "fleet"
     say, tables, faults = surroundings.Progress(), {}, []
     for size in sizes:
         rounds = []
@@ -153,9 +168,9 @@ def main():
                 tables[size] = combine(rounds)
                 publish(tables, options)
     if tables:
-        print(f"\n{publish(tables, options)}\nwritten: {options.out}/fleet.json, fleet.md")
+        print(f"\n{publish(tables, options)}\nwritten: {options.out}/{options.name}.json, {options.name}.md")
     faults += [f"{what} at {size:,}" for size, rows in tables.items() for what, row in rows.items()
-               if row["fault"] and any(row["phases"].values())]
+               if row["fault"] and any(row["phases"].values()) and not (options.busy and what == FAILED)]
     if faults:
         sys.exit(f"{'; '.join(faults)}: see the logs in {options.out}/work-fleet-*")
 

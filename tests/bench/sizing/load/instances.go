@@ -171,6 +171,10 @@ func (f *Fleet) register(client *Client, next job) {
 		`"status_page_url":"http://%[2]s:%[3]d/actuator/info","health_check_url":"http://%[2]s:%[3]d/actuator/health",`+
 		`"metadata":{"management.port":"%[3]d","zone":"zone-%[5]d","version":"1.%[6]d.0"}}`,
 		client.from, name, port, time.Now().UnixMilli(), host/len(plan.Nodes)%3, instance.generation)
+	tally.registering(next.place)
 	status := client.measure("registration", next.due, "PUT", instance.path(), "", body)
 	f.places[next.place].registered = status/100 == 2
+	if status/100 == 2 {
+		tally.registered(next.place)
+	}
 }

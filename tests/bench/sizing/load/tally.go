@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"sort"
 	"sync"
 	"syscall"
@@ -12,6 +13,9 @@ type Tally struct {
 	sync.Mutex
 	counts map[key]float64
 	delays map[key][]time.Duration
+	// Since when a registration is due although none has succeeded.
+	unservedSince time.Duration
+	unserved      map[int]bool // the places that wait for their registration
 }
 
 type key struct {
@@ -19,7 +23,7 @@ type key struct {
 	name  string
 }
 
-var tally = Tally{counts: map[key]float64{}, delays: map[key][]time.Duration{}}
+var tally = Tally{counts: map[key]float64{}, delays: map[key][]time.Duration{}, unserved: map[int]bool{}}
 
 func phaseAt(at time.Duration) int { return sort.SearchFloat64s(plan.PhaseEnds, at.Seconds()) }
 
@@ -37,6 +41,32 @@ func (t *Tally) delay(name string, due time.Duration) {
 	t.delays[place] = append(t.delays[place], took)
 }
 
+// registering notes that the instance of a place asks for its registration.
+func (t *Tally) registering(place int) {
+	t.Lock()
+	defer t.Unlock()
+	if len(t.unserved) == 0 {
+		t.unservedSince = now()
+	}
+	t.unserved[place] = true
+}
+
+// registered ends the time without a successful registration.
+func (t *Tally) registered(place int) {
+	t.Lock()
+	defer t.Unlock()
+	t.noteUnserved(now())
+	delete(t.unserved, place)
+	t.unservedSince = now()
+}
+
+// noteUnserved keeps the longest time of each phase in which instances waited, and no registration succeeded.
+func (t *Tally) noteUnserved(at time.Duration) {
+	if longest := (key{phaseAt(at), "unserved_s"}); len(t.unserved) > 0 {
+		t.counts[longest] = math.Max(t.counts[longest], (at - t.unservedSince).Seconds())
+	}
+}
+
 func cpuSeconds() float64 {
 	var usage syscall.Rusage
 	syscall.Getrusage(syscall.RUSAGE_SELF, &usage)
@@ -49,6 +79,9 @@ func (t *Tally) followPhases() {
 		at, before := seconds(phaseEnd), cpuSeconds()
 		sleepUntil(at)
 		t.add("cpu_s", at-time.Millisecond, cpuSeconds()-before)
+		t.Lock()
+		t.noteUnserved(at - time.Millisecond)
+		t.Unlock()
 	}
 }
 

@@ -1,0 +1,3 @@
+module overload_load
+
+go 1.19
