@@ -88,7 +88,7 @@ TEST_CASE("a cut-off node that evicted an instance does not remove it at the nod
     Fleet fleet(options);
     Tenant& tenant = fleet.tenant("a", 0);
     tenant.use_api(Api::eureka);
-    fleet.cluster.run_for(10s);
+    fleet.cluster.run_for(12s);  // the next renewal makes node 2 the home, since it is not isolated yet
     fleet.cut_off(2);
     fleet.cluster.run_for(2s);
     tenant.move(2);
