@@ -42,11 +42,14 @@ void Node::Impl::update_refill() {
   refill.pass_time(records.catalog().live() == 0, time.running());
 }
 
-/// Another registry also passes on heartbeats of instances that this cluster never had, so these are no sign.
+/// Another registry also passes on heartbeats of instances that this cluster never had, so these are no sign. Nor is a
+/// heartbeat while a node is silent, since the instance may have registered there.
 void Node::Impl::watch_for_earlier_life(const Command& command, const Outcome& outcome) {
   const RefillPhase before = refill.phase();
   const auto renewed = [this](const Key& key, Result result) {
-    if (result == Result::unknown_instance && !via_gateway && !records.find(key))
+    if (result != Result::unknown_instance || via_gateway || records.find(key)) return;
+    const auto is_heard = [this](const auto& member) { return membership.is_reachable(member.first, time.running()); };
+    if (refill.phase() == RefillPhase::refilling || std::ranges::all_of(membership.members(), is_heard))
       refill.unknown_heartbeat(key, time.running());
   };
   if (const auto* one = std::get_if<Renew>(&command)) {

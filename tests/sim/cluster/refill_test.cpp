@@ -71,6 +71,18 @@ TEST_CASE("nodes that restart without data one after another lose nothing, and a
   CHECK(fleet.listed_by_all("old"));
 }
 
+TEST_CASE("an instance that comes from a cut-off node of a new cluster is no sign") {
+  RefillingFleet fleet;
+  fleet.cluster.run_for(2s);
+  fleet.cut_off(0);
+  fleet.cluster.run_for(6s);
+  fleet.cluster.machine(0).ask(registration("a"));
+  fleet.renew_after(1s, 1, "a", 5);
+  fleet.cluster.run_for(2s);
+  REQUIRE(lists(fleet.cluster.machine(1), key("a")));
+  CHECK(fleet.in_phase(RefillPhase::refilling) == 0);
+}
+
 TEST_CASE("a new cluster is ready at once, and its own instances and readers are no sign") {
   RefillingFleet fleet;
   CHECK(fleet.cluster.machine(0).ready());
