@@ -224,6 +224,8 @@ class Client:
         return self._balancer(listing.service).ejected(listing)
 
     def _balancer(self, key: str) -> Balancer:
+        if (known := self._balancers.get(key)) is not None:  # threads that queue for a lock cost more than a pick
+            return known
         with self._lock:
             if key not in self._balancers:
                 self._balancers = {name: one for name, one in self._balancers.items() if self._finder.knows(name)}

@@ -16,7 +16,7 @@ sys.path.insert(0, str(ROOT / "tests" / "functional"))
 from musterd import Daemon
 
 REQUESTS = {"urllib": 200, "requests": 200, "httpx": 200, "httpx-async": 200, "node": 200, "go": 500}  # of a round
-WARM_UP_ROUNDS = {"node": 10}  # 1 for the others, which compile nothing while they run
+WARM_UP_ROUNDS = {"node": 40}  # 1 for the others, which compile nothing while they run
 IN_FLIGHT = (1, 100)
 BODY = json.dumps({"id": 7, "text": "x" * 200}).encode()
 
