@@ -22,5 +22,5 @@ add_dependencies(simulators sim_callers)
 muster_test_program(sim_callers_tests TEST callers LABELS sim
   LIBRARIES muster_sim_callers muster_sim
   DEFINITIONS BASELINE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/baseline.txt"
-  SOURCES judge_test.cpp
+  SOURCES goals_test.cpp judge_test.cpp
 )
