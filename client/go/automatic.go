@@ -1,24 +1,22 @@
 package muster
 
-import "time"
+import "math"
 
 const (
-	fewEndpoints  = 10  // among more, the policy automatic compares its choice with a third one
-	clearlyBetter = 1.5 // than the choice: what the third one must be
-	twiceAsBusy   = 2
+	comparisons = 4 // of a suspect with other endpoints
+	twiceAsBusy = 2
 )
 
-// automatic takes the endpoints in turn, and moves a call if another one is really better. b.mu is locked, like for all
+// automatic takes the endpoints in turn, and moves a call only on evidence of harm. b.mu is locked, like for all
 // functions below.
-func (b *balancer) automatic(g *group, of *kind, usable *pool, how choice, now time.Duration) *target {
-	if len(how.tried) > 0 { // a retry takes no turn: else all first attempts could go to the same endpoint
-		return b.improve(g, usable.draw(b.rng), usable, now)
+func (b *balancer) automatic(of *kind, usable *pool, how choice, known evidence) *target {
+	if len(how.tried) > 0 || b.skipsTurn() { // a retry takes no turn: else all first attempts could go to the same endpoint
+		return b.unlessHarmful(usable.draw(b.rng), usable, known)
 	}
 	if near := of.near.without(how.except); b.staysInZone(near, usable) {
-		own := b.improve(g, b.firstOf(near, &of.nearTurn), near, now)
-		return b.firstOrBetter(g, own, usable, twiceAsBusy, b.rng.uniform(0, 1), now)
+		return b.firstOrBetter(b.unlessHarmful(near.inTurn(&of.nearTurn), near, known), usable, known)
 	}
-	return b.improve(g, b.firstOf(usable, &of.turn), usable, now)
+	return b.unlessHarmful(usable.inTurn(&of.turn), usable, known)
 }
 
 // staysInZone reports whether a call prefers the own zone. A zone with small weights, such as that of a canary, gets only
@@ -31,26 +29,33 @@ func (b *balancer) staysInZone(near, usable *pool) bool {
 	return part >= 1 || b.rng.uniform(0, 1) < part
 }
 
-// firstOf takes a turn. After a failure it may draw instead: else a request that fails everywhere, and comes at a fixed
-// interval, could always hit the same endpoint.
-func (b *balancer) firstOf(among *pool, turn *uint64) *target {
-	draws := b.failedSincePick && b.rng.uniform(0, 1) >= 0.5
-	if b.failedSincePick = false; draws {
-		return among.draw(b.rng)
-	}
-	return among.inTurn(turn)
+// skipsTurn may be true after a failure: else a request that fails everywhere, and comes at a fixed interval, could
+// always hit the same endpoint.
+func (b *balancer) skipsTurn() bool {
+	failed := b.failedSincePick
+	b.failedSincePick = false
+	return failed && b.rng.uniform(0, 3) >= 1
 }
 
-func (b *balancer) improve(g *group, first *target, among *pool, now time.Duration) *target {
-	drawn := b.rng.uniform(0, 1)
-	better := b.firstOrBetter(g, first, among, 1, drawn, now)
-	if len(among.targets) > fewEndpoints {
-		return b.firstOrBetter(g, better, among, clearlyBetter, drawn, now)
+func (b *balancer) unlessHarmful(first *target, among *pool, known evidence) *target {
+	if !known.isSuspect(&first.traffic) {
+		return first
 	}
-	return better
+	tolerated := -math.Log1p(-b.rng.uniform(0, 1))
+	for n := 0; n < comparisons; n++ {
+		if second := among.secondTo(first, b.rng); mayMove(first, second) && known.harm(first, second) > tolerated {
+			return second
+		}
+	}
+	return first
 }
 
-func (b *balancer) firstOrBetter(g *group, first *target, among *pool, preference, drawn float64, now time.Duration) *target {
+// firstOrBetter returns the first endpoint, or a random other one if that is more than twice as good.
+func (b *balancer) firstOrBetter(first *target, among *pool, known evidence) *target {
 	second := among.secondTo(first, b.rng)
-	return g.firstUnlessMoved(first, second, relativeCost(first, second, drawn, now), preference)
+	cost := math.Exp(known.difference(first, second)) / twiceAsBusy
+	if mayMove(first, second) && isBusier(first, first.traffic.waiting, second, second.traffic.waiting, cost) {
+		return second
+	}
+	return first
 }

@@ -90,12 +90,16 @@ func (b *balancer) choose(how choice) (*target, error) {
 	}
 	switch how.policy {
 	case Automatic:
-		return b.automatic(among, of, usable, how, now), nil
+		return b.automatic(of, usable, how, evidence{among.usual, now}), nil
 	case LeastActive:
 		first := usable.draw(b.rng)
-		return among.firstUnlessMoved(first, usable.secondTo(first, b.rng), 1, 1), nil
+		second := usable.secondTo(first, b.rng)
+		if mayMove(first, second) && isBusier(first, first.traffic.inFlight, second, second.traffic.inFlight, 1) {
+			return second, nil
+		}
+		return first, nil
 	case Adaptive:
-		return b.firstOrBetter(among, b.byPoints(usable.targets), usable, twiceAsBusy, b.rng.uniform(0, 1), now), nil
+		return b.firstOrBetter(b.byPoints(usable.targets), usable, evidence{among.usual, now}), nil
 	case ConsistentHash:
 		return of.ownerOf(how.key, usable.targets), nil
 	case Random:

@@ -2,7 +2,6 @@ package muster
 
 import (
 	"fmt"
-	"math"
 	"strings"
 	"testing"
 	"time"
@@ -82,16 +81,6 @@ func TestExcept(t *testing.T) {
 	}
 }
 
-// Goal: the age of calls is right after a long time. Method: the sum of their start times exceeds 64 bits.
-func TestTheAgeOfCallsAfterAnOverflow(t *testing.T) {
-	var calls traffic
-	began := time.Duration(math.MaxInt64 / 2)
-	for n := 0; n < 9; n++ {
-		calls.begin(began)
-	}
-	equal(t, "ages", calls.ages(began+time.Second), 9*time.Second)
-}
-
 // Goal: the keys of an ejected endpoint spread over the others, and no other key moves. Method: 300 keys before and
 // after.
 func TestOnlyKeysOfAnEjectedEndpointMove(t *testing.T) {
@@ -138,12 +127,13 @@ func TestGreatWeights(t *testing.T) {
 func TestCallsDoNotMoveToRejections(t *testing.T) {
 	for _, policy := range []Policy{Automatic, LeastActive, Adaptive} {
 		for last, wanted := range map[Outcome]string{Success: "a", Rejected: "b", ServerError: "b"} {
-			b, _, _ := balancerOf(t, nil, &fixed{}, weighted("a", "b"))
+			b, clock, _ := balancerOf(t, nil, &fixed{}, weighted("a", "b"))
 			b.report("a", last)
 			b.report("b", Rejected)
 			for n := 0; n < 10; n++ {
-				b.find("a").traffic.begin(0)
+				b.find("a").traffic.begin(clock.now())
 			}
+			clock.advance(time.Second)
 			equal(t, fmt.Sprint(policy, " after ", last), picks(t, b, choice{policy: policy}, 1), wanted)
 		}
 	}

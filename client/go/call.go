@@ -2,11 +2,13 @@ package muster
 
 import (
 	"math"
+	"net/http"
 	"runtime"
 	"time"
 )
 
-const overdueFactor = 5 // a call that is cancelled after so many times the usual length counts as a timeout
+// A call that is cancelled after so many times the usual length lowers the share of its endpoint, or counts as a timeout.
+const lateFactor, overdueFactor = 1.5, 5
 
 // Call is a call to an endpoint. Safe for concurrent use.
 type Call struct {
@@ -22,6 +24,35 @@ type flight struct {
 	how      choice
 	ended    bool    // guarded by the lock of the balancer
 	outcome  Outcome // likewise
+	status   int     // likewise; 0 while the call waits for a response
+}
+
+// Responded reports that the head of the response, or its first message, has arrived. The call is measured until now;
+// its age and its cancellation no longer count. The status is that of HTTP, or the one that means the same: a 4xx makes a
+// Success Rejected, 429 lowers the share of the endpoint, and 101 begins a stream without a measurement. Only the first
+// report counts.
+func (c *Call) Responded(status int) {
+	f, b := c.flight, c.flight.balancer
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if f.ended || f.status != 0 {
+		return
+	}
+	f.target.traffic.stopWaiting()
+	if f.status = status; status >= http.StatusOK {
+		f.measure(b.clock.now())
+	} else {
+		f.status = http.StatusSwitchingProtocols
+	}
+}
+
+func (f *flight) measure(now time.Duration) {
+	t := &f.target.traffic
+	if t.unanswered = 0; f.status < http.StatusBadRequest { // a quick refusal says nothing about speed
+		t.lastLength, t.measuredAt = logLength(now-f.began), now
+		t.length.add(t.lastLength, lengthsMax)
+		f.balancer.groupOf(f.how.metadata).usual.add(t.lastLength, callsMax)
+	}
 }
 
 // End ends the call. Only the first outcome counts, so the program can defer End(Cancelled) after Service.Call. A call
@@ -40,15 +71,19 @@ func (f *flight) end(outcome Outcome) {
 	}
 	f.ended, f.outcome = true, outcome
 	now := b.clock.now()
-	f.target.traffic.end(f.began)
-	if outcome == Cancelled {
-		if above := b.groupOf(f.how.metadata).aboveUsual(now - f.began); above > math.Log(overdueFactor) {
+	if f.target.traffic.inFlight--; f.status == 0 {
+		f.target.traffic.stopWaiting()
+		switch usual := b.groupOf(f.how.metadata).usual; {
+		case outcome == Success:
+			f.measure(now)
+		case outcome != Cancelled || usual.count == 0:
+		case logLength(now-f.began) > usual.value+math.Log(overdueFactor):
 			outcome = Timeout
-		} else if above > 0 {
-			f.target.traffic.addLength(now-f.began, now) // the call would have taken at least so long
+		case logLength(now-f.began) > usual.value+math.Log(lateFactor):
+			f.target.traffic.addResult(true, now)
 		}
 	}
-	b.record(f.target, f.how, now-f.began, outcome, now)
+	b.record(f.target, f.how, f.status, outcome, now)
 }
 
 // begin begins a call to this target. b.mu is locked.
@@ -65,17 +100,21 @@ func (b *balancer) report(id string, outcome Outcome) {
 	defer b.mu.Unlock()
 	b.update()
 	if one := b.find(id); one != nil {
-		b.record(one, choice{}, unknownLength, outcome, b.clock.now())
+		b.record(one, choice{}, 0, outcome, b.clock.now())
 	}
 }
 
-// record uses the length and the outcome of a call for all policies and for the ejection of a target. b.mu is locked.
-func (b *balancer) record(one *target, how choice, length time.Duration, outcome Outcome, now time.Duration) {
+// record uses the status and the outcome of a call for all policies and for the ejection of a target. b.mu is locked.
+func (b *balancer) record(one *target, how choice, status int, outcome Outcome, now time.Duration) {
 	failed := outcome.failed()
 	if !failed && outcome != Success && outcome != Rejected {
 		return
 	}
-	one.traffic.learn(length, outcome, now)
+	bad := failed || status == http.StatusTooManyRequests
+	if one.traffic.addResult(bad, now); bad && outcome != ServerError {
+		one.traffic.fullUntil = now + memoryTime
+	}
+	one.traffic.endedAt, one.traffic.refused = now, outcome != Success || status >= http.StatusBadRequest
 	one.addPoints(pointsFor(outcome))
 	b.failedSincePick = b.failedSincePick || failed
 	before := one.badSlot
@@ -85,18 +124,4 @@ func (b *balancer) record(one *target, how choice, length time.Duration, outcome
 	if one.badSlot == 0 || one.badSlot != before { // one key that always fails would eject each of its owners in turn
 		b.judge(one, !failed, now)
 	}
-}
-
-// aboveUsual returns by how much the logLength of a call exceeds the mean of the candidates, or 0 if they have none.
-func (g *group) aboveUsual(length time.Duration) float64 {
-	var usual mean
-	for _, one := range g.candidates {
-		if one.traffic.usual.count > 0 {
-			usual.add(one.traffic.usual.value, math.Inf(1))
-		}
-	}
-	if usual.count == 0 {
-		return 0
-	}
-	return logLength(length) - usual.value
 }

@@ -14,6 +14,7 @@ type shareStep struct {
 	Policy    Policy
 	Key       string
 	Every     int
+	Status    int
 	InFlight  int              `json:"in_flight"`
 	Lengths   map[string]int64 `json:"ms"`
 	Outcomes  map[string]Outcome
@@ -29,6 +30,9 @@ func (s *shareStep) share(t *testing.T, b *balancer, clock *handClock) map[strin
 			length = 10
 		}
 		clock.advance(time.Duration(length) * time.Millisecond)
+		if outcome != Success && s.Status != 0 {
+			call.Responded(s.Status)
+		}
 		call.End(outcome)
 	}
 	got := map[string]float64{}

@@ -197,14 +197,13 @@ func checkAutomatic(t *testing.T, text []byte, random *fixed) {
 	var one struct {
 		Instances map[string]int
 		Steps     []struct {
-			Advance            int64 `json:"advance_ms"`
-			Call               string
-			Report             string
-			Length             int64 `json:"ms"`
-			Outcome            Outcome
-			Times              int
-			Random, Difference *float64
-			Moves              bool
+			Advance                  int64 `json:"advance_ms"`
+			Call, Report             string
+			Length                   int64 `json:"ms"`
+			Stream                   int64 `json:"stream_ms"`
+			Outcome                  Outcome
+			Times, Status            int
+			Harm, Difference, Points *float64
 		}
 	}
 	decode(t, text, &one)
@@ -213,28 +212,28 @@ func checkAutomatic(t *testing.T, text []byte, random *fixed) {
 	for _, step := range one.Steps {
 		clock.advance(time.Duration(step.Advance) * time.Millisecond)
 		for n := 0; step.Call != "" && n < greatestInt(step.Times, 1); n++ {
-			if step.Outcome == "" {
-				b.find(step.Call).traffic.begin(clock.now())
-				continue
-			}
 			call := b.begin(b.find(step.Call))
-			clock.advance(time.Duration(step.Length) * time.Millisecond)
-			call.End(step.Outcome)
+			defer call.End(CallerError) // keeps it from the garbage collector
+			if clock.advance(time.Duration(step.Length) * time.Millisecond); step.Status != 0 {
+				call.Responded(step.Status)
+			}
+			if clock.advance(time.Duration(step.Stream) * time.Millisecond); step.Outcome != "" {
+				call.End(step.Outcome)
+			}
 		}
 		for n := 0; step.Report != "" && n < greatestInt(step.Times, 1); n++ {
 			b.report(step.Report, step.Outcome)
 		}
-		if step.Difference == nil {
-			continue
+		first, second, known := b.find("a"), b.find("b"), evidence{b.groups[0].usual, clock.now()}
+		same(t, step, known.isSuspect(&first.traffic) || known.harm(first, second) <= 0, true)
+		check := func(name string, got float64, wanted *float64) {
+			if wanted != nil && !(math.Abs(got-*wanted) <= 0.03) {
+				t.Errorf("the %s is %v, not %v", name, got, *wanted)
+			}
 		}
-		first, second := b.find("a"), b.find("b")
-		if got := difference(first, second, clock.now()); math.Abs(got-*step.Difference) > 0.03 {
-			t.Errorf("the difference is %v, not %v", got, *step.Difference)
-		}
-		if step.Random == nil {
-			step.Random = &random.value
-		}
-		same(t, step, b.groups[0].firstUnlessMoved(first, second, relativeCost(first, second, *step.Random, clock.now()), 1) == second, step.Moves)
+		check("harm", known.harm(first, second), step.Harm)
+		check("difference", known.difference(first, second), step.Difference)
+		check("number of points", float64(first.points), step.Points)
 	}
 }
 

@@ -83,10 +83,9 @@ func (b *balancer) standsOut(g *group, suspect *ejection, now time.Duration) boo
 		if b.isOut(g, one, 1, now) {
 			out++
 		} else if !g.ejections[one].hasFailures() { // a witness
-			one.traffic.fade(now)
 			succeeded = succeeded || one.traffic.endedAt > suspect.since
 			calls += one.traffic.failures.count
-			failures += one.traffic.failures.count * one.traffic.failures.value
+			failures += one.traffic.failures.total() * evidence{now: now}.leftOf(one.traffic.failingUntil-memoryTime)
 		}
 	}
 	return (2*out <= len(g.candidates) || succeeded) && math.Pow(failures/(calls+1), float64(suspect.failures)) <= chanceMax

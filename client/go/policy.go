@@ -5,8 +5,8 @@ type Policy string
 
 // The policies.
 const (
-	// Automatic is a round robin by weight that moves calls away from endpoints that are busier, slower or fail more
-	// often than others. It is the default of Call.
+	// Automatic is a round robin by weight, until an endpoint fails, hangs or is much slower than usual.
+	// It is the default of Call.
 	Automatic Policy = "automatic"
 	// LeastActive picks the one of two random endpoints that has fewer calls in flight, relative to its weight.
 	LeastActive Policy = "least_active"

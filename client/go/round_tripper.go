@@ -171,6 +171,7 @@ func (t *roundTripper) send(request *http.Request, body *upload, call *Call) (*h
 	}
 	response.Request = request // a relative redirect then leads to the service, not to this endpoint
 	renameRedirect(response, &call.Endpoint)
+	call.Responded(response.StatusCode)
 	if outcome = outcomeOfStatus(response.StatusCode); outcome != Success {
 		call.End(outcome)
 	}

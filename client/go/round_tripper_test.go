@@ -66,6 +66,24 @@ func (o *orders) send(method, address, body string) string {
 	return summary(o.Do(request))
 }
 
+// Goal: the head of a response ends the measurement, and its status counts. Method: a 429 whose body stays open.
+func TestTheHeadOfAResponse(t *testing.T) {
+	service := newOrders(t, &http.Transport{}, serve(t, func(out http.ResponseWriter, request *http.Request) {
+		out.WriteHeader(http.StatusTooManyRequests)
+		out.(http.Flusher).Flush()
+		<-request.Context().Done()
+	}))
+	response, err := service.Get("http://orders/")
+	if err != nil {
+		t.Fatal(err)
+	}
+	calls := &service.balancer.find("a").traffic
+	equal(t, "in flight, and waiting", fmt.Sprint(calls.inFlight, calls.waiting), "1 0")
+	response.Body.Close()
+	equal(t, "failures", calls.failures.total(), 1.0)
+	service.shows("a=101/0")
+}
+
 func serve(t *testing.T, handler http.HandlerFunc) string {
 	server := httptest.NewServer(handler)
 	t.Cleanup(server.Close)

@@ -123,8 +123,8 @@ export type Outcome =
 export interface PickOptions {
   policy?: Policy;
   /**
-   * For `consistent_hash`: what the call is about, such as the id of a user. Without a `policy` it is ignored, and the
-   * client warns once.
+   * For `consistent_hash`: what the call is about, such as the id of a user. Without a `policy`, a key
+   * means `consistent_hash`.
    */
   key?: string;
   /** Only endpoints with a `securePort`. */
@@ -229,6 +229,12 @@ export class Listing {
 export class Call {
   private constructor();
   readonly endpoint: Endpoint;
+  /**
+   * Reports that the head of the response, or its first message, has arrived. The call is measured until now; its age and
+   * its cancellation no longer count. `status` is that of HTTP, or the one that means the same: a 4xx makes a success
+   * `rejected`, and 429 lowers the share of the endpoint. Only the first report counts. Default: 200.
+   */
+  responded(status?: number): void;
   /**
    * Ends the call. Later outcomes are ignored. A call that the program forgets ends as `caller_error` when its memory is
    * reclaimed. Until then its endpoint seems busy, so end each call in a `finally` block or the like.

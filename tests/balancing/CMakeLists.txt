@@ -1,4 +1,4 @@
-add_executable(balancing cells.cpp goals.cpp keys.cpp queues.cpp report.cpp scenarios.cpp speed.cpp world.cpp)
+add_executable(balancing cells.cpp goals.cpp keys.cpp queues.cpp report.cpp scenarios.cpp search.cpp speed.cpp world.cpp)
 target_link_libraries(balancing PRIVATE muster_options muster_client OpenSSL::Crypto ZLIB::ZLIB Threads::Threads)
 muster_batches(balancing)
 add_dependencies(simulators balancing)

@@ -67,12 +67,10 @@ class Sweep {
       recovery(name, failing(cell, outcome, fault_begins + 1s), fault_begins + 1s);
     }
     recovery("was slow", slowed(healthy(cell), 2s, fault_begins + 1s), fault_begins + 3s);
-    for (const std::uint64_t percent : {1U, 10U, 30U}) {
+    for (const double part : {0.01, 0.1, 0.3}) {
       Scenario scenario = healthy(cell);
       scenario.failure = Outcome::server_error;
-      scenario.fails = [percent](std::size_t, Duration now) {
-        return Random(static_cast<std::uint64_t>(now.count())).next() % 100 < percent;
-      };
+      scenario.bad_requests = part;
       const Result result = beside_round_robin(scenario);
       for (const Step& step : result.steps) {
         note("one path fails everywhere: servers that are ejected at once, %", 50,
@@ -109,8 +107,8 @@ class Sweep {
     Result result = simulate(scenario, Policy::automatic, seed_);
     const Result other = simulate(scenario, Policy::round_robin, seed_);
     note("every situation: p99 / that of round robin", 1.1, result.quantile(0.99) / other.quantile(0.99));
-    note("every situation: failed calls less 1.1 times those of round robin, %", 0.1,
-         100 * (result.failed_part() - 1.1 * other.failed_part()));
+    note("every situation: failed calls less those of round robin, %", 0.1,
+         100 * (result.failed_part() - other.failed_part()));
     return result;
   }
 

@@ -1,10 +1,12 @@
-//   balancing            checks the quick goals with three seeds, and the cells with up to five servers
+//   balancing            checks the quick goals with three seeds, the cells with up to five servers, and a short search
+//   balancing search N   looks in N scenarios for those in which `automatic` loses to `round_robin`
 //   balancing SEEDS      checks all goals, and compares all policies; prints figures for docs/benchmarks.md
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <functional>
 #include <future>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -12,6 +14,7 @@
 #include "tests/balancing/goals.hpp"
 #include "tests/balancing/keys.hpp"
 #include "tests/balancing/scenarios.hpp"
+#include "tests/balancing/search.hpp"
 
 namespace muster::balancing {
 namespace {
@@ -51,6 +54,24 @@ bool report_cells(std::size_t servers_max) {
     reached = reached && goal.worst <= goal.limit;
   }
   return reached;
+}
+
+/// Prints each loss. Returns whether there are as few as today.
+bool search(std::uint64_t scenarios) {
+  constexpr double losses_max = 0.02;  // of all scenarios
+  std::printf("\n| scenario | failed, %% (round robin) | p99, ms (round robin) | |\n|---|---|---|---|\n");
+  int losses = 0;
+  int trades = 0;
+  for (std::uint64_t number = 0; number < scenarios; ++number) {
+    const std::optional<Loss> loss = find_loss(number);
+    if (!loss) continue;
+    ++(loss->is_trade ? trades : losses);
+    std::printf("| %s | %.2f (%.2f) | %.1f (%.1f) | %s |\n", loss->scenario.c_str(), loss->automatic.failed_percent,
+                loss->round_robin.failed_percent, loss->automatic.p99, loss->round_robin.p99,
+                loss->is_trade ? "trade" : "loss");
+  }
+  std::printf("\n%d losses, and %d trades of a longer p99 for fewer failed calls\n", losses, trades);
+  return losses <= losses_max * static_cast<double>(scenarios);
 }
 
 using Policies = std::vector<std::pair<const char*, Policy>>;
@@ -130,6 +151,8 @@ void compare_with_keys(std::uint64_t seeds) {
 
 int main(int count, char** arguments) {
   using namespace muster::balancing;
+  if (count == 3 && std::string_view(arguments[1]) == "search")
+    return search(std::strtoull(arguments[2], nullptr, 10)) ? 0 : 1;
   const bool all = count > 1;
   const std::uint64_t seeds = all ? std::strtoull(arguments[1], nullptr, 10) : 3;
   if (all) std::printf("From the simulator, with %s seeds. scenarios.hpp explains the rows.\n\n", arguments[1]);
@@ -139,6 +162,7 @@ int main(int count, char** arguments) {
     if (all || goal.kind == Goal::Kind::quick) reached = report(goal, seeds) && reached;
   }
   reached = report_cells(all ? 100 : 5) && reached;
+  reached = search(100) && reached;
   if (all) {
     std::printf("\nThe median of each policy:\n");
     compare(seeds);

@@ -9,10 +9,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-Duration times(Duration length, double factor) {
-  return Duration(static_cast<std::int64_t>(static_cast<double>(length.count()) * factor));
-}
-
 /// 100 servers with four workers, which take 10 ms on average.
 Scenario many_servers(std::size_t callers, double rate) {
   Scenario scenario;

@@ -62,7 +62,7 @@ Time time_at(Duration now) {
 class World {
  public:
   World(const Scenario& scenario, Policy policy, std::uint64_t seed)
-      : scenario_(scenario), policy_(policy), random_(seed), servers_(scenario.servers) {
+      : scenario_(scenario), policy_(policy), random_(seed), servers_(scenario.servers), paths_(scenario.callers) {
     std::vector<Endpoint> endpoints(scenario.servers);
     for (std::size_t i = 0; i < endpoints.size(); ++i) {
       endpoints[i].id = std::to_string(i);
@@ -93,17 +93,24 @@ class World {
       const Event event = events_.top();
       events_.pop();
       now_ = event.at;
-      while (step_length * result_.steps.size() <= now_) begin_step();
+      while (scenario_.has_steps && step_length * result_.steps.size() <= now_) begin_step();
       switch (event.kind) {
         case Kind::arrival:
-          begin();
+          begin(scenario_.burst);
           plan_arrival();
           break;
         case Kind::served:
           served(event.request);
           break;
+        case Kind::responded:
+          responded(event.request);
+          break;
         case Kind::gave_up:
           end(event.request, scenario_.given_up);
+          break;
+        case Kind::cancelled:
+          streams_.front().end(Outcome::cancelled, time_at(now_));
+          streams_.pop_front();
           break;
       }
     }
@@ -112,25 +119,35 @@ class World {
   }
 
  private:
-  enum class Kind { arrival, served, gave_up };
+  enum class Kind { arrival, served, responded, gave_up, cancelled };
   struct Event {
     Duration at;
     Kind kind;
     std::size_t request;
     bool operator<(const Event& other) const { return at > other.at; }  // the earliest comes first
   };
-  struct Request {
+  /// What the program asks for. It is the same for each attempt.
+  struct Work {
     std::size_t caller = 0;
+    Duration began{0};
+    double factor = 1;  // of its path
+    bool is_stream = false;
+    bool is_bad = false;
+    Random random{0};  // for its length
+  };
+  struct Request : Work {
     std::size_t server = 0;
-    Duration began{0};  // with retries: the first attempt
     Call call;
     bool fails = false;
+    bool is_refused = false;
     bool is_retry = false;
     int parts = 0;  // the server and the caller, as long as they are busy with it
   };
   struct Server {
     std::size_t busy = 0;
     std::deque<std::size_t> waiting;
+    double used = 0;  // of the rate limit
+    Duration used_at{0};
   };
 
   bool is_big(std::size_t caller) const { return caller + scenario_.big_callers >= scenario_.callers; }
@@ -146,18 +163,26 @@ class World {
 
   void plan_arrival() {
     const bool is_peak = now_ >= std::chrono::seconds(10) && now_ < std::chrono::seconds(20);
-    const double rate = scenario_.rate * (is_peak ? scenario_.peak : 1);
+    const double rate = scenario_.rate * (is_peak ? scenario_.peak : 1) / static_cast<double>(scenario_.burst);
     const Duration next = now_ + Duration(static_cast<std::int64_t>(random_.exponential() / rate * 1e9));
     if (next < scenario_.warm_up + scenario_.length) events_.push({next, Kind::arrival, 0});
   }
 
-  void begin() {
-    ++begun_;
-    const std::size_t caller = scenario_.callers == 1 ? 0 : random_.next() % scenario_.callers;
-    send(caller, now_, callers_[caller]->call({.policy = policy_, .now = time_at(now_)}), false);
+  void begin(std::size_t calls = 1) {
+    const std::size_t caller = random_.next() % scenario_.callers;
+    for (begun_ += calls; calls > 0; --calls) {
+      const std::size_t path = (scenario_.paths_in_order ? paths_[caller]++ : random_.next()) % scenario_.paths.size();
+      const Work work{caller,
+                      now_,
+                      scenario_.paths[path] * (is_big(caller) ? 20 : 1),
+                      random_.uniform() < scenario_.streams,
+                      random_.uniform() < scenario_.bad_requests,
+                      Random(random_.next())};
+      send(work, callers_[caller]->call({.policy = policy_, .now = time_at(now_)}), false);
+    }
   }
 
-  void send(std::size_t caller, Duration began, Call call, bool is_retry) {
+  void send(Work work, Call call, bool is_retry) {
     std::size_t id = requests_.size();
     if (unused_.empty()) {
       requests_.emplace_back();
@@ -166,9 +191,8 @@ class World {
       unused_.pop_back();
     }
     Request& request = requests_[id];
-    request.caller = caller;
+    static_cast<Work&>(request) = work;
     request.server = call->port - std::size_t{1};
-    request.began = began;
     request.call = std::move(call);
     request.is_retry = is_retry;
     request.parts = scenario_.limit.count() > 0 ? 2 : 1;
@@ -176,7 +200,11 @@ class World {
     if (request.server == 0) result_.calls_of_first.push_back(now_);
     if (scenario_.limit.count() > 0) events_.push({now_ + scenario_.limit, Kind::gave_up, id});
     Server& server = servers_[request.server];
-    if (scenario_.workers > 0 && server.busy == scenario_.workers) {
+    const bool must_wait = scenario_.workers > 0 && server.busy == scenario_.workers;
+    request.is_refused = (must_wait && server.waiting.size() == scenario_.queue_max) || !admits(request.server);
+    if (request.is_refused) {
+      respond(id);
+    } else if (must_wait) {
       server.waiting.push_back(id);
     } else {
       ++server.busy;
@@ -184,11 +212,23 @@ class World {
     }
   }
 
+  bool admits(std::size_t at) {
+    if (scenario_.rate_limits.empty()) return true;
+    Server& server = servers_[at];
+    const double limit = scenario_.rate_limits[at];
+    server.used = std::max(0.0, server.used - limit * std::chrono::duration<double>(now_ - server.used_at).count());
+    server.used_at = now_;
+    if (server.used > limit / 2) return false;
+    ++server.used;
+    return true;
+  }
+
   void serve(std::size_t id) {
     Request& request = requests_[id];
-    request.fails = scenario_.fails(request.server, now_);
-    Duration length = request.fails ? std::chrono::milliseconds(1) : scenario_.service(request.server, now_, random_);
-    if (is_big(request.caller)) length *= 20;
+    request.fails = request.is_bad || scenario_.fails(request.server, now_);
+    const Duration length = request.fails
+                                ? std::chrono::milliseconds(1)
+                                : times(scenario_.service(request.server, now_, request.random), request.factor);
     events_.push({now_ + length, Kind::served, id});
   }
 
@@ -201,8 +241,21 @@ class World {
       server.waiting.pop_front();
       serve(next);
     }
-    const bool reported = requests_[id].fails && scenario_.reports_failures;
-    end(id, reported ? scenario_.failure : Outcome::success);
+    respond(id);
+  }
+
+  void respond(std::size_t id) {
+    const Duration distance = scenario_.distances.empty() ? Duration(0) : scenario_.distances[requests_[id].server];
+    events_.push({now_ + distance, Kind::responded, id});
+  }
+
+  void responded(std::size_t id) {
+    Request& request = requests_[id];
+    if (request.is_refused) {
+      request.call.responded(scenario_.refusal, time_at(now_));
+      return end(id, scenario_.refusal == 429 ? Outcome::rejected : Outcome::timeout);
+    }
+    end(id, request.fails && scenario_.reports_failures ? scenario_.failure : Outcome::success);
   }
 
   /// Called once for each part of the request. Only the first one is the end of the call.
@@ -210,13 +263,17 @@ class World {
     Request& request = requests_[id];
     if (--request.parts == 0) unused_.push_back(id);
     if (!request.call) return;
-    const std::vector<std::string> tried{request.call->id};
-    request.call.end(outcome, time_at(now_));
+    if (outcome == Outcome::success && request.is_stream) {
+      request.call.responded(200, time_at(now_));
+      streams_.push_back(std::move(request.call));
+      events_.push({now_ + scenario_.stream_length, Kind::cancelled, 0});
+    } else {
+      request.call.end(outcome, time_at(now_));
+    }
     if (outcome != Outcome::success && request.server == 0) result_.failures_of_first.push_back(now_);
     if (outcome != Outcome::success && scenario_.retries && !request.is_retry) {
-      const std::size_t caller = request.caller;
-      send(caller, request.began, callers_[caller]->call({.policy = policy_, .avoid = tried, .now = time_at(now_)}),
-           true);
+      const std::vector<std::string> tried{std::to_string(request.server)};
+      send(request, callers_[request.caller]->call({.policy = policy_, .avoid = tried, .now = time_at(now_)}), true);
       return;
     }
     if (request.began >= scenario_.warm_up && !is_big(request.caller)) {
@@ -234,7 +291,9 @@ class World {
   Random random_;
   std::vector<std::unique_ptr<Balancer>> callers_;
   std::vector<Server> servers_;
-  std::deque<Request> requests_;  // does not move its elements when it grows
+  std::vector<std::size_t> paths_;  // how many each caller has taken
+  std::deque<Request> requests_;    // does not move its elements when it grows
+  std::deque<Call> streams_;        // the oldest comes first
   std::vector<std::size_t> unused_;
   std::priority_queue<Event> events_;
   Duration now_{0};

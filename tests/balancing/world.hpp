@@ -6,16 +6,21 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <queue>
 #include <vector>
 
 #include "muster/balancer.hpp"
 
 /// Callers and servers with simulated time. Each caller has a real `muster::Balancer`; only the clock, the random
-/// numbers and the servers are simulated. The same seed gives the same run.
+/// numbers and the servers are simulated. The same seed gives the same run, and all policies the same requests.
 namespace muster::balancing {
 
 using Duration = std::chrono::nanoseconds;
+
+inline Duration times(Duration length, double factor) {
+  return Duration(static_cast<std::int64_t>(static_cast<double>(length.count()) * factor));
+}
 
 class Random {
  public:
@@ -33,11 +38,22 @@ struct Scenario {
   std::size_t callers = 1;
   std::size_t servers = 10;
   std::size_t workers = 0;  ///< Requests that a server handles at the same time; others wait. 0 means: all at once.
+  std::optional<std::size_t> queue_max;  ///< A server refuses requests while so many wait.
+  std::vector<double> rate_limits;       ///< Requests per second that each server accepts, and half as many at once.
+  int refusal = 429;                     ///< The status for both: 429 or 503.
+  std::vector<Duration> distances;       ///< The time to each server and back.
 
   double rate = 0;              ///< Calls per second of all callers together, at random times.
   double peak = 1;              ///< From 10 s to 20 s there are so many times more calls. Or:
   std::size_t concurrency = 0;  ///< so many calls at the same time, one after another,
   std::size_t calls = 0;        ///< until there were so many, and `length` is over.
+
+  std::size_t burst = 1;  ///< With a `rate`, a caller begins so many calls at once.
+  /// How many times as long as `service` says the requests of each path take. Callers choose one at random,
+  std::vector<double> paths = {1};
+  bool paths_in_order = false;  ///< or one after another.
+  double streams = 0;           ///< This part of the calls stays open after the head of the response,
+  Duration stream_length{0};    ///< until the caller cancels it after this time.
 
   Duration warm_up{0};  ///< Calls that begin in this time do not count.
   Duration length{0};
@@ -49,6 +65,7 @@ struct Scenario {
   Outcome given_up = Outcome::timeout;       ///< and at the `limit`.
 
   bool ejections = true;  ///< Balancers eject servers that fail.
+  bool has_steps = true;  ///< Else the result has one step for all the time, which is quicker if calls are rare.
 
   /// So many of the callers send only big requests, which take twenty times as long. They do not count in the result.
   std::size_t big_callers = 0;
@@ -59,6 +76,7 @@ struct Scenario {
   std::function<Duration(std::size_t server, Duration now, Random& random)> service;
   /// Whether a server fails requests at this time. It does so after a millisecond.
   std::function<bool(std::size_t server, Duration now)> fails = [](std::size_t, Duration) { return false; };
+  double bad_requests = 0;       ///< This part of the requests fails at every server.
   bool reports_failures = true;  ///< Else callers report them as successes.
 };
 
@@ -75,7 +93,7 @@ inline std::size_t step_at(Duration time) {
 
 /// What happened to the calls that count.
 struct Result {
-  std::vector<float> milliseconds;  ///< How long each successful call took.
+  std::vector<float> milliseconds;  ///< How long each successful call took, until the head of its response.
   std::size_t failed = 0;
   Duration end{0};  ///< When the last call ended.
   std::vector<Step> steps;

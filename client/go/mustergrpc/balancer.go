@@ -9,10 +9,15 @@ import (
 	"google.golang.org/grpc/balancer"
 	"google.golang.org/grpc/balancer/base"
 	"google.golang.org/grpc/connectivity"
+	_ "google.golang.org/grpc/health" // for the healthCheckConfig of a service config
 	"google.golang.org/grpc/resolver"
 
 	"muster.internal/muster"
 )
+
+// firstWait is how long the first calls of a channel wait for all connections. Else they would all go to the quickest
+// instance, whatever their keys are.
+var firstWait = 100 * time.Millisecond
 
 func init() { balancer.Register(builder{}) }
 
@@ -31,6 +36,7 @@ type pool struct {
 	mu          sync.Mutex // guards the fields below, and those of the connections
 	service     *service   // nil before the first list, and after Close
 	connections map[string]*connection
+	starting    bool // during the firstWait
 }
 
 type connection struct {
@@ -50,6 +56,10 @@ func (p *pool) UpdateClientConnState(state balancer.ClientConnState) error {
 		return balancer.ErrBadResolverState
 	}
 	before := p.connections
+	if p.service == nil {
+		p.starting = true
+		time.AfterFunc(firstWait, func() { p.change(func() { p.starting = false }) })
+	}
 	p.service, p.connections = listed.service, map[string]*connection{}
 	for _, address := range listed.addresses {
 		id := address.Attributes.Value(instanceKey{}).(instance).id
@@ -92,8 +102,9 @@ func (p *pool) connect(id string, address resolver.Address) {
 		}
 	}
 	listener := func(state balancer.SubConnState) { update(func() { made.enter(state, limit) }) }
+	options := balancer.NewSubConnOptions{StateListener: listener, HealthCheckEnabled: true}
 	var err error
-	if made.SubConn, err = p.channel.NewSubConn([]resolver.Address{address}, balancer.NewSubConnOptions{StateListener: listener}); err != nil {
+	if made.SubConn, err = p.channel.NewSubConn([]resolver.Address{address}, options); err != nil {
 		return // the channel is closing
 	}
 	made.timer = time.AfterFunc(limit, func() {
@@ -124,29 +135,37 @@ func (c *connection) enter(state balancer.SubConnState, limit time.Duration) {
 func (p *pool) publish() {
 	made := &picker{pool: p, service: p.service.client.Service(p.service.name), connections: map[string]balancer.SubConn{}}
 	state := connectivity.TransientFailure
-	var failed []string
+	var unready []string
 	for id, one := range p.connections {
 		switch {
 		case one.ready:
-			made.connections[id], state = one.SubConn, connectivity.Ready
+			made.connections[id] = one.SubConn
 		case one.failure != nil:
-			failed, made.failure = append(failed, id), one.failure
+			unready, made.failure = append(unready, id), one.failure
 		default:
-			if made.connections[id] = nil; state != connectivity.Ready {
-				state = connectivity.Connecting
-			}
+			unready, made.connecting = append(unready, id), true
 		}
 	}
-	if made.options = []muster.PickOption{muster.Except(failed...)}; p.service.secure {
+	p.starting = p.starting && made.connecting
+	if p.starting || (made.connecting && len(made.connections) == 0) {
+		waiting := base.NewErrPicker(balancer.ErrNoSubConnAvailable)
+		p.channel.UpdateState(balancer.State{ConnectivityState: connectivity.Connecting, Picker: waiting})
+		return
+	}
+	if len(made.connections) > 0 {
+		state = connectivity.Ready
+	}
+	if made.options = []muster.PickOption{muster.Except(unready...)}; p.service.secure {
 		made.options = append(made.options, muster.Secure())
 	}
 	p.channel.UpdateState(balancer.State{ConnectivityState: state, Picker: made})
 }
 
-func (p *pool) publishAgain() {
+// change runs a function with the lock, and publishes the result.
+func (p *pool) change(function func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.service != nil {
+	if function(); p.service != nil {
 		p.publish()
 	}
 }

@@ -95,6 +95,17 @@ func (s *server) Check(ctx context.Context, _ *health.HealthCheckRequest) (*heal
 	return &health.HealthCheckResponse{}, status.Error(codes.Code(s.code.Load()), "as the test wants it")
 }
 
+// Watch is a stream with one message. It is also what gRPC's health checks call.
+func (s *server) Watch(_ *health.HealthCheckRequest, stream health.Health_WatchServer) error {
+	state := health.HealthCheckResponse_SERVING
+	if s.id == "sick" {
+		state = health.HealthCheckResponse_NOT_SERVING
+	}
+	err := stream.Send(&health.HealthCheckResponse{Status: state})
+	<-stream.Context().Done()
+	return err
+}
+
 // register returns a listener that accepts nothing yet.
 func (c *cell) register(id string, secure bool) (net.Listener, *muster.Handle) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -159,6 +170,8 @@ func check(t *testing.T, right bool, seen any) {
 
 // Goal: calls spread over the instances, by the options of their context. Method: three instances.
 func TestCallsSpread(t *testing.T) {
+	defer func(usual time.Duration) { firstWait = usual }(firstWait)
+	firstWait = time.Minute
 	c := newCell(t, muster.Config{})
 	c.serve("a")
 	c.serve("b")
@@ -197,7 +210,7 @@ func TestCallsAvoidAnInstanceThatFails(t *testing.T) {
 
 // Goal: no call fails because of an instance without a connection. Method: one refuses, and one never responds.
 func TestInstancesWithoutAConnection(t *testing.T) {
-	c := newCell(t, muster.Config{CallConnectTimeout: time.Millisecond})
+	c := newCell(t, muster.Config{CallConnectTimeout: time.Hour})
 	c.serve("a")
 	c.register("mute", false)
 	listener, _ := c.register("refuses", false)
@@ -206,6 +219,64 @@ func TestInstancesWithoutAConnection(t *testing.T) {
 	c.reaches("a")
 	seen := c.count(100, muster.Use(muster.RoundRobin))
 	check(t, seen["a"] == 100, seen)
+}
+
+// Goal: calls do not wait for ever if no instance connects. Method: the only one never responds.
+func TestTheLimitToConnect(t *testing.T) {
+	c := newCell(t, muster.Config{CallConnectTimeout: time.Millisecond})
+	c.register("mute", false)
+	c.dial("", insecure.NewCredentials())
+	seen := c.call()
+	check(t, strings.Contains(seen, "CallConnectTimeout"), seen)
+}
+
+// Goal: gRPC's health checks count. Method: one of two instances is NOT_SERVING.
+func TestHealthChecks(t *testing.T) {
+	c := newCell(t, muster.Config{})
+	c.serve("well")
+	c.serve("sick")
+	c.dial(`{"healthCheckConfig": {"serviceName": ""}}`, insecure.NewCredentials())
+	seen := c.count(50)
+	check(t, seen["well"] == 50, seen)
+}
+
+// Goal: streams say nothing about an instance. Method: it has all streams, which stay open, and are then cancelled.
+func TestStreams(t *testing.T) {
+	check(t, isStream(health.Health_Watch_FullMethodName) && !isStream(health.Health_Check_FullMethodName), "the wrong kind")
+	c := newCell(t, muster.Config{})
+	c.serve("a")
+	c.serve("b")
+	c.dial("", insecure.NewCredentials())
+	c.reaches("a", "b")
+	ctx, cancel := context.WithCancel(muster.WithOptions(t.Context(), muster.Except("b")))
+	var streams []health.Health_WatchClient
+	for range 10 {
+		stream, err := c.stub.Watch(ctx, &health.HealthCheckRequest{})
+		if err == nil {
+			_, err = stream.Recv()
+		}
+		check(t, err == nil, err)
+		streams = append(streams, stream)
+	}
+	seen := c.count(200)
+	check(t, seen["a"] >= 60, seen)
+	cancel()
+	for _, stream := range streams {
+		_, _ = stream.Recv()
+	}
+	ejected := c.client.Service(c.name).Ejected()
+	check(t, len(ejected) == 0, ejected)
+}
+
+// Goal: ResourceExhausted lowers a share, but ejects nothing. Method: one of two instances ends all calls with it.
+func TestAnInstanceThatIsExhausted(t *testing.T) {
+	c := newCell(t, muster.Config{})
+	c.serve("a")
+	c.serve("b").code.Store(uint32(codes.ResourceExhausted))
+	c.dial("", insecure.NewCredentials())
+	c.reaches("a", "b")
+	seen, ejected := c.count(300), c.client.Service(c.name).Ejected()
+	check(t, seen["b"] < 75 && len(ejected) == 0, fmt.Sprint(seen, ejected))
 }
 
 // Goal: the channel follows the list, and errors name their cause. Method: instances come, crash and go.

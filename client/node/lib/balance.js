@@ -1,9 +1,10 @@
 /** Picks the endpoint for the next call, and keeps what the client knows from earlier calls. */
 import { Call, checkOutcome } from './call.js';
 import { NoEndpointError, SettingError } from './errors.js';
+import { Evidence } from './evidence.js';
 import { Group, keyOf } from './group.js';
 import { slotOf } from './hashing.js';
-import { History } from './history.js';
+import { History, lengthOf } from './history.js';
 import { byBytes } from './listing.js';
 import { adaptive, POINTS, pointsAfter } from './policies/adaptive.js';
 import { automatic } from './policies/automatic.js';
@@ -15,10 +16,11 @@ import { shown } from './settings.js';
 
 const GROUPS_MAX = 32; // that are remembered; consistent_hash needs 4 MiB for each
 const WARM_UP_STEPS = 10;
+const [LATE, OVERDUE] = [Math.log(1.5), Math.log(5)]; // for a cancelled call: so many times the usual length
 
 /**
- * Each policy picks a target. It gets a `Choice` of candidates.js, with the `random` number generator, the time (`now`),
- * the `key` of the program, the `credits` of round robin, the `ejections`, and whether `automatic` `skipsTurn`.
+ * Each policy picks a target. It gets a `Choice` of candidates.js, with the `random` number generator, the `evidence`,
+ * the `key` of the program, the `credits` of round robin, and whether `automatic` `skipsTurn`.
  */
 const POLICIES = {
   automatic,
@@ -31,11 +33,8 @@ const POLICIES = {
 
 /** One process of an endpoint, and what the client knows from its calls. */
 class Target {
-  inFlight = 0;
-  startSum = 0; // the sum of the start times of the calls in flight
-  history = new History(); // of the calls that have ended
+  history = new History();
   points = POINTS;
-  hasRejected = false; // whether the last measured call was a rejection
   badSlot = null; // of the key of the last measured call, if that was a server error under consistent_hash
   currentWeight; // less than `weight` during the warm-up
   #joinedAt;
@@ -84,11 +83,8 @@ export class Balancer {
   #credits = new WeakMap();
   #all; // the group of all endpoints
   #hasNewFailure = false; // since the last first attempt of `automatic`
-  #onIgnoredKey;
 
-  /** Calls `onIgnoredKey` for each choice that has a key and no policy. */
-  constructor(settings, clock, random, onIgnoredKey = () => {}) {
-    this.#onIgnoredKey = onIgnoredKey;
+  constructor(settings, clock, random) {
     this.#clock = clock;
     this.#random = random;
     this.#settings = settings;
@@ -141,8 +137,7 @@ export class Balancer {
 
   #policyOf({ policy, key = null }, byDefault) {
     if (policy !== undefined) return policy;
-    if (key !== null) this.#onIgnoredKey();
-    return byDefault;
+    return key === null ? byDefault : 'consistent_hash';
   }
 
   #choose(policy, { secure, metadata, key, tried = [] }) {
@@ -153,16 +148,15 @@ export class Balancer {
     const candidates = secure ? group.secure : group.plain;
     if (!candidates.all.length && !tried.length) throw new NoEndpointError(group.whyNone(this.#listing, secure));
     const now = this.#clock.now();
-    const { ejections } = group;
     const skipsTurn = policy === 'automatic' && !tried.length && this.#skipsTurn();
-    const given = { random: this.#random, now, key, credits: this.#credits, ejections, skipsTurn };
-    const choice = { ...candidates.choice(ejections.all, tried, now), ...given };
+    const given = { random: this.#random, evidence: new Evidence(group.usual, now), key, credits: this.#credits, skipsTurn };
+    const choice = { ...candidates.choice(group.ejections.all, tried, now), ...given };
     return { target: choice.pool.usable.length ? POLICIES[policy](choice) : null, group };
   }
 
   /** If every second call of a program fails, strict turns would give all of those to one of two endpoints. */
   #skipsTurn() {
-    const skips = this.#hasNewFailure && this.#random() >= 0.5;
+    const skips = this.#hasNewFailure && this.#random() >= 1 / 3;
     this.#hasNewFailure = false;
     return skips;
   }
@@ -175,31 +169,51 @@ export class Balancer {
   /** Begins a call to this target. Only a call of consistent_hash has a `key`. */
   begin(target, group = this.#all, key = null) {
     const began = this.#clock.now();
-    target.inFlight += 1;
-    target.startSum += began;
-    return new Call(target.endpoint, (outcome) => {
+    const { history } = target;
+    let status = 0; // while the call waits for a response
+    const measure = (now) => {
+      history.unanswered = 0;
+      if (status >= 400) return; // a quick refusal says nothing about speed
+      history.addLength(lengthOf(now - began), now);
+      group.usual.add(history.lastLength);
+    };
+    const responded = (given) => {
+      if (status) return;
+      status = given >= 200 ? given : 101;
+      history.stopWaiting();
+      if (status >= 200) measure(this.#clock.now());
+    };
+    const end = (outcome) => {
       const now = this.#clock.now();
-      target.inFlight -= 1;
-      target.startSum = target.inFlight ? target.startSum - began : 0;
-      const ms = now - began;
-      if (outcome !== 'cancelled' || group.isOverdue(ms)) this.#record(target, outcome, ms, now, key);
-      else if (group.isLongerThanUsual(ms)) target.history.addLength(ms, now); // it would have taken at least so long
-    });
+      history.inFlight -= 1;
+      if (!status) history.stopWaiting();
+      if (!status && outcome === 'success') measure(now);
+      const isImpatient = !status && outcome === 'cancelled' && group.usual.count;
+      const excess = isImpatient ? lengthOf(now - began) - group.usual.value : 0;
+      if (excess > LATE && excess <= OVERDUE) history.addResult(true, now);
+      this.#record(target, excess > OVERDUE ? 'timeout' : outcome, status, now, key);
+    };
+    history.begin(began);
+    return new Call(target.endpoint, end, responded);
   }
 
   /** Records how a call ended that began with `pick`. Ignores endpoints that are not listed. */
   report(id, outcome) {
     checkOutcome(outcome);
     const target = this.#targets.get(id);
-    if (target && outcome !== 'cancelled') this.#record(target, outcome, null, this.#clock.now());
+    if (target) this.#record(target, outcome, 0, this.#clock.now());
   }
 
-  #record(target, outcome, ms, now, key = null) {
-    if (outcome === 'caller_error') return;
-    target.hasRejected = outcome === 'rejected';
-    const isSuccess = outcome === 'success' || target.hasRejected;
+  #record(target, outcome, status, now, key = null) {
+    if (outcome === 'caller_error' || outcome === 'cancelled') return;
+    const { history } = target;
+    const isSuccess = outcome === 'success' || outcome === 'rejected';
+    const isBad = !isSuccess || status === 429;
     if (!isSuccess) this.#hasNewFailure = true;
-    target.history.add(isSuccess, target.hasRejected ? null : ms, now);
+    if (isBad && outcome !== 'server_error') history.fullAt = now;
+    history.addResult(isBad, now);
+    history.endedAt = now;
+    history.hasRefused = outcome !== 'success' || status >= 400;
     target.points = pointsAfter(target.points, outcome);
     const slot = outcome === 'server_error' && key !== null ? slotOf(key) : null;
     if (slot !== null && slot === target.badSlot) return; // one bad key must not eject its owners one after another

@@ -9,12 +9,19 @@ const forgotten = new FinalizationRegistry((end) => end('caller_error'));
 
 export class Call {
   #end;
+  #responded;
 
-  /** Made by `Service.call`. `end` must not refer to the call, or the call is never reclaimed. */
-  constructor(endpoint, end) {
+  /** Made by `Service.call`. The functions must not refer to the call, or the call is never reclaimed. */
+  constructor(endpoint, end, responded) {
     this.endpoint = endpoint;
     this.#end = end;
+    this.#responded = responded;
     forgotten.register(this, end, this);
+  }
+
+  /** The head of the response has arrived. Later reports are ignored. */
+  responded(status = 200) {
+    if (this.#end) this.#responded(status);
   }
 
   /** Ends the call. Later outcomes are ignored. */

@@ -3,7 +3,7 @@ import { Turns } from './policies/round_robin.js';
 import { Pool } from './pool.js';
 
 /**
- * @typedef {import('./comparison.js').Target & {
+ * @typedef {import('./evidence.js').Target & {
  *   id: string, endpoint: import('../index.js').Endpoint, warmUp: (now: number) => number
  * }} Target
  */

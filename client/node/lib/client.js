@@ -121,12 +121,7 @@ export class Client extends EventEmitter {
     this.#cache = new Cache(this.#settings.cacheDir, nodes, warn);
     const caller = new Caller(this.#settings, nodes, this.#transport, clock);
     caller.onWarning = ({ message }) => log(new UnavailableError(`${message}. The client continues to try`));
-    let hasWarnedOfKey = false;
-    const onIgnoredKey = () => {
-      if (!hasWarnedOfKey) log(new SettingError("the option key is ignored without a policy; add policy: 'consistent_hash'"));
-      hasWarnedOfKey = true;
-    };
-    this.#parts = { settings: this.#settings, caller, cache: this.#cache, clock, random, warn, log, onIgnoredKey };
+    this.#parts = { settings: this.#settings, caller, cache: this.#cache, clock, random, warn, log };
     this.#finder = new Finder(this.#parts);
     this.#fetchParts = { settings: this.#settings, clock, finder: this.#finder };
     /** Public for tests, which change its wall time. */

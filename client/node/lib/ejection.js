@@ -1,5 +1,6 @@
 /** Ejects an endpoint if its calls fail, and those to the others do not. docs/client-contract.md has the rules. */
 import { uniform } from './clock.js';
+import { leftAfter } from './history.js';
 
 const DOUBLINGS_MAX = 30;
 const CHANCE_MAX = 1e-5; // failures in a row eject only if they are less likely than this at an endpoint that works
@@ -57,11 +58,6 @@ export class Ejections {
     this.#spare(now);
   }
 
-  /** Whether a target has a failure in a row. */
-  hasFailed(target) {
-    return this.#of(target).failures > 0;
-  }
-
   #of(target) {
     return this.#known.get(target) ?? WORKING;
   }
@@ -76,10 +72,11 @@ export class Ejections {
   #isToBlame({ failures, failingSince }, now) {
     const candidates = [...new Set(this.#kinds.flat())];
     const working = candidates.filter((one) => !this.#fails(one, 1, now));
-    const witnesses = working.filter((one) => !this.#of(one).failures).map((one) => one.history.at(now));
+    const witnesses = working.filter((one) => !this.#of(one).failures).map((one) => one.history);
     const othersWork = 2 * working.length >= candidates.length || witnesses.some((one) => one.endedAt > failingSince);
-    const sumOf = (field) => witnesses.reduce((sum, one) => sum + one.failures[field], 0);
-    return othersWork && (sumOf('sum') / (sumOf('count') + 1)) ** failures <= CHANCE_MAX;
+    const failed = witnesses.reduce((sum, one) => sum + one.failures.sum * leftAfter(one.failedAt, now), 0);
+    const calls = witnesses.reduce((sum, one) => sum + one.failures.count, 0);
+    return othersWork && (failed / (calls + 1)) ** failures <= CHANCE_MAX;
   }
 
   #eject(one, now) {

@@ -23,12 +23,12 @@ class PolledService {
   #checked = null; // the endpoints whose weights were checked last
   #hasWarned = false;
 
-  constructor(service, { settings, clock, random, log, onIgnoredKey }) {
+  constructor(service, { settings, clock, random, log }) {
     this.service = service;
     this.began = clock.now();
     this.askedAt = this.began;
     this.view = new View(service, settings);
-    this.balancer = new Balancer(settings, clock, random, onIgnoredKey);
+    this.balancer = new Balancer(settings, clock, random);
     this.retries = new RetryBudget();
     this.pause = new Pause(clock);
     this.subscriptions = new Subscriptions(() => this.view.listing(clock.now()), log);

@@ -2,10 +2,8 @@
 import { Candidates } from './candidates.js';
 import { Ejections } from './ejection.js';
 import { SettingError } from './errors.js';
-import { lengthOf } from './history.js';
+import { CALLS_MAX, Mean } from './history.js';
 import { shown } from './settings.js';
-
-const OVERDUE = Math.log(5); // a call that is cancelled after five times the usual length counts as a timeout
 
 /** Equal metadata has the same key. Throws SettingError if it is wrong. */
 export function keyOf(metadata) {
@@ -18,6 +16,7 @@ export class Group {
   plain;
   secure;
   ejections;
+  usual = new Mean(CALLS_MAX); // the lengths of the calls that have asked for this group
   #metadata;
 
   /** An empty value in the metadata means: without this metadata. */
@@ -33,17 +32,6 @@ export class Group {
     this.plain.update(members.filter((one) => one.endpoint.isCallable()));
     this.secure.update(members.filter((one) => one.endpoint.isCallable(true)));
     this.ejections.update(members, [this.plain.all, this.secure.all]);
-  }
-
-  /** Whether a call took many times the usual length of the candidates' calls. */
-  isOverdue(ms) {
-    return this.isLongerThanUsual(ms, OVERDUE);
-  }
-
-  /** Whether a call took longer than the candidates' calls usually do. `margin` is the logarithm of a factor. */
-  isLongerThanUsual(ms, margin = 0) {
-    const known = [...this.plain.all, ...this.secure.all].map((one) => one.history.usual).filter((one) => one.count);
-    return known.length > 0 && lengthOf(ms) > known.reduce((sum, one) => sum + one.value, 0) / known.length + margin;
   }
 
   #hasMetadata({ metadata }) {

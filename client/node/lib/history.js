@@ -1,6 +1,11 @@
-/** The calls to one endpoint that have ended. docs/client-contract.md explains the numbers. */
+/** The calls to one endpoint, from which evidence.js concludes. */
 
-const COUNT_MIN = 1e-9; // only a mean without any value has the count 0
+const LENGTHS_MAX = 20; // that the means remember
+export const CALLS_MAX = 200;
+const FADE_MS = 4000;
+
+/** @type {(since: number, now: number) => number} what is left of evidence that no call has renewed */
+export const leftAfter = (since, now) => Math.exp((since - now) / FADE_MS);
 
 /**
  * With logarithms, a rare long call hardly moves a mean.
@@ -10,20 +15,15 @@ export function lengthOf(ms) {
   return Math.log(ms + 0.1);
 }
 
-/** The mean of some values, and how many there were. Older ones count less. */
+/** The mean of some values, and how many there were. */
 export class Mean {
   value = 0;
   count = 0;
   #countMax;
-  #fadeMs;
 
-  /**
-   * @param {number} countMax beyond it, a new value displaces a part of the earlier ones
-   * @param {number} fadeMs after this time, a value counts 1/e of a new one
-   */
-  constructor(countMax, fadeMs) {
+  /** @param {number} countMax beyond it, a new value displaces a part of the earlier ones */
+  constructor(countMax) {
     this.#countMax = countMax;
-    this.#fadeMs = fadeMs;
   }
 
   get sum() {
@@ -35,52 +35,45 @@ export class Mean {
     this.count = Math.min(this.count + 1, this.#countMax);
     this.value += (value - this.value) / this.count;
   }
-
-  /** @param {number} ms */
-  fade(ms) {
-    if (this.count) this.count = Math.max(this.count * Math.exp(-ms / this.#fadeMs), COUNT_MIN);
-  }
 }
 
 export class History {
-  /** The lengths of the successful calls of this moment. */
-  recent = new Mean(100, 200);
-  /** The lengths of the successful calls of the last seconds. */
-  usual = new Mean(30, 4000);
-  /** 1 for each failed call, and 0 for each other one. */
-  failures = new Mean(100, 4000);
-  /** When the last call ended. */
-  endedAt = -Infinity;
-  #fadedAt = 0;
+  inFlight = 0;
+  waiting = 0; // for a response; the other calls in flight are streams
+  unanswered = 0; // those of them that began since the last response
+  silentSince = 0; // when the first of these began
+  length = new Mean(LENGTHS_MAX); // of calls, until the head of the response
+  lastLength = 0;
+  measuredAt = -Infinity;
+  failures = new Mean(CALLS_MAX); // 1 for a failure, a 429 or a late cancellation, and 0 for each other call
+  failedAt = -Infinity;
+  fullAt = -Infinity; // the last 429, or failure other than a server_error
+  endedAt = -Infinity; // of the last call that counts
+  hasRefused = false; // whether that call failed or was rejected
 
-  /**
-   * @param {boolean} isSuccess
-   * @param {number|null} ms null if only the outcome is known
-   * @param {number} now
-   */
-  add(isSuccess, ms, now) {
-    this.at(now).failures.add(isSuccess ? 0 : 1);
-    this.endedAt = now;
-    if (isSuccess && ms !== null) this.addLength(ms, now);
+  /** @param {number} now */
+  begin(now) {
+    if (!this.unanswered) this.silentSince = now;
+    this.inFlight += 1;
+    this.waiting += 1;
+    this.unanswered += 1;
   }
 
-  /**
-   * @param {number} ms
-   * @param {number} now
-   */
-  addLength(ms, now) {
-    this.at(now).recent.add(lengthOf(ms));
-    this.usual.add(lengthOf(ms));
+  stopWaiting() {
+    this.waiting -= 1;
+    this.unanswered = Math.min(this.unanswered, this.waiting);
   }
 
-  /**
-   * Brings the counts up to this time.
-   * @param {number} now
-   */
-  at(now) {
-    if (now <= this.#fadedAt) return this;
-    for (const mean of [this.recent, this.usual, this.failures]) mean.fade(now - this.#fadedAt);
-    this.#fadedAt = now;
-    return this;
+  /** @type {(length: number, now: number) => void} */
+  addLength(length, now) {
+    this.length.add(length);
+    this.lastLength = length;
+    this.measuredAt = now;
+  }
+
+  /** @type {(isBad: boolean, now: number) => void} */
+  addResult(isBad, now) {
+    this.failures.add(isBad ? 1 : 0);
+    if (isBad) this.failedAt = now;
   }
 }

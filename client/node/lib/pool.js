@@ -1,6 +1,6 @@
 /** The endpoints among which a policy chooses. A pool is replaced when they or their weights change. */
 
-/** @typedef {import('./comparison.js').Target} Target */
+/** @typedef {import('./evidence.js').Target} Target */
 
 const SECOND_DRAWS_MAX = 8;
 

@@ -26,7 +26,7 @@ test('mistakes are errors that name the choices', () => {
   assert.throws(() => balancer.report('a', 'bad'), wrong(/network_error/));
   const call = balancer.call();
   assert.throws(() => call.end(), wrong(/network_error/));
-  assert.equal(balancer.target('a').inFlight, 1);
+  assert.equal(balancer.target('a').history.inFlight, 1);
 });
 
 test('a call ends once', () => {
@@ -34,38 +34,36 @@ test('a call ends once', () => {
   const call = balancer.call();
   call.end('timeout');
   call.end('network_error');
-  assert.deepEqual([balancer.target('a').inFlight, balancer.target('a').points], [0, 95]);
+  assert.deepEqual([balancer.target('a').history.inFlight, balancer.target('a').points], [0, 95]);
 });
 
 test('a call that the program forgets is not measured', async () => {
   const balancer = balancerOf('a');
   balancer.call();
-  await collected(() => balancer.target('a').inFlight === 0);
+  await collected(() => balancer.target('a').history.inFlight === 0);
   assert.equal(balancer.target('a').points, 100);
 });
 
-test('a rejection is a success without a length, and attracts calls only from an endpoint that fails', () => {
+test('a rejection is a success without a length, and attracts calls only from an endpoint that fails', async () => {
   for (const policy of ['automatic', 'least_active', 'adaptive']) {
-    const balancer = balancerOf('a', 'b');
+    const clock = new FakeClock();
+    const balancer = new Balancer(settle({}), clock, () => 0);
+    balancer.update(listingOf([instance('a'), instance('b')]));
     const busy = Array.from({ length: 9 }, () => balancer.begin(balancer.target('a')));
+    await clock.advance(1000);
     balancer.begin(balancer.target('b')).end('rejected');
-    assert.deepEqual([balancer.target('b').points, balancer.target('b').history.usual.count], [101, 0]);
+    assert.deepEqual([balancer.target('b').points, balancer.target('b').history.length.count], [101, 0]);
     assert.equal(balancer.pick({ policy }).id, 'a');
     busy.pop().end('timeout');
     assert.deepEqual([balancer.pick({ policy }).id, balancer.pick({ policy }).id], ['b', 'b']);
   }
 });
 
-test('a cancelled call adds its length if that is longer than usual', async () => {
-  const clock = new FakeClock();
-  const balancer = new Balancer(settle({}), clock, () => 0);
-  balancer.update(listingOf([instance('a'), instance('b')]));
-  const b = balancer.target('b');
-  for (const [id, ms, outcome, count] of [['a', 10, 'success', 0], ['b', 5, 'cancelled', 0], ['b', 30, 'cancelled', 1]]) {
-    const call = balancer.begin(balancer.target(id));
-    await clock.advance(ms);
-    call.end(outcome);
-    assert.deepEqual([b.history.usual.count, b.history.failures.count, b.points], [count, 0, 100]);
+test('a key without a policy has one owner', () => {
+  const balancer = balancerOf('a', 'b', 'c', 'd', 'e');
+  const { id } = balancer.pick({ policy: 'consistent_hash', key: 'user-7' });
+  for (let time = 0; time < 10; time += 1) {
+    assert.deepEqual([balancer.pick({ key: 'user-7' }).id, balancer.call({ key: 'user-7' }).endpoint.id], [id, id]);
   }
 });
 

@@ -9,9 +9,10 @@ import { fileURLToPath } from 'node:url';
 import { Balancer } from '../lib/balance.js';
 import { Cache, fileName, unpack } from '../lib/cache.js';
 import { Caller, classify } from '../lib/caller.js';
-import { costOf, difference, moves } from '../lib/comparison.js';
 import { EventParser } from '../lib/event_stream.js';
+import { Evidence } from '../lib/evidence.js';
 import { serviceIn } from '../lib/fetch.js';
+import { Group } from '../lib/group.js';
 import { distance, mix, slotOf } from '../lib/hashing.js';
 import { byBytes, endpointsOf } from '../lib/listing.js';
 import { Nodes } from '../lib/nodes.js';
@@ -132,7 +133,7 @@ const checks = {
         calls.splice(oldest, 1)[0].end(outcome);
         for (let time = 0; time < times; time += 1) balancer.begin(balancer.target(step.end)).end(outcome);
       }
-      for (const [id, count] of Object.entries(step.in_flight ?? {})) assert.equal(balancer.target(id).inFlight, count, id);
+      for (const [id, count] of Object.entries(step.in_flight ?? {})) assert.equal(balancer.target(id).history.inFlight, count, id);
       for (const [id, points] of Object.entries(step.points ?? {})) assert.equal(balancer.target(id).points, points, id);
       if (step.ejected) assert.deepEqual(balancer.ejected(), step.ejected, JSON.stringify(step));
     }
@@ -141,21 +142,24 @@ const checks = {
   async automatic({ instances, steps }, { clock, random }) {
     const balancer = new Balancer(settingsOf({ eject_after: 1000 }), clock, random);
     balancer.update(listingOf(Object.entries(instances).map(([id, weight]) => weighted(id, { weight }))));
+    const group = new Group({}, settingsOf(), clock, random);
     const inFlight = [];
-    for (const { call, report, ms, outcome, times = 1, advance_ms: pause = 0, ...step } of steps) {
+    for (const { call, report, ms = 0, status, outcome, times = 1, advance_ms: pause = 0, ...step } of steps) {
       await clock.advance(pause);
       for (let time = 0; call && time < times; time += 1) {
-        inFlight.push(balancer.begin(balancer.target(call)));
-        if (!outcome) continue;
+        inFlight.push(balancer.begin(balancer.target(call), group));
         await clock.advance(ms);
-        inFlight.pop().end(outcome);
+        if (status) inFlight.at(-1).responded(status);
+        await clock.advance(step.stream_ms ?? 0);
+        if (outcome) inFlight.pop().end(outcome);
       }
       for (let time = 0; report && time < times; time += 1) balancer.report(report, outcome);
-      if (!('difference' in step)) continue;
-      const [a, b] = [balancer.target('a'), balancer.target('b')];
-      const found = difference(a, b, clock.now());
-      assert.ok(Math.abs(found - step.difference) <= 0.03, `${found} instead of ${step.difference}`);
-      assert.equal(moves(a, b, costOf(a, b, clock.now(), step.random ?? random()), 1), step.moves, JSON.stringify(step));
+      const [a, b, evidence] = [balancer.target('a'), balancer.target('b'), new Evidence(group.usual, clock.now())];
+      assert.ok(evidence.isSuspect(a.history) || evidence.harm(a, b) <= 0);
+      const found = { harm: evidence.harm(a, b), difference: evidence.difference(a, b), points: a.points };
+      for (const [name, value] of Object.entries(found)) {
+        assert.ok(Math.abs(value - (step[name] ?? value)) <= 0.03, `the ${name} is ${value} in ${JSON.stringify(step)}`);
+      }
     }
   },
 
@@ -302,10 +306,11 @@ const checks = {
 };
 
 /** Makes the calls of a step of `shares`. Returns the id of each call's endpoint. */
-function shareCalls(balancer, clock, { calls = 0, policy, key, ms = {}, outcomes = {}, every = 1, in_flight: most = 1 }) {
+function shareCalls(balancer, clock, { calls = 0, policy = 'automatic', key, ms = {}, outcomes = {}, status, every = 1, in_flight: most = 1 }) {
   const open = []; // the oldest first
   const end = (call, outcome = 'success') => {
     clock.advance(ms[call.endpoint.id] ?? 10);
+    if (status && outcome !== 'success') call.responded(status);
     call.end(outcome);
   };
   const ids = Array.from({ length: calls }, (_, at) => {

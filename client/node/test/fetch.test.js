@@ -209,17 +209,29 @@ test('a call ends when the last byte has arrived', async () => {
   };
   await withInstances({ a: open }, async ({ ask, points, balancer }) => {
     const got = await ask();
-    assert.equal(balancer.target('a').inFlight, 1);
+    assert.equal(balancer.target('a').history.inFlight, 1);
     response.end('y');
     assert.equal(await got.text(), 'xy');
-    assert.deepEqual([balancer.target('a').inFlight, points()], [0, [101]]);
+    assert.deepEqual([balancer.target('a').history.inFlight, points()], [0, [101]]);
     await (await ask()).body.cancel();
     await settled();
-    assert.deepEqual([balancer.target('a').inFlight, points()], [0, [102]]);
+    assert.deepEqual([balancer.target('a').history.inFlight, points()], [0, [102]]);
     const broken = await ask();
     response.destroy();
     await assert.rejects(broken.text(), /terminated/);
-    assert.deepEqual([balancer.target('a').inFlight, points()], [0, [92]]);
+    assert.deepEqual([balancer.target('a').history.inFlight, points()], [0, [92]]);
+  });
+});
+
+test('the head of a response ends the measurement, so a cancelled stream does not count', async () => {
+  await withInstances({ a: (_, response) => response.write('x') }, async ({ ask, points, balancer }) => {
+    const controller = new AbortController();
+    const got = await ask({ signal: controller.signal });
+    const { history } = balancer.target('a');
+    assert.deepEqual([history.inFlight, history.waiting, history.length.count], [1, 0, 1]);
+    controller.abort();
+    await assert.rejects(got.text(), { name: 'AbortError' });
+    assert.deepEqual([history.inFlight, history.failures.count, points()], [0, 0, [100]]);
   });
 });
 
@@ -232,9 +244,9 @@ test('a call also ends if the program does not read the response', async () => {
   };
   await withInstances({ a: handler }, async ({ ask, balancer, finder }) => {
     await fetchByName(partsOf(finder), 'http://orders/small');
-    await collected(() => balancer.target('a').inFlight === 0);
+    await collected(() => balancer.target('a').history.inFlight === 0);
     await ask();
-    await collected(() => balancer.target('a').inFlight === 0 && [...sockets].every((socket) => socket.destroyed));
+    await collected(() => balancer.target('a').history.inFlight === 0 && [...sockets].every((socket) => socket.destroyed));
   });
 });
 
@@ -280,7 +292,7 @@ test('a deadline counts against an instance only while the program waits for its
       await settled();
       assert.equal(left === 0, isRead);
       expire();
-      assert.deepEqual([response.status, balancer.target('a').inFlight, points()], [200, 0, [expected]]);
+      assert.deepEqual([response.status, balancer.target('a').history.inFlight, points()], [200, 0, [expected]]);
     });
   }
 });

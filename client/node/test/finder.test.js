@@ -224,17 +224,3 @@ test('a weight that cannot be read causes one warning', async (context) => {
   assert.equal(mock.callCount(), 1);
   assert.match(mock.calls[0].arguments[0], /^the weight "heavy" of "a" in s cannot be read/);
 });
-
-test('a key without a policy causes one warning', async (context) => {
-  const { mock } = context.mock.method(process, 'emitWarning', () => {});
-  const transport = new FakeCluster(({ path }) => path.startsWith('/v1/services/') && listOf(instance('a'), instance('b')));
-  for (const method of ['pick', 'call']) {
-    const client = new Client({}, { transport, clock: new FakeClock() });
-    const before = mock.callCount();
-    for (const how of [{}, { key: 'k', policy: 'consistent_hash' }, { key: 'k', policy: 'random' }]) await client.service('s')[method](how);
-    assert.equal(mock.callCount(), before);
-    for (const name of ['s', 's', 't']) await client.service(name)[method]({ key: 'k' });
-    assert.equal(mock.callCount(), before + 1);
-  }
-  assert.match(mock.calls[0].arguments[0], /key is ignored .*consistent_hash/);
-});

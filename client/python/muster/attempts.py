@@ -22,7 +22,6 @@ from .outcomes import (
     SUCCESS,
     TIMEOUT,
     is_of_tls,
-    is_rejection,
     outcome_of,
     outcome_of_status,
 )
@@ -51,7 +50,7 @@ _redirect: contextvars.ContextVar[_Redirect | None] = contextvars.ContextVar("mu
 class Router:
     """What the requests of one adapter share. Safe to use from any thread."""
 
-    def __init__(self, client: Client, policy: str, key: KeyOf, metadata: Metadata):
+    def __init__(self, client: Client, policy: str | None, key: KeyOf, metadata: Metadata):
         self.client, self._policy, self._key, self._metadata = client, policy, key, metadata
         client._check_key(policy, key)
         self.tls_names: dict[tuple[str, ...], str] = {}  # of the possible names of a certificate, the one to try first
@@ -153,7 +152,8 @@ class Attempts:
         return is_given_up and self.body_s > (time.monotonic() - self._began) / 2
 
     def retries_after_status(self, status: int) -> bool:
-        self._has_head, self.call.is_rejected = True, is_rejection(status)
+        self._has_head = True
+        self.call.responded(status)
         remembered = self._router.tls_names
         if self.tls_name is not None and remembered.get(self._names, self._names[0]) != self.tls_name:
             if len(remembered) >= TLS_NAMES_MAX:

@@ -11,14 +11,14 @@ from typing import Dict, List, Optional, Sequence, Tuple, Union
 from .call import Call
 from .choice import Choice, Metadata, Wanted, choice_of
 from .clock import Clock
-from .comparison import Weighted
 from .errors import NoEndpoint
+from .evidence import Evidence, Weighted
 from .group import Group
 from .hashing import slot_of
 from .listing import Endpoint, Listing, read_weight
 from .load import LONG_AGO, Load, log_length
 from .outcomes import CALLER_ERROR, CANCELLED, FAILURES, NETWORK_ERROR, NOT_SENT, REJECTED, SERVER_ERROR, SUCCESS, TIMEOUT, check_outcome
-from .policies import TWICE_AS_BUSY, Pool, RoundRobin
+from .policies import Pool, RoundRobin
 from .settings import Settings
 
 ATTEMPTS_MAX = 3  # for one request, without those that were not sent
@@ -27,7 +27,7 @@ RETRY_COST = 5    # a call adds 1 to the budget for retries, so at most a fifth 
 BUDGET, BUDGET_MAX = 10 * RETRY_COST, 100 * RETRY_COST
 GROUPS_MAX = 32  # that are remembered; consistent_hash needs 4 MiB for each
 NO_LIST = Listing("", (), "none", "never", None, ())
-OVERDUE = math.log(5)  # a call that is cancelled after five times the usual length counts as a timeout
+LATE, OVERDUE = math.log(1.5), math.log(5)  # for a cancelled call: so many times the usual length
 LOG = logging.getLogger("muster")
 
 
@@ -46,14 +46,14 @@ class Balancer:
         self._has_warned = False  # about a weight
         self._has_failed = False  # whether a call has failed since the last first attempt of `automatic`
 
-    def pick(self, listing: Listing, policy: str = "round_robin", secure: bool = False, key: Optional[str] = None,
+    def pick(self, listing: Listing, policy: Optional[str] = None, secure: bool = False, key: Optional[str] = None,
              metadata: Metadata = None) -> Endpoint:
-        choice = choice_of(policy, secure, key, metadata)
+        choice = choice_of(policy, secure, key, metadata, "round_robin")
         with self._lock:
             self._see(listing)
             return self._pick(choice, ()).load.endpoint
 
-    def call(self, listing: Listing, policy: str = "automatic", secure: bool = False, key: Optional[str] = None,
+    def call(self, listing: Listing, policy: Optional[str] = None, secure: bool = False, key: Optional[str] = None,
              metadata: Metadata = None, preferred: Optional[str] = None) -> Call:
         """`preferred` is the id of the endpoint that gets the call if it is still listed, whatever its status."""
         choice = choice_of(policy, secure, key, metadata)
@@ -78,6 +78,13 @@ class Balancer:
             self._budget -= cost
             return self._begin(endpoint, call.choice, call.tried, sent)
 
+    def responded(self, call: Call) -> None:
+        with self._lock:
+            self._count_ended()
+            call.load.stop_waiting()
+            if call.status >= 200:
+                self._measure(call, self._clock.now())
+
     def end(self, call: Call) -> None:
         """Needs no lock, since Python may drop a call while this thread has the lock."""
         self._ended.put((call, self._clock.now()))
@@ -89,7 +96,7 @@ class Balancer:
         with self._lock:
             self._see(listing)
             if endpoint_id in self._loads:
-                self._learn(self._loads[endpoint_id], outcome, None, self._clock.now())
+                self._learn(self._loads[endpoint_id], outcome, 0, self._clock.now())
 
     def ejected(self, listing: Listing) -> List[str]:
         """The ids of the ejected endpoints, sorted."""
@@ -155,16 +162,20 @@ class Balancer:
             return pool.by_weight()
         if policy == "least_active":
             return pool.least_active()
+        evidence = Evidence(group.usual, now)
         if policy == "adaptive":
-            return pool.adaptive(now)
-        if tried:  # a retry takes no turn: else all first attempts could go to the same endpoint
-            return pool.automatic(pool.by_weight(), now)
-        # A program that repeats failed calls itself could otherwise stay in step with the turns.
-        takes_turn, self._has_failed = not self._has_failed or self._rng.random() < 0.5, False
+            return pool.adaptive(evidence)
+        if tried or self._skips_turn():  # a retry takes no turn: else all first attempts could go to the same endpoint
+            return pool.unless_harmful(pool.by_weight(), evidence)
         zone = self._settings.zone
         if zone and self._uses_zone(group.pool(secure, now, zone), pool):
-            return pool.first_or_better(group.automatic(secure, now, zone, takes_turn), TWICE_AS_BUSY, self._rng.random(), now)
-        return group.automatic(secure, now, None, takes_turn)
+            return pool.first_or_better(group.automatic(secure, evidence, zone), evidence)
+        return group.automatic(secure, evidence)
+
+    def _skips_turn(self) -> bool:
+        """A program that repeats failed calls itself could otherwise stay in step with the turns."""
+        has_failed, self._has_failed = self._has_failed, False
+        return has_failed and self._rng.random() >= 1 / 3
 
     def _uses_zone(self, own: Pool, everywhere: Pool) -> bool:
         """A zone whose endpoints have little weight, such as a canary, keeps only a part of its calls."""
@@ -179,29 +190,39 @@ class Balancer:
     def _count_ended(self) -> None:
         while not self._ended.empty():
             call, now = self._ended.get()
-            call.load.end(call.began)
+            call.load.in_flight -= 1
+            outcome = REJECTED if call.outcome == SUCCESS and call.is_rejected else call.outcome
+            if not call.status:
+                call.load.stop_waiting()
+                if outcome == SUCCESS:
+                    self._measure(call, now)
+                elif outcome == CANCELLED and self._is_overdue(call, now):
+                    outcome = TIMEOUT
             if self._loads.get(call.endpoint.id) is call.load:  # else the endpoint has left the list, or is another process
-                outcome = REJECTED if call.outcome == SUCCESS and call.is_rejected else call.outcome
                 key = call.choice.key if call.choice.policy == "consistent_hash" else None
-                self._learn(call.load, outcome, now - call.began, now, key)
+                self._learn(call.load, outcome, call.status, now, key)
 
-    def _learn(self, load: Load, outcome: str, length: Optional[float], now: float, key: Optional[str] = None) -> None:
-        if outcome == CANCELLED and length is not None:
-            excess = log_length(length) - self._usual_length()
-            if excess > OVERDUE:
-                outcome = TIMEOUT
-            elif excess > 0:
-                load.add_length(length, now)  # the call would have taken at least so long
+    def _measure(self, call: Call, now: float) -> None:
+        call.load.unanswered = 0
+        if call.status < 400:  # a quick refusal says nothing about speed
+            length = log_length(now - call.began)
+            call.load.add_length(length, now)
+            self._group(call.choice.metadata).usual.add(length)
+
+    def _is_overdue(self, call: Call, now: float) -> bool:
+        """Records a cancellation that is only late."""
+        usual = self._group(call.choice.metadata).usual
+        excess = log_length(now - call.began) - usual.value if usual.count else 0
+        if LATE < excess <= OVERDUE:
+            call.load.add_result(True, now)
+        return excess > OVERDUE
+
+    def _learn(self, load: Load, outcome: str, status: int, now: float, key: Optional[str] = None) -> None:
         if outcome in (CANCELLED, CALLER_ERROR):
             return
-        load.learn(outcome, length, now)
+        load.learn(outcome, status, now)
         self._has_failed |= outcome in FAILURES
         before, load.bad_slot = load.bad_slot, slot_of(key) if key is not None and outcome == SERVER_ERROR else None
         if before is None or before != load.bad_slot:  # one key that keeps failing says nothing about the endpoint
             for group in self._groups.values():
                 group.record(load, outcome not in FAILURES, now)
-
-    def _usual_length(self) -> float:
-        """The mean of the candidates, as a `log_length`. Infinite if none is known."""
-        usual = [one.usual.value for one in set().union(*self._groups[()].candidates.values()) if one.usual.count]
-        return sum(usual) / len(usual) if usual else math.inf

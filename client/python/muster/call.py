@@ -6,7 +6,7 @@ from typing import Any, Optional, Tuple
 from .choice import Choice
 from .listing import Endpoint
 from .load import Load
-from .outcomes import CALLER_ERROR, REJECTED, SUCCESS, check_outcome, is_rejection, outcome_of, status_in
+from .outcomes import CALLER_ERROR, REJECTED, SUCCESS, check_outcome, outcome_of, status_in
 
 
 class Call:
@@ -22,7 +22,16 @@ class Call:
         self.sent_before = sent_before  # how many of the earlier attempts may have reached their endpoint
         self.outcome: Optional[str] = None
         self.is_rejected = False  # whether a success is a rejection
+        self.status = 0           # while it waits for a response
         self._balancer = balancer
+
+    def responded(self, status: int = 200) -> None:
+        """Reports that the head of the response, or its first message, has arrived. The call is measured until now;
+        its age and its cancellation no longer count. `status` is that of HTTP, or the one that means the same: a 4xx
+        makes a success `rejected`, and 429 lowers the share of the endpoint. Only the first report counts."""
+        if self.outcome is None and not self.status:
+            self.is_rejected, self.status = 400 <= status < 500, max(status, 1)
+            self._balancer.responded(self)
 
     def end(self, outcome: str) -> None:
         """`outcome` is success, rejected, timeout, network_error, server_error, not_sent, cancelled or caller_error;
@@ -43,8 +52,9 @@ class Call:
         return self
 
     def __exit__(self, _: Any, error: Optional[BaseException], __: Any) -> None:
-        outcome = outcome_of(error)
-        self.end(REJECTED if outcome == SUCCESS and is_rejection(status_in(error)) else outcome)
+        if status := status_in(error):
+            self.responded(status)
+        self.end(outcome_of(error))
 
     def __del__(self) -> None:
         self.end(CALLER_ERROR)

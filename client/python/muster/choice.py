@@ -17,8 +17,10 @@ class Choice(NamedTuple):
     metadata: Wanted = ()
 
 
-def choice_of(policy: str, secure: bool, key: Optional[str], metadata: Metadata) -> Choice:
+def choice_of(policy: Optional[str], secure: bool, key: Optional[str], metadata: Metadata, usual: str = "automatic") -> Choice:
     """Raises SettingError for wrong arguments."""
+    if policy is None:
+        policy = usual if key is None else "consistent_hash"
     if policy not in POLICIES:
         raise SettingError(f"there is no policy {policy!r}; use one of {', '.join(POLICIES)}")
     if policy == "consistent_hash" and not isinstance(key, str):

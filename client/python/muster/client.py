@@ -186,18 +186,19 @@ class Client:
         self._adopt()
         self._finder.start()
 
-    def pick(self, service: str, policy: str = "round_robin", secure: bool = False, key: Optional[str] = None,
+    def pick(self, service: str, policy: Optional[str] = None, secure: bool = False, key: Optional[str] = None,
              metadata: Metadata = None) -> Endpoint:
         """The endpoint for the next call. Raises NoEndpoint if the service has none that can be called. The arguments are
-        those of `call`."""
+        those of `call`, but without a policy or a key it is round_robin."""
         self._check_key(policy, key)
         listing = self.find(service)
         return self._balancer(listing.service).pick(listing, policy, secure, key, metadata)
 
-    def call(self, service: str, policy: str = "automatic", key: Optional[str] = None, secure: bool = False,
+    def call(self, service: str, policy: Optional[str] = None, key: Optional[str] = None, secure: bool = False,
              metadata: Metadata = None) -> Call:
         """Begins a call to an endpoint. Policies are automatic, least_active, adaptive, round_robin, random, and
-        consistent_hash, which needs a `key`. With `secure`, the endpoint has a `secure_port`. With `metadata`, such as
+        consistent_hash, which needs a `key`. The default is consistent_hash with a key, else automatic.
+        With `secure`, the endpoint has a `secure_port`. With `metadata`, such as
         `{"group": "bulk"}`, it has these values; an empty one means: without this metadata. Raises NoEndpoint like `pick`.
 
             with client.call("orders") as call:
@@ -207,10 +208,10 @@ class Client:
         listing = self.find(service)
         return self._balancer(listing.service).call(listing, policy, secure, key, metadata)
 
-    def _check_key(self, policy: str, key: object) -> None:
-        if key is not None and policy != "consistent_hash" and not self._has_warned_of_key:
+    def _check_key(self, policy: Optional[str], key: object) -> None:
+        if key is not None and policy not in (None, "consistent_hash") and not self._has_warned_of_key:
             self._has_warned_of_key = True
-            logging.getLogger("muster").warning('muster: the policy %s ignores the key; add policy="consistent_hash"', policy)
+            logging.getLogger("muster").warning('muster: the policy %s ignores the key; use policy="consistent_hash"', policy)
 
     def report(self, service: str, endpoint_id: str, success: Union[bool, str]) -> None:
         """Reports how a call ended whose endpoint is from `pick`. `success` is an outcome, as for `Call.end`. True stands

@@ -4,7 +4,7 @@ from __future__ import annotations
 import random
 from typing import Dict, Sequence, Set
 
-from .load import Load
+from .load import Load, left_after
 from .settings import Settings
 
 DOUBLINGS_MAX = 30
@@ -64,15 +64,14 @@ class Ejections:
         candidates, ejected = {load for kind in self._kinds for load in kind}, self.ejected(now)
         broken = sum(load in ejected or self._is_failing(load, 1, now) for load in candidates)
         witnesses = [load for load in candidates if load not in ejected and not self._known.get(load, _NONE).failures]
-        if 2 * broken > len(candidates) and not any(load.last_success > suspect.since for load in witnesses):
+        if 2 * broken > len(candidates) and not any(load.ended_at > suspect.since for load in witnesses):
             return False
-        for load in witnesses:
-            load.fade(now)
-        rate = sum(load.failures.total for load in witnesses) / (sum(load.failures.count for load in witnesses) + 1)
+        failures = sum(load.failures.total * left_after(load.failed_at, now) for load in witnesses)
+        rate = failures / (sum(load.failures.count for load in witnesses) + 1)
         return rate ** suspect.failures <= CHANCE_MAX
 
     def _is_failing(self, load: Load, in_a_row: int, now: float) -> bool:
-        return self._known.get(load, _NONE).failures >= in_a_row and load.last_failure > now - self._settings.eject_ms
+        return self._known.get(load, _NONE).failures >= in_a_row and load.ended_at > now - self._settings.eject_ms
 
     def _eject(self, one: _Failures, now: float) -> None:
         one.failures, one.ejections, one.spared = self._settings.eject_after - 1, min(one.ejections + 1, DOUBLINGS_MAX), False

@@ -6,11 +6,11 @@ import random
 from typing import Container, Dict, List, Optional, Sequence, Tuple
 
 from .choice import Wanted
-from .comparison import Weighted
 from .ejection import Ejections
+from .evidence import Evidence, Weighted
 from .hashing import Owners
 from .listing import Listing
-from .load import Load
+from .load import CALLS_MAX, Load, Mean
 from .policies import Pool, Turns
 from .settings import Settings
 
@@ -30,6 +30,7 @@ class Group:
         self._pools_until = float("inf")       # when an ejection ends, or a weight grows
         self._turns: Dict[Kind, Turns] = {}
         self.ejections = Ejections(settings, rng)
+        self.usual = Mean(CALLS_MAX)  # the `log_length` of the calls that have asked for this group
 
     def update(self, listed: Sequence[Load], now: float) -> None:
         self._members = [one for one in listed if all(one.endpoint.metadata.get(name, "") == value for name, value in self._metadata)]
@@ -65,12 +66,12 @@ class Group:
         self._pools_until = min(self._pools_until, load.joined + steps * step_ms)
         return Weighted(load, weight * steps / WARM_UP_STEPS)
 
-    def automatic(self, secure: bool, now: float, zone: Optional[str] = None, takes_turn: bool = True) -> Weighted:
+    def automatic(self, secure: bool, evidence: Evidence, zone: Optional[str] = None) -> Weighted:
         """Chooses from a pool that is not empty."""
         if (secure, zone) not in self._turns:
             self._turns[secure, zone] = Turns(self._rng)
-        pool = self.pool(secure, now, zone)
-        return pool.automatic(self._turns[secure, zone].next(pool) if takes_turn else pool.by_weight(), now)
+        pool = self.pool(secure, evidence.now, zone)
+        return pool.unless_harmful(self._turns[secure, zone].next(pool), evidence)
 
     def owner(self, key: str, secure: bool, usable: Container[str]) -> str:
         """The id of the usable endpoint that gets this key."""

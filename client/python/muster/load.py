@@ -9,14 +9,19 @@ from .outcomes import FAILURES, NETWORK_ERROR, NOT_SENT, REJECTED, SERVER_ERROR,
 
 POINTS_OF = {SUCCESS: 1, REJECTED: 1, TIMEOUT: -5, SERVER_ERROR: -5, NETWORK_ERROR: -10, NOT_SENT: -10}  # what each outcome adds
 POINTS, POINTS_MAX = 100, 200
-RECENT_MS, USUAL_MS = 200, 4000  # after this time an earlier call counts e times less
-COUNT_MIN = 1e-9                 # only a mean without any value has the count 0
+LENGTHS_MAX, CALLS_MAX = 20, 200  # that the means remember
+FADE_MS = 4000
 LONG_AGO = float("-inf")
 
 
 def log_length(milliseconds: float) -> float:
     """With logarithms, a rare long call hardly moves a mean."""
     return math.log(max(milliseconds, 0) + 0.1)
+
+
+def left_after(since: float, now: float) -> float:
+    """What is left of evidence that no call has renewed."""
+    return math.exp((since - now) / FADE_MS)
 
 
 class Mean:
@@ -33,10 +38,6 @@ class Mean:
         self.count = min(self.count + 1, self._count_max)
         self.value += (value - self.value) / self.count
 
-    def fade(self, part_left: float) -> None:
-        if self.count:
-            self.count = max(self.count * part_left, COUNT_MIN)
-
 
 class Load:
     """Describes one process. Not thread-safe. Times are milliseconds."""
@@ -45,11 +46,13 @@ class Load:
         self.endpoint = endpoint
         self.joined = joined  # when its warm-up began
         self.in_flight, self.points = 0, POINTS
-        self._starts = 0.0  # sum of the start times of the calls in flight
-        self.recent, self.usual = Mean(100), Mean(30)  # the `log_length` of successful calls
-        self.failures = Mean(100)                      # 1 for each failure, 0 for each success
-        self.last_success = self.last_failure = self._faded_at = LONG_AGO
-        self.last_outcome = SUCCESS          # of the calls that were measured
+        self.waiting = 0      # for a response; the other calls in flight are streams
+        self.unanswered = 0   # those of them that began since the last response
+        self.length, self.last_length = Mean(LENGTHS_MAX), 0.0  # the `log_length` until the head of the response
+        self.failures = Mean(CALLS_MAX)  # 1 for a failure, a 429 or a late cancellation, and 0 for each other call
+        self.silent_since = self.measured_at = self.failed_at = self.ended_at = LONG_AGO
+        self.full_at = LONG_AGO   # the last 429, or failure other than a server_error
+        self.has_refused = False  # whether the last call that counts has failed, or was rejected
         self.bad_slot: Optional[int] = None  # of the key, if the last call was a server_error of consistent_hash
 
     def describes(self, endpoint: Endpoint) -> bool:
@@ -58,40 +61,30 @@ class Load:
         return before == after and (self.endpoint.status == "UP" or endpoint.status != "UP")
 
     def begin(self, now: float) -> None:
+        if not self.unanswered:
+            self.silent_since = now
         self.in_flight += 1
-        self._starts += now
+        self.waiting += 1
+        self.unanswered += 1
 
-    def end(self, began: float) -> None:
-        self.in_flight -= 1
-        self._starts = self._starts - began if self.in_flight else 0.0
-
-    def mean_age(self, now: float) -> float:
-        """Of the calls in flight."""
-        return now - self._starts / self.in_flight
-
-    def learn(self, outcome: str, length: Optional[float], now: float) -> None:
-        """Records a success or a failure. `length` is None if it is not known."""
-        self.points = min(max(self.points + POINTS_OF[outcome], 1), POINTS_MAX)
-        self.fade(now)
-        self.last_outcome = outcome
-        self.failures.add(outcome in FAILURES)
-        if outcome in FAILURES:
-            self.last_failure = now
-            return
-        self.last_success = now
-        if length is not None and outcome == SUCCESS:
-            self.add_length(length, now)
+    def stop_waiting(self) -> None:
+        self.waiting -= 1
+        self.unanswered = min(self.unanswered, self.waiting)
 
     def add_length(self, length: float, now: float) -> None:
-        self.fade(now)
-        self.recent.add(log_length(length))
-        self.usual.add(log_length(length))
+        self.length.add(length)
+        self.last_length, self.measured_at = length, now
 
-    def fade(self, now: float) -> None:
-        age = now - self._faded_at
-        if age > 0:
-            usual = math.exp(-age / USUAL_MS)
-            self.recent.fade(math.exp(-age / RECENT_MS))
-            self.usual.fade(usual)
-            self.failures.fade(usual)
-            self._faded_at = now
+    def add_result(self, is_bad: bool, now: float) -> None:
+        self.failures.add(is_bad)
+        if is_bad:
+            self.failed_at = now
+
+    def learn(self, outcome: str, status: int, now: float) -> None:
+        """Records a success or a failure. `status` is that of the response, or 0."""
+        self.points = min(max(self.points + POINTS_OF[outcome], 1), POINTS_MAX)
+        self.ended_at, self.has_refused = now, outcome != SUCCESS or status >= 400
+        is_bad = outcome in FAILURES or status == 429
+        self.add_result(is_bad, now)
+        if is_bad and outcome != SERVER_ERROR:
+            self.full_at = now

@@ -43,10 +43,6 @@ def outcome_of_status(status: int) -> str:
     return TIMEOUT if status in BUSY_STATUSES else SERVER_ERROR if status >= 500 else SUCCESS
 
 
-def is_rejection(status: int | None) -> bool:
-    return status is not None and 400 <= status < 500
-
-
 def outcome_of(error: BaseException | None) -> str:
     """What an exception says about the endpoint."""
     if error is None:

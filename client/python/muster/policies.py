@@ -2,16 +2,17 @@
 from __future__ import annotations
 
 import itertools
+import math
 import random
 from typing import Container, Dict, Optional, Sequence
 
-from .comparison import Weighted, moves, relative_cost
+from .evidence import Evidence, Weighted, is_busier, may_move
 from .load import Load
 
 SECOND_DRAWS_MAX = 8  # after so many draws of the first endpoint, the second one is drawn without weights
-FEW = 10              # among more endpoints, `automatic` compares its choice with a third one,
-CLEARLY_BETTER = 1.5  # with this preference
+COMPARISONS = 4       # of a suspect with other endpoints
 TWICE_AS_BUSY = 2
+DIFFERENCE_MAX = 100  # so that exp does not overflow
 
 
 class Pool:
@@ -34,20 +35,27 @@ class Pool:
     def least_active(self) -> Weighted:
         first = self.by_weight()
         second = self._second_to(first)
-        return second if moves(first, second, 1, 1) else first
+        moves = may_move(first, second) and is_busier(first, first.load.in_flight, second, second.load.in_flight, 1)
+        return second if moves else first
 
-    def adaptive(self, now: float) -> Weighted:
+    def adaptive(self, evidence: Evidence) -> Weighted:
         first = self._rng.choices(self.usable, [one.weight * one.load.points for one in self.usable])[0]
-        return self.first_or_better(first, TWICE_AS_BUSY, self._rng.random(), now)
+        return self.first_or_better(first, evidence)
 
-    def automatic(self, first: Weighted, now: float) -> Weighted:
-        drawn = self._rng.random()
-        better = self.first_or_better(first, 1, drawn, now)
-        return self.first_or_better(better, CLEARLY_BETTER, drawn, now) if len(self.usable) > FEW else better
+    def unless_harmful(self, first: Weighted, evidence: Evidence) -> Weighted:
+        if evidence.is_suspect(first.load):
+            tolerated = -math.log1p(-self._rng.random())
+            for _ in range(COMPARISONS):
+                second = self._second_to(first)
+                if may_move(first, second) and evidence.harm(first, second) > tolerated:
+                    return second
+        return first
 
-    def first_or_better(self, first: Weighted, preference: float, drawn: float, now: float) -> Weighted:
+    def first_or_better(self, first: Weighted, evidence: Evidence) -> Weighted:
         second = self._second_to(first)
-        return second if moves(first, second, relative_cost(first, second, drawn, now), preference) else first
+        cost = math.exp(min(evidence.difference(first, second), DIFFERENCE_MAX)) / TWICE_AS_BUSY
+        moves = may_move(first, second) and is_busier(first, first.load.waiting, second, second.load.waiting, cost)
+        return second if moves else first
 
     def _second_to(self, first: Weighted) -> Weighted:
         """Returns another endpoint, or the only one. To compare two is enough to avoid busy endpoints (Mitzenmacher, The power

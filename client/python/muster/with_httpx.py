@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from .client import Client
 
 
-def httpx_transport(client: Client, policy: str = "automatic", key: KeyOf = None, metadata: Metadata = None,
+def httpx_transport(client: Client, policy: str | None = None, key: KeyOf = None, metadata: Metadata = None,
                     **options: Any) -> Any:
     """For `httpx.Client(transport=muster.httpx_transport(client))`. `key` returns the key of a URL, for
     consistent_hash. `metadata` is that of `Client.call`. `options` are those of `httpx.HTTPTransport`."""
@@ -19,7 +19,7 @@ def httpx_transport(client: Client, policy: str = "automatic", key: KeyOf = None
     return Transport(Router(client, policy, key, metadata), options)
 
 
-def httpx_async_transport(client: Client, policy: str = "automatic", key: KeyOf = None, metadata: Metadata = None,
+def httpx_async_transport(client: Client, policy: str | None = None, key: KeyOf = None, metadata: Metadata = None,
                           **options: Any) -> Any:
     """Like `httpx_transport`, for `httpx.AsyncClient`. No request blocks the event loop."""
     from .httpx_transports import AsyncTransport

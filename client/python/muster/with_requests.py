@@ -1,7 +1,7 @@
 """Requests to `http://orders/path` with the package requests, which only programs that use this adapter need."""
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Optional
 
 from .attempts import Attempts, Router
 from .by_name import WHOLE_BODIES, KeyOf, service_in
@@ -13,7 +13,7 @@ from .outcomes import SUCCESS
 POOLS = 1000  # one for each instance; the default of requests, 10, would end the reuse of connections for a larger service
 
 
-def requests_adapter(client: Any, policy: str = "automatic", key: KeyOf = None, metadata: Metadata = None, **options: Any) -> Any:
+def requests_adapter(client: Any, policy: Optional[str] = None, key: KeyOf = None, metadata: Metadata = None, **options: Any) -> Any:
     """For the package `requests`: `session.mount("http://", muster.requests_adapter(client))`. `key` returns the key of a
     URL, for consistent_hash. `metadata` is that of `Client.call`. `options` are those of `requests.adapters.HTTPAdapter`."""
     # pylint: disable=import-outside-toplevel,import-error
@@ -40,6 +40,7 @@ def requests_adapter(client: Any, policy: str = "automatic", key: KeyOf = None, 
                 sent.url = attempts.url
                 sent.headers.pop("Proxy-Authorization", None)  # the session adds it after a redirect
                 response = super(Adapter, self).send(sent, stream, timeout, verify, cert)  # without proxies: instances are called directly
+                attempts.call.responded(response.status_code)
                 if not stream:
                     response.content  # reads the body, as the session would do later  # pylint: disable=pointless-statement
                 return response.status_code, response

@@ -28,7 +28,7 @@ class ServiceHandler(urllib.request.AbstractHTTPHandler):
 
     handler_order = 50  # before the handler for proxies: instances are called directly
 
-    def __init__(self, client: Any, policy: str = "automatic", key: KeyOf = None, tls: Optional[ssl.SSLContext] = None,
+    def __init__(self, client: Any, policy: Optional[str] = None, key: KeyOf = None, tls: Optional[ssl.SSLContext] = None,
                  metadata: Metadata = None):
         super().__init__()
         self._router, self._tls = Router(client, policy, key, metadata), tls

@@ -171,6 +171,11 @@ class ByName:
         self.assertEqual(self.get(self.client(first, second)), (500, "ok"))
         self.assertEqual(second.log, [])
 
+    def test_a_429_is_not_repeated_and_lowers_the_share_without_an_ejection(self):
+        client = self.client(self.server(429), self.server())
+        statuses = [self.get(client)[0] for _ in range(30)]
+        self.assertEqual((statuses[:6], statuses[-10:], client.ejected("orders")), ([429, 200] * 3, [200] * 10, []))
+
     def test_the_last_response_or_error_is_the_result(self):
         busy = [self.server(503), self.server(502), self.server(504), self.server()]
         self.assertEqual(self.get(self.client(*busy)), (504, "ok"), "three attempts")

@@ -123,6 +123,12 @@ class BalancerTest(unittest.TestCase):
 
     # ------------------------------------------------------------------------------ consistent hashing
 
+    def test_a_key_without_a_policy_has_one_owner(self):
+        five = listing(*"abcde")
+        owner = self.balancer.pick(five, "consistent_hash", key="user-7").id
+        self.assertEqual({self.balancer.pick(five, key="user-7").id for _ in range(10)}, {owner})
+        self.assertEqual({self.balancer.call(five, key="user-7").endpoint.id for _ in range(10)}, {owner})
+
     def test_keys_of_an_ejected_endpoint_spread_and_no_other_key_moves(self):
         owners = Owners([(name, 100) for name in "abcde"])
         keys = [f"user-{number}" for number in range(500)]

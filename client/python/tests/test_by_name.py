@@ -38,18 +38,19 @@ class UrllibTest(ByName, unittest.TestCase):
         client = self.client(self.refusing())
         with self.assertRaises(urllib.error.HTTPError), client.call("orders") as call:
             raise urllib.error.HTTPError("http://orders/", 404, "Not Found", {}, None)
-        self.assertEqual((call.outcome, client._balancer("orders").load("a").last_outcome), ("success", "rejected"))
+        self.assertEqual((call.outcome, client._balancer("orders").load("a").has_refused), ("success", True))
 
-    def test_a_key_without_its_policy_is_logged_once(self):
+    def test_a_key_with_another_policy_is_logged_once(self):
         for use in (lambda client, **how: client.pick("orders", key="k", **how),
                     lambda client, **how: client.call("orders", key="k", **how),
                     lambda client, **how: muster.ServiceHandler(client, key=str, **how)):
             client = self.client(self.refusing())
             with self.assertLogs("muster", "WARNING") as logs:
                 use(client, policy="consistent_hash")
+                use(client)
                 self.assertEqual(logs.output, [])
-                use(client)
-                use(client)
+                use(client, policy="random")
+                use(client, policy="random")
             self.assertEqual(["ignores the key" in line for line in logs.output], [True])
 
 

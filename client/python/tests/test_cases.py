@@ -14,9 +14,9 @@ from muster.by_name import service_in
 from muster.cache import Cache, file_name, unpack
 from muster.caller import Caller, classify
 from muster.choice import Choice
-from muster.comparison import Weighted, difference, moves, relative_cost
 from muster.errors import NoEndpoint, SettingError, Unavailable
 from muster.event_stream import Event, EventParser
+from muster.evidence import Evidence, Weighted
 from muster.finder import Finder
 from muster.hashing import Owners, distance, slot_of
 from muster.listing import Listing, endpoints_of, weight_of
@@ -167,15 +167,17 @@ class SharedCases(unittest.TestCase):
         """Returns the percentage of the calls that each endpoint got."""
         got, in_flight = collections.Counter(), []
 
-        def end(call, outcome="success"):
+        def end(call, outcome="success", status=None):
             self.clock.time += step.get("ms", {}).get(call.endpoint.id, 10)
+            if status:
+                call.responded(status)
             call.end(outcome)
         for number in range(step.get("calls", 0)):
             call = balancer.call(listing, step.get("policy", "automatic"), key=step.get("key", f"key-{number}"))
             got[call.endpoint.id] += 100 / step["calls"]
             outcome = step.get("outcomes", {}).get(call.endpoint.id)
             if outcome and (number + 1) % step.get("every", 1) == 0:
-                end(call, outcome)
+                end(call, outcome, step.get("status"))
                 continue
             in_flight.append(call)
             if len(in_flight) >= step.get("in_flight", 1):
@@ -193,17 +195,21 @@ class SharedCases(unittest.TestCase):
         for step in case["steps"]:
             self.clock.time += step.get("advance_ms", 0)
             for _ in range(step.get("times", 1) if "call" in step else 0):
-                in_flight.append(balancer._begin(found[step["call"]], Choice("automatic"), ()))
+                in_flight.append(balancer._begin(balancer.load(step["call"]).endpoint, Choice("automatic"), ()))
+                self.clock.time += step.get("ms", 0)
+                if "status" in step:
+                    in_flight[-1].responded(step["status"])
+                self.clock.time += step.get("stream_ms", 0)
                 if "outcome" in step:
-                    self.clock.time += step["ms"]
                     in_flight.pop().end(step["outcome"])
             for _ in range(step.get("times", 1) if "report" in step else 0):
                 balancer.report(listing, step["report"], step["outcome"])
-            if "difference" in step:
-                a, b = (Weighted(balancer.load(name), found[name].weight) for name in "ab")
-                self.assertAlmostEqual(difference(a, b, self.clock.time), step["difference"], delta=0.03, msg=step)
-                cost = relative_cost(a, b, step.get("random", self.rng.value), self.clock.time)
-                self.assertEqual(moves(a, b, cost, 1), step["moves"], step)
+            a, b = (Weighted(balancer.load(name), found[name].weight) for name in "ab")
+            evidence = Evidence(balancer._groups[()].usual, self.clock.time)
+            self.assertTrue(evidence.is_suspect(a.load) or evidence.harm(a, b) <= 0, step)
+            seen = {"harm": evidence.harm(a, b), "difference": evidence.difference(a, b), "points": a.load.points}
+            for name, value in seen.items():
+                self.assertAlmostEqual(value, step.get(name, value), delta=0.03, msg=step)
 
     def check_consistent_hash(self, case):
         if "slot" in case:

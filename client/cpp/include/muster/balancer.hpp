@@ -25,7 +25,7 @@ enum class Outcome {
   success,        ///< The endpoint responded in time.
   timeout,        ///< There was no complete response in time, or the endpoint cannot serve now: HTTP 502 to 504.
   network_error,  ///< The connection broke before the response was complete.
-  cancelled,      ///< The program no longer waits. After many times the usual length, this counts as `timeout`.
+  cancelled,      ///< The program no longer waits. If a response is long overdue, this counts as `timeout`.
   server_error,   ///< Any other HTTP 5xx. It counts against the endpoint, but is no reason to retry.
   not_sent,       ///< There was no connection, so another endpoint can get the request, whatever it is.
   caller_error,   ///< The program itself failed. This says nothing about the endpoint.
@@ -34,7 +34,7 @@ enum class Outcome {
 
 /// How to pick an endpoint. docs/client-contract.md defines the policies that all languages have.
 enum class Policy {
-  automatic,          ///< As `round_robin`, but avoids endpoints that are busy, slow or fail.
+  automatic,          ///< As `round_robin`, until an endpoint fails, hangs or is much slower than usual.
   round_robin,        ///< One after the other, by weight.
   random,             ///< At random, by weight.
   least_active,       ///< Of two random endpoints the one with fewer calls in flight, relative to its weight.
@@ -46,7 +46,8 @@ enum class Policy {
 };
 
 struct CallOptions {
-  std::optional<Policy> policy = {};        ///< Without one, `pick` uses `round_robin`, and all others `automatic`.
+  /// Without one, a key means `consistent_hash`. Else `pick` uses `round_robin`, and all others `automatic`.
+  std::optional<Policy> policy = {};
   std::string_view key = {};                ///< For `consistent_hash` and `hash`. The same key, the same endpoint.
   bool secure = false;                      ///< Pick among the endpoints with a secure port.
   std::span<const std::string> avoid = {};  ///< Ids of endpoints that are picked only if there are no others.
@@ -56,6 +57,13 @@ struct CallOptions {
 namespace detail {
 class State;
 struct Instance;
+
+/// What a balancer knows about a call.
+struct Flight {
+  Time began = {};
+  std::int32_t slot = -1;  // of the key, with `consistent_hash`
+  int status = 0;          // 0 while the call waits for a response
+};
 }  // namespace detail
 
 /// One call to an endpoint. A call that is destroyed before `end` is not measured. It may outlive its balancer.
@@ -79,6 +87,12 @@ class [[nodiscard]] Call {
   const Endpoint& operator*() const noexcept { return *endpoint_; }
   const Endpoint* operator->() const noexcept { return endpoint_; }
 
+  /// Reports that the head of the response, or its first message, has arrived. The call is measured until now; from
+  /// now on it is a stream, whose age and cancellation say nothing about the endpoint. `status` is that of HTTP, or
+  /// the one that means the same: a 4xx makes a success `rejected`, 429 lowers the share of the endpoint, and 101
+  /// begins a stream without a measurement. Only the first report counts.
+  void responded(int status = 200, Time now = {}) noexcept;
+
   /// Reports how the call ended. Only the first report counts.
   void end(Outcome outcome, Time now = {}) noexcept;
 
@@ -88,15 +102,13 @@ class [[nodiscard]] Call {
     std::swap(state_, other.state_);
     std::swap(instance_, other.instance_);
     std::swap(endpoint_, other.endpoint_);
-    std::swap(began_, other.began_);
-    std::swap(slot_, other.slot_);
+    std::swap(flight_, other.flight_);
   }
 
   detail::State* state_ = nullptr;
   detail::Instance* instance_ = nullptr;
   const Endpoint* endpoint_ = nullptr;
-  Time began_ = {};
-  std::int32_t slot_ = -1;  // of the key, with `consistent_hash`
+  detail::Flight flight_;
 };
 
 struct BalancerSettings {
@@ -156,6 +168,7 @@ class Balancer {
   struct Answer {
     Outcome outcome = Outcome::success;
     bool repeatable = false;  ///< It is safe to send the request again.
+    int status = 0;           ///< For `Call::responded`, if there was a response.
   };
   /// Sends a request with `send`. While it fails and is repeatable, sends it again to other endpoints: three times at
   /// most, and only as long as retries are a small part of all requests. After `not_sent` it always tries another

@@ -19,14 +19,25 @@ Time or_now(Time time) noexcept {
   return time == Time() ? std::chrono::steady_clock::now() : time;
 }
 
+CallOptions with_policy(CallOptions options, Policy usual) noexcept {
+  options.policy = options.policy.value_or(options.key.data() != nullptr ? Policy::consistent_hash : usual);
+  return options;
+}
+
 }  // namespace
+
+void Call::responded(int status, Time now) noexcept {
+  if (instance_ == nullptr || flight_.status != 0) return;
+  flight_.status = std::max(status, 1);
+  state_->responded(*instance_, flight_, or_now(now));
+}
 
 void Call::end(Outcome outcome, Time now) noexcept {
   if (instance_ == nullptr) return;
   endpoint_ = nullptr;
   // A call that is not measured needs no time.
-  state_->end(*std::exchange(instance_, nullptr), outcome, began_,
-              outcome == Outcome::caller_error ? began_ : or_now(now), slot_);
+  state_->end(*std::exchange(instance_, nullptr), outcome, flight_,
+              outcome == Outcome::caller_error ? flight_.began : or_now(now));
 }
 
 Balancer::Balancer(BalancerSettings settings)
@@ -41,25 +52,26 @@ void Balancer::update(std::vector<Endpoint> endpoints, Time now) {
 Call Balancer::call(const CallOptions& options) noexcept {
   Call call;
   const Time now = or_now(options.now);
-  detail::Instance* instance = state_->begin(options, now);
+  const CallOptions chosen = with_policy(options, Policy::automatic);
+  detail::Instance* instance = state_->begin(chosen, now);
   if (instance == nullptr) return call;
   call.state_ = state_.get();
   call.instance_ = instance;
   call.endpoint_ = &instance->endpoint;
-  call.began_ = now;
-  if (options.policy == Policy::consistent_hash) call.slot_ = static_cast<std::int32_t>(detail::slot_of(options.key));
+  call.flight_.began = now;
+  if (chosen.policy == Policy::consistent_hash)
+    call.flight_.slot = static_cast<std::int32_t>(detail::slot_of(options.key));
   return call;
 }
 
 std::optional<Endpoint> Balancer::pick(CallOptions options) {
-  options.policy = options.policy.value_or(Policy::round_robin);
-  const Call call = this->call(options);
+  const Call call = this->call(with_policy(options, Policy::round_robin));
   return call ? std::optional(*call) : std::nullopt;
 }
 
 void Balancer::report(std::string_view id, Outcome outcome, Time now) noexcept {
   detail::Instance* instance = state_->find(id);
-  if (instance != nullptr) state_->record(*instance, outcome, -1, or_now(now));
+  if (instance != nullptr) state_->record(*instance, outcome, {}, or_now(now));
 }
 
 void Balancer::connected(std::string_view id) noexcept {
@@ -85,6 +97,7 @@ std::optional<Balancer::Answer> Balancer::request(const std::function<Answer(con
     if (attempt > 0 && std::find(avoided.begin(), avoided.end(), call->id) != avoided.end()) break;
     avoided.push_back(call->id);
     answer = send(*call);
+    if (answer->status != 0) call.responded(answer->status);
     call.end(answer->outcome);
     options.now = {};
     if (answer->outcome == Outcome::not_sent) continue;
@@ -114,7 +127,7 @@ std::string Balancer::why_none(bool secure) const {
 std::optional<EndpointNumbers> Balancer::numbers(std::string_view id) const {
   const detail::Instance* instance = state_->find(id);
   if (instance == nullptr) return std::nullopt;
-  return EndpointNumbers{instance->calls(Time()).count, instance->connections.load(), instance->points.load()};
+  return EndpointNumbers{instance->calls().count, instance->connections.load(), instance->points.load()};
 }
 
 }  // namespace muster

@@ -35,9 +35,9 @@ Witnesses witnesses_of(std::span<Instance* const> listed, Time recently, Time no
     const bool works = !is_ejected(*instance, now) && !(failed && instance->ended.load() > nanoseconds(recently));
     majority += works ? 1 : -1;
     if (!works || failed) continue;
-    const Mean calls = instance->history.view(now).failures;
+    const Mean calls = instance->history.failures.get();
     witnesses.calls += calls.count;
-    witnesses.failures += calls.count * calls.value;
+    witnesses.failures += calls.count * calls.value * left_after(instance->history.failed_at.get(), now);
     witnesses.last_success = std::max(witnesses.last_success, instance->ended.load());
   }
   witnesses.are_half = majority >= 0;

@@ -4,7 +4,6 @@
 #include <atomic>
 #include <cmath>
 #include <cstdint>
-#include <optional>
 
 #include "muster/balancer.hpp"
 
@@ -26,71 +25,72 @@ struct alignas(8) Mean {
   }
 };
 
+/// A value that threads share without any order. Of two changes at the same moment, one may be lost.
+template <class Value>
+class Shared {
+ public:
+  Shared(Value value = {}) noexcept : value_(value) {}
+  Shared(const Shared& other) noexcept : value_(other.get()) {}
+  Shared& operator=(const Shared& other) noexcept { return *this = other.get(); }
+  Shared& operator=(Value value) noexcept {
+    value_.store(value, std::memory_order_relaxed);
+    return *this;
+  }
+  Value get() const noexcept { return value_.load(std::memory_order_relaxed); }
+
+ private:
+  std::atomic<Value> value_;
+};
+
+inline float seconds_between(Time earlier, Time later) noexcept {
+  return std::max(std::chrono::duration<float>(later - earlier).count(), 0.0F);
+}
+
+/// What is left of evidence that no call has renewed.
+inline float left_after(Time since, Time now) noexcept {
+  constexpr float fade_s = 4;
+  return std::exp(std::max(-30.0F, -seconds_between(since, now) / fade_s));  // smaller results are slow
+}
+
 /// The logarithm of the length of a call. With logarithms, a rare long call hardly moves a mean.
 inline float log_length(float seconds) noexcept {
   return std::log(seconds * 1000 + 0.1F);
 }
 
-/// The calls to one endpoint. docs/client-contract.md explains the numbers.
-class History {
- public:
-  struct View {
-    Mean recent;    ///< The `log_length` of the successful calls of this moment,
-    Mean usual;     ///< and of the last seconds.
-    Mean failures;  ///< 1 for each failed call, and 0 for each other one.
-  };
+constexpr float lengths_remembered = 20;
+constexpr float calls_remembered = 200;
 
-  View view(Time now) const noexcept { return view_after(age(now)); }
+/// The calls to one endpoint, from which evidence.hpp concludes.
+struct History {
+  static constexpr Time long_ago{-std::chrono::years(1)};
 
-  /// `seconds` is negative if the length of the call does not count.
-  void add(std::optional<bool> failed, float seconds, Time now) noexcept {
-    const std::int64_t age = this->age(now);
-    View calls = view_after(age);
-    if (seconds >= 0) {
-      const float length = log_length(seconds);
-      calls.recent = calls.recent.with(length, 100);
-      calls.usual = calls.usual.with(length, 30);
-    }
-    recent_.store(calls.recent, std::memory_order_relaxed);
-    usual_.store(calls.usual, std::memory_order_relaxed);
-    failures_.store(failed ? calls.failures.with(*failed ? 1 : 0, 100) : calls.failures, std::memory_order_relaxed);
-    if (age >= fading_step) faded_at_.store(nanoseconds(now), std::memory_order_relaxed);
+  /// `waiting` is the number of earlier calls that wait for a response.
+  void begin(std::uint32_t waiting, Time now) noexcept {
+    const std::uint32_t before = std::min(unanswered.get(), waiting);
+    if (before == 0) silent_since = now;
+    unanswered = before + 1;
   }
 
-  void copy(const History& other) noexcept {
-    recent_.store(other.recent_.load());
-    usual_.store(other.usual_.load());
-    failures_.store(other.failures_.load());
-    faded_at_.store(other.faded_at_.load());
+  void add_length(float added, Time now) noexcept {
+    length = length.get().with(added, lengths_remembered);
+    last_length = added;
+    measured_at = now;
   }
 
- private:
-  static constexpr float recent_time = 0.2F;  // seconds after which a call counts 1/e of a new one
-  static constexpr float usual_time = 4;
-
-  /// The counts only change after a hundredth of `recent_time`. So most calls to a busy endpoint need no `exp`.
-  static constexpr std::int64_t fading_step = 2'000'000;  // nanoseconds
-
-  std::int64_t age(Time now) const noexcept { return nanoseconds(now) - faded_at_.load(std::memory_order_relaxed); }
-  View view_after(std::int64_t age) const noexcept {
-    const View calls{recent_.load(std::memory_order_relaxed), usual_.load(std::memory_order_relaxed),
-                     failures_.load(std::memory_order_relaxed)};
-    if (age < fading_step) return calls;
-    const float part = left_after(age, usual_time);
-    return {faded(calls.recent, left_after(age, recent_time)), faded(calls.usual, part), faded(calls.failures, part)};
-  }
-  static float left_after(std::int64_t age, float time) noexcept {
-    return std::exp(std::max(-30.0F, static_cast<float>(age) * -1e-9F / time));  // smaller results are slow
-  }
-  /// Only a mean without any value has the count 0.
-  static Mean faded(Mean mean, float part) noexcept {
-    return {mean.value, mean.count > 0 ? std::max(mean.count * part, 1e-9F) : 0};
+  void add_result(bool is_bad, Time now) noexcept {
+    failures = failures.get().with(is_bad ? 1 : 0, calls_remembered);
+    if (is_bad) failed_at = now;
   }
 
-  std::atomic<Mean> recent_{};
-  std::atomic<Mean> usual_{};
-  std::atomic<Mean> failures_{};
-  std::atomic<std::int64_t> faded_at_{0};
+  Shared<std::uint32_t> unanswered;  ///< Calls that began since the last response. Some may have ended without one.
+  Shared<float> last_length;
+  Shared<Time> silent_since;  ///< When the first of the unanswered calls began.
+  Shared<Mean> length;        ///< The `log_length` of calls, until the head of the response.
+  Shared<Time> measured_at = long_ago;
+  Shared<Mean> failures;     ///< 1 for a failure, a 429 or a late cancellation, and 0 for each other call.
+  Shared<bool> has_refused;  ///< The last call that counts has failed, or was rejected.
+  Shared<Time> failed_at = long_ago;
+  Shared<Time> full_at = long_ago;  ///< The last sign of overload: a 429, or any failure except `server_error`.
 };
 
 }  // namespace muster::detail

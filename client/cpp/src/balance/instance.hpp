@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <bit>
 #include <cstdint>
 
 #include "client/cpp/src/balance/history.hpp"
@@ -11,27 +10,28 @@
 
 namespace muster::detail {
 
-/// Counts the calls in flight to one instance, and adds up the times at which they began. All of this is in one word,
+/// Counts the calls in flight to one instance, and those of them that wait for a response. All of this is in one word,
 /// so a call needs one atomic operation to begin, and one to end.
 class Activity {
  public:
   struct Calls {
     unsigned count;
-    float seconds;  ///< How long these calls have been in flight, all together.
+    unsigned waiting;  ///< The others are streams.
   };
 
   /// Returns false if the instance is no longer listed, or has too many calls. Then there is no call.
-  bool begin(Time now) noexcept {
-    const std::uint64_t call = one_call(now);
-    const std::uint64_t before = word_.fetch_add(call, std::memory_order_acq_rel);
+  bool begin() noexcept {
+    const std::uint64_t before = word_.fetch_add(one_waiting + 1, std::memory_order_acq_rel);
     if ((before & (removed_flag | count_mask)) < calls_max) return true;
-    word_.fetch_sub(call, std::memory_order_acq_rel);
+    word_.fetch_sub(one_waiting + 1, std::memory_order_acq_rel);
     return false;
   }
 
+  void stop_waiting() noexcept { word_.fetch_sub(one_waiting, std::memory_order_acq_rel); }
+
   /// Returns true if the balancer no longer exists, and this was the last call to the instance.
-  bool end(Time began) noexcept {
-    const std::uint64_t before = word_.fetch_sub(one_call(began), std::memory_order_acq_rel);
+  bool end(bool is_waiting = true) noexcept {
+    const std::uint64_t before = word_.fetch_sub(is_waiting ? one_waiting + 1 : 1, std::memory_order_acq_rel);
     return (before & abandoned_flag) != 0 && (before & count_mask) == 1;
   }
 
@@ -39,12 +39,8 @@ class Activity {
   std::uint64_t sum() const noexcept {
     return word_.load(std::memory_order_relaxed) & ~(removed_flag | abandoned_flag);
   }
-  static Calls calls(std::uint64_t sum, Time now) noexcept {
-    const std::uint64_t count = sum & low_mask;
-    if (count == 0) return {0, 0};
-    // The sum of the times overflows, but the difference is right, since its true value is small.
-    const auto ages = std::bit_cast<std::int64_t>((count * ticks(now) << time_shift) - (sum & ~low_mask));
-    return {static_cast<unsigned>(count), ages > 0 ? static_cast<float>(ages >> time_shift) * tick_s : 0.0F};
+  static Calls calls(std::uint64_t sum) noexcept {
+    return {static_cast<unsigned>(sum & low_mask), static_cast<unsigned>(sum / one_waiting)};
   }
 
   void list() noexcept { word_.fetch_and(~removed_flag, std::memory_order_acq_rel); }
@@ -57,17 +53,12 @@ class Activity {
   bool abandon() noexcept { return (word_.fetch_or(abandoned_flag, std::memory_order_acq_rel) & count_mask) != 0; }
 
  private:
-  static constexpr unsigned time_shift = 20;
   static constexpr std::uint64_t count_mask = (1U << 18U) - 1;
   static constexpr std::uint64_t calls_max = 250'000;  // other threads may exceed it for a moment
   static constexpr std::uint64_t removed_flag = 1U << 18U;
   static constexpr std::uint64_t abandoned_flag = 1U << 19U;
-  static constexpr std::uint64_t low_mask = (1U << time_shift) - 1;
-  static constexpr float tick_s = 16384e-9F;
-
-  /// Times have 44 bits, in units of 2^14 ns. Ages are right up to four years, all together.
-  static std::uint64_t ticks(Time time) noexcept { return static_cast<std::uint64_t>(nanoseconds(time)) >> 14U; }
-  static std::uint64_t one_call(Time began) noexcept { return (ticks(began) << time_shift) + 1; }
+  static constexpr std::uint64_t one_waiting = 1U << 20U;
+  static constexpr std::uint64_t low_mask = one_waiting - 1;
 
   std::atomic<std::uint64_t> word_{removed_flag};
 };
@@ -89,14 +80,14 @@ constexpr int earlier_max = 3;
 /// numbers; such a loss does no harm.
 struct alignas(64) Instance {
   /// The calls in flight, also those that began before the data of the endpoint changed.
-  Activity::Calls calls(Time now) const noexcept {
+  Activity::Calls calls() const noexcept {
     std::uint64_t sum = activity.sum();
     const Instance* before = earlier.load(std::memory_order_acquire);
     for (int i = 0; before != nullptr && i < earlier_max; ++i) {
       sum += before->activity.sum();
       before = before->earlier.load(std::memory_order_acquire);
     }
-    return Activity::calls(sum, now);
+    return Activity::calls(sum);
   }
 
   Activity activity;
@@ -106,11 +97,9 @@ struct alignas(64) Instance {
   std::atomic<std::uint32_t> weight{0};    ///< In units of 1 / weight_unit. Less during a slow start or warm-up.
   std::atomic<std::uint32_t> points{100};  ///< See adaptive.hpp.
   std::atomic<std::int64_t> ended{0};      ///< When the last call ended that counts.
-  // A successful call of `automatic` changes only what is above, which is in one cache line.
 
   std::atomic<std::uint32_t> failures{0};          ///< Failed calls in a row.
   std::atomic<std::int32_t> failed_slot{no_slot};  ///< Of the key, if the last call got a `server_error` for it.
-  std::atomic<bool> rejected{false};               ///< The last measured call.
   std::atomic<std::uint32_t> ejections{0};         ///< In a row.
   std::atomic<bool> ejected{false};                ///< Gets no calls now.
   std::atomic<bool> spared{false};                 ///< Is in use until `ejected_until`, since all others failed, too.

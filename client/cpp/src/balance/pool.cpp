@@ -4,7 +4,6 @@
 #include <array>
 
 #include "client/cpp/src/balance/adaptive.hpp"
-#include "client/cpp/src/balance/comparison.hpp"
 
 namespace muster::detail {
 namespace {
@@ -14,18 +13,11 @@ constexpr std::uint32_t random_attempts = 32;
 /// How often a draw by weight may hit the first instance, before the second one is drawn without weights.
 constexpr int second_draws_max = 8;
 
-/// With more usable instances, `automatic` compares its choice with a third one, which must be clearly better.
-constexpr std::uint32_t few_instances = 10;
-constexpr float clearly_better = 1.5F;
+/// Of a suspect with other instances.
+constexpr int comparisons = 4;
 
-Load load_of_calls(const Instance& instance, Time now) noexcept {
-  return {instance.calls(now).count, static_cast<double>(instance.weight.load(std::memory_order_relaxed))};
-}
-
-Load load_of_connections(const Instance& instance, Time /*now*/) noexcept {
-  return {instance.connections.load(std::memory_order_relaxed),
-          static_cast<double>(instance.weight.load(std::memory_order_relaxed))};
-}
+/// The own zone, and the choice of `adaptive` or `fastest`, keep their calls until they are twice as busy as others.
+constexpr float twice_as_busy = 2;
 
 }  // namespace
 
@@ -91,7 +83,7 @@ const std::string* Pool::id_of_next_turn(const RoundRobin& turns) const noexcept
 }
 
 Instance* Pool::pick(const CallOptions& options, std::uint32_t& attempt, bool takes_turn, const Random& random,
-                     Time now) noexcept {
+                     const Evidence& evidence) noexcept {
   const Table& table = *this->table();
   const std::uint32_t size = table.usable_size.load(std::memory_order_acquire);
   if (size == 0) return nullptr;
@@ -106,30 +98,27 @@ Instance* Pool::pick(const CallOptions& options, std::uint32_t& attempt, bool ta
       return table.weights[position].load(std::memory_order_relaxed);
     }));
   };
-  const auto less_busy = [&](auto load_of) {
+  const auto less_busy = [&](auto count_of) {
     Instance* first = by_weight();
     Instance* second = second_to(first, random);
-    return may_move(*first, *second) && moves(load_of(*first, now), load_of(*second, now), 1, 1) ? second : first;
+    const bool moves = may_move(*first, *second) && is_busier(*first, count_of(*first), *second, count_of(*second), 1);
+    return moves ? second : first;
   };
   switch (options.policy.value_or(Policy::automatic)) {
-    case Policy::automatic: {
-      Instance* first = takes_turn ? in_turn(first_in_line_) : by_weight();
-      const double drawn = random.between(0, 1);
-      Instance* better = first_or_better(first, 1, drawn, random, now);
-      return size > few_instances ? first_or_better(better, clearly_better, drawn, random, now) : better;
-    }
+    case Policy::automatic:
+      return unless_harmful(takes_turn ? in_turn(first_in_line_) : by_weight(), random, evidence);
     case Policy::least_active:
-      return less_busy(load_of_calls);
+      return less_busy([](const Instance& one) { return one.calls().count; });
     case Policy::least_connections:
-      return less_busy(load_of_connections);
+      return less_busy([](const Instance& one) { return one.connections.load(std::memory_order_relaxed); });
     case Policy::fastest: {
       Instance* first = by_weight();
       Instance* second = second_to(first, random);
-      const bool slower = may_move(*first, *second) && difference({*first, now}, {*second, now}) > 0;
-      return first_or_better(slower ? second : first, twice_as_busy, random, now);
+      const bool slower = may_move(*first, *second) && evidence.difference(*first, *second) > 0;
+      return first_or_better(slower ? second : first, random, evidence);
     }
     case Policy::adaptive:
-      return first_or_better(pick_by_points(size, at, random), twice_as_busy, random, now);
+      return first_or_better(pick_by_points(size, at, random), random, evidence);
     case Policy::random:
       return by_weight();
     case Policy::round_robin:
@@ -156,22 +145,21 @@ Instance* Pool::second_to(Instance* first, const Random& random) const noexcept 
   return table.usable[other < position ? other : other + 1].load(std::memory_order_acquire);
 }
 
-Instance* Pool::first_or_better(Instance* first, float preference, double drawn, const Random& random,
-                                Time now) const noexcept {
-  Instance* second = second_to(first, random);
-  if (!may_move(*first, *second)) return first;
-  const Standing one(*first, now);
-  const Standing other(*second, now);
-  return moves(one.load, other.load, relative_cost(one, other, drawn), preference) ? second : first;
+Instance* Pool::unless_harmful(Instance* first, const Random& random, const Evidence& evidence) const noexcept {
+  if (!evidence.is_suspect(*first)) return first;
+  const double tolerated = -std::log1p(-random.between(0, 1));
+  for (int draw = 0; draw < comparisons; ++draw) {
+    Instance* second = second_to(first, random);
+    if (may_move(*first, *second) && evidence.harm(*first, *second) > tolerated) return second;
+  }
+  return first;
 }
 
-void Pool::add_lengths(Mean& usual, Time now) const noexcept {
-  const Table& table = *this->table();
-  const std::uint32_t size = table.all_size.load(std::memory_order_acquire);
-  for (std::uint32_t at = 0; at < size; ++at) {
-    const Mean length = table.all[at].load(std::memory_order_acquire)->history.view(now).usual;
-    if (length.count > 0) usual = usual.with(length.value, usual.count + 1);
-  }
+Instance* Pool::first_or_better(Instance* first, const Random& random, const Evidence& evidence) const noexcept {
+  Instance* second = second_to(first, random);
+  if (!may_move(*first, *second)) return first;
+  const float cost = std::exp(evidence.difference(*first, *second)) / twice_as_busy;
+  return is_busier(*first, first->calls().waiting, *second, second->calls().waiting, cost) ? second : first;
 }
 
 Instance* Pool::pick_owner(std::string_view key, std::uint32_t& attempt) noexcept {

@@ -10,14 +10,12 @@
 
 #include "client/cpp/src/balance/alias_table.hpp"
 #include "client/cpp/src/balance/consistent_hash.hpp"
+#include "client/cpp/src/balance/evidence.hpp"
 #include "client/cpp/src/balance/instance.hpp"
 #include "client/cpp/src/balance/random.hpp"
 #include "client/cpp/src/balance/round_robin.hpp"
 
 namespace muster::detail {
-
-/// The own zone, and the choice of `adaptive` or `fastest`, keep their calls until they are twice as busy as others.
-constexpr float twice_as_busy = 2;
 
 /// The instances that a certain kind of call can go to, and what the policies need to pick one of them.
 ///
@@ -40,18 +38,13 @@ class Pool {
 
   double mean_weight() const noexcept { return table()->mean_weight.load(std::memory_order_relaxed); }
 
-  /// Returns `first`, or a random other instance if that is better by more than `preference`.
-  Instance* first_or_better(Instance* first, float preference, const Random& random, Time now) const noexcept {
-    return first_or_better(first, preference, random.between(0, 1), random, now);
-  }
-
-  /// Adds the mean `log_length` of each instance that has one.
-  void add_lengths(Mean& usual, Time now) const noexcept;
+  /// Returns `first`, or a random other instance if that is more than twice as good.
+  Instance* first_or_better(Instance* first, const Random& random, const Evidence& evidence) const noexcept;
 
   /// Picks an instance. The caller counts the attempts from 0, and passes the number on. After some random attempts,
   /// each usable instance gets its turn, and then the result is nullptr. `takes_turn` is for `automatic`.
   Instance* pick(const CallOptions& options, std::uint32_t& attempt, bool takes_turn, const Random& random,
-                 Time now) noexcept;
+                 const Evidence& evidence) noexcept;
 
  private:
   /// Tables exist as long as the pool, since a call may read one at any time.
@@ -68,9 +61,8 @@ class Pool {
     AliasTable by_weight;
   };
 
-  /// `drawn` is the random number of `relative_cost`.
-  Instance* first_or_better(Instance* first, float preference, double drawn, const Random& random,
-                            Time now) const noexcept;
+  /// Returns `first`, unless there is evidence that another instance does less harm.
+  Instance* unless_harmful(Instance* first, const Random& random, const Evidence& evidence) const noexcept;
   /// A random instance by weight, but not `first`, unless there is no other one.
   Instance* second_to(Instance* first, const Random& random) const noexcept;
 

@@ -12,7 +12,8 @@ namespace {
 /// How often a call tries all endpoints, if the list changes again and again.
 constexpr int rounds_max = 10;
 
-/// A call that is cancelled after so many times the usual length counts as a timeout.
+/// A call that is cancelled after so many times the usual length lowers the share of its endpoint, or is a timeout.
+constexpr float late_factor = 1.5F;
 constexpr float overdue_factor = 5;
 
 /// Keeps times small enough to be added to others.
@@ -34,7 +35,7 @@ bool change(std::atomic<Value>& shared, Value value) noexcept {
 /// The new instance is the same endpoint with other data. Its calls in flight stay with the old one.
 void copy_numbers(const Instance& from, Instance& to) {
   const auto copy = [](const auto& source, auto& target) { target.store(source.load()); };
-  to.history.copy(from.history);
+  to.history = from.history;
   copy(from.points, to.points);
   copy(from.connections, to.connections);
   copy(from.failures, to.failures);
@@ -47,7 +48,6 @@ void copy_numbers(const Instance& from, Instance& to) {
   copy(from.failing_since, to.failing_since);
   copy(from.suspect, to.suspect);
   copy(from.failed_slot, to.failed_slot);
-  copy(from.rejected, to.rejected);
 }
 
 /// Whether what is known about the calls to an endpoint still holds after a change of its data.
@@ -207,10 +207,12 @@ Instance* State::begin(const CallOptions& options, Time now) noexcept {
 }
 
 bool State::begin_at(Instance& instance, bool secure, Time now) noexcept {
-  if (!instance.activity.begin(now)) return false;
+  const unsigned waiting = instance.calls().waiting;
+  if (!instance.activity.begin()) return false;
+  instance.history.begin(waiting, now);
   // The instance may have become another endpoint since it was picked.
   if (everywhere(secure).accepts(instance.endpoint)) return true;
-  instance.activity.end(now);
+  instance.activity.end();
   return false;
 }
 
@@ -222,7 +224,7 @@ Instance* State::begin_elsewhere(CallOptions options, Time now) noexcept {
       if (!begin_at(*instance, options.secure, now)) continue;
       if (std::find(options.avoid.begin(), options.avoid.end(), instance->endpoint.id) == options.avoid.end())
         return instance;
-      instance->activity.end(now);
+      instance->activity.end();
     }
     options.avoid = {};  // there is no other endpoint, or the list changes at this moment
   }
@@ -236,44 +238,61 @@ bool State::uses_own_zone(bool secure) noexcept {
 
 Instance* State::choose(const CallOptions& options, std::uint32_t& attempt, Time now) noexcept {
   Pool& all = everywhere(options.secure);
+  const Evidence evidence = this->evidence(now);
   // A retry takes no turn: else all first attempts could go to the same instance.
-  if (options.policy.value_or(Policy::automatic) != Policy::automatic || attempt > 0 || !options.avoid.empty())
-    return all.pick(options, attempt, false, random_, now);
+  if (options.policy != Policy::automatic || attempt > 0 || !options.avoid.empty())
+    return all.pick(options, attempt, false, random_, evidence);
   const bool follows_failure = call_failed_.load(std::memory_order_relaxed) && call_failed_.exchange(false);
-  const bool takes_turn = !follows_failure || random_.between(0, 1) < 0.5;
-  if (!settings_.zone.empty() && uses_own_zone(options.secure)) {
-    Instance* own = own_zone(options.secure).pick(options, attempt, takes_turn, random_, now);
+  const bool takes_turn = !follows_failure || random_.between(0, 3) < 1;
+  if (takes_turn && !settings_.zone.empty() && uses_own_zone(options.secure)) {
+    Instance* own = own_zone(options.secure).pick(options, attempt, true, random_, evidence);
     if (own != nullptr && !own->ejected.load(std::memory_order_relaxed))
-      return all.first_or_better(own, twice_as_busy, random_, now);
+      return all.first_or_better(own, random_, evidence);
   }
-  return all.pick(options, attempt, takes_turn, random_, now);
+  return all.pick(options, attempt, takes_turn, random_, evidence);
 }
 
-float State::excess_length(float seconds, Time now) const noexcept {
-  if (seconds < 0) return 0;
-  Mean usual;
-  for (const bool secure : {false, true}) everywhere(secure).add_lengths(usual, now);
-  return usual.count > 0 ? log_length(seconds) - usual.value : 0;
-}
-
-void State::end(Instance& instance, Outcome outcome, Time began, Time now, std::int32_t slot) noexcept {
+void State::responded(Instance& instance, const Flight& flight, Time now) noexcept {
+  instance.activity.stop_waiting();
   Instance* successor = instance.successor.load(std::memory_order_acquire);
-  if (successor != nullptr) record(*successor, outcome, static_cast<float>((now - began).count()) * 1e-9F, now, slot);
-  if (instance.activity.end(began)) release();
+  if (successor != nullptr && flight.status >= 200) measure(*successor, flight, now);
 }
 
-void State::record(Instance& instance, Outcome outcome, float seconds, Time now, std::int32_t slot) noexcept {
-  if (outcome == Outcome::caller_error) return;
-  if (outcome == Outcome::cancelled) {
-    const float excess = excess_length(seconds, now);
-    if (excess <= 0) return;
-    if (excess <= std::log(overdue_factor)) return instance.history.add(std::nullopt, seconds, now);
+void State::measure(Instance& instance, const Flight& flight, Time now) noexcept {
+  instance.history.unanswered = 0;
+  if (flight.status >= 400) return;  // a quick refusal says nothing about speed
+  const float length = log_length(seconds_between(flight.began, now));
+  instance.history.add_length(length, now);
+  usual_ = usual_.get().with(length, calls_remembered);
+}
+
+void State::end(Instance& instance, Outcome outcome, const Flight& flight, Time now) noexcept {
+  const bool is_waiting = flight.status == 0;
+  if (Instance* successor = instance.successor.load(std::memory_order_acquire)) {
+    if (is_waiting && outcome == Outcome::success) measure(*successor, flight, now);
+    if (is_waiting && outcome == Outcome::cancelled) cancelled(*successor, flight, now);
+    record(*successor, outcome, flight, now);
   }
-  const bool rejected = outcome == Outcome::rejected;
-  const bool success = rejected || outcome == Outcome::success;
-  instance.history.add(!success, outcome == Outcome::success ? seconds : -1, now);
+  if (instance.activity.end(is_waiting)) release();
+}
+
+void State::cancelled(Instance& instance, const Flight& flight, Time now) noexcept {
+  const Mean usual = usual_.get();
+  const float excess = log_length(seconds_between(flight.began, now)) - usual.value;
+  if (usual.count == 0 || excess <= std::log(late_factor)) return;
+  if (excess > std::log(overdue_factor)) return record(instance, Outcome::timeout, flight, now);
+  instance.history.add_result(true, now);
+}
+
+void State::record(Instance& instance, Outcome outcome, const Flight& flight, Time now) noexcept {
+  if (outcome == Outcome::caller_error || outcome == Outcome::cancelled) return;
+  const bool success = outcome == Outcome::rejected || outcome == Outcome::success;
+  const bool is_bad = !success || flight.status == 429;
+  const std::int32_t slot = flight.slot;
+  instance.history.add_result(is_bad, now);
+  if (is_bad && outcome != Outcome::server_error) instance.history.full_at = now;
   instance.ended.store(nanoseconds(now), std::memory_order_relaxed);
-  change(instance.rejected, rejected);
+  instance.history.has_refused = outcome != Outcome::success || flight.status >= 400;
   const bool new_key = change(instance.failed_slot, outcome == Outcome::server_error ? slot : no_slot);
   add_points(instance, success ? Outcome::success : outcome);
   if (success && !Ejections::has_failed(instance)) return;

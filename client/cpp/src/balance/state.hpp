@@ -33,9 +33,12 @@ class State {
 
   /// Returns an instance on which a call has begun, or nullptr.
   Instance* begin(const CallOptions& options, Time now) noexcept;
-  void end(Instance& instance, Outcome outcome, Time began, Time now, std::int32_t slot = no_slot) noexcept;
-  /// Records how a call ended, but not that it ended. `seconds` is negative if the duration is not known.
-  void record(Instance& instance, Outcome outcome, float seconds, Time now, std::int32_t slot = no_slot) noexcept;
+  /// Returns false if the instance cannot have this call.
+  bool begin_at(Instance& instance, bool secure, Time now) noexcept;
+  void responded(Instance& instance, const Flight& flight, Time now) noexcept;
+  void end(Instance& instance, Outcome outcome, const Flight& flight, Time now) noexcept;
+  /// Records the outcome of a call, but neither its length nor that it ended.
+  void record(Instance& instance, Outcome outcome, const Flight& flight, Time now) noexcept;
 
   void count_connection(std::string_view id, bool opened);
 
@@ -45,6 +48,7 @@ class State {
   std::vector<Endpoint> ejected(Time now, Time until);
   void prolong_ejection(std::string_view id, Time now);
   std::string why_none(bool secure) const;
+  Evidence evidence(Time now) const noexcept { return {usual_.get(), now}; }
   RetryBudget& retries() noexcept { return retries_; }
 
   /// The balancer is destroyed. The last call in flight deletes the state, or this function if there is none.
@@ -54,8 +58,6 @@ class State {
   void release() noexcept;
   void apply_if_due(Time now) noexcept;
   void apply(Time now, bool list_changed) noexcept;
-  /// Returns false if the instance cannot have this call.
-  bool begin_at(Instance& instance, bool secure, Time now) noexcept;
   /// Tries all endpoints, those to be avoided last.
   Instance* begin_elsewhere(CallOptions options, Time now) noexcept;
   Instance* find_locked(std::string_view id) const;
@@ -67,8 +69,8 @@ class State {
   const Pool& everywhere(bool secure) const noexcept { return pools_[secure ? 1 : 0]; }
   Pool& everywhere(bool secure) noexcept { return pools_[secure ? 1 : 0]; }
   Pool& own_zone(bool secure) noexcept { return pools_[secure ? 3 : 2]; }
-  /// How much the `log_length` of a call exceeds the usual one of all endpoints. 0 if one of them is not known.
-  float excess_length(float seconds, Time now) const noexcept;
+  void measure(Instance& instance, const Flight& flight, Time now) noexcept;
+  void cancelled(Instance& instance, const Flight& flight, Time now) noexcept;
   bool uses_own_zone(bool secure) noexcept;
   Instance* choose(const CallOptions& options, std::uint32_t& attempt, Time now) noexcept;
 
@@ -79,6 +81,7 @@ class State {
   std::atomic<bool> call_failed_{false};   // since the last pick of `automatic`
   Ejections ejections_;
   alignas(64) RetryBudget retries_;    // each request writes it, so it is apart from what calls read
+  Shared<Mean> usual_;                 // the `log_length` of the calls to all endpoints
   std::atomic<std::size_t> users_{1};  // once the balancer is destroyed: instances with calls in flight
 
   mutable ForkMutex mutex_;

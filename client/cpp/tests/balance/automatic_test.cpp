@@ -1,11 +1,9 @@
 // Goal: `automatic` sends few calls to endpoints that are slow, hang or fail, and comes back when they recover. Method:
 // calls to two endpoints, and a clock that the test moves. tests/balancing has whole scenarios.
 #include <catch2/catch.hpp>
-#include <cmath>
 #include <string>
 #include <vector>
 
-#include "client/cpp/src/balance/history.hpp"
 #include "client/cpp/tests/balance/support.hpp"
 #include "muster/balancer.hpp"
 
@@ -20,64 +18,76 @@ void serve(Balancer& balancer, const std::string& id, Time began, std::chrono::m
   balancer.call({.avoid = others, .now = began}).end(Outcome::success, began + length);
 }
 
-/// Each difference between the endpoints counts.
+/// Any harm moves a call, and turns begin with the first endpoint.
 BalancerSettings without_chance() {
-  return {.random = [] { return 0.999999; }};
+  return {.random = [] { return 0.0; }};
 }
 
-/// Begins calls until one goes to `id`. Returns how many went elsewhere.
-int calls_before(Balancer& balancer, const std::string& id, Time now) {
-  std::vector<Call> calls;
-  while (calls.size() < 10'000) {
-    calls.push_back(balancer.call({.now = now}));
-    if (calls.back()->id == id) break;
+/// Two endpoints that have served calls of these lengths until 10 s.
+void prepare(Balancer& balancer, std::chrono::milliseconds first, std::chrono::milliseconds second) {
+  balancer.update(endpoints(2));
+  for (int i = 900; i < 1000; ++i) {
+    serve(balancer, "i0000", at(i * 10ms) - first, first);
+    serve(balancer, "i0001", at(i * 10ms) - second, second);
   }
-  return static_cast<int>(calls.size()) - 1;
+}
+
+/// How many of 40 calls the first endpoint gets. They are open at the same time, or end at once without a result.
+int calls_of_first(Balancer& balancer, Time now, bool at_once) {
+  std::vector<Call> calls;
+  int count = 0;
+  for (int i = 0; i < 40; ++i) {
+    if (!at_once) calls.clear();
+    calls.push_back(balancer.call({.now = now}));
+    if (calls.back()->id == "i0000") ++count;
+  }
+  return count;
 }
 
 }  // namespace
 
-TEST_CASE("an endpoint that takes ten times as long gets a call when the other one has ten") {
+TEST_CASE("an endpoint that is much slower gets no single calls, but its part of a burst") {
   Balancer balancer(without_chance());
-  balancer.update(endpoints(2));
-  for (int i = 0; i < 1000; ++i) {
-    serve(balancer, "i0000", at(i * 10ms), 100ms);
-    serve(balancer, "i0001", at(i * 10ms), 10ms);
-  }
-  const int before = calls_before(balancer, "i0000", at(10s));
-  CHECK(before >= 8);
-  CHECK(before <= 10);
+  prepare(balancer, 500ms, 10ms);
+  CHECK(calls_of_first(balancer, at(10s), false) == 0);
+  CHECK(calls_of_first(balancer, at(10s), true) == 19);
 }
 
 TEST_CASE("an endpoint that hangs gets no more calls, although none has ended") {
   Balancer balancer(without_chance());
-  balancer.update(endpoints(2));
-  for (int i = 0; i < 1000; ++i) {
-    serve(balancer, "i0000", at(i * 10ms), 10ms);
-    serve(balancer, "i0001", at(i * 10ms), 10ms);
-  }
+  prepare(balancer, 10ms, 10ms);
   const std::vector<std::string> other{"i0001"};
-  const Call hangs = balancer.call({.avoid = other, .now = at(10s)});
-  CHECK(calls_before(balancer, "i0000", at(10s)) <= 2);
-  CHECK(calls_before(balancer, "i0000", at(12s)) > 10);
+  const Call first = balancer.call({.avoid = other, .now = at(10s)});
+  CHECK(calls_of_first(balancer, at(11s), false) == 20);
+  const Call second = balancer.call({.avoid = other, .now = at(11s)});
+  const Call third = balancer.call({.avoid = other, .now = at(11s)});
+  CHECK(calls_of_first(balancer, at(12s), false) == 0);
 }
 
-TEST_CASE("an endpoint that was slow is tried again after a while") {
+TEST_CASE("an endpoint that was slow has its share again after one quick call") {
   Balancer balancer(without_chance());
-  balancer.update(endpoints(2));
-  for (int i = 0; i < 20; ++i) {
-    serve(balancer, "i0000", at(i * 100ms), 1000ms);
-    serve(balancer, "i0001", at(i * 100ms), 10ms);
-  }
-  CHECK(calls_before(balancer, "i0000", at(5s)) > 10);
-  CHECK(calls_before(balancer, "i0000", at(100s)) <= 1);
+  prepare(balancer, 500ms, 10ms);
+  serve(balancer, "i0000", at(10s), 10ms);
+  CHECK(calls_of_first(balancer, at(11s), false) == 20);
 }
 
-TEST_CASE("L2-3: a call of age t counts exp(-t / time), however often others are added") {
-  detail::History often, rarely;
-  often.add(false, 3, at(0ms));
-  rarely.add(false, 3, at(0ms));
-  for (int i = 1; i <= 7000; ++i) often.add(false, -1, at(i * 1ms));
-  CHECK(often.view(at(7s)).usual.count == Approx(std::exp(-7.0 / 4)).epsilon(0.001));
-  CHECK(rarely.view(at(7s)).usual.count == Approx(std::exp(-7.0 / 4)).epsilon(0.001));
+TEST_CASE("open streams count for least_active, but not for automatic") {
+  Balancer balancer(without_chance());
+  prepare(balancer, 10ms, 10ms);
+  const std::vector<std::string> other{"i0001"};
+  std::vector<Call> streams;
+  for (int i = 0; i < 5; ++i) {
+    streams.push_back(balancer.call({.avoid = other, .now = at(10s)}));
+    streams.back().responded(200, at(10010ms));
+  }
+  CHECK(calls_of_first(balancer, at(100s), false) == 20);
+  CHECK(balancer.pick({.policy = Policy::least_active, .now = at(100s)}).value().id == "i0001");
+}
+
+TEST_CASE("a key without a policy has one owner") {
+  Balancer balancer;
+  balancer.update(endpoints(5));
+  const std::string owner = balancer.pick({.policy = Policy::consistent_hash, .key = "user-7"}).value().id;
+  CHECK(picks(balancer, {.key = "user-7"}, 10)[owner] == 10);
+  for (int i = 0; i < 10; ++i) CHECK(balancer.call({.key = "user-7"})->id == owner);
 }

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "client/cpp/src/balance/comparison.hpp"
 #include "client/cpp/src/balance/consistent_hash.hpp"
+#include "client/cpp/src/balance/evidence.hpp"
 #include "client/cpp/src/balance/state.hpp"
 #include "client/cpp/tests/balance/support.hpp"
 #include "muster/balancer.hpp"
@@ -156,6 +156,7 @@ class Runner {
       ++got[id];
       if (step.value("outcomes", json::object()).contains(id) && i % step.value("every", 1) == 0) {
         now_ += std::chrono::milliseconds(step.value("ms", json::object()).value(id, 10));
+        if (step.contains("status")) call.responded(step["status"], now_);
         call.end(outcomes.at(step["outcomes"][id]), now_);
         continue;
       }
@@ -224,19 +225,22 @@ TEST_CASE("comparisons of two endpoints agree with the shared cases") {
       now += std::chrono::milliseconds(step.value("advance_ms", 0));
       for (int i = 0; step.contains("call") && i < step.value("times", 1); ++i) {
         detail::Instance& instance = *state.find(step["call"].get<std::string>());
-        const Time began = now;
-        instance.activity.begin(began);
-        if (!step.contains("outcome")) continue;
-        now += std::chrono::milliseconds(step["ms"]);
-        state.end(instance, outcomes.at(step["outcome"]), began, now);
+        detail::Flight flight{.began = now};
+        REQUIRE(state.begin_at(instance, false, now));
+        now += std::chrono::milliseconds(step.value("ms", 0));
+        flight.status = step.value("status", 0);
+        if (flight.status != 0) state.responded(instance, flight, now);
+        now += std::chrono::milliseconds(step.value("stream_ms", 0));
+        if (step.contains("outcome")) state.end(instance, outcomes.at(step["outcome"]), flight, now);
       }
       for (int i = 0; step.contains("report") && i < step.value("times", 1); ++i)
-        state.record(*state.find(step["report"].get<std::string>()), outcomes.at(step["outcome"]), -1, now);
-      if (!step.contains("difference")) continue;
-      const detail::Standing a(*state.find("a"), now), b(*state.find("b"), now);
-      CHECK(detail::difference(a, b) == Approx(step["difference"].get<double>()).margin(0.03));
-      const double random = step.value("random", file["random"].get<double>());
-      CHECK(detail::moves(a.load, b.load, detail::relative_cost(a, b, random), 1) == step["moves"].get<bool>());
+        state.record(*state.find(step["report"].get<std::string>()), outcomes.at(step["outcome"]), {}, now);
+      const detail::Instance &a = *state.find("a"), &b = *state.find("b");
+      const detail::Evidence evidence = state.evidence(now);
+      CHECK((evidence.is_suspect(a) || evidence.harm(a, b) <= 0));
+      const std::map<std::string, double> found{
+          {"harm", evidence.harm(a, b)}, {"difference", evidence.difference(a, b)}, {"points", a.points.load()}};
+      for (const auto& [name, value] : found) CHECK(value == Approx(step.value(name, value)).margin(0.03));
     }
   }
 }

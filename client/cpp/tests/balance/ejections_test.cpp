@@ -98,12 +98,14 @@ TEST_CASE("L3-1: after an ejection the weight of an endpoint grows in ten steps"
   CHECK(share(at(20s)) == 5500);
 }
 
-TEST_CASE("L3-1: policies that count calls in flight give an endpoint that comes back few calls, too") {
+TEST_CASE("L3-1: automatic and least_active give an endpoint that comes back few calls, too") {
   BalancerSettings settings = exact();
   settings.eject = 60s;  // `automatic` has forgotten the failures by then
   Balancer balancer(settings);
   balancer.update(endpoints(2), at(0s));
   fail(balancer, "i0000", at(0s));
+  balancer.report("i0000", Outcome::success, at(60s));
+  (void)balancer.call({.now = at(60s)});  // the call after a failure may take no turn
   const auto policy = GENERATE(Policy::automatic, Policy::least_active);
   const auto share = [&](Time now) {
     std::vector<Call> calls;
@@ -164,7 +166,7 @@ TEST_CASE("calls in flight count until they end, although the data of their endp
     change(number);
     CHECK(in_flight() == 2);
     CHECK(balancer.call({.policy = Policy::least_active, .now = at(0s)})->id == "i0000");
-    CHECK(balancer.call({.policy = Policy::automatic, .now = at(0s)})->id == "i0000");
+    CHECK(balancer.call({.policy = Policy::automatic, .now = at(1s)})->id == "i0000");
   }
   second.end(Outcome::success, at(1s));
   CHECK(in_flight() == 1);

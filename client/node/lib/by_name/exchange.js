@@ -113,6 +113,7 @@ export class Exchange {
     /** @type {Attempt} */
     const attempt = new Attempt(call.endpoint, this.#url, this.#fetch.timing, {
       onHeaders: (status, headers, resume, text) => {
+        call.responded(status);
         if (status >= 500) call.end(UNAVAILABLE.includes(status) ? 'timeout' : 'server_error');
         if (UNAVAILABLE.includes(status) && this.#retry('timeout')) return attempt.discard();
         if (REDIRECTS.includes(status) && this.#fetch.follows) this.#follow(headers, call, attempt);

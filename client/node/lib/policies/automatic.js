@@ -1,12 +1,19 @@
-/** `automatic`: round robin, but a call moves to another endpoint if that is less busy, faster, or fails less. */
-import { firstOrBetter, TWICE_AS_BUSY } from '../comparison.js';
+/** `automatic`: round robin, but a call moves to another endpoint on evidence of harm. */
+import { isBusier, mayMove } from '../evidence.js';
 
-const FEW_ENDPOINTS = 10; // among more, the result is compared with a third one,
-const CLEARLY_BETTER = 1.5; // which must be so much better
+const COMPARISONS = 4; // of a suspect with other endpoints
+const TWICE_AS_BUSY = 2;
 
 export function automatic(choice) {
-  if (!usesOwnZone(choice)) return bestOf(choice);
-  return firstOrBetter(bestOf({ ...choice, ...choice.ownZone }), choice, TWICE_AS_BUSY);
+  if (choice.skipsTurn || !usesOwnZone(choice)) return inTurn(choice);
+  return firstOrBetter(inTurn({ ...choice, ...choice.ownZone }), choice);
+}
+
+/** Returns `first`, or a random other endpoint if that is more than twice as good. */
+export function firstOrBetter(first, { pool, random, evidence }) {
+  const second = pool.secondTo(first, random);
+  const cost = Math.exp(evidence.difference(first, second)) / TWICE_AS_BUSY;
+  return mayMove(first, second) && isBusier(first, second, 'waiting', cost) ? second : first;
 }
 
 /** A zone whose endpoints have little weight, such as a canary, gets only a part of the calls. */
@@ -18,10 +25,13 @@ function usesOwnZone({ ownZone, pool, random }) {
 }
 
 /** A retry has no `turns`: if it took one, all first attempts could go to the same endpoint. */
-function bestOf(choice) {
-  const { pool, turns, random, skipsTurn } = choice;
+function inTurn({ pool, turns, random, skipsTurn, evidence }) {
   const first = turns && !skipsTurn ? turns.next(pool, random) : pool.byWeight(random);
-  const drawn = random();
-  const better = firstOrBetter(first, choice, 1, drawn);
-  return pool.usable.length > FEW_ENDPOINTS ? firstOrBetter(better, choice, CLEARLY_BETTER, drawn) : better;
+  if (!evidence.isSuspect(first.history)) return first;
+  const tolerated = -Math.log1p(-random());
+  for (let time = 0; time < COMPARISONS; time += 1) {
+    const second = pool.secondTo(first, random);
+    if (mayMove(first, second) && evidence.harm(first, second) > tolerated) return second;
+  }
+  return first;
 }

@@ -1,0 +1,109 @@
+package muster
+
+import (
+	"math"
+	"time"
+)
+
+// This file decides whether a call should leave the endpoint that is first in line for a second one. evidence.hpp of the
+// C++ client has the reasons for the formulas.
+
+const (
+	fadeTime    = 4 * time.Second // evidence that no call renews counts e times less after this time
+	memoryTime  = time.Minute     // of a failure
+	harmMax     = 8               // of failures, and of slowness
+	nothingMs   = 5               // differences of this size do no harm
+	firstCallMs = 200             // stands for the usual length of an endpoint with few calls
+	manyCalls   = 5
+	canaryRatio = 4 // of weights
+)
+
+// mayMove keeps calls from an endpoint that refuses them at once, and so only seems idle.
+func mayMove(first, second *target) bool { return first.traffic.refused || !second.traffic.refused }
+
+// isBusier compares two counts of calls. With a cost of 0.5, the first endpoint must be more than twice as busy.
+func isBusier(first *target, own int, second *target, other int, cost float64) bool {
+	greater := math.Max(first.weight, second.weight)
+	return cost*(float64(own)*second.weight+greater) > float64(other)*first.weight+greater+math.Abs(first.weight-second.weight)
+}
+
+type evidence struct {
+	usual mean // the logLength of the calls to all endpoints
+	now   time.Duration
+}
+
+// isSuspect returns false if the harm is not above 0, whatever the second endpoint is.
+func (e evidence) isSuspect(first *traffic) bool {
+	return e.now < first.failingUntil || e.isSilent(first) || e.slowness(first) > 0
+}
+
+// harm is for the policy automatic: the first endpoint keeps exp(-harm) of its turns.
+func (e evidence) harm(first, second *target) float64 {
+	own, other, ratio := &first.traffic, &second.traffic, first.weight/second.weight
+	slower := e.slowness(own) - e.slowness(other)
+	if e.now < other.fullUntil || ratio > canaryRatio || float64(other.unanswered)*ratio > float64(own.unanswered+1) {
+		slower = math.Min(slower, 0)
+	}
+	return e.trouble(first, second) - e.trouble(second, first) + slower
+}
+
+// difference is for those who want the quickest: the logarithm of how many times worse the first endpoint is.
+func (e evidence) difference(first, second *target) float64 {
+	slower := e.excessLength(&first.traffic) - e.excessLength(&second.traffic)
+	tolerated := math.Abs(math.Log(first.weight / second.weight))
+	return e.trouble(first, second) - e.trouble(second, first) + math.Copysign(math.Max(0, math.Abs(slower)-tolerated), slower)
+}
+
+func (e evidence) trouble(first, second *target) float64 {
+	pile := 0.0
+	if e.isSilent(&first.traffic) {
+		part := math.Min(float64(e.now-second.traffic.silentSince)/float64(e.now-first.traffic.silentSince), 1)
+		tolerated := (1 + float64(second.traffic.unanswered)*part) * first.weight / second.weight
+		pile = 2 * math.Max(0, float64(first.traffic.unanswered)-tolerated)
+	}
+	return e.failing(&first.traffic, second.traffic.failures) + pile
+}
+
+func (e evidence) failing(t *traffic, other mean) float64 {
+	calls, failures := t.failures.count, t.failures.total()-1
+	if failures <= other.value*calls || other.count == 0 {
+		return 0
+	}
+	rate := (failures + other.total()) / (calls + other.count)
+	deviations := (failures/calls - other.value) / math.Sqrt(rate*(1-rate)*(1/calls+1/other.count))
+	return limitedHarm(2*(deviations-2)) * e.leftOf(t.failingUntil-memoryTime)
+}
+
+func (e evidence) isSilent(t *traffic) bool {
+	if t.unanswered < 2 {
+		return false
+	}
+	usualMs := float64(firstCallMs)
+	if t.length.count >= manyCalls {
+		usualMs = math.Exp(t.length.value)
+	}
+	return (e.now-t.silentSince).Seconds()*1000 > usualMs+nothingMs
+}
+
+func (e evidence) slowness(t *traffic) float64 {
+	if t.length.count < manyCalls || t.length.value < e.usual.value+math.Ln2 {
+		return 0
+	}
+	last := t.lastLength
+	if t.unanswered > 0 {
+		last = math.Max(last, logLength(e.now-t.silentSince))
+	}
+	length := math.Min(t.length.value, last)
+	factor := (math.Exp(length) + nothingMs) / (math.Exp(e.usual.value) + nothingMs)
+	return limitedHarm(4*math.Log(factor/2)) * e.leftOf(t.measuredAt)
+}
+
+func (e evidence) excessLength(t *traffic) float64 {
+	return (t.length.value - e.usual.value) * t.length.count / (t.length.count + 1) * e.leftOf(t.measuredAt)
+}
+
+func (e evidence) leftOf(since time.Duration) float64 {
+	return math.Exp(float64(since-e.now) / float64(fadeTime))
+}
+
+func limitedHarm(harm float64) float64 { return math.Min(math.Max(harm, 0), harmMax) }
