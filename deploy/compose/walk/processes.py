@@ -105,6 +105,13 @@ class Processes:
         self.crash(name, number)
         self.place.network.unplug(self.place.address(name, number))
 
+    def vanish(self, *which):
+        """Removes the addresses of all of these, and only then kills them, so that no connection is closed."""
+        for one in which:
+            self.place.network.unplug(self.place.address(*one))
+        for one in which:
+            self.crash(*one)
+
     def crash(self, name, number=1):
         """Kills the process. Its address stays, so connections to it are refused."""
         self.running[name, number].kill()

@@ -12,6 +12,7 @@ from processes import eventually
 RESPONSE_SECONDS = 10
 LEASE_SECONDS = 6        # the lease duration of prices, orders and shop
 SOON_SECONDS = 15        # the time limit for a poll, a quarantine or the end of a lease, enough for a busy machine
+ZONE_SECONDS = 15        # README.md promises that the instances of a lost zone are not UP after this time
 NODES = ("node1", "node2", "node3")
 
 
@@ -58,6 +59,15 @@ class Steps:
     def urls(self, node):
         """The URL of a node in the configuration, and the one that its peers see."""
         return self.place.url(node), f"https://{self.place.address(node, 1)}:8761"
+
+    def home_node(self, service, instance):
+        """The node at which the instance renews, if that node says so itself."""
+        for node in NODES:
+            own = self.ask(node, "GET", "/v1/peers")
+            rows = self.ask(node, "GET", f"/v1/instances?service={service}&id={instance}")["instances"]
+            if any(row["home_node"] in (own["address"], own["node"]) for row in rows):
+                return node
+        return None
 
     def after_calls(self, count):
         """Waits until users have made this many further calls."""
@@ -193,6 +203,30 @@ class Steps:
         eventually(SOON_SECONDS, lambda: self.answered("orders", "orders-1") > before, "calls of orders-1")
         self.say("the drain is ended through node3; orders-1 is called again")
         self.all_is_well()
+
+    def lose_a_zone(self):
+        """The lost node is the home node of prices-3, so that no other node sees its heartbeats stop."""
+        node = eventually(SOON_SECONDS, lambda: self.home_node("prices", "prices-3"), "prices-3 having a home node")
+        lost = {"prices": 3, "orders": 2}
+        self.killed |= {f"{service}-{number}" for service, number in lost.items()}
+        self.processes.vanish((node, 1), *lost.items())
+        self.say(f"{node}, prices-3 and orders-2 have vanished; their connections stay open")
+
+        def only_the_living_are_up():
+            return all({name for name, status in self.listed(service).items() if status == "UP"}
+                       == {f"{service}-{number}" for number in self.processes.numbers(service)} for service in lost)
+        eventually(ZONE_SECONDS, only_the_living_are_up, "the shop having only the living instances as UP")
+        self.say("the shop no longer has the two as UP")
+        self.after_calls(50)  # some of them chose an instance before
+        repeated = self.shop()["retried"]
+        self.after_calls(150)
+        if self.shop()["retried"] != repeated or not only_the_living_are_up():
+            raise AssertionError("the shop has gone back to the lost instances")
+        for one in ((node, 1), *lost.items()):
+            self.processes.start(*one)
+            self.processes.wait_until_healthy(*one)
+        self.all_is_well()
+        self.say("the zone is back")
 
     def scale(self):
         for number in (4, 5):
