@@ -7,13 +7,15 @@ from score import SIDES, cells, disagreements, way
 # In pixels.
 LEFT, PLOT, RIGHT, TOP = 196, 690, 14, 112
 THIN_ROW, LOOK_UP_ROW, PER_INSTANCE = 14, 31, 1.9
+BAR_MAX = 7  # instances; a higher bar would reach into the next row
 INK, FAINT, DEAD, MISSING, DIFFERENT = "#1a1a1a", "#8a8a8a", "#c2500a", "#1c5fa8", "#5b3a94"
 FAILED = 'fill="url(#failed)" stroke="#444" stroke-width="0.6"'
 BEYOND = f'fill="#fff" stroke="{MISSING}"'
-EVENTS = {"kill_service": ("service", "killed"), "kill_leader": ("leader", "killed"), "restart": ("restarted", ""),
-          "cut": ("one node cut off,", "with the minority"), "heal": ("healed", ""),
-          "kill_two": ("two nodes", "killed")}
-OUTAGES = ("kill_leader", "cut", "kill_two")
+EVENTS = {"kill_service": ("service", "killed"), "kill_leader": ("leader", "killed"), "restart": ("back", ""),
+          "cut": ("one node", "cut off"), "heal": ("healed", ""),
+          "kill_two": ("two nodes", "killed"), "overload": ("overload", ""), "relieve": ("over", ""),
+          "lose_zone": ("zone lost,", "with a node")}
+OUTAGES = ("overload", "kill_leader", "cut", "kill_two", "lose_zone")
 
 
 def text(x, y, words, more=""):
@@ -71,7 +73,7 @@ class Picture:
 
     def bars(self, middle, counts, direction, paint):
         for first, length, count in stretches(counts):
-            height = 1.5 + count * PER_INSTANCE
+            height = 1.5 + min(count, BAR_MAX) * PER_INSTANCE
             top = middle - 1 - height if direction < 0 else middle + 1  # the gap shows which side a bar is on
             self.parts.append(box(self.x(first), top, length * self.scale, height, paint))
 
@@ -90,10 +92,10 @@ class Picture:
         self.parts += [box(LEFT, middle - 1, PLOT, 2, 'fill="#fff"'), rule(LEFT, middle, PLOT)]
         for first, length, _ in stretches(one.failed for one in found):
             self.parts.append(box(self.x(first), middle - 5, length * self.scale, 10, FAILED))
-        dead, missing = [one.dead for one in found], [one.missing + one.beyond for one in found]
+        dead, missing = [one.dead for one in found], [one.since_start + one.beyond for one in found]
         self.bars(middle, dead, -1, f'fill="{DEAD}"')
         self.bars(middle, missing, 1, BEYOND)
-        self.bars(middle, [one.missing for one in found], 1, f'fill="{MISSING}"')
+        self.bars(middle, [one.since_start for one in found], 1, f'fill="{MISSING}"')
         self.numbers(middle - 2, dead, found, DEAD)
         self.numbers(middle + 10, missing, found, MISSING)
 

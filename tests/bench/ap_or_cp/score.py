@@ -1,19 +1,24 @@
-"""Compares the raw results of one system with what really ran, and sums them up in a table."""
+"""Compares the raw results of one system with what really ran."""
 import dataclasses
 import math
 
 SIDES = ("majority", "minority")
 LATE_S = 0.4  # a later sample or fault would fall into the next half of its second
-WAYS = {"register": "register", "read": "read", "cache": "cache"}
+MULTIPLE = 10  # of the capacity, in the overload
+OFFERED_MIN = 0.9  # of that load
+WAYS = {"register": "register", "read": "read", "cache": "cache", "eureka": "Eureka client"}
+FAULTS = ("overload", "kill_service", "kill_leader", "cut", "kill_two", "lose_zone")
 LOCAL_READS = {"etcd": "serializable read", "ZooKeeper": "read-only mode"}
 
 
 @dataclasses.dataclass
 class Cell:
-    """One second of one side and question. `beyond`: missing instances across the cut, which no call could reach."""
+    """One second of one side and question. `missing` counts instances that have registered, `since_start` also those
+    that still try. Neither has those `beyond` the cut, which no call could reach."""
 
     failed: bool = False
     missing: int = 0
+    since_start: int = 0
     beyond: int = 0
     dead: int = 0
 
@@ -31,8 +36,19 @@ def lateness(run):
                + [event["done"] - event["second"] for event in run["events"]])
 
 
-def truth(run, *samples):
-    """The instances that ran and had once registered, and those that were dead, during all of these look-ups."""
+def lost_pace(run):
+    """Why the run does not count, or None."""
+    load, advice = run["overload"], "Run it again when the machine is less busy."
+    if lateness(run) > LATE_S:
+        return (f"a sample or fault of {run['title']} came {lateness(run):.2f} s late, and the limit is {LATE_S} s. "
+                + advice)
+    if load and load["offered"] < OFFERED_MIN * MULTIPLE * load["capacity"]:
+        return f"{run['title']} was offered only {load['offered'] / load['capacity']:.1f} times its capacity. {advice}"
+    return None
+
+
+def truth(run, *samples, since="registered"):
+    """The instances that ran, and those that were dead, during all of these look-ups. `since` may be "started"."""
     began = min(one["began"] for one in samples)
     ended = max(one["began"] + one["took_ms"] / 1000 for one in samples)
     live, dead = set(), set()
@@ -40,7 +56,7 @@ def truth(run, *samples):
         killed = math.inf if instance["killed"] is None else instance["killed"]
         if killed <= began:
             dead.add(name)
-        elif instance["registered"] is not None and instance["registered"] <= began and killed > ended:
+        elif instance[since] is not None and instance[since] <= began and killed > ended:
             live.add(name)
     return live, dead
 
@@ -57,10 +73,12 @@ def series(run, side, question):
 def cell(run, sample):
     if sample["ids"] is None or sample["question"] == "register":
         return Cell(failed=sample["ids"] is None)
-    live, dead = truth(run, sample)
-    missing = live - set(sample["ids"])
-    beyond = sum(is_cut(run, sample["second"]) and run["instances"][name]["side"] != sample["side"] for name in missing)
-    return Cell(missing=len(missing) - beyond, beyond=beyond, dead=len(dead & set(sample["ids"])))
+    listed, cut = set(sample["ids"]), is_cut(run, sample["second"])
+    registered, dead = truth(run, sample)
+    started, _ = truth(run, sample, since="started")
+    beyond = {name for name, instance in run["instances"].items() if cut and instance["side"] != sample["side"]}
+    return Cell(missing=len(registered - listed - beyond), since_start=len(started - listed - beyond),
+                beyond=len((started - listed) & beyond), dead=len(dead & listed))
 
 
 def cells(run, side, question):
@@ -75,18 +93,3 @@ def disagreements(run, question):
         return bool((set(first["ids"]) ^ set(second["ids"])) & set.union(*truth(run, first, second)))
 
     return [differ(*pair) for pair in zip(*(series(run, side, question) for side in SIDES))]
-
-
-def table(runs):
-    columns = [f"seconds {what}, majority/minority"
-               for what in ("failing", "with live ones missing", "with dead ones listed")]
-    lines = [f"| | {' | '.join(columns)} | seconds the sides disagree |", "|---|---|---|---|---|"]
-    for run in runs:
-        for question in run["questions"]:
-            sides = [cells(run, side, question) for side in SIDES]
-            row = ["/".join(str(sum(bool(getattr(one, field)) for one in side)) for side in sides)
-                   for field in ("failed", "missing", "dead")] + [str(sum(disagreements(run, question)))]
-            if question == "register":
-                row[1:] = [""] * 3
-            lines.append(f"| {run['title']}: {way(run, question)} | {' | '.join(row)} |".replace("  ", " "))
-    return "\n".join(lines)

@@ -1,6 +1,5 @@
 """The three systems: their nodes, each in a network namespace, and the program of their services and callers."""
 import json
-import os
 import re
 import subprocess
 import urllib.request
@@ -12,9 +11,9 @@ from servers import CACHE, Process, find_musterd
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def inside(place):
-    """The prefix of a command that runs there, and ends with this program. A cut-off etcd may outlast a SIGTERM."""
-    return ["setpriv", "--pdeathsig", "KILL", "nsenter", f"--net=/proc/{os.getpid()}/fd/{place.namespace}"]
+def java(project, main):
+    built = CACHE / project
+    return [*zookeeper_servers.JAVA, "-cp", f"{built}/classes:{built}/dependency/*", main]
 
 
 def version(*command):
@@ -40,7 +39,7 @@ class MusterNode(Process):
 
     def command(self):
         peers = [word for place in self.places for word in ("--peer", f"{place.address}:{self.port}")]
-        return [*inside(self.place), str(find_musterd()), "--listen", f"{self.host}:{self.port}", "--insecure",
+        return [*self.place.inside, str(find_musterd()), "--listen", f"{self.host}:{self.port}", "--insecure",
                 "--data-dir", str(self.directory / "data"), *peers]
 
     def ready(self):
@@ -54,7 +53,7 @@ class EtcdNode(etcd_servers.Member):
 
     def command(self):
         words = [word.replace("127.0.0.1", self.host) for word in super().command()]
-        return [*inside(self.place), *words, "--pre-vote"]  # the default from 3.5 on
+        return [*self.place.inside, *words, "--pre-vote"]  # the default from 3.5 on
 
     def ready(self):
         return (ask(self, "/health") or {}).get("health") == "true"
@@ -66,11 +65,13 @@ class EtcdNode(etcd_servers.Member):
 
 class Muster:
     title = "muster"
-    questions = ("register", "read", "cache")
+    questions = ("register", "read", "cache", "eureka")
+    shares_processes = False
 
     def __init__(self, folder, places, program):
         self.nodes = [MusterNode(folder / place.address, place, places) for place in places]
         self.agent = [str(program), "muster"]
+        self.callers = [self.agent, java("ap-or-cp-eureka", "Caller")]
         self.version = version(find_musterd(), "--version")
 
     def leader(self):
@@ -81,10 +82,12 @@ class Muster:
 class Etcd:
     title = "etcd"
     questions = ("register", "read", "local", "cache")
+    shares_processes = False
 
     def __init__(self, folder, places, program):
         self.nodes = [EtcdNode(folder / place.address, place, places) for place in places]
         self.agent = [str(program), "etcd"]
+        self.callers = [self.agent]
         self.version = version("etcd", "--version")
 
     def leader(self):
@@ -94,17 +97,20 @@ class Etcd:
 class ZooKeeper:
     title = "ZooKeeper"
     questions = ("register", "read", "local", "cache")
+    shares_processes = True  # a JVM for each instance would be slow to start, and ZooKeeper ignores addresses
 
     def __init__(self, folder, places, _program):
         # A node notices a cut after 3 s, as one of muster does. A read-only server grants only local sessions.
         ensemble = zookeeper_servers.Ensemble(
-            folder, [place.address for place in places], [inside(place) for place in places], tick_ms=1000,
+            folder, [place.address for place in places], [place.inside for place in places], tick_ms=1000,
             settings={"syncLimit": 3, "initLimit": 5, "localSessionsEnabled": "true",
                       "localSessionsUpgradingEnabled": "true"},
             properties={"readonlymode.enabled": "true"})
         self.nodes, self.leader = ensemble.servers, ensemble.leader
-        built = CACHE / "ap-or-cp"
-        self.agent = [*zookeeper_servers.JAVA, "-cp", f"{built}/classes:{built}/dependency/*", "Agent"]
+        for node, place in zip(self.nodes, places):
+            node.place = place
+        self.agent = java("ap-or-cp", "Agent")
+        self.callers = [self.agent]
         self.version = version("dpkg-query", "-W", "-f=${Version}", "zookeeper")
 
 

@@ -131,3 +131,11 @@ func (nodes etcdNodes) questions() map[string]question {
 		"cache": cache(nodes.connect()),
 	}
 }
+
+func (nodes etcdNodes) writer(number int) write {
+	client := etcdNodes{nodes[number%len(nodes)]}.connect()
+	return func(ctx context.Context, value string) error {
+		_, err := client.Put(ctx, fmt.Sprint("crowd/", number), value)
+		return err
+	}
+}

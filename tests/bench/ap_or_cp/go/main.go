@@ -28,6 +28,8 @@ type registry interface {
 	// serve keeps an instance registered, with a client of its own.
 	serve(id, address string, port int)
 	questions() map[string]question
+	// writer returns a client of the crowd.
+	writer(number int) write
 }
 
 func must[T any](value T, err error) T {
@@ -88,6 +90,7 @@ func main() {
 		system = etcdNodes(nodes)
 	}
 	var questions map[string]question
+	var writers []write
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
 		command, argument, _ := strings.Cut(lines.Text(), " ")
 		switch command {
@@ -100,6 +103,13 @@ func main() {
 			for name, ask := range questions {
 				go sample(argument, name, ask)
 			}
+		case "crowd":
+			for len(writers) < crowdClients {
+				writers = append(writers, system.writer(len(writers)))
+			}
+			var rate, waiting, seconds int
+			must(fmt.Sscan(argument, &rate, &waiting, &seconds))
+			crowd(writers, rate, waiting, seconds)
 		default:
 			log.Fatalf("unknown command %q", command)
 		}

@@ -5,9 +5,13 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand"
+	"net"
+	"net/http"
 	"os"
 	"sort"
+	"strings"
 	"time"
 
 	"muster.internal/muster"
@@ -86,5 +90,24 @@ func (nodes musterNodes) questions() map[string]question {
 			return find(ctx, client)
 		},
 		"cache": func(ctx context.Context, _ string) ([]string, error) { return find(ctx, watcher) },
+	}
+}
+
+// writer uses plain HTTP, because muster's client would slow down. It opens a connection whenever none is free.
+func (nodes musterNodes) writer(number int) write {
+	url := fmt.Sprintf("http://%s/v1/services/crowd/instances/%d", nodes[number%len(nodes)], number)
+	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: patience}).DialContext, MaxIdleConnsPerHost: 100}
+	return func(ctx context.Context, value string) error {
+		body := fmt.Sprintf(`{"metadata": {"value": %q}, "lease": {"duration_s": 600}}`, value)
+		response, err := transport.RoundTrip(
+			must(http.NewRequestWithContext(ctx, http.MethodPut, url, strings.NewReader(body))))
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		if _, err = io.Copy(io.Discard, response.Body); err == nil && response.StatusCode/100 != 2 {
+			return errors.New(response.Status)
+		}
+		return err
 	}
 }

@@ -41,13 +41,17 @@ public final class Agent {
     this.nodes = nodes;
   }
 
-  private ServiceDiscovery<Void> connect(String servers, boolean readOnly) throws Exception {
+  private static CuratorFramework open(String servers, boolean readOnly) {
     CuratorFramework client = CuratorFrameworkFactory.builder().connectString(servers).sessionTimeoutMs(SESSION_MS)
         .connectionTimeoutMs(PATIENCE_MS).retryPolicy(new RetryNTimes(PATIENCE_MS / PAUSE_MS, PAUSE_MS))
         .canBeReadOnly(readOnly).ensembleTracker(false).build();
     client.start();
+    return client;
+  }
+
+  private ServiceDiscovery<Void> connect(String servers, boolean readOnly) throws Exception {
     ServiceDiscovery<Void> discovery =
-        ServiceDiscoveryBuilder.builder(Void.class).client(client).basePath("/services").build();
+        ServiceDiscoveryBuilder.builder(Void.class).client(open(servers, readOnly)).basePath("/services").build();
     discovery.start();
     return discovery;
   }
@@ -139,6 +143,7 @@ public final class Agent {
 
   private void obey(BufferedReader lines) throws Exception {
     Map<String, Question> questions = null;
+    Crowd crowd = null;
     for (String line; (line = lines.readLine()) != null; ) {
       String[] words = line.split(" ");
       switch (words[0]) {
@@ -146,6 +151,10 @@ public final class Agent {
         case "sample" -> {
           questions = questions == null ? questions() : questions;
           questions.forEach((name, question) -> threads.submit(() -> sample(words[1], name, question)));
+        }
+        case "crowd" -> {
+          crowd = crowd == null ? new Crowd(nodes.split(","), server -> open(server, false), PATIENCE_MS) : crowd;
+          crowd.offer(Long.parseLong(words[1]), Integer.parseInt(words[2]), Integer.parseInt(words[3]));
         }
         default -> throw new IllegalArgumentException("unknown command " + line);
       }
