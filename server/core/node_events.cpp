@@ -82,7 +82,7 @@ void Node::Impl::on(PeerMessage received) {
     else if constexpr (std::is_same_v<Message, peer::ProbeRequest> || std::is_same_v<Message, peer::ProbeResponse>)
       crashes.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::OpenPorts>)
-      ports.receive(message);
+      ports.receive(peer, message);
     else if constexpr (std::is_same_v<Message, Renewals>)
       leases.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::LeaseStates>)

@@ -32,7 +32,7 @@ void PortWatch::connected(Slot& slot, peer::OpenPort port) {
 }
 
 void PortWatch::tell_peers(const Slot& slot) {
-  if (membership_.any_linked()) to_tell_[slot.key()] = open_port_of(slot);
+  if (membership_.any_linked()) to_tell_[slot.key()] = false;
 }
 
 void PortWatch::permit(Slot& slot, peer::OpenPort port) {
@@ -70,7 +70,7 @@ void PortWatch::note(Slot& slot, ProbeResult result) {
   evidence.failed = !open;
   if (confirmed) evidence.port = open ? Port::open : result == ProbeResult::refused ? Port::refused : Port::silent;
   evidence.next_probe_s = now_s + (confirmed ? probe_period_s(slot) : 1);
-  if (open && membership_.any_linked()) (to_tell_[slot.key()] = open_port_of(slot)).open_now = true;
+  if (open && membership_.any_linked()) to_tell_[slot.key()] = true;
 }
 
 /// The peer probes again after one period, so this node need not.
@@ -140,18 +140,33 @@ void PortWatch::receive(const Probed& probed) {
   if (slot->evidence.contact == Contact::permitted) enqueue(*slot, first_contacts_);
 }
 
-void PortWatch::receive(const peer::OpenPorts& message) {
-  for (const auto& [key, port] : message.ports)
-    if (Slot* slot = records_.find(key); slot && slot->live)
-      port.open_now ? note_open_to_peer(*slot) : permit(*slot, port);
+/// If this node or a third one has become the home, the instance may have an address that the sender does not know.
+void PortWatch::receive(const model::Origin& peer, const peer::OpenPorts& message) {
+  for (const auto& [key, port] : message.ports) {
+    Slot* slot = records_.find(key);
+    if (!slot || !slot->live) continue;
+    const model::Origin& home = slot->entry->record.home.node;
+    if (port.open_now)
+      note_open_to_peer(*slot);
+    else if (home == peer || (home != settings_.origin && !membership_.linked(home)))
+      permit(*slot, port);
+  }
 }
 
 void PortWatch::pass_time() {
   begin_probes(overdue_, Probes::Urgency::overdue_lease);
   begin_probes(first_contacts_, Probes::Urgency::first_contact);
-  for (auto& part : in_parts(to_tell_)) outbox_.send_all(peer::OpenPorts{std::move(part)});
-  to_tell_.clear();
+  tell_linked_peers();
   tell_new_peers();
+}
+
+/// Leaves out an instance that has registered another address meanwhile.
+void PortWatch::tell_linked_peers() {
+  std::vector<std::pair<Key, peer::OpenPort>> ports;
+  for (const auto& [key, open_now] : std::exchange(to_tell_, {}))
+    if (const Slot* slot = records_.find(key); slot && slot->live && slot->evidence.contact == Contact::made)
+      ports.emplace_back(key, open_port_of(*slot)).second.open_now = open_now;
+  for (auto& part : in_parts(ports)) outbox_.send_all(peer::OpenPorts{std::move(part)});
 }
 
 /// Each home node tells of its own instances, and all nodes tell of those whose home node is away.

@@ -48,7 +48,7 @@ class PortWatch {
 
   /// Call it when a link is up. `known` is what this node knows now.
   void up(const model::Origin& peer, const VersionVector& known) { new_peers_[peer] = known; }
-  void receive(const peer::OpenPorts& message);
+  void receive(const model::Origin& peer, const peer::OpenPorts& message);
   void receive(const Probed& probed);
   void pass_time();
 
@@ -57,6 +57,7 @@ class PortWatch {
   void note_open_to_peer(Slot& slot);
   void enqueue(Slot& slot, std::deque<std::uint64_t>& queue);
   void begin_probes(std::deque<std::uint64_t>& queue, Probes::Urgency urgency);
+  void tell_linked_peers();
   void tell_new_peers();
 
   const Settings& settings_;
@@ -67,7 +68,7 @@ class PortWatch {
   Probes& probes_;
   std::deque<std::uint64_t> first_contacts_, overdue_;            ///< Slot::key_hash of the instances whose probe waits
   std::map<std::uint64_t, std::pair<Key, ProbeTarget>> running_;  ///< by the id of the probe
-  std::map<Key, peer::OpenPort> to_tell_;
+  std::map<Key, bool> to_tell_;                                   ///< with peer::OpenPort::open_now
   /// Peers that have not been told the open ports yet. Each must first know these writes.
   std::map<model::Origin, VersionVector> new_peers_;
 };

@@ -116,6 +116,32 @@ TEST_CASE("a node hides no instance to whose port it has never connected") {
   CHECK(zones.accusations() == 0);
 }
 
+TEST_CASE("no node connects to another host whose address an instance registers after its own") {
+  Fleet fleet;
+  std::size_t own = 0, forbidden = 0;
+  for (std::size_t node = 0; node < 3; ++node)
+    fleet.cluster.machine(node).connect_by([&](const core::ProbeTarget& target) {
+      ++(target.address == "10.0.0.1" ? own : forbidden);
+      return core::ProbeResult::connected;
+    });
+  fleet.cluster.run_for(5s);
+  const auto caller = std::make_shared<core::Caller>(core::Caller{"10.0.0.1"});
+  for (int i = 0; i < 20; ++i) {
+    for (const char* address : {"10.0.0.1", "10.0.0.2"}) {
+      model::Instance instance;
+      instance.address = address;
+      instance.port = {8080, true};
+      core::Register command = registration(std::to_string(i));
+      command.payload = model::pack(instance);
+      fleet.cluster.machine(0).ask(command, caller);
+      fleet.cluster.run_for(37ms);
+    }
+  }
+  fleet.cluster.run_for(30s);
+  CHECK(own >= 20);
+  CHECK(forbidden == 0);
+}
+
 TEST_CASE("a node that restarts after the loss of a zone shows its dead as DOWN again") {
   Zones zones(6);
   zones.start();
