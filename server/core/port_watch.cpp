@@ -62,7 +62,7 @@ void PortWatch::note(Slot& slot, ProbeResult result) {
     evidence.contact = Contact::made;
   else if (evidence.contact == Contact::permitted)
     evidence.contact = Contact::none;
-  if (slot.lease == LeaseState::ok || evidence.contact == Contact::none || evidence.port == Port::refused) return;
+  if (slot.lease == LeaseState::ok || evidence.contact == Contact::none) return;
   const std::uint32_t now_s = whole_seconds(time_.running());
   if (!open && evidence.by_peer && now_s < evidence.next_probe_s) return;
   evidence.by_peer = false;
@@ -88,7 +88,7 @@ void PortWatch::watch(Slot& slot) {
   if (whole_seconds(time_.running()) < evidence.next_probe_s) return;
   if (evidence.contact == Contact::none)
     evidence.port = Port::unknown;  // the result of a peer is too old
-  else if (evidence.port != Port::refused && slot.port.check == 0 && !is_unreachable(slot.entry->record))
+  else if (slot.port.check == 0 && !is_unreachable(slot.entry->record))
     enqueue(slot, overdue_);
 }
 
@@ -137,6 +137,10 @@ void PortWatch::receive(const Probed& probed) {
   slot->evidence.probing = false;
   const bool current = allowed_target(*slot) == target;
   if (current && probed.tried) note(*slot, probed.result);
+  if (current && !probed.tried) {  // the lack may last, as that of IPv6 does
+    slot->evidence.next_probe_s = whole_seconds(time_.running()) + probe_period_s(*slot);
+    return;
+  }
   if (slot->evidence.contact == Contact::permitted) enqueue(*slot, first_contacts_);
 }
 

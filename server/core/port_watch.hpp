@@ -18,7 +18,6 @@ namespace muster::core {
 ///   instance, it tells all peers, and each connects once.
 /// * While a lease is late or preserved, each node probes the port once per renewal interval. A result changes after
 ///   one success, or after two failures in a row. A renewal ends it.
-/// * A port that has refused counts as closed until the next renewal, since another program may take it.
 /// * A port is open if it is open to any linked peer, since the fault then lies at this node.
 /// * A node that starts later cannot have connected to a port that is closed now. It takes the word of a peer that has.
 class PortWatch {

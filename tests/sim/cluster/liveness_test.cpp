@@ -61,7 +61,7 @@ TEST_CASE("the dead of a lost zone are DOWN after one lease at both other nodes,
   CHECK(zones.cluster.node(1).content_root() == zones.cluster.node(2).content_root());
 }
 
-TEST_CASE("a killed instance of a silent node is DOWN as soon as it is late, whoever takes its port") {
+TEST_CASE("a killed instance of a silent node is DOWN as soon as it is late, and UP when it listens again") {
   Zones zones(3);
   zones.start();
   zones.cut_off(0);
@@ -69,8 +69,8 @@ TEST_CASE("a killed instance of a silent node is DOWN as soon as it is late, who
   zones.cluster.run_for(11s);
   for (const std::size_t node : {0u, 1u, 2u}) CHECK(zones.status(node, "0") == model::Status::down);
   zones.programs[0]->open_port();
-  zones.cluster.run_for(1min);
-  for (const std::size_t node : {0u, 1u, 2u}) CHECK(zones.status(node, "0") == model::Status::down);
+  zones.cluster.run_for(7s);
+  CHECK(zones.all_show("0", model::Status::up));
 }
 
 TEST_CASE("a presumption ends with the split, and no peer or moving reader keeps it") {
