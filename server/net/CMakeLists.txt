@@ -5,6 +5,7 @@ add_library(muster_net STATIC
   accept_limit.cpp
   byte_stream.cpp
   coarse_clock.cpp
+  departures.cpp
   fair_share.cpp
   grpc/channel.cpp
   grpc/channel_input.cpp

@@ -13,6 +13,9 @@ constexpr std::chrono::milliseconds handshakes_turn{1};
 /// An honest client needs up to three further steps. New handshakes keep a share, since a client that sends byte by
 /// byte needs any number.
 constexpr unsigned steps_per_new_handshake = 5;
+/// Clients wait 2 s, and have spent a part of that in the kernel's queue.
+constexpr std::chrono::seconds late_after{1};
+constexpr unsigned steps_per_late_handshake = 16;
 /// Beyond this number of networks, idle ones are forgotten. The limit of connections bounds the others.
 constexpr std::size_t remembered_networks_max = 65'536;
 
@@ -71,10 +74,12 @@ std::uint64_t HandshakeTurns::network_key(std::uint64_t network, std::string_vie
 void HandshakeTurns::note_admitted(std::uint64_t network) {
   new_.forget_if_idle(network);
   begun_.forget_if_idle(network);
+  late_.forget_if_idle(network);
 }
 
 void HandshakeTurns::add(Waiting& waiting, std::uint64_t network, bool begun) {
   if (waiting.Hook::is_linked()) return;
+  waiting.network_key_ = network;
   (begun ? begun_ : new_).add(waiting, network, precedence_->behind());
   if (!std::exchange(running_, true)) post_turn();
 }
@@ -97,9 +102,23 @@ void HandshakeTurns::take_turn() {
 
 HandshakeTurns::Waiting* HandshakeTurns::take_next() {
   steps_ = (steps_ + 1) % steps_per_new_handshake;
+  steps_since_late_ = (steps_since_late_ + 1) % steps_per_late_handshake;
   const unsigned steps_per_oldest = precedence_->behind() ? 8 : 2;
-  Waiting* const next = (steps_ == 0 ? new_ : begun_).take(steps_per_oldest);
-  return next ? next : (steps_ == 0 ? begun_ : new_).take(steps_per_oldest);
+  Waiting* next = steps_since_late_ == 0 ? late_.take(steps_per_oldest) : nullptr;
+  if (!next) next = take_in_time(steps_per_oldest);
+  return next ? next : late_.take(steps_per_oldest);
+}
+
+/// Moves the late handshakes that it meets to their own queue.
+HandshakeTurns::Waiting* HandshakeTurns::take_in_time(unsigned steps_per_oldest) {
+  const auto now = std::chrono::steady_clock::now();
+  for (Queue* const queue : {steps_ == 0 ? &new_ : &begun_, steps_ == 0 ? &begun_ : &new_}) {
+    while (Waiting* const next = queue->take(steps_per_oldest)) {
+      if (!precedence_->behind() || now - next->connected_ < late_after) return next;
+      late_.add(*next, next->network_key_, true);
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace muster::net

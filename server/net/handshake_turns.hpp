@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -22,6 +23,8 @@ namespace muster::net {
 ///   oldest get only one step in eight: they are about to give up, and most work for them is wasted. For the same
 ///   reason, a newcomer whose client has given up and returns then counts as the newest.
 /// * Handshakes that have begun get four steps in five, so they end before their clients give up.
+/// * While the server is behind, handshakes whose connection is over a second old are late. They get one step in
+///   sixteen, and those that no other needs.
 class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
  public:
   using Hook = boost::intrusive::list_base_hook<boost::intrusive::tag<HandshakeTurns>,
@@ -34,7 +37,14 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
     virtual void on_turn() = 0;
 
    protected:
+    explicit Waiting(std::chrono::steady_clock::time_point connected = std::chrono::steady_clock::now())
+        : connected_(connected) {}
     virtual ~Waiting() = default;
+
+   private:
+    friend HandshakeTurns;
+    std::chrono::steady_clock::time_point connected_;
+    std::uint64_t network_key_ = 0;
   };
 
   HandshakeTurns(boost::asio::io_context& loop, std::shared_ptr<Precedence> precedence)
@@ -82,12 +92,15 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
   void post_turn();
   void take_turn();
   Waiting* take_next();
+  Waiting* take_in_time(unsigned steps_per_oldest);
 
   boost::asio::io_context& loop_;
   const std::shared_ptr<Precedence> precedence_;
   Queue new_;
   Queue begun_;
+  Queue late_;
   unsigned steps_ = 0;
+  unsigned steps_since_late_ = 0;
   bool running_ = false;  ///< a turn is posted or runs
 };
 

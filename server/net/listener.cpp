@@ -4,7 +4,6 @@
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -17,6 +16,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "server/net/departures.hpp"
 #include "server/net/response_writer.hpp"
 
 namespace muster::net {
@@ -66,8 +66,7 @@ bool concerns_one_connection(int error) {
 /// Whether the client has left already, and has sent nothing that outlives it: see Session::process(). Even a short
 /// queue has many of these, since the kernel of a client repeats its last packets until they find room.
 bool is_worthless(int connection) {
-  pollfd state{.fd = connection, .events = POLLRDHUP, .revents = 0};
-  if (::poll(&state, 1, 0) != 1) return false;
+  if (!has_left(connection)) return false;
   char bytes[4096];
   const ssize_t count = ::recv(connection, bytes, sizeof bytes, MSG_PEEK);
   const std::string_view sent(bytes, count > 0 ? static_cast<std::size_t>(count) : 0);

@@ -11,8 +11,9 @@ bool Precedence::count_round(Work work) {
 
 unsigned Precedence::rounds_per_turn(Work work) const {
   constexpr unsigned fewest = 8;
-  const bool requests_wait =
-      crowded(Work::heartbeats) || crowded(Work::first_requests) || crowded(Work::requests) || crowded(Work::resumed);
+  // A new connection may bring a heartbeat or a caller without any list, so it yields little to kept ones that read.
+  const bool urgent_work_waits = crowded(Work::heartbeats) || crowded(Work::first_requests);
+  const bool requests_wait = crowded(Work::requests) || crowded(Work::resumed);
   switch (work) {
     case Work::heartbeats:
     case Work::reserved_accepts:
@@ -22,10 +23,12 @@ unsigned Precedence::rounds_per_turn(Work work) const {
     case Work::resumed:
       return crowded(Work::heartbeats) ? 4 * fewest : fewest;
     case Work::handshakes:
-      return requests_wait ? 8 * fewest : fewest;
+      if (urgent_work_waits) return 8 * fewest;
+      return requests_wait ? 2 * fewest : fewest;
     // Accepts do not wait for handshakes: HandshakeTurns can be fair only to networks whose connections it has.
     case Work::accepts:
-      return requests_wait ? 16 * fewest : fewest;
+      if (urgent_work_waits) return 16 * fewest;
+      return requests_wait ? 4 * fewest : fewest;
   }
   return fewest;
 }

@@ -321,6 +321,7 @@ void Server::Impl::tick() {
 
 void Server::Impl::check_sessions_and_queues() {
   bool overloaded = check_resumed();
+  overloaded |= departures.check();
   for_each_session([&overloaded](Session& session) {
     overloaded |= session.handshake_waits_too_long();
     session.check_deadline();

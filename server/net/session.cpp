@@ -94,7 +94,8 @@ void Session::enter(Phase phase) {
 void Session::on_ready(Poller::Ready ready) {
   const SessionPtr self(this);
   readable_ |= ready.input;
-  ended_ |= ready.ended;
+  if (ready.ended) note_end();
+  if (!preferred_ && wants_input()) look_for_end();
   if (phase_ == Phase::handshake) shake_hands();
   if (phase_ == Phase::throttled && ended_) return close();
   const bool with_handler = phase_ == Phase::handling || phase_ == Phase::streaming;
@@ -107,6 +108,16 @@ void Session::on_ready(Poller::Ready ready) {
     if (phase_ == Phase::idle) process();
   }
   read_input();
+}
+
+void Session::note_end() {
+  if (!std::exchange(ended_, true) && (wants_input() || phase_ == Phase::handshake))
+    server_->departures.note(stream_->descriptor());
+}
+
+/// At a server that is behind, an event may be a second old when its work begins.
+void Session::look_for_end() {
+  if (!ended_ && server_->precedence->behind() && has_left(stream_->descriptor())) note_end();
 }
 
 /// Reads the available input, if the phase allows it.

@@ -16,6 +16,7 @@
 #include "server/api/http.hpp"
 #include "server/net/byte_stream.hpp"
 #include "server/net/coarse_clock.hpp"
+#include "server/net/departures.hpp"
 #include "server/net/fair_share.hpp"
 #include "server/net/grpc/channel.hpp"
 #include "server/net/handshake_turns.hpp"
@@ -79,6 +80,7 @@ struct ServerContext {
   std::string_view upgrade_path;  ///< where other nodes request links; empty before `upgrades` is first set
   std::vector<std::string> health_paths;
   ReservedCallers reserved;
+  Departures departures;
 
   /// Removes the session from the server's list, which may destroy it.
   virtual void session_closed(Session& session) = 0;
@@ -211,6 +213,8 @@ class Session final : public api::Responder,
   void note_reserved_caller();
   /// Whether the client has left a server that is behind. Others also respond to one that has only stopped sending.
   bool is_abandoned() const { return ended_ && server_->precedence->behind(); }
+  void note_end();
+  void look_for_end();
   void upgrade();
   void expect_more();
   void send_continue();

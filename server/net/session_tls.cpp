@@ -33,7 +33,10 @@ void Session::shake_hands() {
     deadline_ = no_deadline;
     handshake_network_ = HandshakeTurns::network_key(network_, caller().address);
   }
-  if (reserved_) return on_turn();
+  if (is_abandoned()) return close();
+  // The costly step is done, and would be wasted if the client gave up now.
+  const bool nearly_done = begun && server_->precedence->behind() && static_cast<TlsStream&>(*stream_).has_sent_key();
+  if (reserved_ || nearly_done) return on_turn();
   if (!HandshakeTurns::Hook::is_linked()) last_active_ = server_->clock.now();
   server_->handshakes->add(*this, handshake_network_, begun);
 }
@@ -46,6 +49,8 @@ bool Session::handshake_waits_too_long() const {
 void Session::on_turn() {
   if (phase_ != Phase::handshake) return;
   const SessionPtr self(this);
+  look_for_end();
+  if (is_abandoned()) return close();
   if (!connection().secure) {
     if (!server_->tls) return close();
     stream_ = std::make_unique<TlsStream>(*server_->tls, std::move(stream_));

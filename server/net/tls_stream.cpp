@@ -126,6 +126,13 @@ ByteStream::Input TlsStream::read(std::span<char> room) {
       .bytes = 0, .more = (!last_input_ || last_input_->bytes > 0) && SSL_want_read(session_.get()), .ended = false};
 }
 
+bool TlsStream::has_sent_key() const {
+  EVP_PKEY* key = nullptr;
+  const bool exists = SSL_ctrl(session_.get(), SSL_CTRL_GET_TMP_KEY, 0, &key) == 1;
+  EVP_PKEY_free(key);
+  return exists;
+}
+
 bool TlsStream::at_end() {
   char next = 0;
   const int result = SSL_peek(session_.get(), &next, 1);

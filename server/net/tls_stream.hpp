@@ -29,6 +29,8 @@ class TlsStream final : public ByteStream {
   /// Call it until it is done, before read() and write(). After `failed`, `reason` says why. It is empty if the
   /// other side closed the connection.
   Progress handshake(std::string& reason);
+  /// Whether this end has sent its part of the key exchange. A server has then done its costly step.
+  bool has_sent_key() const;
   /// The names in the verified certificate of the client. None if it sent no certificate.
   std::optional<std::vector<api::CertificateName>> client_names() const;
   TlsContext::Time certificate_expiry() const { return client_expiry(session_.get()); }

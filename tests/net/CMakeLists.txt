@@ -30,6 +30,7 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
     toy_server.cpp
   BATCH
     balanced_addresses_test.cpp
+    departures_test.cpp
     handshake_turns_test.cpp
     overload_rules_test.cpp
     overload_test.cpp

@@ -4,6 +4,7 @@
 
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <list>
@@ -12,6 +13,7 @@
 
 #include "server/net/handshake_turns.hpp"
 #include "server/net/tls_context.hpp"
+#include "server/net/tls_stream.hpp"
 #include "tests/net/one_loop.hpp"
 
 namespace muster::test {
@@ -20,12 +22,13 @@ namespace {
 /// Handshakes without sockets. Each step appends a letter to `order`.
 struct LetteredSteps {
   struct Step final : net::HandshakeTurns::Waiting {
+    explicit Step(std::chrono::steady_clock::time_point connected) : Waiting(connected) {}
     void on_turn() override { action(); }
     std::function<void()> action;
   };
 
   Step& add(char letter, std::uint64_t network, bool begun = false, const std::function<void()>& then = {}) {
-    Step& step = steps.emplace_back();
+    Step& step = steps.emplace_back(connected);
     step.action = [this, letter, then] {
       order += letter;
       if (then) then();
@@ -43,6 +46,8 @@ struct LetteredSteps {
   std::shared_ptr<net::HandshakeTurns> turns = std::make_shared<net::HandshakeTurns>(loop, precedence);
   std::list<Step> steps;
   std::string order;
+  /// Of the next steps. In the future, so that none becomes late while a test runs.
+  std::chrono::steady_clock::time_point connected = std::chrono::steady_clock::now() + std::chrono::hours(1);
 };
 
 std::string written_to(BIO* memory) {
@@ -148,6 +153,16 @@ TEST_CASE("at a server that is behind, a client that gives up and tries again is
   CHECK(all.run() == "bac");
 }
 
+TEST_CASE("only at a server that is behind, old connections get one step in sixteen and the spare ones") {
+  const bool behind = GENERATE(true, false);
+  LetteredSteps all;
+  all.precedence->set_behind(behind);
+  for (int i = 0; i < 20; ++i) all.add('n', 1);
+  all.connected -= std::chrono::hours(2);
+  for (int i = 0; i < 3; ++i) all.add('o', 2, /*begun=*/true);
+  CHECK(all.run() == (behind ? "nnnnnnnnnnnnnnnonnnnnoo" : "ooonnnnnnnnnnnnnnnnnnnn"));
+}
+
 TEST_CASE("handshakes that have begun go first, but do not stop new ones") {
   LetteredSteps all;
   for (int i = 0; i < 4; ++i) all.add('n', 1);
@@ -188,6 +203,23 @@ TEST_CASE("a server takes the handshake of another address before most of a floo
   const auto before = std::find(server.closed.begin(), server.closed.end(), flood + 1) - server.closed.begin();
   CHECK(static_cast<std::size_t>(before) < flood / 2);
   CHECK(clients.front().read_some().front() == hello.front());
+}
+
+TEST_CASE("a server that asks for another hello has not sent its key yet") {
+  const std::unique_ptr<SSL, void (*)(SSL*)> client(SSL_new(net::TlsContext::for_peers().native()), SSL_free);
+  char groups[] = "P-384:X25519";  // the server wants the second
+  SSL_ctrl(client.get(), SSL_CTRL_SET_GROUPS_LIST, 0, groups);
+  int ends[2];
+  REQUIRE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends) == 0);
+  const net::TcpStream closes_client_end(ends[0]);
+  SSL_set_fd(client.get(), ends[0]);
+  net::TlsStream server(*self_signed_context(), std::make_unique<net::TcpStream>(ends[1]));
+  for (const bool second_hello : {false, true}) {
+    std::string reason;
+    SSL_connect(client.get());
+    REQUIRE(server.handshake(reason) == net::TlsStream::Progress::wants_input);
+    CHECK(server.has_sent_key() == second_hello);
+  }
 }
 
 TEST_CASE("a client that has left before its turn gets no handshake") {

@@ -78,7 +78,7 @@ TEST_CASE("crowded work holds back what is less urgent, only while the server is
   precedence.set_crowded(Work::requests, true);
   CHECK(
       turns_in_1280_rounds(precedence) ==
-      std::map<Work, int>{{Work::heartbeats, 160}, {Work::requests, 160}, {Work::handshakes, 20}, {Work::accepts, 10}});
+      std::map<Work, int>{{Work::heartbeats, 160}, {Work::requests, 160}, {Work::handshakes, 80}, {Work::accepts, 40}});
   precedence.set_crowded(Work::requests, false);
   for (const auto& [work, turns] : turns_in_1280_rounds(precedence)) CHECK(turns == 160);
 }

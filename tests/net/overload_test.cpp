@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -38,6 +39,7 @@ struct ServerBehind final : api::Handler {
     // This stands for costly work.
     if (request.target == "/slow") std::this_thread::sleep_for(std::chrono::milliseconds(changes.empty() ? 20 : 0));
     if (request.target == "/list") std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    if (during_request) std::exchange(during_request, nullptr)();
     handled.push_back(std::string(request.method_name) + " " + std::string(request.target));
     request.connection->renews |= request.target == "/renew";
     responder.respond({});
@@ -50,6 +52,7 @@ struct ServerBehind final : api::Handler {
 
   std::vector<std::string> handled;
   std::vector<bool> changes;
+  std::function<void()> during_request;  ///< is called once
   OneLoop one{*this};
   std::vector<Client> crowd;
 };
@@ -83,6 +86,15 @@ TEST_CASE("a server that is behind executes only the heartbeats and cancels of c
   server.crowd[4].shut_down();
   server.await(1);
   CHECK(server.crowd[4].reply().status == 200);
+}
+
+TEST_CASE("a server that is behind skips a request whose client leaves during the one before") {
+  ServerBehind server;
+  server.crowd[0].send(request("GET", "/before"));
+  server.crowd[1].send(request("GET", "/left"));
+  server.crowd[2].send(request("GET", "/after"));
+  server.during_request = [&] { server.crowd[1].shut_down(); };
+  CHECK(server.await(2) == std::vector<std::string>{"GET /before", "GET /after"});
 }
 
 TEST_CASE("a server that is behind skips the gRPC calls that were cancelled, or whose client has left") {
