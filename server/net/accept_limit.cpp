@@ -16,7 +16,9 @@ bool AcceptLimit::add(const Sample& sample) {
   sum_.elapsed += sample.elapsed;
   sum_.accepted += sample.accepted;
   sum_.emptied |= sample.emptied;
-  sum_.dropped |= sample.dropped;
+  // The kernel also drops stray packets, such as the RSTs of a client that has left.
+  const bool may_have_been_full = sample.accepted + sample.queued >= sample.allowed;
+  sum_.dropped |= sample.dropped && may_have_been_full;
   if (++samples_ < 2 || sum_.elapsed < accept_window) return false;
   const Sample window = std::exchange(sum_, {.emptied = sample.queued == 0});
   samples_ = 0;

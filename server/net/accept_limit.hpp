@@ -20,9 +20,10 @@ class AcceptLimit {
   struct Sample {
     std::chrono::milliseconds elapsed{0};
     std::size_t accepted = 0;
-    bool emptied = false;    ///< the queue was empty at some time
-    bool dropped = false;    ///< the kernel has dropped a connection
-    std::size_t queued = 0;  ///< now
+    bool emptied = false;     ///< the queue was empty at some time
+    bool dropped = false;     ///< the kernel has dropped a packet
+    std::size_t queued = 0;   ///< now
+    std::size_t allowed = 0;  ///< how many the kernel lets wait
   };
 
   /// Returns whether connections wait too long or are dropped. That is judged twice a second, and never from a single

@@ -73,11 +73,15 @@ bool is_worthless(int connection) {
   return !sent.starts_with("DELETE ") && !(sent.starts_with("PUT ") && sent.ends_with("\r\n\r\n"));
 }
 
-std::size_t queued_connections(int acceptor) {
+struct AcceptQueue {
+  std::size_t length, limit;
+};
+
+AcceptQueue queue_of(int acceptor) {
   tcp_info info{};
   socklen_t size = sizeof info;
   ::getsockopt(acceptor, IPPROTO_TCP, TCP_INFO, &info, &size);
-  return info.tcpi_unacked;  // its meaning for a listening socket
+  return {info.tcpi_unacked, info.tcpi_sacked};  // their meaning for a listening socket
 }
 
 std::uint32_t dropped_connections(int acceptor) {
@@ -134,8 +138,10 @@ bool Listener::check() {
   const auto now = std::chrono::steady_clock::now();
   const std::uint32_t drops = dropped_connections(descriptor);
   sample_.elapsed = std::chrono::duration_cast<std::chrono::milliseconds>(now - std::exchange(checked_, now));
-  sample_.dropped = drops != std::exchange(drops_, drops);
-  sample_.queued = queued_connections(descriptor);
+  const AcceptQueue queue = queue_of(descriptor);
+  sample_.queued = queue.length;
+  sample_.allowed = queue.limit;
+  sample_.dropped = std::exchange(drops_, drops) != drops;
   const std::size_t before = limit_.value();
   const bool overloaded = limit_.add(std::exchange(sample_, {}));
   if (limit_.value() != before) ::listen(descriptor, static_cast<int>(limit_.value()));

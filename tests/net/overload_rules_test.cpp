@@ -57,6 +57,12 @@ TEST_CASE("a queue of connections that is never empty, but short, is no overload
   CHECK(limit.value() == AcceptLimit::highest);
 }
 
+TEST_CASE("dropped packets are no overload unless the queue can have been full") {
+  AcceptLimit limit;
+  CHECK_FALSE(add_for_a_second(limit, {.accepted = 100, .emptied = true, .dropped = true, .allowed = 128}));
+  CHECK(add_for_a_second(limit, {.accepted = 100, .emptied = true, .dropped = true, .queued = 29, .allowed = 128}));
+}
+
 TEST_CASE("connections that arrived while the process was stopped are no overload") {
   AcceptLimit limit;
   for (int stop = 0; stop < 5; ++stop) {
