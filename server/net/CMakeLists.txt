@@ -7,6 +7,7 @@ add_library(muster_net STATIC
   coarse_clock.cpp
   departures.cpp
   fair_share.cpp
+  flooding_callers.cpp
   grpc/channel.cpp
   grpc/channel_input.cpp
   grpc/channel_output.cpp

@@ -115,9 +115,9 @@ void Listener::open(const tcp::endpoint& endpoint) {
   tcp::acceptor acceptor(loop_);
   acceptor.open(endpoint.protocol());
   acceptor.set_option(tcp::acceptor::reuse_address(true));
-  if (work_ == Work::reserved_accepts) share_port(acceptor.native_handle(), true);
+  if (work_ != Work::accepts) share_port(acceptor.native_handle(), true);
   acceptor.bind(endpoint);
-  acceptor.listen(static_cast<int>(work_ == Work::accepts ? limit_.value() : ReservedCallers::callers_max));
+  acceptor.listen(static_cast<int>(work_ == Work::reserved_accepts ? ReservedCallers::callers_max : limit_.value()));
   acceptor.native_non_blocking(true);
   acceptor_ = std::move(acceptor);
   reserve_spare();
@@ -129,7 +129,7 @@ void Listener::close() {
   error_code ignored;
   acceptor_.close(ignored);
   resume_.cancel();
-  if (reserved_) reserved_->close();
+  close_others();
 }
 
 bool Listener::check() {
@@ -144,33 +144,58 @@ bool Listener::check() {
   sample_.dropped = std::exchange(drops_, drops) != drops;
   const std::size_t before = limit_.value();
   const bool overloaded = limit_.add(std::exchange(sample_, {}));
-  if (limit_.value() != before) ::listen(descriptor, static_cast<int>(limit_.value()));
-  return overloaded;
+  if (limit_.value() != before) set_limit(limit_);
+  if (overloaded && flooding_callers_.find_more()) {
+    steer();
+    if (flooded_) flooded_->set_limit(limit_);
+  }
+  return (flooded_ && flooded_->check()) || overloaded;
 }
 
-void Listener::lift_limit() {
-  limit_ = {};
+void Listener::set_limit(const AcceptLimit& limit) {
+  limit_ = limit;
   if (owner_) ::listen(acceptor_.native_handle(), static_cast<int>(limit_.value()));
 }
 
-void Listener::reserve_for(std::span<const ReservedCallers::Key> callers) {
-  if (!owner_) return;
-  if (!reserved_ && !callers.empty()) open_reserved();
-  if (!reserved_ || steer_to_second_listener(acceptor_.native_handle(), callers)) return;
-  std::exchange(reserved_, nullptr)->close();  // it would get half of all connections
+void Listener::lift_limit() {
+  set_limit({});
+  flooding_callers_ = {};
+  steer();
 }
 
-/// The port is shared only now that it is bound. So another musterd, which binds without sharing, still finds it taken.
-void Listener::open_reserved() {
-  auto second = std::make_shared<Listener>(loop_, *owner_, refuse_, precedence_);
-  second->work_ = Work::reserved_accepts;
-  if (!share_port(acceptor_.native_handle(), true)) return;
-  try {
-    second->open(acceptor_.local_endpoint());
-    reserved_ = std::move(second);
-  } catch (const boost::system::system_error&) {
-    share_port(acceptor_.native_handle(), false);
+void Listener::reserve_for(std::span<const ReservedCallers::Key> callers) {
+  reserved_callers_.assign(callers.begin(), callers.end());
+  steer();
+}
+
+void Listener::steer() {
+  if (!owner_) return;
+  if (!reserved_) {
+    if (reserved_callers_.empty() && flooding_callers_.keys().empty()) return;
+    // The port is shared only now that it is bound. So another musterd, which binds without sharing, finds it taken.
+    if (!share_port(acceptor_.native_handle(), true)) return;
+    reserved_ = open_beside(Work::reserved_accepts);
+    if (reserved_) flooded_ = open_beside(Work::flood_accepts);
   }
+  if (flooded_ && steer_connections(acceptor_.native_handle(), reserved_callers_, flooding_callers_.keys())) return;
+  close_others();  // each would get a part of all connections
+}
+
+/// Returns null on failure.
+std::shared_ptr<Listener> Listener::open_beside(Work work) {
+  auto other = std::make_shared<Listener>(loop_, *owner_, refuse_, precedence_);
+  other->work_ = work;
+  try {
+    other->open(acceptor_.local_endpoint());
+  } catch (const boost::system::system_error&) {
+    return nullptr;
+  }
+  return other;
+}
+
+void Listener::close_others() {
+  if (flooded_) std::exchange(flooded_, nullptr)->close();
+  if (reserved_) std::exchange(reserved_, nullptr)->close();
 }
 
 void Listener::await() {
@@ -180,23 +205,28 @@ void Listener::await() {
 }
 
 void Listener::accept_waiting() {
-  if (precedence_->sits_out(work_))
+  // Beside a flood that has its own queue, the few other callers need not wait.
+  const bool few = emptied_ && !flooding_callers_.keys().empty();
+  if (precedence_->sits_out(few ? Work::reserved_accepts : work_))
     return boost::asio::post(loop_, [self = shared_from_this()] {
       if (self->owner_) self->accept_waiting();
     });
   reserve_spare();
   const bool busy = precedence_->behind() || precedence_->crowded(Work::requests);
+  emptied_ = false;
   unsigned room = busy ? accepts_per_busy_turn : accepts_per_turn;
   for (unsigned count = 0; count < accepts_per_turn && room > 0 && owner_; ++count) {
     tcp::endpoint peer;
     std::unique_ptr<ByteStream> stream = accept_one(acceptor_.native_handle(), peer);
     if (stream) {
       ++sample_.accepted;
+      if (precedence_->behind() && work_ == Work::accepts)
+        flooding_callers_.note(ReservedCallers::key_of(peer.address()));
       if (precedence_->behind() && is_worthless(stream->descriptor())) continue;
       --room;
       owner_->accepted(std::move(stream), peer);
     } else if (errno == EAGAIN || errno == EWOULDBLOCK) {
-      sample_.emptied = true;
+      sample_.emptied = emptied_ = true;
       break;
     } else if (!concerns_one_connection(errno)) {
       return pause(errno);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -13,6 +14,7 @@
 #include "server/api/http.hpp"
 #include "server/net/accept_limit.hpp"
 #include "server/net/byte_stream.hpp"
+#include "server/net/flooding_callers.hpp"
 #include "server/net/precedence.hpp"
 #include "server/net/reserved_callers.hpp"
 
@@ -44,8 +46,8 @@ class Listener : public std::enable_shared_from_this<Listener> {
   std::uint16_t port() const { return acceptor_.local_endpoint().port(); }
   void close();
 
-  /// Call it each tick. Limits the queue of the kernel: see AcceptLimit. Returns whether connections wait too long
-  /// there, or are dropped.
+  /// Call it each tick. Limits the queue of the kernel: see AcceptLimit and FloodingCallers. Returns whether
+  /// connections wait too long there, or are dropped.
   bool check();
   /// Call it when the server has caught up.
   void lift_limit();
@@ -54,7 +56,10 @@ class Listener : public std::enable_shared_from_this<Listener> {
   void reserve_for(std::span<const ReservedCallers::Key> callers);
 
  private:
-  void open_reserved();
+  void set_limit(const AcceptLimit& limit);
+  void steer();
+  std::shared_ptr<Listener> open_beside(Work work);
+  void close_others();
   void await();
   void accept_waiting();
   void pause(int error);
@@ -71,8 +76,11 @@ class Listener : public std::enable_shared_from_this<Listener> {
   AcceptLimit limit_;
   AcceptLimit::Sample sample_;  ///< since `checked_`
   std::chrono::steady_clock::time_point checked_ = std::chrono::steady_clock::now();
-  std::uint32_t drops_ = 0;             ///< the count of the kernel at `checked_`
-  std::shared_ptr<Listener> reserved_;  ///< shares the port; opened when first needed
+  std::uint32_t drops_ = 0;  ///< the count of the kernel at `checked_`
+  bool emptied_ = true;      ///< by the last turn
+  std::vector<ReservedCallers::Key> reserved_callers_;
+  FloodingCallers flooding_callers_;
+  std::shared_ptr<Listener> reserved_, flooded_;  ///< they share the port; both are opened when one is first needed
   int spare_ = -1;
 };
 

@@ -26,6 +26,7 @@ unsigned Precedence::rounds_per_turn(Work work) const {
       if (urgent_work_waits) return 8 * fewest;
       return requests_wait ? 2 * fewest : fewest;
     // Accepts do not wait for handshakes: HandshakeTurns can be fair only to networks whose connections it has.
+    case Work::flood_accepts:
     case Work::accepts:
       if (urgent_work_waits) return 16 * fewest;
       return requests_wait ? 4 * fewest : fewest;

@@ -14,6 +14,7 @@ enum class Work : std::uint8_t {
   requests,
   resumed,  ///< sessions that had more to do at the end of their turn
   handshakes,
+  flood_accepts,  ///< see FloodingCallers
   accepts,
 };
 

@@ -83,11 +83,14 @@ std::vector<ReservedCallers::Key> ReservedCallers::keys(Time now) const {
   return out;
 }
 
-bool steer_to_second_listener(int listener, std::span<const ReservedCallers::Key> keys) {
+bool steer_connections(int listener, std::span<const ReservedCallers::Key> second,
+                       std::span<const ReservedCallers::Key> third) {
   std::vector<sock_filter> program = load_source_key();
-  for (const ReservedCallers::Key key : keys) {
-    program.push_back(instruction(BPF_JMP | BPF_JEQ | BPF_K, key, 0, 1));
-    program.push_back(instruction(BPF_RET | BPF_K, 1));
+  for (const unsigned place : {1U, 2U}) {
+    for (const ReservedCallers::Key key : place == 1 ? second : third) {
+      program.push_back(instruction(BPF_JMP | BPF_JEQ | BPF_K, key, 0, 1));
+      program.push_back(instruction(BPF_RET | BPF_K, place));
+    }
   }
   program.push_back(instruction(BPF_RET | BPF_K, 0));
   const sock_fprog option{static_cast<unsigned short>(program.size()), program.data()};

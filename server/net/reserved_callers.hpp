@@ -43,8 +43,9 @@ class ReservedCallers {
   std::map<Key, Caller> callers_;
 };
 
-/// `listener` is the first of two sockets that share a port by SO_REUSEPORT. Makes the kernel give new connections from
-/// `keys` to the second, and all others to the first. Returns false if the kernel refuses.
-bool steer_to_second_listener(int listener, std::span<const ReservedCallers::Key> keys);
+/// `listener` is the first of three sockets that share a port by SO_REUSEPORT. Makes the kernel give new connections
+/// from `second` to the second, else from `third` to the third, else to the first. Returns false if the kernel refuses.
+bool steer_connections(int listener, std::span<const ReservedCallers::Key> second,
+                       std::span<const ReservedCallers::Key> third);
 
 }  // namespace muster::net

@@ -35,8 +35,8 @@ QUIET = "/v1/services/quiet/instances/a"
 class Crowd:
     """Registers again and again during the `with` block. `served` and `failed` get an item for each attempt."""
 
-    def __init__(self, node):
-        self.node, self.served, self.failed = node, [], []
+    def __init__(self, node, addresses=CLIENTS):
+        self.node, self.addresses, self.served, self.failed = node, addresses, [], []
         self.ended = threading.Event()
         self.threads = [threading.Thread(target=self._client, args=(number,)) for number in range(CLIENTS)]
 
@@ -54,15 +54,15 @@ class Crowd:
         self.ended.wait(PATIENCE_S * number / CLIENTS)
         while not self.ended.is_set():
             try:
-                self.served.append(self._register(number))
+                self.served.append(self.register(number, number % self.addresses))
             except OSError as error:
                 self.failed.append(type(error))
 
-    def _register(self, number):
+    def register(self, number, host):
         """Each step has the time that is left."""
         deadline, credentials = time.monotonic() + PATIENCE_S, self.node.credentials
         headers = {"Authorization": f"Bearer {credentials.admin}"} if credentials else {}
-        source = (f"127.1.{number // 250}.{number % 250 + 1}", 0)
+        source = (f"127.1.{host // 250}.{host % 250 + 1}", 0)
         with contextlib.ExitStack() as stack:
             link = stack.enter_context(socket.create_connection(("127.0.0.1", self.node.port), PATIENCE_S, source))
             if credentials:
@@ -116,6 +116,22 @@ class Overload(unittest.TestCase):
     def test_tls(self):
         with tempfile.TemporaryDirectory() as folder:
             self.check(Credentials(folder))
+
+    def test_a_flood_from_one_address_keeps_no_other_out(self):
+        with Cluster(config=SECRET) as cluster:
+            node = cluster[0]
+            with CpuLimit(node.process.pid, share_for_capacity(node)), Crowd(node, addresses=1) as crowd:
+                node.wait_for_log("warning behind", WAIT_S)
+
+                def twenty_in_a_row():
+                    """If they shared the queue of the flood, most would be dropped."""
+                    try:
+                        for host in range(1, 21):
+                            crowd.register(host, host)
+                    except OSError as error:
+                        self.fail(repr(error))
+                eventually(WAIT_S, twenty_in_a_row)
+                self.assertIn("\nmuster_behind 1\n", node.get("/metrics").text)
 
 
 if __name__ == "__main__":

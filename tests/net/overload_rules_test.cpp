@@ -11,6 +11,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "server/net/accept_limit.hpp"
+#include "server/net/flooding_callers.hpp"
 #include "server/net/precedence.hpp"
 #include "server/net/reserved_callers.hpp"
 
@@ -120,13 +121,37 @@ TEST_CASE("new addresses take only the reserved places of quiet ones") {
   CHECK(callers.admit(999, now + 2min));
 }
 
-TEST_CASE("the kernel gives the connections of reserved callers to the second listener") {
+TEST_CASE("an address floods if it opens a quarter of the connections, and only 16 are kept") {
+  using Keys = std::vector<ReservedCallers::Key>;
+  net::FloodingCallers callers;
+  const auto note = [&](ReservedCallers::Key key, int count) {
+    for (int i = 0; i < count; ++i) callers.note(key);
+  };
+  note(1, 31);
+  CHECK_FALSE(callers.find_more());
+  for (ReservedCallers::Key key = 100; key < 200; ++key) note(key, 7);
+  CHECK_FALSE(callers.find_more());
+  for (int again = 0; again < 2; ++again) {
+    note(2, 17);
+    note(3, 7);
+    note(4, 8);
+    CHECK(callers.find_more() == (again == 0));
+    CHECK(callers.keys() == Keys{2, 4});
+  }
+  for (ReservedCallers::Key key = 100; key < 200; ++key) {
+    note(key, 32);
+    callers.find_more();
+  }
+  CHECK(callers.keys().size() == net::FloodingCallers::callers_max);
+}
+
+TEST_CASE("the kernel gives the connections of reserved and of flooding callers to listeners of their own") {
   using boost::asio::ip::tcp;
   const auto address = boost::asio::ip::make_address(GENERATE("127.0.0.1", "::1"));
   boost::asio::io_context loop;
   tcp::endpoint endpoint(address, 0);
   std::vector<tcp::acceptor> listeners;
-  for (int i = 0; i < 2; ++i) {
+  for (int i = 0; i < 3; ++i) {
     tcp::acceptor& listener = listeners.emplace_back(loop);
     boost::system::error_code error;
     const int on = 1;
@@ -142,14 +167,15 @@ TEST_CASE("the kernel gives the connections of reserved callers to the second li
     endpoint = listener.local_endpoint();
   }
   const ReservedCallers::Key key = ReservedCallers::key_of(address);
-  for (const bool reserved : {true, false}) {
-    const std::vector<ReservedCallers::Key> keys{key + 1, reserved ? key : key + 2};
-    REQUIRE(net::steer_to_second_listener(listeners[0].native_handle(), keys));
+  for (const std::size_t place : {1U, 2U, 0U}) {
+    const std::vector<ReservedCallers::Key> second{key + 1, place == 1 ? key : key + 2};
+    const std::vector<ReservedCallers::Key> third{key + 3, place != 0 ? key : key + 4};
+    REQUIRE(net::steer_connections(listeners[0].native_handle(), second, third));
     for (int i = 0; i < 10; ++i) {
       tcp::socket client(loop);
       client.connect(endpoint);
       bool arrived = false;
-      listeners[reserved ? 1 : 0].async_accept([&](const auto& error, tcp::socket) { arrived = !error; });
+      listeners[place].async_accept([&](const auto& error, tcp::socket) { arrived = !error; });
       loop.restart();
       loop.run_for(20s);
       REQUIRE(arrived);
