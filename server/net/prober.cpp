@@ -1,5 +1,7 @@
 #include "server/net/prober.hpp"
 
+#include <sys/resource.h>
+
 #include <chrono>
 #include <cstddef>
 #include <utility>
@@ -22,6 +24,13 @@ constexpr std::chrono::milliseconds between_attempts{100};
 constexpr std::chrono::milliseconds proxy_closes_within{50};
 /// Each probe needs a file descriptor.
 constexpr std::size_t open_max = 2'048;
+constexpr std::size_t open_always = 16;  ///< so that a node with many connections still finds crashes
+
+/// The kernel gives out the lowest free number. The last eighth is left to clients, peers and snapshots.
+bool is_among_last_descriptors(int descriptor) {
+  rlimit limit{};
+  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 && static_cast<rlim_t>(descriptor) >= limit.rlim_cur / 8 * 7;
+}
 
 bool is_lack_of_this_host(const error_code& error) {
   namespace errc = boost::system::errc;
@@ -56,7 +65,8 @@ class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
   void begin() {
     error_code error;
     socket_.open(target_.protocol(), error);
-    if (error) return end(std::nullopt);
+    if (error || (shared_->open > open_always && is_among_last_descriptors(socket_.native_handle())))
+      return end(std::nullopt);
     give_up_after(connect_max, ProbeResult::unknown);
     socket_.async_connect(target_, [self = shared_from_this()](const error_code& result) { self->connected(result); });
   }
