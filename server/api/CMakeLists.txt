@@ -14,9 +14,9 @@ target_sources(muster_api PRIVATE
   conflict.cpp
   content.cpp
   counted_api.cpp
+  cut_off.cpp
   document.cpp
   http.cpp
-  leaving.cpp
   problem.cpp
   request_filter.cpp
   router.cpp

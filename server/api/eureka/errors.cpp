@@ -5,7 +5,7 @@
 
 #include "proto/model/escape.hpp"
 #include "server/api/content.hpp"
-#include "server/api/leaving.hpp"
+#include "server/api/cut_off.hpp"
 #include "server/api/problem.hpp"
 
 namespace muster::api::eureka {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "proto/model/service_name.hpp"
+#include "server/api/cut_off.hpp"
 #include "server/api/eureka/batches.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/exchange.hpp"
@@ -15,7 +16,6 @@
 #include "server/api/eureka/path_names.hpp"
 #include "server/api/eureka/reads.hpp"
 #include "server/api/eureka/writes.hpp"
-#include "server/api/leaving.hpp"
 
 namespace muster::api::eureka {
 namespace {

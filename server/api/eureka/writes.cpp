@@ -5,10 +5,10 @@
 
 #include "proto/model/status.hpp"
 #include "server/api/conflict.hpp"
+#include "server/api/cut_off.hpp"
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/reads.hpp"
-#include "server/api/leaving.hpp"
 
 namespace muster::api::eureka {
 namespace {

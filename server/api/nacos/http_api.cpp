@@ -7,8 +7,8 @@
 
 #include "proto/nacos/read.hpp"
 #include "server/api/content.hpp"
+#include "server/api/cut_off.hpp"
 #include "server/api/exchange.hpp"
-#include "server/api/leaving.hpp"
 #include "server/api/nacos/parameters.hpp"
 #include "server/api/routes.hpp"
 #include "server/api/uri.hpp"
@@ -37,7 +37,7 @@ Response counted_failure(Naming& naming, const wire::Failure& failure) {
                           failure.message);
 }
 
-Response sent_away_response() {
+Response cut_off_response() {
   Response out = plain_text_error(503, cut_off_reason);
   out.close = true;  // so a balancer of connections chooses again
   return out;
@@ -175,7 +175,7 @@ struct HttpCall : Exchange {
           if (accepted && client) {
             const std::chrono::seconds interval{known->record.registration->lease.interval_s};
             if (shared.send_away.fails_roamer(*client, interval, std::nullopt, shared.registry.monotonic()))
-              return to.respond(sent_away_response());
+              return to.respond(cut_off_response());
           }
           to.respond(beat_response(accepted ? beat_accepted : beat_of_unknown, known ? known : outcome.state.entry));
         });
@@ -209,7 +209,7 @@ struct HttpCall : Exchange {
     const auto query = list_query();
     if (!query) return;
     const auto hosts = naming.lists.hosts(*query);
-    if (sends_reader_away(*query, hosts->json)) return respond(sent_away_response());
+    if (sends_reader_away(*query, hosts->json)) return respond(cut_off_response());
     naming.on_poll(request, query->service.key);
     Response response = nacos_response(nacos_json_type, {});
     muster::v1::JsonWriter out(response.text);

@@ -1,4 +1,4 @@
-#include "server/api/leaving.hpp"
+#include "server/api/cut_off.hpp"
 
 namespace muster::api {
 
