@@ -35,8 +35,8 @@ bool EarlierReaders::must_wait(const core::Caller& caller) {
   if (refill.single && is_on_own_host(caller)) return false;
   const auto found = addresses_.find(caller.address);
   if (refill.phase != RefillPhase::refilling) {
-    const bool has_no_source = refill.phase == RefillPhase::unread && (refill.empty || !is_on_own_host(caller));
-    if (found != addresses_.end() || !has_no_source) return false;
+    const bool list_is_older = refill.phase == RefillPhase::unread && (refill.empty || !is_on_own_host(caller));
+    if (found != addresses_.end() || !list_is_older) return false;
     registry_.notice(core::Reader::of_earlier_life);
   } else if (found != addresses_.end() && !found->second.has_earlier_reader) {
     // While the connection that got the list is open, another one belongs to another reader.
