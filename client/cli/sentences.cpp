@@ -17,7 +17,8 @@ std::string reason_text(const Document& instance, const Document& why) {
     return joined({"found unreachable", since}, " ") + ": " + instance["unreachable"]["reason"].text();
   }
   if (cause.is("late")) return joined({"its heartbeat became overdue at", node, since}, " ");
-  if (cause.is("preserved")) return joined({"its lease ran out", since, "and", node, "preserves it"}, " ");
+  if (cause.is("preserved"))
+    return joined({"its lease at", node, "ran out", since, "and the registry preserves it"}, " ");
   return joined({in_words(cause), since}, " ");
 }
 

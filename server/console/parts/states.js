@@ -61,7 +61,7 @@ export function whySentence(instance, { cause, since, by }) {
     case 'late':
       return ['Its heartbeat is overdue', from, ` at ${node}, which expects one every ${interval}.`];
     case 'preserved':
-      return ['Preserved', from, `. Its lease ran out, but ${node} keeps it listed, `,
+      return ['Preserved', from, `. Its lease at ${node} ran out, but it stays listed, `,
         'since the network may be at fault.'];
     default:
       return [cause, from, '.'];
