@@ -21,8 +21,10 @@ void RunningTime::advance(Now now) {
   trusted_.advance({monotonic_, wall_ms_});
   // A call that is in time proves that the node runs, even if its timer waits behind requests.
   const Monotonic late = monotonic_ - std::max(wake_up_, before);
-  const Monotonic pause = late >= pause_min ? late : Monotonic{0};
+  const bool is_stutter = late < stutter_max && before < stutter_until_;
+  const Monotonic pause = late >= pause_min && !is_stutter ? late : Monotonic{0};
   paused_ += pause;
+  if (pause > Monotonic{0}) ++pauses_;
   if (behind_ || stood_lately_ + to_make_up_ > Monotonic{0}) stand(monotonic_ - before - pause);
   if (late > lateness) resume(late, before < reading_until_);
 }
@@ -47,7 +49,7 @@ void RunningTime::resume(Monotonic stop, bool was_reading) {
   stutters_ = was_reading;
   resumed_before_ = std::exchange(resumed_, running());
   reading_until_ = monotonic_ + std::clamp(stop, expiry_delay_min, expiry_delay_max);
-  if (stop >= pause_min) ++pauses_;
+  if (stop >= pause_min) stutter_until_ = monotonic_ + stutter_gap;
 }
 
 }  // namespace muster::core

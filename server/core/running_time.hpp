@@ -17,6 +17,7 @@ namespace muster::core {
 ///
 /// A node was stopped if it is called more than 100 ms after the wake-up that it asked for. A stop of a second or more
 /// is a pause. Shorter ones count as time: clients wait that long, and a node under a CPU limit has them all the time.
+/// So do stops under `stutter_max` that follow such a long one within `stutter_gap`, or the dead would stay for long.
 ///
 /// None of these clocks goes back. Wall-clock time may.
 class RunningTime {
@@ -25,6 +26,7 @@ class RunningTime {
   static constexpr Monotonic wake_period{100'000};
   static constexpr Monotonic lateness{100'000};  ///< a call that is later than this shows that the node was stopped
   static constexpr Monotonic pause_min{1'000'000};
+  static constexpr Monotonic stutter_max{4'000'000}, stutter_gap{2'000'000};
   /// A node needs this long to notice that it is behind. To make up for that, running time stands this much longer.
   static constexpr Monotonic backlog_notice{1'000'000};
 
@@ -74,6 +76,7 @@ class RunningTime {
 
   Monotonic paused_{0};  ///< the sum of all pauses
   std::uint64_t pauses_ = 0;
+  Monotonic stutter_until_ = Monotonic::min();  ///< a stop that begins before then follows a long one
   Monotonic reading_until_{0};   ///< until then the node reads what waited during its last stop; the caller's clock
   bool stutters_ = false;        ///< the last stop began while it was still reading
   Monotonic resumed_{0};         ///< the end of the last stop, in running time

@@ -74,9 +74,13 @@ void SimNode::suspend() {
 
 void SimNode::resume() {
   last_stop_ = suspended_ ? Time{0} : schedule_.now() - stopped_since_;
+  const core::Monotonic late = now().monotonic - wake_up_;
+  const bool is_long = !suspended_ && late >= core::RunningTime::pause_min;
+  const bool is_stutter = late < core::RunningTime::stutter_max && clock_.monotonic(stopped_since_) < stutter_until_;
+  if (is_long) stutter_until_ = now().monotonic + core::RunningTime::stutter_gap;
   if (suspended_)
     clock_.add_suspended(schedule_.now() - stopped_since_);
-  else if (now().monotonic - wake_up_ < core::RunningTime::pause_min)
+  else if (!is_long || is_stutter)
     short_stops_.emplace_back(stops_.back(), last_stop_);
   else
     paused_ += clock_.monotonic(schedule_.now()) - clock_.monotonic(stopped_since_);

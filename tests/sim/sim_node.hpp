@@ -96,6 +96,7 @@ class SimNode {
   Time stopped_since_{0};
   /// The length of the last stop. Zero if the machine was suspended, since no clock of the node shows that.
   Time last_stop_{0};
+  core::Monotonic stutter_until_ = core::Monotonic::min();  ///< as in core::RunningTime
   core::Monotonic paused_{0};
   std::vector<core::Monotonic> stops_;                         ///< the running time of each stop
   std::vector<std::pair<core::Monotonic, Time>> short_stops_;  ///< the running time and the length of each

@@ -35,7 +35,7 @@ struct SlowFleet : Fleet {
 }  // namespace
 
 TEST_CASE("a node that stutters evicts its dead on time, and no live instance") {
-  const Time stopped = GENERATE(values<Time>({200ms, 450ms, 900ms}));
+  const Time stopped = GENERATE(values<Time>({200ms, 450ms, 900ms, 1500ms}));
   const Time runs = GENERATE(values<Time>({5ms, 100ms, 400ms}));
   CAPTURE(stopped.count(), runs.count());
   SlowFleet fleet;
@@ -46,7 +46,7 @@ TEST_CASE("a node that stutters evicts its dead on time, and no live instance") 
   }
   fleet.cluster.machine(0).ask(registration("dead", 1, 3, 10));
   const Time died = fleet.cluster.now();
-  fleet.stutter(stopped, runs, 8s);
+  fleet.stutter(stopped, runs, 7s);
   CHECK(fleet.listed_by_all("dead"));
   fleet.stutter(stopped, runs, 30s);
   CHECK(fleet.listed_by_none("dead"));
