@@ -4,7 +4,7 @@ import contextlib
 from pathlib import Path
 
 from agent import Failed
-from cpu_limit import SMALLEST_SHARE, limited, used_seconds
+from cgroup_limit import SMALLEST_SHARE, limited, used_seconds
 from score import MULTIPLE
 
 USUAL_RATE = 50  # writes a second, for which the nodes are sized
