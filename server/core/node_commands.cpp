@@ -122,7 +122,7 @@ Outcome Node::Impl::execute(const Renew& command) {
 Outcome Node::Impl::execute(const RenewMany& command) {
   Outcome out;
   out.items.reserve(command.keys.size());
-  for (const Key& key : command.keys) out.items.push_back(renew(Renew{.key = key, .rules = command.rules}));
+  for (const Key& key : command.keys) out.items.push_back(renew(Renew{.key = key}));
   return out;
 }
 

@@ -161,7 +161,7 @@ Result Reference::execute(const core::Renew& command) {
 }
 
 Result Reference::execute(const core::RenewMany& command) {
-  for (const core::Key& key : command.keys) execute(core::Renew{key, std::nullopt, command.rules});
+  for (const core::Key& key : command.keys) execute(core::Renew{key});
   return Result::ok;
 }
 

@@ -19,8 +19,6 @@
 namespace muster::api::v1 {
 namespace {
 
-/// Each response of this API announces an isolation.
-
 void refuse(const Exchange& exchange, const Problem& problem) {
   exchange.respond(problem_response(problem));
 }
