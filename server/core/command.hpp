@@ -88,7 +88,6 @@ struct Renew {
 /// Many heartbeats. Outcome::items has one result for each, in order.
 struct RenewMany {
   std::vector<Key> keys = {};
-  RenewalRules rules = {};
 };
 
 struct Cancel {
