@@ -40,12 +40,20 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 
 // --- leases of which this node is the home
 
+bool Leases::may_leave_isolated_node(const Slot& slot) const {
+  const NodeChoice choice = slot.scopes.node_choice;
+  if (choice == NodeChoice::avoids_isolated) return true;
+  return self_preservation_.isolated() &&
+         (!membership_.all_have_ended() || slot.evidence.port == Port::open || (choice == NodeChoice::any && slot.roams));
+}
+
 void Leases::renew(Slot& slot) {
-  const bool sent_away = membership_.announces_isolation() &&
-                         (self_preservation_.isolated() || slot.scopes.node_choice == NodeChoice::avoids_isolated);
+  const bool at_home = is_home(slot);
+  if (!at_home || slot.lease != LeaseState::ok) slot.roams = true;
+  const bool sent_away = membership_.announces_isolation() && may_leave_isolated_node(slot);
   slot.renewed_here = time_.monotonic();
   slot.forwarded_by = 0;
-  if (!is_home(slot)) {
+  if (!at_home) {
     if (!is_unreachable(slot.entry->record) && forward(slot)) return;  // do not wait for the home to end the finding
     // The client goes on to the other nodes. If it dies there, a new home would void their eviction when the links are
     // back. If it stays, Node::Impl::defend() undoes their eviction.
@@ -101,7 +109,7 @@ void Leases::suspect(Slot& slot) {
 bool Leases::has_expired(Slot& slot) {
   if (!is_home(slot)) return has_expired_at_other_home(slot);
   suspect(slot);
-  if (self_preservation_.isolated()) slot.sent_away = true;
+  if (self_preservation_.isolated() && may_leave_isolated_node(slot)) slot.sent_away = true;
   const Monotonic end = end_of(slot);
   if (time_.running() < end) {
     schedule(slot);
@@ -228,6 +236,7 @@ void Leases::receive(const model::Origin& peer, const Renewals& message) {
     slot->renewed_here = time_.monotonic() - age;
     slot->forwarded_by = peer.node;
     slot->forwards = forwards;
+    slot->roams = true;
     if (forwards < forwards_max || !membership_.linked(peer)) {
       schedule(*slot);
     } else {
@@ -298,6 +307,7 @@ SelfPreservation::Progress Leases::pass_time() {
 }
 
 Monotonic Leases::end(Slot& slot, Cause cause) {
+  if (cause == Cause::expired && self_preservation_.isolated()) slot.roams = true;  // if its client returns
   self_preservation_.stop_preserving(slot);
   states_.drop(slot);
   if (cause == Cause::expired && slot.scopes.failing) return seconds(slot.entry->record.registration->lease.duration_s);

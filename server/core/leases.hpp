@@ -29,6 +29,8 @@ namespace muster::core {
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
 ///   If it expects at most one peer, it may be the only survivor. Only clients with NodeChoice::avoids_isolated leave
 ///   it then, and their leases get one further term.
+/// * If all its peers have ended, it sends nobody else away either. It then preserves only those leases, those with an
+///   open port, and those of roaming clients with NodeChoice::any.
 ///
 /// While an instance is live, its slot has a timer or is preserved. Terms are counted in running time.
 class Leases {
@@ -84,6 +86,7 @@ class Leases {
  private:
   void begin_term(Slot& slot);
   void schedule(Slot& slot);
+  bool may_leave_isolated_node(const Slot& slot) const;
   void keep_sent_away(Slot& slot);
   bool has_expired_at_other_home(Slot& slot);
   void check_other_homes(std::vector<SelfPreservation::Eviction>& expired);

@@ -183,6 +183,10 @@ bool Membership::is_reachable(std::uint64_t node, Monotonic now) const {
   return place != members_.end() && (now - place->second.last_message <= silence_max);
 }
 
+bool Membership::all_have_ended() const {
+  return !members_.empty() && std::ranges::all_of(members_, [](const auto& item) { return item.second.closed_link; });
+}
+
 bool Membership::isolated(std::size_t expected, Monotonic now) const {
   std::size_t reachable = 0, present = 0;
   for (const auto& [node, member] : members_) {

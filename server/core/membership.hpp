@@ -117,6 +117,8 @@ class Membership {
   static constexpr Monotonic isolation_patience{3'000'000};
   /// Whether the node has been isolated for that long, at the last call of pass_time().
   bool announces_isolation() const { return announces_isolation_; }
+  /// Whether there were peers, and all have closed their links.
+  bool all_have_ended() const;
   /// The number of expected nodes at the last call of pass_time(). It does not fall while the node is isolated, since
   /// the isolation itself makes it forget the nodes that it has discovered.
   std::size_t most_expected() const { return most_expected_; }

@@ -96,6 +96,21 @@ TEST_CASE("an isolated node keeps the instances of every API, also if they were 
   CHECK(fleet.cluster.machine(0).changes().size() == 1);  // it came, and never went
 }
 
+TEST_CASE("the only survivor evicts dead Eureka and Nacos instances, except those that also renewed elsewhere") {
+  SplitFleet fleet;
+  Tenant& stayed = fleet.client("stayed", 0, GENERATE(Api::eureka, Api::nacos));
+  Tenant& roamed = fleet.client("roamed", 1, Api::nacos);
+  fleet.cluster.run_for(11s);
+  roamed.move(0);
+  for (const std::size_t i : {1u, 2u}) fleet.cluster.machine(i).kill();
+  fleet.cluster.run_for(20s);
+  stayed.die();
+  roamed.die();
+  fleet.cluster.run_for(1min);
+  CHECK_FALSE(fleet.listed_by_isolated("stayed"));
+  CHECK(fleet.listed_by_isolated("roamed"));
+}
+
 TEST_CASE("the survivor of two nodes gives an instance that it has sent away one further lease") {
   ClusterOptions options;
   options.machines = 2;

@@ -251,6 +251,7 @@ TEST_CASE("an instance with an open port stays at a cut-off node, and is listed 
 
 TEST_CASE("the only survivor shows the dead as DOWN that have registered since its peers died") {
   Zones zones(2);
+  zones.programs[1]->node_choice = model::NodeChoice::avoids_isolated;
   zones.cluster.machine(1).kill();
   zones.cluster.machine(2).kill();
   zones.cluster.run_for(10s);
