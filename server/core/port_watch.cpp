@@ -20,7 +20,9 @@ std::uint32_t probe_period_s(const Slot& slot) {
 
 peer::OpenPort open_port_of(const Slot& slot) {
   const PortEvidence& evidence = slot.evidence;
-  return {.second_port = evidence.second_port, .own_address = evidence.own_address, .closed_now = evidence.closed()};
+  return {.second_port = evidence.second_port,
+          .own_address = evidence.own_address,
+          .closed_now = evidence.closed() || evidence.contact == Contact::made_by_peer};
 }
 
 }  // namespace
@@ -182,7 +184,7 @@ void PortWatch::tell_new_peers() {
     if (!member->known.covers(known)) return false;
     std::vector<std::pair<Key, peer::OpenPort>> ports;
     for (const Slot* slot : records_.catalog().slots_where([this](const Slot& each) {
-           return each.live && each.evidence.contact == Contact::made &&
+           return each.live && each.evidence.contact >= Contact::made_by_peer &&
                   !membership_.linked(each.entry->record.home.node);
          }))
       ports.emplace_back(slot->key(), open_port_of(*slot));

@@ -142,7 +142,7 @@ TEST_CASE("no node connects to another host whose address an instance registers 
   CHECK(forbidden == 0);
 }
 
-TEST_CASE("a node that restarts after the loss of a zone shows its dead as DOWN again") {
+TEST_CASE("nodes that restart one by one after the loss of a zone show its dead as DOWN again") {
   Zones zones(6);
   zones.start();
   zones.lose_zone(0);
@@ -152,6 +152,10 @@ TEST_CASE("a node that restarts after the loss of a zone shows its dead as DOWN 
   zones.cluster.run_for(20s);
   CHECK(zones.status(1, "0") != model::Status::up);
   CHECK(zones.up_at(1) == 4);
+  zones.cluster.machine(2).kill();
+  zones.cluster.machine(2).start(DiskFate::newest);
+  zones.cluster.run_for(20s);
+  CHECK(zones.up_at(2) == 4);
 }
 
 TEST_CASE("a node that has restarted connects to the ports again, before their zone is lost") {
