@@ -71,9 +71,12 @@ TEST_CASE("a host that has no free file descriptor cannot tell whether a port is
   REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
   const rlimit none{0, before.rlim_max};
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
-  const ProbeResult result = world.result();
+  std::optional<std::optional<ProbeResult>> result;
+  world.prober.probe("127.0.0.1", world.port, 1, [&](std::optional<ProbeResult> got) { result.emplace(got); });
+  const bool ended = run_until(world.loop, [&] { return result.has_value(); });
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);
-  CHECK(result == ProbeResult::unknown);
+  REQUIRE(ended);
+  CHECK_FALSE(result->has_value());
 }
 
 TEST_CASE("a prober that is destroyed calls nobody") {
