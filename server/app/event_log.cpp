@@ -136,7 +136,8 @@ void EventLog::add(const core::NodeChange& change) {
     case core::Reach::unreachable:
       return log_->warn(
           "node unreachable address={} last_message_s_ago={:.1f} instances={}: they stay listed while their clients "
-          "move to other nodes; those that do not renew there are evicted. See GET /v1/peers",
+          "move to other nodes; those that do not renew there are preserved for a time, and are DOWN "
+          "if their port is closed. See GET /v1/peers",
           change.node, away.count(), change.leases);
     case core::Reach::left:
       return log_->info("node left address={} instances={}: it shuts down, and its clients move to other nodes",

@@ -56,7 +56,8 @@ std::vector<std::string> troubles_in(const Document& status) {
     troubles.push_back(joined({"Preserved:", counted(scope["preserved_count"].number(), "instance"), "of",
                                scope["kind"].text(), scope["name"].text()},
                               " ") +
-                       "; ends " + time_until(scope["until"]) + "; " + scope["reason"].text());
+                       ", at " + scope["node_address"].text("a node") + "; ends " + time_until(scope["until"]) + "; " +
+                       scope["reason"].text());
   }
   if (const auto down = status["self_preservation"]["shown_down"].number(); down > 0)
     troubles.push_back("Shown as DOWN by this node: " + counted(down, "instance") +
