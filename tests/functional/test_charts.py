@@ -28,6 +28,9 @@ class Charts(unittest.TestCase):
     def test_the_chart_of_throughput_shows_the_measured_figures(self):
         self.assert_current("docs/benchmarks.svg", "tests/bench/chart.py")
 
+    def test_the_chart_of_overload_shows_the_measured_figures(self):
+        self.assert_current("docs/benchmarks-overload.svg", "tests/bench/overload/served_chart.py")
+
     def test_the_chart_of_policies_shows_the_measured_figures(self):
         self.assert_current("docs/benchmarks-balancing.svg", "tests/balancing/chart.py")
 
