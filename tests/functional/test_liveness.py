@@ -37,7 +37,8 @@ class LivenessTest(muster_command.CommandTest):
         with self.cluster[0].frozen(), Watcher(self.cluster[1].port, "crash") as watcher:
             dead.kill()
             watcher.until(lambda seen: seen.instances["crash", "dead"]["status"] == "DOWN")
-            self.soon(lambda: self.assertEqual(self.expect(2, "dead", "DOWN", "port_closed")["lease"]["state"], "preserved"))
+            self.soon(lambda: self.assertEqual(
+                self.expect(2, "dead", "DOWN", "port_closed")["lease"]["state"], "preserved"))
             self.assertEqual(read(self.cluster[1], "CRASH", "dead")["status"], "DOWN")
             self.assertIn(b"\nmuster_preserved_down_instances 1\n", self.cluster[1].get("/metrics").raw)
             self.assertRegex(self.muster("why", "crash", "dead").stdout, r"Evidence +port_closed: it does not renew")

@@ -67,7 +67,8 @@ def main():
                 count = WARM_UP_ROUNDS.get(row, 1) + options.rounds
                 plan = {"urls": urls, "inFlight": in_flight, "requests": REQUESTS[row], "rounds": count}
                 command = commands.get(row, [options.python, "-B", HERE / "caller.py", row])
-                rounds = json.loads(subprocess.check_output([*command, json.dumps(plan)], env=environment))[-options.rounds:]
+                output = subprocess.check_output([*command, json.dumps(plan)], env=environment)
+                rounds = json.loads(output)[-options.rounds:]
                 alone, by_name, by_address = map(sum, zip(*rounds, strict=True))
                 each = alone / options.rounds / REQUESTS[row] * 1e6
                 print(f"| {row} | {in_flight} | {each:.0f} | {by_name / alone:.2f} | {by_address / alone:.2f} |")
