@@ -54,7 +54,7 @@ group nacos scenario "$nacos" \
   'tests/run interop nacos nacos-secure'
 group nacos-frameworks scenario "$nacos" \
   'tests/run interop nacos-frameworks nacos-failover'
-group cut-off scenario "$eureka $nacos server/core/send_away server/api/leaving tests/interop/cut_off" \
+group cut-off scenario "$eureka $nacos server/core/send_away server/api/cut_off tests/interop/cut_off" \
   'tests/run interop cut-off nacos-cut-off'
 group sync-etcd scenario 'client/sync/ tests/interop/sync/' \
   'tests/run interop sync-quick sync-etcd'

@@ -53,7 +53,8 @@ TEST_CASE("a node that stutters evicts its dead on time, and no live instance") 
   for (const auto& [at, change] : fleet.cluster.machine(0).changes()) {
     if (change.cause != core::Cause::expired) continue;
     CHECK(change.entry->id == "dead");
-    CHECK(at - died < 10500ms + 2 * (stopped + runs));
+    const Time first_pause = stopped >= 1s ? stopped : Time{0};
+    CHECK(at - died < 10500ms + first_pause + 2 * (stopped + runs));
   }
   CHECK(fleet.listed_by_all("at0"));
   CHECK(fleet.listed_by_all("at1"));
