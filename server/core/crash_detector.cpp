@@ -237,7 +237,8 @@ void CrashDetector::receive(const model::Origin& peer, const peer::ProbeRequest&
       slot && slot->live ? target_of(*slot->entry->record.registration->payload, request.second_port) : std::nullopt;
   const CrashDetectionSettings& rules = settings_.crash_detection;
   const bool opening = request.attempts < attempts_to_decide;
-  const bool allowed = probes_.may_begin(opening ? Probes::Urgency::first_contact : Probes::Urgency::suspected_crash);
+  // The peer waits, so it comes before the first contacts of this node. They would otherwise leave it nothing.
+  const bool allowed = probes_.may_begin(opening ? Probes::Urgency::overdue_lease : Probes::Urgency::suspected_crash);
   if (!target || !rules.enabled || !allowed || for_peers_.size() >= checks_max ||
       !may_probe(*target, Caller{target->address}, rules))
     return outbox_.send(peer, peer::ProbeResponse{request.id, ProbeResult::unknown});

@@ -266,9 +266,11 @@ TEST_CASE("the only survivor shows the dead as DOWN that have registered since i
   CHECK(zones.status(0, "1") == model::Status::down);
 }
 
-TEST_CASE("probes reach a fleet of 100,000 instances, and find its lost zone within two minutes") {
-  constexpr std::size_t size = 100'000;
-  Fleet fleet;
+TEST_CASE("probes reach a fleet of fifty times probes_per_second in 90 s, and find its lost zone within a lease") {
+  constexpr std::size_t size = 10'000;
+  ClusterOptions options;
+  options.settings.crash_detection.probes_per_second = size / 50;
+  Fleet fleet(options);
   bool lost = false;
   for (std::size_t node = 0; node < 3; ++node)
     fleet.cluster.machine(node).connect_by([&lost](const core::ProbeTarget& target) {
@@ -284,14 +286,18 @@ TEST_CASE("probes reach a fleet of 100,000 instances, and find its lost zone wit
     command.key.service = "service-" + std::to_string(i / 30);
     command.payload = model::pack(instance);
     fleet.cluster.machine(i % 3).ask(command, std::make_shared<core::Caller>(core::Caller{instance.address}));
-    if (i % 1000 == 999) fleet.cluster.run_for(100ms);
+    if (i % 100 == 99) fleet.cluster.run_for(100ms);
   }
-  fleet.cluster.run_for(60s);
+  for (int round = 0; round < 4; ++round) {
+    fleet.cluster.run_for(20s);
+    for (std::size_t i = 0; i < size; i += 3)
+      fleet.cluster.machine(0).ask(core::Renew{{"service-" + std::to_string(i / 30), std::to_string(i)}});
+  }
   for (std::size_t node = 0; node < 3; ++node) CHECK(fleet.cluster.node(node).counters().crashes.probes >= size);
   lost = true;
   fleet.cut_off(0);
   fleet.cluster.machine(0).pause();
-  fleet.cluster.run_for(120s);
+  fleet.cluster.run_for(95s);
   CHECK(fleet.cluster.node(1).gauges().presumed_dead == (size + 2) / 3);
 }
 
