@@ -44,6 +44,7 @@ class Probes {
   const RunningTime& time_;
   double allowance_;  ///< probes that may begin now; negative after too many
   Monotonic refilled_;
+  Monotonic first_contacts_from_{0};  ///< awake time
   std::vector<Probe> begun_;
   std::size_t in_flight_ = 0;
   std::uint64_t last_id_ = 0;

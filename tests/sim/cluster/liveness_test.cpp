@@ -301,6 +301,18 @@ TEST_CASE("probes reach a fleet of fifty times probes_per_second in 90 s, and fi
   CHECK(fleet.cluster.node(1).gauges().presumed_dead == (size + 2) / 3);
 }
 
+TEST_CASE("a node that has been behind waits before it connects to new instances") {
+  Zones zones(1);
+  zones.cluster.machine(0).deliver(core::Backlog{true});
+  zones.programs[0]->start();
+  zones.cluster.run_for(2s);
+  zones.cluster.machine(0).deliver(core::Backlog{false});
+  zones.cluster.run_for(4s);
+  CHECK(zones.cluster.node(0).counters().crashes.probes == 0);
+  zones.cluster.run_for(2s);
+  for (const std::size_t node : {0u, 1u, 2u}) CHECK(zones.cluster.node(node).counters().crashes.probes == 1);
+}
+
 TEST_CASE("a node that is behind hides nothing because its probes time out") {
   Zones zones(3);
   zones.start();
