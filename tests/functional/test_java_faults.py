@@ -63,7 +63,7 @@ class Faults(BridgeTest):
         migration = self.enterContext(Migration())
         hurry = migration.slow_down()
         self.soon(lambda: f"{migration.java.url()} is behind: changes of" in migration.node.get("/v1/node").text, True)
-        self.assertGreaterEqual(self.peer(migration.node)["backlog_ms"], 10000)
+        self.soon(lambda: self.peer(migration.node)["backlog_ms"] >= 10000, True)  # each sent batch lowers it
         hurry.set()
         self.soon(lambda: "is behind" in migration.node.get("/v1/node").text, False)
 
