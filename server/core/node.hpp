@@ -135,7 +135,7 @@ struct Counters {
   std::uint64_t comparisons = 0;  ///< comparisons that began
   std::uint64_t defended = 0;     ///< evictions by other nodes that were undone because the instance renews here
   CrashCounters crashes;
-  std::uint64_t pauses = 0;  ///< how often the node itself was stopped too long or more, which extended its leases
+  std::uint64_t pauses = 0;  ///< how often the node itself was stopped for a second or more, which extended its leases
 };
 
 struct Gauges {
