@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "server/core/checks/checks.hpp"
@@ -50,6 +51,7 @@ void Checks::follow_stored_states(State& state, const Record& record) {
   if (!state.remove_after || has_restarted) state.failing_since = time_.running();
   state.remove_after = remove_after;
   if (state.ttls.empty()) state.in_doubt = false;
+  if (!state.ttls.empty() || remove_after) with_timers_.try_emplace(state.slot->key(), &state);
 }
 
 Result Checks::report(Slot& slot, const CheckReport& report) {
@@ -149,23 +151,30 @@ bool Checks::is_due_for_removal(const State& state, bool most_fail) const {
       state.ttls, [this](const Ttl& ttl) { return ttl.state == CheckState::expired && may_have_missed(ttl); });
 }
 
+bool Checks::most_are_down() const {
+  const auto down = static_cast<std::size_t>(std::ranges::count_if(
+      states_, [](const auto& item) { return item.second.slot->entry->visible == Status::down; }));
+  return down >= settings_.self_preservation.failing_min && 2 * down > states_.size();
+}
+
 std::vector<Slot*> Checks::review(bool ready) {
   if (!ready) link_came_up_ = time_.running();
-  if (!ready || time_.running() < next_review_ || states_.empty()) return {};
+  if (!ready || time_.running() < next_review_ || with_timers_.empty()) return {};
   next_review_ = time_.running() + report_review_period;
   const std::vector<model::Origin> peers = candidates();
-  std::vector<const State*> failing;
-  std::size_t failed = 0;
-  for (auto& [key, state] : states_) {
-    if (!state.ttls.empty()) review_ttls(key, state, peers);
-    if (state.remove_after) failing.push_back(&state);
-    if (state.slot->entry->visible == Status::down) ++failed;
+  std::vector<const State*> due;
+  for (auto place = with_timers_.begin(); place != with_timers_.end();) {
+    State& state = *place->second;
+    if (!state.ttls.empty()) review_ttls(place->first, state, peers);
+    if (state.remove_after && is_due_for_removal(state, /*most_fail=*/false) &&
+        owner_among(peers, *state.slot) == settings_.origin.node)
+      due.push_back(&state);
+    place = state.ttls.empty() && !state.remove_after ? with_timers_.erase(place) : std::next(place);
   }
-  const bool most_fail = failed >= settings_.self_preservation.failing_min && 2 * failed > states_.size();
+  const bool most_fail = !due.empty() && most_are_down();
   std::vector<Slot*> to_remove;
-  for (const State* state : failing)
-    if (is_due_for_removal(*state, most_fail) && owner_among(peers, *state->slot) == settings_.origin.node)
-      to_remove.push_back(state->slot);
+  for (const State* state : due)
+    if (is_due_for_removal(*state, most_fail)) to_remove.push_back(state->slot);
   return to_remove;
 }
 
@@ -177,7 +186,7 @@ void Checks::tell_reports() {
 }
 
 std::optional<Evidence> Checks::evidence_of_reports(const Slot& slot) const {
-  const State& state = states_.find(slot.key())->second;
+  const State& state = state_of(slot);
   if (std::ranges::any_of(state.ttls, [](const Ttl& ttl) { return ttl.state >= CheckState::failing; }))
     return Evidence::check_failed;
   if (state.ttls.empty() || !state.target.stands_in || is_unreachable(slot.entry->record) ||

@@ -158,7 +158,7 @@ void Checks::set_silent(State& state, std::optional<Monotonic> since) {
 }
 
 void Checks::watch(Slot& slot) const {
-  const State& state = states_.find(slot.key())->second;
+  const State& state = state_of(slot);
   const Monotonic wait = std::chrono::seconds(state.target.check.interval_s) + state.target.timeout() + silence_spread;
   const bool has_lasted = state.silent_since && time_.running() - *state.silent_since >= wait;
   slot.evidence.port = has_lasted ? Port::silent : Port::unknown;

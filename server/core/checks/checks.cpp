@@ -42,6 +42,7 @@ void Checks::written(Slot& slot) {
   const auto [place, is_new] = states_.try_emplace(slot.key());
   auto& [key, state] = *place;
   state.slot = &slot;
+  by_slot_[&slot] = &state;
   const bool was_run = is_run(state);
   follow_stored_states(state, record);
   CheckTarget target = check_target_of(*record.registration->payload);
@@ -66,6 +67,8 @@ void Checks::end(Slot& slot) {
   if (place == states_.end()) return;
   set_silent(place->second, std::nullopt);
   schedule(place->first, place->second, std::nullopt);
+  by_slot_.erase(&slot);
+  with_timers_.erase(place->first);
   states_.erase(place);
 }
 
@@ -221,7 +224,7 @@ Monotonic Checks::next_turn(const State& state) const {
 }
 
 Monotonic Checks::interval(const Slot& slot) const {
-  return std::chrono::seconds(states_.find(slot.key())->second.target.check.interval_s);
+  return std::chrono::seconds(state_of(slot).target.check.interval_s);
 }
 
 }  // namespace muster::core

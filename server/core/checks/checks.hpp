@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -80,8 +81,8 @@ class Checks {
   /// For Liveness: closes the port in Slot::evidence once the instance has been silent for long enough.
   void watch(Slot& slot) const;
   Monotonic interval(const Slot& slot) const;
-  const LastCheck& last(const Slot& slot) const { return states_.find(slot.key())->second.last; }
-  bool is_run(const Slot& slot) const { return is_run(states_.find(slot.key())->second); }
+  const LastCheck& last(const Slot& slot) const { return state_of(slot).last; }
+  bool is_run(const Slot& slot) const { return is_run(state_of(slot)); }
   /// Nothing if the checks that the nodes run decide.
   std::optional<Evidence> evidence_of_reports(const Slot& slot) const;
   /// The node that owns the check, as far as this node knows.
@@ -126,6 +127,7 @@ class Checks {
   static Version status_version_of(const Record& record) {
     return is_unreachable(record) ? record.unreachable->version : record.home.version;
   }
+  const State& state_of(const Slot& slot) const { return *by_slot_.at(&slot); }
   std::vector<model::Origin> candidates() const;
   std::vector<model::Origin> heard_through_others() const;
   std::uint64_t owner_among(const std::vector<model::Origin>& peers, const Slot& slot) const;
@@ -152,6 +154,7 @@ class Checks {
   void set_in_doubt(const Key& key, State& state, bool in_doubt);
   void review_ttls(const Key& key, State& state, const std::vector<model::Origin>& peers);
   bool is_due_for_removal(const State& state, bool most_fail) const;
+  bool most_are_down() const;
   void tell_reports();
 
   const Settings& settings_;
@@ -163,6 +166,8 @@ class Checks {
   Overrides& overrides_;
   CheckRounds rounds_;
   std::map<Key, State> states_;
+  std::unordered_map<const Slot*, State*> by_slot_;
+  std::map<Key, State*> with_timers_;  ///< at least those that have a TTL, or await their removal
   std::set<std::pair<Monotonic, Key>> due_;
   std::set<model::Origin> without_checks_;  ///< linked peers of earlier releases
   std::set<model::Origin> starting_;        ///< linked peers that are not ready yet
