@@ -36,7 +36,9 @@ constexpr std::size_t response_bytes_max = std::size_t{64} * 1024;
 constexpr std::chrono::milliseconds rest_of_response{250};
 /// Results are passed to the loop together.
 constexpr std::chrono::milliseconds results_pause{10};
-/// Each look-up has a thread. Beyond the limit, a check uses the address that the instance has.
+/// Each look-up has a thread. Beyond the limit, a check uses the address that the instance has, and a registration
+/// waits for its turn.
+constexpr std::chrono::milliseconds look_up_pause{20};
 constexpr std::size_t check_look_ups_max = 16, registration_look_ups_max = 64;
 constexpr std::chrono::seconds check_look_up_limit{1}, registration_look_up_limit{5};
 
@@ -137,6 +139,12 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
   }
 
   awaitable<void> resolve(std::string name, std::function<void(std::vector<model::IpAddress>)> done) {
+    asio::steady_timer pause(own_loop_);
+    for (auto waited = look_up_pause; registration_look_ups_ >= registration_look_ups_max; waited += look_up_pause) {
+      if (waited > registration_look_up_limit) break;  // the name service hangs
+      pause.expires_after(look_up_pause);
+      co_await pause.async_wait(with_error);
+    }
     std::vector<model::IpAddress> found;
     if (registration_look_ups_ < registration_look_ups_max)
       found = co_await look_up(name, registration_look_up_limit, registration_look_ups_);
