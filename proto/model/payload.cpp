@@ -335,6 +335,17 @@ void Payload::Block::release() noexcept {
   return out;
 }
 
+[[gnu::flatten]] bool begin_alike(std::string_view bytes, std::string_view other) {
+  std::size_t size = sizeof format;
+  while (size + 1 < bytes.size() && static_cast<std::uint8_t>(bytes[size]) <= tag_secure_vip) {
+    const auto length = static_cast<std::uint8_t>(bytes[size + 1]);
+    if (length >= 0x80) return bytes == other;  // so long a field is rare
+    size += 2U + length;
+  }
+  return size < bytes.size() && size < other.size() && static_cast<std::uint8_t>(bytes[size]) > tag_secure_vip &&
+         bytes.substr(0, size + 1) == other.substr(0, size + 1);
+}
+
 [[gnu::flatten]] bool has_check(std::string_view bytes) {
   std::uint64_t flags = 0;
   read_fields(bytes, tag_flags, [&flags](std::uint8_t, std::string_view field) { return read_number(field, flags); });

@@ -83,6 +83,9 @@ struct Addresses {
 /// may be missing.
 Addresses addresses_in(std::string_view bytes);
 
+/// If this is true, addresses_in() gives equal results for both. It is much faster, and true for most such pairs.
+bool begin_alike(std::string_view bytes, std::string_view other);
+
 /// Whether the instance has a check. It reads only the first field.
 bool has_check(std::string_view bytes);
 

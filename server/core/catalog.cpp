@@ -26,7 +26,7 @@ void for_each_vip(std::string_view list, F&& f) {
 bool have_same_vips(const Entry& a, const Entry& b) {
   const auto& payload_a = a.record.registration->payload;
   const auto& payload_b = b.record.registration->payload;
-  if (payload_a == payload_b) return true;
+  if (payload_a == payload_b || model::begin_alike(*payload_a, *payload_b)) return true;
   const model::Addresses view_a = model::addresses_in(*payload_a), view_b = model::addresses_in(*payload_b);
   return view_a.vip_address == view_b.vip_address && view_a.secure_vip_address == view_b.secure_vip_address;
 }
@@ -129,7 +129,7 @@ void Catalog::drop_if_unused(Service& service) {
 
 void Catalog::count_in(Slot& slot) {
   const Entry& entry = *slot.entry;
-  const ContentHash hash = hash_of(entry);
+  const ContentHash hash = slot.hash = hash_of(entry);
   const auto status = static_cast<std::size_t>(entry.visible);
   if (slot.service->size == 0) ++live_services_, names_hash_ += hash_of_name(*slot.service);
   ++slot.service->size, ++slot.service->counts[status], slot.service->hash += hash;
@@ -141,14 +141,14 @@ void Catalog::count_in(Slot& slot) {
 
 void Catalog::count_out(Slot& slot) {
   const Entry& entry = *slot.entry;
-  const ContentHash hash = hash_of(entry);
+  const ContentHash hash = slot.hash;
   const auto status = static_cast<std::size_t>(entry.visible);
   --slot.service->size, --slot.service->counts[status], slot.service->hash -= hash;
   if (slot.service->size == 0) --live_services_, names_hash_ -= hash_of_name(*slot.service);
   --live_, --counts_[status], hash_ -= hash;
   if (entry.record.extensions) count_extensions(slot, false);
   if (entry.presumed_dead()) --presumed_dead_, --slot.service->presumed_dead;
-  tree_.remove(slot);
+  tree_.subtract(slot);
 }
 
 void Catalog::count_extensions(Slot& slot, bool add) {
@@ -195,6 +195,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
     if (!live) {
       set_lease_state(slot, LeaseState::ok);
       leaves_.erase(slot);
+      tree_.erase(slot);
     }
   }
   const bool was_live = slot.live;
@@ -207,6 +208,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   slot.entry = std::move(entry);
   slot.live = live;
   if (!live) return;
+  if (!was_live) tree_.insert(slot);
   count_in(slot);
   if (!same_vips) index_vips(*slot.service, *slot.entry, true);
   was_live ? leaves_.touch(slot) : leaves_.insert(slot);

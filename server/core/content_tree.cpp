@@ -83,25 +83,28 @@ std::uint64_t hash_of(std::string_view service, std::string_view id) {
   return XXH3_64bits_withSeed(id.data(), id.size(), XXH3_64bits(service.data(), service.size()));
 }
 
-void ContentTree::add(Slot& slot, const ContentHash& hash) {
-  const Record& record = slot.entry->record;
+void ContentTree::insert(Slot& slot) {
   slot.key_hash = hash_of(*slot.service->name, slot.entry->id);
-  slot.digest = digest_of(record, hash);
-  Leaf& leaf = leaves_[leaf_of(slot.key_hash)];
-  leaf.slots.push_back(&slot);
-  leaf.sum += slot.digest;
+  leaves_[leaf_of(slot.key_hash)].slots.push_back(&slot);
+}
+
+void ContentTree::erase(const Slot& slot) {
+  std::vector<Slot*>& slots = leaves_[leaf_of(slot.key_hash)].slots;
+  *std::find(slots.begin(), slots.end(), &slot) = slots.back();
+  slots.pop_back();
+  if (slots.empty()) slots.shrink_to_fit();
+}
+
+void ContentTree::add(Slot& slot, const ContentHash& hash) {
+  slot.digest = digest_of(slot.entry->record, hash);
+  leaves_[leaf_of(slot.key_hash)].sum += slot.digest;
   root_ += slot.digest;
   add_lease(leases_, slot);
   for (auto& [dialect, surplus] : surpluses_) surplus.add(slot, dialect);
 }
 
-void ContentTree::remove(Slot& slot) {
-  Leaf& leaf = leaves_[leaf_of(slot.key_hash)];
-  const auto place = std::find(leaf.slots.begin(), leaf.slots.end(), &slot);
-  *place = leaf.slots.back();
-  leaf.slots.pop_back();
-  if (leaf.slots.empty()) leaf.slots.shrink_to_fit();
-  leaf.sum -= slot.digest;
+void ContentTree::subtract(const Slot& slot) {
+  leaves_[leaf_of(slot.key_hash)].sum -= slot.digest;
   root_ -= slot.digest;
   remove_lease(leases_, slot);
   for (auto& [dialect, surplus] : surpluses_) surplus.remove(slot);

@@ -36,10 +36,13 @@ class ContentTree {
   static constexpr std::size_t parts = 16;
   static constexpr std::size_t leaves = 65'536;
 
-  /// Adds a slot whose entry is live, with its content hash. Precondition: it is not in the tree.
+  /// Gives a slot its place while it is live.
+  void insert(Slot& slot);
+  void erase(const Slot& slot);
+  /// Adds the entry of a slot that has its place to the sums, with its content hash.
   void add(Slot& slot, const ContentHash& hash);
-  /// Removes a slot. Its entry must be the one that was added.
-  void remove(Slot& slot);
+  /// The slot must have the entry that was added.
+  void subtract(const Slot& slot);
 
   /// Call it before an earlier dialect is passed to another function. The first call for a dialect visits all records.
   void track(Dialect dialect);

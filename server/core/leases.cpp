@@ -277,7 +277,8 @@ void Leases::update_scopes(Slot& slot, const Record* before) {
   if (before && slot.scopes.all && slot.scopes.node_choice == view.node_choice &&
       copy == (slot.scopes.service == nullptr) &&
       zone == (slot.scopes.zone ? std::string_view(slot.scopes.zone->name) : std::string_view()) &&
-      model::addresses_in(*before->registration->payload).address == view.address)
+      (model::begin_alike(*before->registration->payload, *record.registration->payload) ||
+       model::addresses_in(*before->registration->payload).address == view.address))
     return;
   const bool home_silent = slot.scopes.failing && slot.scopes.home_silent;
   if (slot.scopes.all) self_preservation_.leave(slot);

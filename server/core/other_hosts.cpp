@@ -18,7 +18,7 @@ std::string place_of(std::string_view payload) {
 }
 
 bool same_place(std::string_view payload, std::string_view other) {
-  if (payload == other) return true;
+  if (model::begin_alike(payload, other)) return true;
   const model::Addresses a = model::addresses_in(payload), b = model::addresses_in(other);
   return a.address == b.address && a.port.number == b.port.number;
 }

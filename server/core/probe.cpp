@@ -30,11 +30,13 @@ ProbeObstacle obstacle_in(std::string_view payload) {
 bool calls_from(const Caller& caller, const ProbeTarget& target) {
   if (caller.behind_proxy) return false;
   if (caller.address == target.address) return true;
+  if (caller.address.find(':') == std::string::npos) return false;  // only IPv6 has several spellings
   const auto from = model::parse_ip_address(caller.address);
   return from && from == model::parse_ip_address(target.address);
 }
 
 bool may_probe(const ProbeTarget& target, const Caller& caller, const CrashDetectionSettings& settings) {
+  if (settings.allow.empty() && !calls_from(caller, target)) return false;
   const auto address = model::parse_ip_address(target.address);
   if (!address) return false;
   if (std::any_of(settings.allow.begin(), settings.allow.end(),

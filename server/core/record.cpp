@@ -179,8 +179,9 @@ const MetadataOverride* find_extension(const Record& record, std::string_view na
 }
 
 void set_extension(Record& record, std::string_view name, MetadataOverride entry) {
-  auto extensions = std::make_shared<model::Extensions>(record.extensions ? *record.extensions : model::Extensions{});
-  extensions->insert_or_assign(std::string(name), std::move(entry));
+  auto extensions = std::make_shared<model::Extensions>();
+  extensions->emplace(name, std::move(entry));
+  if (record.extensions) extensions->insert(record.extensions->begin(), record.extensions->end());  // the others
   record.extensions = std::move(extensions);
 }
 

@@ -121,6 +121,7 @@ struct Slot : TimerHook {
   std::uint32_t full_state = 0;   ///< the number of the last full state of a peer that contained it
   std::uint64_t change = 0;       ///< revision of the last change
   std::uint64_t key_hash = 0;     ///< the position in the content tree while the instance is live
+  ContentHash hash;               ///< what it adds to the hash of its service while it is live
   std::uint64_t digest = 0;       ///< what it adds to the sums of the content tree while it is live
   PortState port;
   PortEvidence evidence;

@@ -139,7 +139,8 @@ void Writes::register_instance(Exchange& exchange) {
   Registration& registration = std::get<Registration>(read);
   for (std::string* name :
        {&registration.app, &registration.instance.vip_address, &registration.instance.secure_vip_address})
-    *name = std::string(without_outer_blanks(*name));
+    if (const std::string_view bare = without_outer_blanks(*name); bare.size() != name->size())
+      *name = std::string(bare);
   std::string reason = what_is_missing(registration, exchange.names);
   std::string service = model::service_key(registration.app);
   if (reason.empty()) reason = what_is_wrong(registration, service, settings_.instance);

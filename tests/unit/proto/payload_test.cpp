@@ -141,11 +141,15 @@ TEST_CASE("damaged bytes are refused or give another instance, and are never rea
       damaged[at] = static_cast<char>(damaged[at] ^ flip);
       const Addresses addresses = addresses_in(damaged);
       if (!unpack(damaged, view)) continue;
+      if (const Addresses whole = addresses_in(bytes); begin_alike(bytes, damaged) || begin_alike(damaged, bytes))
+        CHECK(std::tie(whole.address, whole.port, whole.secure_port, whole.vip_address, whole.secure_vip_address) ==
+              std::tie(view.address, view.port, view.secure_port, view.vip_address, view.secure_vip_address));
       CHECK(std::tie(addresses.address, addresses.port, addresses.secure_port, addresses.vip_address,
                      addresses.secure_vip_address) ==
             std::tie(view.address, view.port, view.secure_port, view.vip_address, view.secure_vip_address));
     }
   }
+  CHECK(begin_alike(bytes, bytes + "other metadata"));
   CHECK_FALSE(unpack("", view));
   CHECK(unpack("\1\6\1a\21\1d", view));
   CHECK_FALSE(unpack("\1\21\1d\6\1a", view));  // addresses_in() would miss a field that is out of order
