@@ -3,6 +3,7 @@ if(MUSTER_SANITIZE)
 endif()
 add_library(muster_net STATIC
   accept_limit.cpp
+  body_files.cpp
   byte_stream.cpp
   coarse_clock.cpp
   departures.cpp

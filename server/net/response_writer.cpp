@@ -117,6 +117,10 @@ std::string_view ResponseWriter::part(std::size_t index) const {
 }
 
 ResponseWriter::Progress ResponseWriter::write(ByteStream& stream) {
+  if (const auto file = with_body_ ? file_.lock() : nullptr) {
+    const std::optional<std::size_t> sent = file->send(stream.descriptor(), head_, written_);
+    return !sent ? Progress::broken : consume(*sent) ? Progress::done : Progress::blocked;
+  }
   for (;;) {
     std::array<iovec, IOV_MAX> pieces;  // Only the first `count` are used.
     std::size_t count = 0;
@@ -165,6 +169,7 @@ std::size_t ResponseWriter::body_bytes() const {
 void ResponseWriter::clear() {
   if (!text_.empty()) std::string().swap(text_);
   if (!shared_.empty()) std::vector<api::SharedBytes>().swap(shared_);
+  file_.reset();
   part_ = offset_ = 0;
   head_.clear();
   if (streamed_ || head_.capacity() > kept_head) std::string().swap(head_);

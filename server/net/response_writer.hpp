@@ -6,9 +6,11 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "server/api/http.hpp"
+#include "server/net/body_files.hpp"
 #include "server/net/byte_stream.hpp"
 
 namespace muster::net {
@@ -30,6 +32,8 @@ class ResponseWriter {
   };
 
   void start(api::Response&& response, Form form, std::string_view date);
+  /// Call it before start(), and only without TLS. The body is sent from this file for as long as that exists.
+  void use_file(std::weak_ptr<const BodyFile> file) { file_ = std::move(file); }
   /// Begins a part of a streamed body. The previous part must be done.
   void start_part(std::shared_ptr<const void> owner, std::span<const std::string_view> pieces);
   /// Ends a streamed body. If a part is still unsent, it is sent before the end.
@@ -52,6 +56,7 @@ class ResponseWriter {
   // The body, unless it is in head_.
   std::string text_;
   std::vector<api::SharedBytes> shared_;
+  std::weak_ptr<const BodyFile> file_;
   std::string head_;  ///< reused; includes the text if that is short
   bool with_body_ = false;
   bool streamed_ = false;

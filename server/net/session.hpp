@@ -73,6 +73,7 @@ struct ServerContext {
   TlsContextPtr tls;  ///< for new connections; null without TLS
   Stats stats;
   UnsentBodies unsent;
+  BodyFiles body_files;
   std::size_t request_bytes = 0;  ///< memory of all requests in progress
   CoarseClock clock;
   bool draining = false;

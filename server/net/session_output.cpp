@@ -163,6 +163,8 @@ void Session::start_response(api::Response&& response, bool keep_alive, bool str
   form.without_body = reader_.request().method == api::Method::head;
   form.keep_alive = !closing_;
   form.http_1_0 = reader_.http_1_0();
+  if (!response.shared.empty() && !streamed && !connection().secure)
+    writer_.use_file(server_->body_files.find(response));
   writer_.start(std::move(response), form, server_->clock.date());
 }
 

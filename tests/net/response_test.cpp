@@ -37,6 +37,20 @@ TEST_CASE("a large body of many shared parts arrives byte for byte", "[net]") {
   CHECK(server.shared_bodies() == 0);
 }
 
+TEST_CASE("a body that is read again and again arrives whole, also if its file ends while it is sent", "[net]") {
+  ToyServer server;
+  const std::size_t size = 4'000'000;
+  const std::string target = "/big?" + std::to_string(size);
+  Client quick(server.port()), slow(server.port(), 4096), outlasting(server.port(), 4096);
+  for (int read = 0; read < 5; ++read) CHECK((quick.get(target).body == big_body(size)));
+  CHECK((slow.get(target).body == big_body(size)));
+  outlasting.send(request("GET", target));
+  for (std::size_t other = 100'000; other < 100'010; ++other)
+    CHECK((quick.get("/big?" + std::to_string(other)).body == big_body(other)));
+  CHECK((outlasting.reply().body == big_body(size)));
+  CHECK(outlasting.get("/echo").status == 200);
+}
+
 TEST_CASE("a slow reader gets the whole body", "[net]") {
   ToyServer server;
   Client client(server.port(), 4096);
