@@ -330,6 +330,7 @@ void add_security(Families& out, const MetricsSnapshot& now) {
   out.add({{"file", "tokens"}}, now.tokens_file_wrong);
   out.add({{"file", "tls"}}, now.tls_files_wrong);
   out.add({{"file", "audit"}}, now.audit_file_fails);
+  out.add({{"file", "checked"}}, now.checked_file_fails);
   out.counter("muster_audit_dropped_total", "Lines that are missing from the audit log.", now.audit_dropped);
   if (!now.certificate_expiry) return;
   out.gauge("muster_tls_certificate_expiry_seconds", "When the certificate in use expires, in seconds since 1970.",

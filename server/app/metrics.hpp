@@ -41,6 +41,7 @@ struct MetricsSnapshot {
   bool tokens_file_wrong = false;
   bool tls_files_wrong = false;
   bool audit_file_fails = false;
+  bool checked_file_fails = false;
   std::uint64_t audit_dropped = 0;
   ProcessFigures process;
   std::chrono::microseconds loop_lag{0};

@@ -23,6 +23,7 @@ bool Retirements::merge(const std::vector<peer::Retirement>& others, core::WallM
 
 bool Retirements::keep(const Key& key, When when) {
   retired_[key] = when;
+  ++revision_;
   if (retired_.size() <= peer::retirements_max) return true;
   // By the stamps, so that all nodes drop the same one, and do not pass it back and forth.
   const auto oldest = std::ranges::min_element(retired_, {}, [](const auto& one) { return one.second.stamp; });

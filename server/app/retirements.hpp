@@ -29,6 +29,8 @@ class Retirements {
   bool covers(peer::RetiredKind kind, const std::string& name, core::WallMs seen_ms) const;
   bool has(peer::RetiredKind kind) const;
   std::vector<peer::Retirement> list(core::WallMs now_ms) const;
+  /// Grows with each retirement.
+  std::uint64_t revision() const { return revision_; }
 
  private:
   using Key = std::pair<peer::RetiredKind, std::string>;
@@ -41,6 +43,7 @@ class Retirements {
   bool keep(const Key& key, When when);
 
   std::map<Key, When> retired_;
+  std::uint64_t revision_ = 0;
 };
 
 }  // namespace muster::app

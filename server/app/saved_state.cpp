@@ -22,6 +22,7 @@ constexpr char unreachable_chunk = 'U';  ///< which records in the records chunk
 /// What release a966ca7 cannot read, and skips in this chunk: records with keys that it refuses, and extensions. The
 /// chunk is a peer::Repair message, so it refers to no other chunk, and can grow as messages do.
 constexpr char later_chunk = 'L';
+constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements; earlier releases skip it
 constexpr peer::Dialect records_dialect = peer::Dialect::unicode_services;
 constexpr std::size_t records_per_chunk = 256;
 
@@ -31,6 +32,7 @@ class ChunkReader final : public store::SnapshotSink {
 
   void begin() override {
     saved_.records.clear();
+    saved_.retirements.clear();
     saved_.known = saved_.floors = {};
     known_ = floors_ = false;
     last_run_ = 0;
@@ -56,6 +58,9 @@ class ChunkReader final : public store::SnapshotSink {
         return true;
       case later_chunk:
         add(join_last_run(later_records_from(bytes)));
+        return true;
+      case notices_chunk:
+        saved_.retirements = peer::decode_notices(bytes).value_or(peer::Notices{}).retirements;
         return true;
       default:
         return true;  // written by a newer version
@@ -198,6 +203,7 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   saved.found = read.generation.has_value();
   if (!saved.found) {
     saved.records.clear();
+    saved.retirements.clear();
     saved.known = saved.floors = {};
   }
   if (const peer::Unusable& unusable = reader.unusable(); saved.found && unusable.count > 0) {
@@ -210,6 +216,8 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   if (saved.found) {
     const core::WallMs ran_ms = std::max<core::WallMs>(read.written_wall_ms, mark.written_wall_ms);
     saved.away = std::chrono::milliseconds(std::max<core::WallMs>(now_ms - ran_ms, 0));
+    for (peer::Retirement& one : saved.retirements)
+      one.age_ms += std::max<core::WallMs>(now_ms - read.written_wall_ms, 0);
   }
   if (saved.found)
     log->info("restored file={} age_s={} records={} bytes={}", read.file,
@@ -219,10 +227,12 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   return saved;
 }
 
-std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file) {
+std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file,
+                                const std::vector<peer::Retirement>& retirements) {
   ChunkWriter writer(file);
   bool good = writer.add(known_chunk, peer::encode_vector(snapshot.known)) &&
               writer.add(floors_chunk, peer::encode_vector(snapshot.floors));
+  if (!retirements.empty()) good = good && writer.add(notices_chunk, peer::encode_notices({{}, retirements}));
   for (const core::SegmentPtr& segment : snapshot.state.live->segments)
     for (const core::EntryPtr& entry : segment->entries) good = good && writer.add(entry);
   for (const core::EntryPtr& entry : snapshot.state.dead) good = good && writer.add(entry);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "proto/peer/notices.hpp"
 #include "server/app/log.hpp"
 #include "server/core/node.hpp"
 #include "server/store/snapshot_file.hpp"
@@ -16,6 +17,7 @@ namespace muster::app {
 struct SavedState {
   std::vector<core::KeyedRecord> records;
   std::vector<core::KeyedRecord> checked;  ///< writes to checked instances that the snapshot lacks
+  std::vector<peer::Retirement> retirements;
   model::VersionVector known;
   model::VersionVector floors;
   bool found = false;          ///< there was a valid snapshot
@@ -34,6 +36,7 @@ inline std::string checked_directory_of(const std::string& data_directory) {
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log);
 
 /// Adds the chunks of the snapshot to the file. Returns their size in bytes. The file reports errors at its commit.
-std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file);
+std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file,
+                                const std::vector<peer::Retirement>& retirements = {});
 
 }  // namespace muster::app

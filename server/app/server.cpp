@@ -103,6 +103,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
           loop_, [this] { return registry_.gauges(); }, [this] { return apis_.drop_idle(); }),
       checked_(loop_, log_, registry_, configuration_.settings.data_dir, checked_keys_in(saved_),
                [this] { return snapshots_ ? snapshots_->revision() : 0; }) {
+  if (saved_) retirements_.merge(saved_->retirements, Clock::wall_ms());
   saved_.reset();
   checked_.configure(core_settings_now().checks);
   detect_crashes();
@@ -193,7 +194,8 @@ void Server::join_cluster() {
   net_.set_upgrades(&cluster_->peers());
   cluster_->share_settings(settings, credentials_.state().tokens.value.get());
   cluster_->configure(settings.cluster);
-  if (data_directory_) snapshots_.emplace(loop_, settings.data_dir, settings.snapshot.period, registry_, log_);
+  if (data_directory_)
+    snapshots_.emplace(loop_, settings.data_dir, settings.snapshot.period, registry_, retirements_, log_);
 }
 
 /// Connects the core's crash detection with the sockets.

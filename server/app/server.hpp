@@ -122,10 +122,10 @@ class Server {
   Credentials credentials_;
   LoopWatch watch_;
   MemoryKeeper memory_;
+  Retirements retirements_;
   std::optional<Snapshots> snapshots_;
   CheckedInstances checked_;
   std::optional<Cluster> cluster_;
-  Retirements retirements_;
   MissingNodes missing_nodes_;
   OwnFaults own_faults_;
   std::vector<peer::Fault> faults_;  ///< at the last review

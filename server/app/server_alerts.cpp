@@ -64,7 +64,8 @@ OwnFacts Server::own_facts() {
   }
   own.file_problems = {{"tokens", credentials_.state().tokens.problem},
                        {"tls", credentials_.state().tls.problem},
-                       {"audit", audit_ ? audit_->problem() : ""}};
+                       {"audit", audit_ ? audit_->problem() : ""},
+                       {"checked", checked_.file_problem()}};
   std::erase_if(own.file_problems, [](const auto& one) { return one.second.empty(); });
   own.certificate_expiry_ms = certificate_expiry_ms();
   own.parts = parts_.metrics();

@@ -66,7 +66,7 @@ std::vector<std::string> Server::warnings_now() const {
   if (const core::RefillView refill = registry_.core().refill(); refill.phase == peer::RefillPhase::refilling)
     out.emplace_back(
         "the registry has lost its data, and is refilling: lists lack instances until each has sent its "
-        "next heartbeat");
+        "next heartbeat, and checked ones until they are registered again");
   return out;
 }
 
@@ -142,6 +142,7 @@ MetricsSnapshot Server::metrics_now() {
   now.tokens_file_wrong = !tokens.problem.empty();
   now.tls_files_wrong = !tls.problem.empty();
   now.audit_file_fails = audit_ && audit_->fails();
+  now.checked_file_fails = !checked_.file_problem().empty();
   now.audit_dropped = audit_ ? audit_->dropped() : 0;
   now.process = process_figures();
   now.loop_lag = watch_.lag();

@@ -20,10 +20,11 @@ constexpr std::chrono::milliseconds mark_ahead{120'000};
 }  // namespace
 
 Snapshots::Snapshots(boost::asio::io_context& loop, std::string directory, std::chrono::milliseconds period,
-                     RegistryLoop& registry, Log& log)
+                     RegistryLoop& registry, const Retirements& retirements, Log& log)
     : directory_(std::move(directory)),
       period_(period),
       registry_(registry),
+      retirements_(retirements),
       log_(log),
       mark_(directory_),
       timer_(loop),
@@ -36,7 +37,8 @@ void Snapshots::wait(std::chrono::milliseconds span) {
   timer_.expires_after(span);
   timer_.async_wait([this](const boost::system::error_code& error) {
     if (error) return;
-    if (Clock::monotonic() >= next_ || has_grown()) write();
+    const bool has_retired = retirements_.revision() != retirements_written_ && problem_.empty();
+    if (Clock::monotonic() >= next_ || has_grown() || has_retired) write();
     wait(std::min(period_, growth_check_period));
   });
 }
@@ -50,7 +52,7 @@ std::uint64_t Snapshots::mark_wanted() const {
 
 bool Snapshots::changed_since(const core::Snapshot& snapshot) const {
   return figures_.written == 0 || !(snapshot.known == known_written_) || registry_.content_root() != content_written_ ||
-         snapshot.state.dead.size() != dead_written_;
+         snapshot.state.dead.size() != dead_written_ || retirements_.revision() != retirements_written_;
 }
 
 /// Whether the registry has grown by a quarter since the last snapshot. Returns false while the node copies the
@@ -69,17 +71,18 @@ void Snapshots::write() {
   auto result = std::make_shared<Result>();
   const std::uint64_t mark = mark_wanted();
   under_way_ = true;
-  const auto job = [this, snapshot, result, mark, changed] {
-    if (changed) *result = write_file(*snapshot);
+  const auto job = [this, snapshot, result, mark, changed, retirements = retirements_.list(Clock::wall_ms())] {
+    if (changed) *result = write_file(*snapshot, retirements);
     if (auto problem = mark_.set(mark); problem && !result->problem) result->problem = std::move(problem);
   };
   const auto done = [this, snapshot, result, changed, content = registry_.content_root(),
-                     revision = registry_.core().revision()] {
+                     revision = registry_.core().revision(), retirements = retirements_.revision()] {
     under_way_ = false;
     if (changed && !result->problem) {
       known_written_ = snapshot->known;
       content_written_ = content;
       revision_written_ = revision;
+      retirements_written_ = retirements;
       dead_written_ = snapshot->state.dead.size();
     }
     if (changed || result->problem) finished(*result);
@@ -87,11 +90,12 @@ void Snapshots::write() {
   if (!background_.run(job, done)) under_way_ = false;
 }
 
-Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot) {
+Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot,
+                                        const std::vector<peer::Retirement>& retirements) {
   Result result;
   const auto began = Clock::monotonic();
   store::SnapshotWriter file(directory_);
-  result.bytes = write_saved_state(snapshot, file);
+  result.bytes = write_saved_state(snapshot, file, retirements);
   result.problem = std::move(file).commit();
   result.took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::monotonic() - began);
   return result;
@@ -116,7 +120,7 @@ bool Snapshots::write_last() {
   background_.stop();
   const core::Snapshot snapshot = registry_.snapshot();
   const std::uint64_t failed_before = figures_.failed;
-  if (changed_since(snapshot)) finished(write_file(snapshot));
+  if (changed_since(snapshot)) finished(write_file(snapshot, retirements_.list(Clock::wall_ms())));
   const auto problem = mark_.set(mark_wanted());
   if (problem) log_->error("{}", *problem);
   return !problem && figures_.failed == failed_before;

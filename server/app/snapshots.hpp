@@ -14,6 +14,7 @@
 #include "server/app/background.hpp"
 #include "server/app/log.hpp"
 #include "server/app/registry_loop.hpp"
+#include "server/app/retirements.hpp"
 #include "server/store/clock_mark.hpp"
 
 namespace muster::app {
@@ -32,7 +33,7 @@ struct SnapshotFigures {
 class Snapshots {
  public:
   Snapshots(boost::asio::io_context& loop, std::string directory, std::chrono::milliseconds period,
-            RegistryLoop& registry, Log& log);
+            RegistryLoop& registry, const Retirements& retirements, Log& log);
 
   /// Writes the last snapshot on the calling thread, if the registry has changed. Call it at the end. Returns false if
   /// writing has failed.
@@ -53,7 +54,7 @@ class Snapshots {
   void wait(std::chrono::milliseconds span);
   void write();
   void finished(const Result& result);
-  Result write_file(const core::Snapshot& snapshot);
+  Result write_file(const core::Snapshot& snapshot, const std::vector<peer::Retirement>& retirements);
   std::uint64_t mark_wanted() const;
   bool changed_since(const core::Snapshot& snapshot) const;
   bool has_grown() const;
@@ -61,14 +62,16 @@ class Snapshots {
   std::string directory_;
   std::chrono::milliseconds period_;
   RegistryLoop& registry_;
+  const Retirements& retirements_;
   Log& log_;
   store::ClockMark mark_;  ///< the other thread uses it while a snapshot is being written
   SnapshotFigures figures_;
   std::uint64_t content_written_ = 0;
   std::uint64_t revision_written_ = 0;
-  std::size_t dead_written_ = 0;    ///< forgetting a tombstone is no write, and changes no content
-  std::size_t instances_then_ = 0;  ///< when the last snapshot was started
-  core::Monotonic next_{0};         ///< when the next one is due, unless the registry grows before
+  std::uint64_t retirements_written_ = 0;  ///< their revision
+  std::size_t dead_written_ = 0;           ///< forgetting a tombstone is no write, and changes no content
+  std::size_t instances_then_ = 0;         ///< when the last snapshot was started
+  core::Monotonic next_{0};                ///< when the next one is due, unless the registry grows before
   model::VersionVector known_written_;
   std::string problem_;
   bool under_way_ = false;

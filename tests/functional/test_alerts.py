@@ -165,6 +165,18 @@ class Retiring(AlertTest):
         nodes[1].restart()
         self.says(nodes[1], "2 of 2 ready", absent=["MusterServiceDown"])
 
+    def test_a_single_node_keeps_a_retirement_when_it_restarts(self):
+        node = self.enterContext(cluster.Node(cluster.free_port()))
+        self.nodes = url(node)
+        for service in ("old", "missed"):
+            register(node, service, "o1")
+            node.delete(path(service, "o1"))
+        self.muster("retire", "old")
+        node.stop()
+        node.close_log()
+        node.restart()
+        self.says(node, "No instance is UP in missed", absent=["old"])
+
     def test_a_service_that_only_a_peer_remembers(self):
         nodes = self.enterContext(cluster.Cluster(2, config="[limits]\ntombstones = 1\n"))
         register(nodes[0], "orders", "stays")

@@ -284,6 +284,8 @@ class FullDiskTest(CheckTest):
         self.assertEqual(node.delete(path("cancelled")).status, 204)
         self.assertEqual(node.ids("db"), ["before", "leased"])
         self.assertIn("No space left", str(node.get("/v1/node").json()["warnings"]))
+        self.assertIn("cannot use its checked file", node.get("/v1/alerts").text)
+        self.assertIn('muster_file_error{file="checked"} 1', node.get("/metrics").text)
         os.unlink(node.inside("data/ballast"))
         eventually(30, lambda: self.put(node, "first", {**NO_CHECK, "incarnation": 7}))
 

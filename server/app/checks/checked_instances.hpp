@@ -27,6 +27,8 @@ class CheckedInstances final : CheckHandler {
   CheckedInstances& operator=(const CheckedInstances&) = delete;
 
   void configure(const core::CheckSettings& settings);
+  /// Why checked instances cannot be saved. Empty if they can.
+  std::string file_problem() const { return file_ ? file_->problem().value_or("") : ""; }
   std::vector<std::string> warnings() const;
   std::vector<bridges::Metric> metrics() const;
 
