@@ -20,6 +20,8 @@ using v1::Element;
 constexpr std::uint32_t usual_timeout_s = 10, remove_after_min_s = 60;
 constexpr std::array<std::string_view, 9> other_kinds{
     "args", "scriptargs", "script", "dockercontainerid", "aliasnode", "aliasservice", "udp", "h2ping", "osservice"};
+/// Clients may send these without a check.
+constexpr std::array<std::string_view, 4> harmless_fields{"enabletagoverride", "locality", "tlsskipverify", "token"};
 constexpr std::array<std::string_view, 4> framing_headers{"connection", "content-length", "transfer-encoding",
                                                           "upgrade"};
 
@@ -80,6 +82,10 @@ class BodyReader {
 
   bool text(Element value, std::string& out) { return v1::read_text(value, field_, out, faults_); }
   bool refuse_if_set(Element value, const char* why) { return is_unset(value) || fail(field_, why); }
+  bool ignore(const std::string& name, Element value) {
+    if (!is_unset(value) && std::ranges::count(harmless_fields, name) == 0) unknown_field_ = field_;
+    return true;
+  }
   bool seconds(Element value, std::uint32_t max, std::uint32_t& out);
   bool state(Element value, Check& out);
   bool target(Element value, CheckKind kind, Check& out);
@@ -92,6 +98,7 @@ class BodyReader {
 
   v1::Faults faults_;
   std::string field_{v1::whole_body};
+  std::string unknown_field_;
 };
 
 /// Rounds up. A number counts nanoseconds.
@@ -181,8 +188,8 @@ bool BodyReader::check(Element value, Check& out, std::string& service_id) {
     if (name == "interval") return seconds(part, Check::interval_max_s, out.interval_s);
     if (name == "timeout") return seconds(part, Check::timeout_max_s, out.timeout_s);
     if (name == "deregistercriticalserviceafter") return seconds(part, Check::span_max_s, out.remove_after_s);
-    return std::ranges::count(other_kinds, name) == 0 ||
-           refuse_if_set(part, "is not supported: use a TTL, HTTP, TCP or gRPC check");
+    if (std::ranges::count(other_kinds, name) == 0) return ignore(name, part);
+    return refuse_if_set(part, "is not supported: use a TTL, HTTP, TCP or gRPC check");
   });
   if (!read) return false;
   if (ttl_s > 0 && out.interval_s > 0) return fail("TTL", "cannot be combined with Interval");
@@ -273,8 +280,11 @@ bool BodyReader::service(Element value, Service& out) {
     if (name == "ports" || name == "socketpath") return refuse_if_set(part, "is not supported: give Address and Port");
     if (name == "namespace" || name == "partition")
       return v1::trimmed_text(part) == "default" || refuse_if_set(part, "is not supported");
-    return true;
+    return ignore(name, part);
   });
+  // Later versions of Consul may add fields. But with a misspelt check, the instance would be UP for ever.
+  if (read && out.checks.empty() && !unknown_field_.empty())
+    return fail(unknown_field_, "is an unknown field, and the service has no check");
   return read && (!out.name.empty() || fail("Name", "is missing"));
 }
 

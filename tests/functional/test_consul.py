@@ -116,6 +116,7 @@ class OneNode(musterd.DaemonTest):
                              ("Method", {"Check": {**http, "Method": "DELETE"}}),
                              ("Args", {"Check": {"Args": ["true"], "Interval": "1s"}}),
                              ("instance.metadata_value_bytes", {"Tags": ["a" * 100] * 50}),
+                             ("Chek", {"Chek": {"TTL": "5s"}}), ("TLL", {"Check": {"TLL": "5s"}}),
                              ("at most 8", {"Checks": [PASSING] * 9}),
                              ("mesh", {"Connect": {"SidecarService": {}}})]:
             self.assertIn(word, self.consul.register("refused", 400, **fields).text)
@@ -182,6 +183,7 @@ class WithoutData(musterd.DaemonTest):
             self.assertEqual(consul.get(f"{path}index={earlier}&wait=10ms").status, 503, path)
         self.assertEqual(consul.addresses("first", f"index={earlier}&wait=10ms"), ["127.0.0.1"])
         self.assertEqual(consul.get("health/service/other").status, 503)  # now the node knows that it has lost data
+        self.assertEqual(consul.get("catalog/services").status, 503)
 
 
 class ThreeNodes(unittest.TestCase):

@@ -81,6 +81,7 @@ bool BlockingQueries::doubts_absence(const Client& client) const {
     registry_.notice(core::Reader::of_earlier_life);
     return !of_one || *client.answer->plain == "[]";
   }
+  if (!of_one && is_refilling(registry_)) return true;
   const bool is_absent = of_one ? !registry_.service(question.name) : registry_.core().refill().empty;
   return is_absent && (is_refilling(registry_) || is_isolated());
 }
