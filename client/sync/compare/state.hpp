@@ -42,7 +42,7 @@ struct Item {
   /// In muster: further `HOST:PORT` that lead to it.
   std::vector<std::string> aliases = {};
   bool ending = false;     ///< In muster: a copy with the lease `ending_lease_s`.
-  bool dead = false;       ///< In muster: an original that is DOWN or UNKNOWN, as opposed to starting or drained.
+  bool dead = false;       ///< In muster: an original that is DOWN or UNKNOWN, or awaits its first check.
   unsigned lease_s = 0;    ///< In muster: of an instance that is not a copy of this link.
   std::string shape = {};  ///< In the other registry: see `Layout::shape`.
 

@@ -71,7 +71,8 @@ Item item_of(const Json& instance, const std::string& link) {
   const std::string status = text_of(member(instance, "status"));
   entry.up = status == "UP";
   item.lease_s = static_cast<unsigned>(number_of(member(member(instance, "lease"), "duration_s")));
-  item.dead = status == "DOWN" || status == "UNKNOWN";
+  item.dead =
+      status == "DOWN" || status == "UNKNOWN" || (status == "STARTING" && member(instance, "check").is_object());
   if (name != entry.host) item.aliases.push_back(address_of({.host = name, .port = entry.port}));
   if (plain != 0) entry.tls_port = secure;
   if (secure != 0 && name != entry.host) entry.tls_name = name;

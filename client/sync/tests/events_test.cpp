@@ -27,6 +27,16 @@ TEST_CASE("a copy is read as it was registered, and an original as callers see i
   CHECK_FALSE(read_event("{", "test"));
 }
 
+TEST_CASE("an original that awaits its first check does not end its copy yet") {
+  const MusterEvent event =
+      read_event(R"({"instances": [{"id": "checked", "status": "STARTING", "check": {"kind": "http"}},
+    {"id": "leased", "status": "STARTING"}, {"id": "passed", "status": "UP", "check": {"kind": "http"}}]})",
+                 "test")
+          .value_or(MusterEvent());
+  for (const auto& [id, item] : event.items) CHECK(item.dead == (id == "checked"));
+  CHECK(event.items.size() == 3);
+}
+
 TEST_CASE("a port that is enabled as plain and as secure speaks TLS") {
   const auto event = read_event(R"({"instance": {"id": "a", "port": 8443, "secure_port": 8443}})", "test");
   const Entry entry = event.value_or(MusterEvent()).items.at("a").entry;
