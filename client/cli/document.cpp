@@ -53,7 +53,9 @@ std::string Document::syntax_error(std::string_view text) {
   } catch (const Json::exception& error) {
     constexpr std::size_t shown_bytes_max = 300;  // the message quotes the input
     const std::string message = error.what();
-    return message.substr(message.find(' ') + 1, shown_bytes_max);
+    const bool closes = message.find("unexpected ']'; expected '['") != std::string::npos ||
+                        message.find("unexpected '}'; expected string") != std::string::npos;
+    return message.substr(message.find(' ') + 1, shown_bytes_max) + (closes ? "; remove the comma before it" : "");
   }
   return fault;
 }

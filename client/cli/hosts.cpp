@@ -99,7 +99,7 @@ void warn_of_partial_hosts(Session& session, const Admin::Query& query, const st
       note("warning: no instance has registered with the host " + filter.second +
            ", or all have left; many have only an address, so try --address");
     } else if (session.read(session.admin().instances({filter, {"limit", "0"}}))["total"].number() == 0) {
-      note("warning: no instance has registered with the address " + filter.second);
+      note("warning: no instance is registered with the address " + filter.second);
     }
   }
   std::set<std::string> hosts;

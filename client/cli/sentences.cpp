@@ -15,6 +15,9 @@ std::string reason_text(const Document& instance, const Document& why) {
   if (cause.is("drained") || cause.is("overridden")) return override_text(instance["override"], why["since"]);
   if (cause.is("reported") && is_disabled(instance))
     return "it registered through Nacos as disabled; `muster enable` puts it online";
+  if (cause.is("reported") && instance["check"] && instance["reported_status"].is("DOWN") &&
+      api_of(instance) == "Consul")
+    return joined({"its TTL ran out, had no pass yet, or was reported as failed", since}, " ");
   if (cause.is("reported")) return joined({"it reported", instance["reported_status"].text(), since}, " ");
   if (cause.is("check_pending")) return "its check has had no result yet";
   if (cause.is("late") && instance["check"]) return joined({"its check became silent", since}, " ");

@@ -126,7 +126,8 @@ Failure failure_of(const Error& error) {
                              error.message + ")"};
   }
   const int code = Failure(error).code();
-  if (error.status == 401) return {code, error.message + " Set MUSTER_TOKEN_FILE or MUSTER_TOKEN."};
+  if (error.status == 401)
+    return {code, error.message + " The command sends the token of MUSTER_TOKEN_FILE or MUSTER_TOKEN."};
   if (error.status == 403 && !error.problem.empty())
     return {code, error.message + " `muster whoami` shows your roles."};
   if (code == exit_no_node && error.status == 0) {  // a node that responds was named correctly

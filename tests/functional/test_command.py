@@ -187,6 +187,16 @@ class Reading(WithNode):
 
 
 class Writing(WithNode):
+    def test_an_undrain_names_a_late_starter_at_the_earlier_address_of_its_host(self):
+        register(self.node, "named", "n1", address="10.0.5.1", host_name="moved")
+        register(self.node, "late", "l1", address="10.0.5.1")
+        self.muster("drain", "--host", "moved", "--reason", "reboot", "--force")
+        self.node.delete(path("late", "l1"))
+        register(self.node, "named", "n1", address="10.0.5.2", host_name="moved")
+        self.assertIn("late l1", self.muster("undrain", "--host", "moved", code=1).stderr)
+        self.muster("undrain", "late", "l1")
+        self.muster("undrain", "--host", "moved")
+
     def test_a_host_is_drained_and_undrained_in_one_step(self):
         done = self.muster("drain", "--address", "10.0.0.7", "--reason", "kernel", "--for", "1h30m")
         self.assertIn("2 instances drained.", done.stdout)
@@ -369,11 +379,12 @@ class Waiting(WithNode):
         self.assertIn("cannot run", self.muster("watch", "orders", "--", "no-such-program", code=1).stderr)
 
     def test_watch_leaves_no_program_behind(self):
-        watching = self.start("watch", "orders", "--", "sh", "-c", "sleep 600 & echo $!; wait")
-        self.soon(lambda: self.assertTrue(watching.objects()))
-        watching.process.terminate()
-        self.assertEqual(watching.process.wait(SECONDS), -signal.SIGTERM)
-        self.assertFalse(Path(f"/proc/{watching.objects()[0]}").exists())
+        for number in signal.SIGTERM, signal.SIGUSR1:
+            watching = self.start("watch", "orders", "--", "sh", "-c", "sleep 600 & echo $!; wait")
+            self.soon(lambda watching=watching: self.assertTrue(watching.objects()))
+            watching.process.send_signal(number)
+            self.assertEqual(watching.process.wait(SECONDS), -number)
+            self.assertFalse(Path(f"/proc/{watching.objects()[0]}").exists())
 
 
 class Secured(CommandTest):

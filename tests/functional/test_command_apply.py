@@ -3,12 +3,14 @@
 file. `muster why` explains a check.
 Method: the command runs against one daemon, and the test reads the result through the API."""
 import json
+import socket
+import subprocess
 import tempfile
 from pathlib import Path
 
 import musterd
 from check_targets import HttpTarget
-from muster_command import CommandTest, path, register, url
+from muster_command import SECONDS, CommandTest, binary, path, register, url
 
 
 def entry(name, **fields):
@@ -28,6 +30,20 @@ class Apply(CommandTest):
 
     def ids(self):
         return sorted(one["id"] for one in self.node.get("/v1/instances").json()["instances"])
+
+    def test_standard_input_may_be_a_socket(self):
+        ours, its = map(self.enterContext, socket.socketpair())
+        ours.sendall(json.dumps([entry("d1")]).encode())
+        ours.shutdown(socket.SHUT_WR)
+        variables = self.environment(MUSTER_NODES=f'\ufeff"{self.nodes}","{self.nodes}"')
+        subprocess.run([binary(), "apply", "-"], env=variables, stdin=its, stdout=subprocess.DEVNULL, timeout=SECONDS,
+                       check=True)
+        self.assertEqual(self.ids(), ["d1"])
+
+    def test_what_an_editor_leaves_is_named(self):
+        for text, cause in (json.dumps([entry("d1", service=" db ")]), "blanks"), ('[{"a": 1},]', "comma"):
+            self.file.write_text(text, encoding="utf-8")
+            self.assertIn(cause, self.muster("apply", str(self.file), code=2).stderr)
 
     def test_only_what_differs_is_written(self):
         full = entry("d2", service="DB", zone="a", metadata={"role": "main", "size": 3, "tls": True, "pad": "x" * 4000})

@@ -1,13 +1,13 @@
 #include "client/cli/apply/instance_file.hpp"
 
-#include <array>
 #include <cerrno>
-#include <fstream>
 #include <set>
 #include <system_error>
 
+#include "client/cli/credential_files.hpp"
 #include "client/cli/failure.hpp"
 #include "client/cli/sentences.hpp"
+#include "client/cli/variables.hpp"
 #include "client/cli/wording.hpp"
 #include "proto/model/service_name.hpp"
 
@@ -16,15 +16,10 @@ namespace {
 
 std::string read_whole(const std::string& path) {
   constexpr std::size_t bytes_max = 32 << 20;
-  std::ifstream file(path == "-" ? "/dev/stdin" : path, std::ios::binary);
-  std::string text;
-  std::array<char, 1 << 16> piece{};
-  while (file && text.size() <= bytes_max) {
-    file.read(piece.data(), piece.size());
-    text.append(piece.data(), static_cast<std::size_t>(file.gcount()));
-  }
+  const auto content = content_of(path == "-" ? "/dev/stdin" : path, bytes_max);
+  if (!content) throw Failure(exit_usage, path + " cannot be read: " + std::generic_category().message(errno));
+  const std::string& text = *content;
   if (text.size() > bytes_max) throw Failure(exit_usage, path + " is larger than 32 MiB");
-  if (!file.eof()) throw Failure(exit_usage, path + " cannot be read: " + std::generic_category().message(errno));
   if (text.substr(0, 4).find('\0') != std::string::npos)
     throw Failure(exit_usage, path + " is UTF-16 or UTF-32; save it as UTF-8");
   return text;
@@ -34,7 +29,9 @@ std::string read_whole(const std::string& path) {
 std::string fault_of(const Document& entry) {
   if (entry.members().empty()) return "is not an object with a service, an id and a check";
   for (const char* name : {"service", "id"}) {
-    if (entry[name].text().empty()) return std::string("has no ") + name;
+    const std::string text = entry[name].text();
+    if (text.empty()) return std::string("has no ") + name;
+    if (without_blanks(text) != text) return std::string("has blanks around its ") + name + "; remove them";
   }
   if (!entry["check"]) return R"(has no check; {"kind": "none"} keeps an instance without checking it)";
   // The node would register the address of this machine.

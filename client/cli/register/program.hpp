@@ -55,7 +55,8 @@ class Program {
   void forward(const siginfo_t& signal) const;
   void terminate() const;
   /// After its end: sends SIGTERM, once, to what is left of its process group, such as the server that a shell script
-  /// has started, and with `also_daemons` to what has left that group. Returns whether any of that still runs.
+  /// has started, and with `also_daemons` to its descendants outside that group. Returns whether any of that still
+  /// runs.
   bool terminate_rest(bool also_daemons);
   /// Kills what terminate_rest() has not ended.
   void kill_rest() const;

@@ -71,7 +71,7 @@ int supervise_program(const RegisterOptions& options) {
   // A program that ends well by itself may have become a daemon on purpose.
   const bool also_daemons = exit_code != 0 || presence.leaving() || interrupted;
   program.terminate_rest(also_daemons);
-  // A program that is told to stop often passes the signal on as its exit code. systemd tells both of us at once.
+  // A program that is told to stop often passes the signal on as its exit code. systemd signals it and this process.
   const bool told_to_stop = terminated || presence.leaving();
   const bool obeyed = (told_to_stop && exit_code == 128 + SIGTERM) || (interrupted && exit_code == 128 + SIGINT);
   presence.cancel(obeyed ? "" : program.failure());

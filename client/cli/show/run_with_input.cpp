@@ -25,7 +25,7 @@
 namespace muster::cli {
 namespace {
 
-constexpr std::array<int, 3> ending_signals{SIGHUP, SIGINT, SIGTERM};
+constexpr std::array ending_signals{SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGALRM};
 constexpr std::chrono::milliseconds child_pause(5);
 constexpr std::chrono::seconds child_patience(5);
 

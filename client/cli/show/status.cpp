@@ -112,7 +112,9 @@ void print_status(const Document& status, const std::string& node) {
     print_line("Nothing needs attention.");
   }
   if (status["started_empty"])
-    print_line("The registry has started without data. Instances that ran before return with their next heartbeat.");
+    print_line(
+        "The registry has started without data. Instances with a lease return with their next heartbeat; "
+        "register checked ones and those of Consul's API again.");
   if (summary["drained"].number() > 0) print_line("`muster instances --drained` lists the drains.");
 }
 
@@ -185,7 +187,7 @@ Command status_command() {
       .description =
           "Shows the reason for each alert with its cure, each node that this command cannot use, hosts that may be "
           "dead, instances that were lost in the last hour, the totals, and "
-          "the ten services that are worst off. A service is down if none of its instances is UP and renews, "
+          "the ten services that are worst off. A service is down if no instance is UP, or only preserved ones, "
           "degraded if one fails, and reduced if one starts or is out of service. One that lost its last instance "
           "in the past day is gone, or ended if that was cancelled.",
       .examples = {"muster status", "MUSTER_NODES=https://muster-1:8761,https://muster-2:8761 muster status"},

@@ -20,7 +20,7 @@ Result<void> tidy_muster_variables() {
   for (const std::string& url : cli::urls_in(cli::variable("MUSTER_NODES"))) nodes.append(url).append(",");
   set_variable("MUSTER_NODES", nodes);
   set_variable("MUSTER_TOKEN", cli::variable("MUSTER_TOKEN"));
-  set_variable("MUSTER_TOKEN_FILE", cli::variable("MUSTER_TOKEN_FILE"));  // the library keeps a piped token
+  set_variable("MUSTER_TOKEN_FILE", cli::rereadable_path(cli::variable("MUSTER_TOKEN_FILE")));
   for (const auto& [name, kind] :
        {std::pair("MUSTER_CA_FILE", "CERTIFICATE"), std::pair("MUSTER_CERTIFICATE_FILE", "CERTIFICATE"),
         std::pair("MUSTER_KEY_FILE", "PRIVATE KEY")}) {

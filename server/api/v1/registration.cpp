@@ -45,6 +45,8 @@ std::vector<std::string> warnings_of(const core::Key& key, const Requested& requ
     warnings.push_back("lease.duration_s was raised to " + std::to_string(given.duration_s) +
                        ": a lease shorter than two intervals would end with the first lost renewal.");
   }
+  if (key.service.starts_with(' ') || key.service.ends_with(' '))
+    warnings.emplace_back("The name of the service has blanks around it, so callers do not find it without them.");
   if (!outcome.other_host.empty()) warnings.push_back(conflict_text(outcome, may_read));
   if (outcome.only_in_memory)
     warnings.emplace_back("This node has no data_dir. If all nodes restart, the instance is lost.");

@@ -22,6 +22,8 @@ Result<std::string> token_in(std::string text, const std::string& setting) {
   if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
   text.erase(text.find_last_not_of(white_space) + 1);
   text.erase(0, text.find_first_not_of(white_space));
+  if (text.size() > 2 && text.front() == text.back() && (text[0] == '"' || text[0] == '\''))
+    text = text.substr(1, text.size() - 2);
   const bool visible = std::all_of(text.begin(), text.end(), [](char one) { return one >= '!' && one <= '~'; });
   if (visible && !text.empty() && text.size() <= token_bytes_max) return text;
   return Error(ErrorKind::invalid, setting + " has no valid token; give only what `musterd token new` has printed");
@@ -36,7 +38,10 @@ Result<std::string> token_in_file(const std::string& path) {
     return Error(ErrorKind::invalid, "token_file cannot be read (" + why + "); give the path of a file with the token");
   }
   text.resize(std::fread(text.data(), 1, text.size(), file));
+  const bool is_directory = std::ferror(file) != 0 && errno == EISDIR;
   std::fclose(file);
+  if (is_directory)
+    return Error(ErrorKind::invalid, "token_file is a directory; give the path of a file with the token");
   return token_in(std::move(text), "token_file");
 }
 
