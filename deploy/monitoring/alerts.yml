@@ -3,20 +3,19 @@
 groups:
   - name: muster
     rules:
-      # Each node serves the page that the alerts link to, without a token. This picks a node that responds.
+      # Each node serves the page that the alerts link to, without a token. Those that respond now get a higher value.
       - record: muster:runbook_node:info
-        expr: |
-          topk(1, max by (instance, scheme) (
-            label_replace(muster_ready and muster_tls_certificate_expiry_seconds, "scheme", "https", "", "")
-            or on (instance) label_replace(muster_ready, "scheme", "http", "", "")
-          ))
+        expr: muster_ready + 1 or 0 * last_over_time(muster_ready[1d]) or 0 * up{job="muster"}
 
-      # If your pager cannot reach the nodes, keep only the last line, and put the URL of a proxy or of a copy there.
+      # One for each cluster. If your pager cannot reach the nodes, put the URL of a proxy or a copy in the last line.
       - record: muster:runbook:info
         expr: |
-          label_replace(label_join(muster:runbook_node:info, "url", "://", "scheme", "instance"),
-                        "url", "$1/ui/troubleshooting.html", "url", "(.*)") or on ()
-          label_replace(vector(1), "url", "http://localhost:8761/ui/troubleshooting.html", "", "")
+          label_replace(label_join(topk by (job, namespace) (1,
+            label_replace(muster:runbook_node:info and last_over_time(muster_tls_certificate_expiry_seconds[1d]),
+                          "scheme", "https", "", "")
+            or on (job, namespace, instance) label_replace(muster:runbook_node:info, "scheme", "http", "", "")
+          ), "url", "://", "scheme", "instance"),
+          "url", "$1/ui/troubleshooting.html", "url", "(.*)")
 
       # The first part remembers the cluster for a day, also if its targets have disappeared.
       - alert: MusterUnavailable
@@ -28,7 +27,7 @@ groups:
         annotations:
           summary: "No node of {{ $labels.job }} serves clients."
           description: "Check that musterd runs, read its log, and ask its /readyz. Then check Prometheus's token."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-is-a-node-not-ready-or-not-linked'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-not-ready-or-not-linked'
 
       # In a job with another name, a target counts as a node if it was one in the last day.
       - alert: MusterNodeDown
@@ -41,7 +40,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} does not respond, or is not ready."
           description: "`muster status` has the cause. Start the node again, or `muster retire --node` it."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-is-a-node-not-ready-or-not-linked'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-not-ready-or-not-linked'
 
       # A pod that cannot be scheduled has no address. It is neither a target nor a peer, so nothing shows it as down.
       # The nodes say how many they should be only after `muster retire --node`.
@@ -58,7 +57,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has fewer nodes than it had in the last day: {{ $value }}."
           description: "Bring it back, or run `muster retire --node ADDRESS`."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-is-a-node-not-ready-or-not-linked'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-not-ready-or-not-linked'
 
       - alert: MusterNodeIsolated
         expr: muster_isolated == 1
@@ -67,7 +66,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} reaches less than half of the other nodes, so its lists may be old."
           description: "Start the other nodes, or repair the network."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-is-a-node-not-ready-or-not-linked'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-not-ready-or-not-linked'
 
       # During a rolling restart, some link is missing most of the time.
       - alert: MusterLinkMissing
@@ -77,7 +76,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} lacks a link to another node."
           description: "`muster status` names the other node."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-is-a-node-not-ready-or-not-linked'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-not-ready-or-not-linked'
 
       - alert: MusterRegistriesDiffer
         expr: muster_peer_differing_records > 0 and muster_peer_equal == 0
@@ -86,7 +85,7 @@ groups:
         annotations:
           summary: "The registries of {{ $labels.instance }} and {{ $labels.peer }} differ."
           description: "`muster diff` names the records."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-do-nodes-differ'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-do-nodes-differ'
 
       - alert: MusterSettingsDiffer
         expr: muster_peer_differing_settings > 0
@@ -95,7 +94,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and {{ $labels.peer }} have different tokens or settings."
           description: "`muster status` names them. Make them equal, and send SIGHUP."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-do-nodes-differ'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-do-nodes-differ'
 
       # A node that is not ready has only a part of the registry. Preserved instances alone do not count as UP.
       - alert: MusterServiceDown
@@ -109,7 +108,7 @@ groups:
         annotations:
           summary: "No instance of {{ $labels.service }} is UP."
           description: "`muster why {{ $labels.service }}` has the cause. If it is gone for good, `muster retire` it."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-has-a-service-no-instance-up'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-has-a-service-no-instance-up'
 
       - alert: MusterInstancesPreserved
         expr: max by (job, namespace) (muster_preserved_instances) > 0
@@ -118,7 +117,7 @@ groups:
         annotations:
           summary: "Instances that have stopped renewing are still listed: {{ $value }}."
           description: "If they are dead, see `muster preservation list`, and release them."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-is-a-dead-instance-still-listed'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-dead-instance-still-listed'
 
       # A single pause stays in this metric for about a minute.
       - alert: MusterNodeOverloaded
@@ -128,7 +127,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} delays requests by {{ $value | humanizeDuration }}."
           description: "Give it more CPU, or spread its clients over the nodes."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-is-a-node-slow'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-slow'
 
       - alert: MusterSnapshotsFail
         expr: increase(muster_snapshot_failures_total[10m]) > 0
@@ -136,7 +135,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} cannot write its snapshots."
           description: "`muster status` has the error. Check the free space and the rights of data_dir."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-can-a-node-not-use-a-file'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-can-a-node-not-use-a-file'
 
       # A certificate and its key are not replaced at the same moment.
       - alert: MusterFileUnusable
@@ -146,18 +145,19 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} cannot use its {{ $labels.file }} file."
           description: "`muster status` has the error. Check the file, its rights and the free space."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-can-a-node-not-use-a-file'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-can-a-node-not-use-a-file'
 
       # Once it has expired, Prometheus refuses the node too. The alert must not end then.
       - alert: MusterCertificateExpires
         expr: |
           muster_tls_certificate_expiry_seconds - time() < 14 * 86400
           or (last_over_time(muster_tls_certificate_expiry_seconds[1d]) - time() < 0 and on (job, instance) up == 0)
+          unless on (job, namespace, instance) label_replace(muster_peer_retired, "instance", "$1", "peer", "(.*)")
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires within 14 days, or has expired."
           description: "Overwrite tls.certificate_file and tls.key_file; that needs no restart."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#what-if-a-certificate-expires'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#what-if-a-certificate-expires'
 
       - alert: MusterRequestsRefused
         expr: rate(muster_access_refused_total[5m]) > 1
@@ -166,7 +166,7 @@ groups:
         annotations:
           summary: "Node {{ $labels.instance }} refuses more than one request a second ({{ $labels.reason }})."
           description: "Its log names the clients; check their tokens."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-are-requests-refused'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-are-requests-refused'
 
       # Clients that move together after a restart may be throttled for a moment.
       - alert: MusterClientsThrottled
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: "Clients of {{ $labels.instance }} are over a rate limit ({{ $labels.kind }})."
           description: "Its log names the clients; slow them down, or raise rate_limits."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-are-requests-refused'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-are-requests-refused'
 
       # The restart of a Java server takes minutes.
       - alert: MusterJavaPeerBehind
@@ -186,4 +186,4 @@ groups:
         annotations:
           summary: "The Java server {{ $labels.peer }} gets the changes of {{ $labels.instance }} late, or not at all."
           description: "`muster nodes` has the reason. If that server is switched off, remove it from eureka.peers."
-          runbook_url: '{{ query "muster:runbook:info" | first | label "url" }}#why-does-a-java-server-get-no-changes'
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-does-a-java-server-get-no-changes'

@@ -117,6 +117,15 @@ class WithNodes(unittest.TestCase):
                              check=False)
         self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
 
+    def test_a_link_leads_to_the_cluster_of_its_alert(self):
+        ready = {'job="dev",instance="d1"': "1x8", 'job="prod",instance="p1"': "1 stale",
+                 'job="prod",instance="p2"': "1x8", 'job="dead",instance="x1"': "1 stale"}
+        inputs = [{"series": f"muster_ready{{{labels}}}", "values": values} for labels, values in ready.items()]
+        links = [{"labels": f'{{job="{job}",url="http://{node}/ui/troubleshooting.html"}}', "value": 1}
+                 for job, node in (("dev", "d1"), ("prod", "p2"), ("dead", "x1"))]
+        self.promtool([{"interval": f"{STEP_S}s", "input_series": inputs, "promql_expr_test": [
+            {"expr": "count by (job, url) (muster:runbook:info)", "eval_time": "2m", "exp_samples": links}]}])
+
     def test_alerts_fire_for_their_faults(self):
         def healthy(job="muster"):
             return Series(self.nodes, job)
