@@ -93,13 +93,22 @@ class Values(unittest.TestCase):
         made = json.loads(run("kubectl", "apply", "--dry-run=server", "--validate=strict", "--output", "json",
                               "--filename", "settings.yaml"))["items"]
         pod, = (one["spec"]["template"]["spec"] for one in made if one["kind"] == "StatefulSet")
-        for service in (one for one in made if one["kind"] == "Service"):
-            self.assertEqual([f"{one['port']}/{one['protocol']}" for one in service["spec"]["ports"]],
-                             ["8761/TCP", "8848/TCP", "9848/TCP", "8500/TCP", "53/UDP", "53/TCP"])
+        ports = {service["metadata"]["name"]: [f"{one['port']}/{one['protocol']}" for one in service["spec"]["ports"]]
+                 for service in made if service["kind"] == "Service"}
+        every = ["8761/TCP", "8848/TCP", "9848/TCP", "8500/TCP", "53/UDP", "53/TCP"]
+        self.assertEqual(ports, {"other-muster": every, "other-muster-nodes": every, "other-muster-dns": every[-2:]})
         self.assertRegex(json.dumps(pod), 'MUSTER_DNS_ALLOW", "value": "[^"]*10.0.0.0/8')
         self.assertEqual(pod["terminationGracePeriodSeconds"], 89)
         self.assertEqual(pod["securityContext"]["sysctls"][0]["name"], "net.ipv4.ip_unprivileged_port_start")
         self.assertIn("/var/log/m", [one["mountPath"] for one in pod["containers"][0]["volumeMounts"]])
+
+    def test_a_client_side_upgrade_gets_both_ports_of_dns(self):
+        release = ["client", CHART, "--server-side=false", "--set", f"{SECRETS},replicas=0"]
+        run("helm", "install", *release)
+        self.addCleanup(run, "helm", "uninstall", "client")
+        self.assertIn("client-muster-dns.", run("helm", "upgrade", *release, "--set", "settings.dns.listen=[::]:8600"))
+        service = json.loads(run("kubectl", "get", "service", "client-muster-dns", "--output", "json"))
+        self.assertEqual([one["protocol"] for one in service["spec"]["ports"]], ["UDP", "TCP"])
 
     def test_a_time_with_a_unit_gets_its_time(self):
         for deadline, seconds in (("2m", 148), ("90 s", 118), ("1MIN", 88), ("20_000ms", 48), ("0", 35)):
@@ -118,8 +127,9 @@ class Values(unittest.TestCase):
 
     def test_settings_that_cannot_work_install_with_a_warning(self):
         notes = run("helm", "install", "odd", CHART, "--dry-run=server", "--set",
-                    f"{SECRETS},settings.nacos.listen=127.0.0.1:8848,settings.eureka.peer_ca_file=/ca.pem")
-        self.assertRegex(notes, "(?s)no volume has /ca.pem.*no Service leads to MUSTER_NACOS_LISTEN")
+                    f"{SECRETS},settings.nacos.listen=127.0.0.1:8848,settings.eureka.peer_ca_file=/ca.pem",
+                    "--set", "settings.audit.file=/etc/audit.log")
+        self.assertRegex(notes, "(?s)no volume has /etc/audit.log.*no volume has /ca.pem.*no Service leads to MUSTER_NACOS_LISTEN")
 
     def test_a_missing_secret_gets_a_warning(self):
         notes = run("helm", "install", "muster", CHART, "--set", f"{SECRETS},replicas=0")

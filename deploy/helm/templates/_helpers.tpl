@@ -66,8 +66,9 @@ docs/kubernetes.md says what Secrets of your own must contain.
 
 {{/* The port of HOST:PORT. Nothing if other pods cannot use it: on loopback, or if the system picks it. */}}
 {{- define "muster.portOf" -}}
-{{- $port := regexFind ":[0-9]+$" (trim .) | trimPrefix ":" | atoi }}
-{{- if and $port (not (regexMatch "^(localhost|127\\.[0-9.]+|\\[::1\\]):" (trim .))) }}{{ $port }}{{ end }}
+{{- $text := trimAll " \t\r\n\"'" . }}
+{{- $port := regexFind ":[0-9]+$" $text | trimPrefix ":" | atoi }}
+{{- if and $port (not (regexMatch "^(localhost|127\\.[0-9.]+|\\[::1\\]):" $text)) }}{{ $port }}{{ end }}
 {{- end }}
 
 {{/* The milliseconds of a setting such as 7000, 90s or 2m. */}}
@@ -88,7 +89,11 @@ docs/kubernetes.md says what Secrets of your own must contain.
 {{- with include "muster.portOf" (get $given "MUSTER_CONSUL_LISTEN") }}
 - {name: consul, port: {{ . }}, protocol: TCP}
 {{- end }}
-{{- with include "muster.portOf" (get $given "MUSTER_DNS_LISTEN") }}
+{{- include "muster.dnsPorts" . }}
+{{- end }}
+
+{{- define "muster.dnsPorts" -}}
+{{- with include "muster.portOf" (get (include "muster.settingVariables" . | fromYaml) "MUSTER_DNS_LISTEN") }}
 - {name: dns, port: {{ . }}, protocol: UDP}
 - {name: dns-tcp, port: {{ . }}, protocol: TCP}
 {{- end }}
@@ -100,10 +105,11 @@ docs/kubernetes.md says what Secrets of your own must contain.
 {{- range .Values.extraVolumeMounts }}|{{ trimSuffix "/" .mountPath | regexQuoteMeta }}{{ end }})(/|$)
 {{- end }}
 
-{{/* The folder of audit.file, if it needs a volume: the root is read-only. */}}
+{{/* The folder of audit.file, if it needs a volume: the root is read-only. No volume may hide the programs. */}}
 {{- define "muster.auditFolder" -}}
 {{- $file := get (include "muster.settingVariables" . | fromYaml) "MUSTER_AUDIT_FILE" }}
-{{- if and (regexMatch "^/[^/]+/" $file) (not (regexMatch (include "muster.mounted" .) $file)) }}{{ dir $file }}{{ end }}
+{{- $hides := regexMatch "^/(etc(/muster|/ssl.*)?|usr(/local)?|(usr/(local/)?)?(s?bin|lib(64)?)(/.*-linux-.*)?)$" (dir $file) }}
+{{- if and (regexMatch "^/[^/]+/" $file) (not $hides) (not (regexMatch (include "muster.mounted" .) $file)) }}{{ dir $file }}{{ end }}
 {{- end }}
 
 {{/* The variables that the chart needs, and the user's settings. MUSTER_NODES and MUSTER_CA_FILE are for `muster`. */}}
@@ -138,7 +144,7 @@ docs/kubernetes.md says what Secrets of your own must contain.
 {{- end }}
 {{- range $name, $value := merge $given $own }}
 {{- if hasKey $passwords $name }}
-- {name: {{ $name | quote }}, valueFrom: {secretKeyRef: {name: {{ include "muster.name" $ }}-settings, key: {{ $name }}}}}
+- {name: {{ $name | quote }}, valueFrom: {secretKeyRef: {name: {{ include "muster.name" $ }}-passwords, key: {{ $name }}}}}
 {{- else }}
 - {name: {{ $name | quote }}, value: {{ $value | quote }}}
 {{- end }}

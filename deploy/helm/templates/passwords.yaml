@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ include "muster.name" $ }}-settings
+  name: {{ include "muster.name" $ }}-passwords
   namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "muster.labels" $ | nindent 4 }}
 data: {{- . | nindent 2 }}
