@@ -20,7 +20,7 @@ export function retireButton(kind, name) {
         const earlier = document.earlier_releases.join(', ');
         if (earlier) throw new Error(`These nodes run an earlier release, and go on reporting it: ${earlier}`);
         dialog.close();
-        announce(`Retired ${subject}.`);
+        announce(`Retired ${subject}.${document.known ? '' : ' This node does not remember it; check the name.'}`);
       },
     }));
     dialog.show();

@@ -24,7 +24,7 @@ export function count(value, one, many = `${one}s`) {
 export function duration(ms) {
   const seconds = Math.max(0, Math.round(ms / 1000));
   const minutes = Math.round(seconds / 60);
-  if (seconds < 90) return `${seconds}\u00a0s`;
+  if (seconds < 120) return `${seconds}\u00a0s`;
   if (minutes < 60) return `${minutes}\u00a0min`;
   if (minutes < 48 * 60) return `${Math.floor(minutes / 60)}\u00a0h${minutes % 60 ? ` ${minutes % 60}\u00a0min` : ''}`;
   return `${Math.round(minutes / (24 * 60))} days`;

@@ -49,6 +49,7 @@ export async function host(place) {
     }),
     beside > 0 && callout('warn', leftOut, 'They may be on this host too. See',
       others.map((alias) => [' ', link(hostHref(alias), alias)])),
+    unplaced > 0 && callout('warn', unknown, 'They may be of this host.'),
     counts.instances > 0 && instanceList(list),
     absent.length > 0 &&
       card('Drains of instances that have left', null, items(absent.slice(0, ORPHANS_MAX).map(orphanItem))),
