@@ -33,7 +33,10 @@ SIZE_MIN = 1_000
 METRICS_PERIOD_S = 5
 
 
-def plan_for(size):
+def plan_for(size, spring):
+    if spring:
+        return {"Spring": True, "Instances": size, "Connections": size, "Services": size // 20, "Watchers": size // 3,
+                "ReplacementsPerSecond": size / 1_000}
     return {"Instances": size, "Connections": size // 20, "Services": size // 100, "Watchers": size // 50,
             "ReplacementsPerSecond": size / 1_000, "EurekaClients": size // 200, "EagerEurekaClients": size // 10_000}
 
@@ -72,8 +75,8 @@ def run(size, options, work, say):
             stack.callback(node.stop, at_once=True)
         nodes.start_all(cluster)
         begin, ends = time.time() + 1, list(itertools.accumulate(options.phases.values()))
-        plan = json.dumps({**plan_for(size), "Nodes": [f"127.0.0.1:{node.port}" for node in cluster], "Token": token,
-                           "Begin": int(begin * 1000), "PhaseEnds": ends})
+        plan = json.dumps({**plan_for(size, options.spring), "Nodes": [f"127.0.0.1:{node.port}" for node in cluster],
+                           "Token": token, "Begin": int(begin * 1000), "PhaseEnds": ends})
         # Linux may divide the cores among sessions, and each node has its own.
         start = functools.partial(subprocess.Popen, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
                                   start_new_session=True)
@@ -147,17 +150,18 @@ def publish(tables, options):
 def main():
     parser = argparse.ArgumentParser(prog="tests/bench/run fleet", description=__doc__)
     parser.add_argument("--size", type=int, action="append", help="the instances; may be repeated (10000 and 100000)")
-    parser.add_argument("--quick", action="store_true", help="a trial of 80 s at size 10000, too short for evictions")
+    parser.add_argument("--quick", action="store_true", help="a trial of 80 s at the first size, too short for evictions")
+    parser.add_argument("--spring", action="store_true", help="each instance is a Spring program (5000 and 15000)")
     parser.add_argument("--busy", action="store_true", help="runs a program beside it that takes one core")
     parser.add_argument("--rounds", type=int, default=1, help="the runs of each size (1)")
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "bench", help="where the results go")
     parser.add_argument("--program", help=argparse.SUPPRESS)
     options = parser.parse_args()
-    sizes = options.size or ([10_000] if options.quick else [10_000, 100_000])
+    sizes = options.size or ([5_000, 15_000] if options.spring else [10_000, 100_000])[:1 if options.quick else 2]
     if min(sizes) < SIZE_MIN or options.rounds < 1:
         parser.error(f"--size must be at least {SIZE_MIN}, and --rounds at least 1")
     options.phases = QUICK_PHASES if options.quick else PHASES
-    options.name = "fleet-busy" if options.busy else "fleet"
+    options.name = "fleet" + "-spring" * options.spring + "-busy" * options.busy
     say, tables, faults = surroundings.Progress(), {}, []
     for size in sizes:
         rounds = []

@@ -94,15 +94,19 @@ func (c *Client) send(method, path, headers, body string) (*http.Response, error
 	return http.ReadResponse(c.reader, nil)
 }
 
+func (c *Client) disconnect() {
+	if c.conn != nil {
+		c.conn.Close()
+		c.conn = nil
+	}
+}
+
 // moveOn gives up the node in use. From the second failure in a row on it waits, longer each time, as real clients do.
 // Otherwise handshakes that time out would keep a busy machine from ever catching up.
 func (c *Client) moveOn(reason error) {
 	log.Printf("%.3f s: %s leaves %s: %v", now().Seconds(), c.kind, c.nodes[0], reason)
 	tally.add("moves", now(), 1)
-	if c.conn != nil {
-		c.conn.Close()
-		c.conn = nil
-	}
+	c.disconnect()
 	c.nodes = append(c.nodes[1:], c.nodes[0])
 	if c.failures++; c.failures > 1 {
 		pause := math.Min(interval.Seconds()/3, pauseMin.Seconds()*math.Pow(2, float64(c.failures-2)))

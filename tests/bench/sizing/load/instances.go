@@ -32,6 +32,7 @@ type job struct {
 	place   int
 	due     time.Duration
 	replace bool
+	fetch   bool // only Spring programs do
 }
 
 // Fleet has the instances. Those of a host share one connection.
@@ -74,7 +75,14 @@ func startFleet() *Fleet {
 	for host := 0; host < plan.Connections; host++ {
 		jobs := make(chan job, 10*len(fleet.ports))
 		fleet.hosts = append(fleet.hosts, jobs)
-		go fleet.runHost(newClient("instance", host), jobs)
+		if plan.Spring {
+			go (&Program{fleet: fleet, client: newClient("eureka", host)}).run(jobs)
+		} else {
+			go fleet.runHost(newClient("instance", host), jobs)
+		}
+	}
+	if plan.Spring {
+		go fleet.fetchAll()
 	}
 	go fleet.renewAll()
 	go fleet.deploy()
@@ -150,15 +158,25 @@ func (f *Fleet) runHost(client *Client, jobs chan job) {
 
 // replace registers the next instance of a place, and cancels the one before.
 func (f *Fleet) replace(client *Client, next job) {
+	old := f.nextGeneration(next)
+	f.register(client, next)
+	cancel(client, old.path(), next.due)
+}
+
+// nextGeneration gives a place its next instance, and returns the one before.
+func (f *Fleet) nextGeneration(next job) Instance {
 	old := f.instanceAt(next.place)
 	f.places[next.place].replacedAt.Store(int64(next.due))
 	f.places[next.place].generation.Add(1)
 	f.probed.Delete(f.endpointOf(next.place))
-	f.register(client, next)
+	return old
+}
+
+func cancel(client *Client, path string, due time.Duration) {
 	// A node may have executed the cancel just before it was killed. The next one then responds with 404.
-	status := client.ask("DELETE", old.path(), "", "", io.Discard)
+	status := client.ask("DELETE", path, "", "", io.Discard)
 	if status/100 != 2 && status != http.StatusNotFound {
-		tally.add("failed", next.due, 1)
+		tally.add("failed", due, 1)
 	}
 }
 
@@ -171,8 +189,12 @@ func (f *Fleet) register(client *Client, next job) {
 		`"status_page_url":"http://%[2]s:%[3]d/actuator/info","health_check_url":"http://%[2]s:%[3]d/actuator/health",`+
 		`"metadata":{"management.port":"%[3]d","zone":"zone-%[5]d","version":"1.%[6]d.0"}}`,
 		client.from, name, port, time.Now().UnixMilli(), host/len(plan.Nodes)%3, instance.generation)
+	f.sendRegistration(client, next, "PUT", instance.path(), "", body)
+}
+
+func (f *Fleet) sendRegistration(client *Client, next job, method, path, headers, body string) {
 	tally.registering(next.place)
-	status := client.measure("registration", next.due, "PUT", instance.path(), "", body)
+	status := client.measure("registration", next.due, method, path, headers, body)
 	f.places[next.place].registered = status/100 == 2
 	if status/100 == 2 {
 		tally.registered(next.place)

@@ -24,6 +24,7 @@ type Plan struct {
 	Services              int
 	Watchers              int
 	ReplacementsPerSecond float64
+	Spring                bool // each instance is a Spring program; see spring.go
 	EurekaClients         int
 	EagerEurekaClients    int // these fetch the delta every second
 }
