@@ -32,13 +32,14 @@ add_subdirectory(support)
 add_subdirectory(unit)
 add_subdirectory(sim)
 add_subdirectory(balancing)
+add_subdirectory(bench/libraries)
 add_subdirectory(bench/watchers)
 add_subdirectory(net)
 add_subdirectory(functional)
 add_subdirectory(lint)
 add_subdirectory(fuzz)
 
-add_custom_target(benchmarks DEPENDS watch_load net_empty_server)
+add_custom_target(benchmarks DEPENDS watch_load libraries_in_memory libraries_server)
 add_custom_target(all_programs DEPENDS test_programs simulators benchmarks)
 
 # Tests that run under TSan. The registry itself and the simulator use a single thread.

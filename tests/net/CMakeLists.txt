@@ -40,6 +40,3 @@ if(MUSTER_SANITIZE MATCHES undefined)
   # The precompiled header contains the checks that this property turns off.
   set_target_properties(net_tests PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 endif()
-
-add_executable(net_empty_server empty_server.cpp)
-target_link_libraries(net_empty_server PRIVATE muster_net)

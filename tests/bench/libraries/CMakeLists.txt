@@ -1,0 +1,4 @@
+add_executable(libraries_in_memory in_memory.cpp)
+target_link_libraries(libraries_in_memory PRIVATE muster_net nlohmann_json::nlohmann_json)
+add_executable(libraries_server empty_server.cpp)
+target_link_libraries(libraries_server PRIVATE muster_net OpenSSL::SSL)
