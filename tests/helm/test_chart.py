@@ -129,7 +129,8 @@ class Values(unittest.TestCase):
         notes = run("helm", "install", "odd", CHART, "--dry-run=server", "--set",
                     f"{SECRETS},settings.nacos.listen=127.0.0.1:8848,settings.eureka.peer_ca_file=/ca.pem",
                     "--set", "settings.audit.file=/etc/audit.log")
-        self.assertRegex(notes, "(?s)no volume has /etc/audit.log.*no volume has /ca.pem.*no Service leads to MUSTER_NACOS_LISTEN")
+        self.assertRegex(notes, "(?s)no volume has /etc/audit.log.*no volume has /ca.pem"
+                                ".*no Service leads to MUSTER_NACOS_LISTEN")
 
     def test_a_missing_secret_gets_a_warning(self):
         notes = run("helm", "install", "muster", CHART, "--set", f"{SECRETS},replicas=0")

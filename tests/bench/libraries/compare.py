@@ -55,7 +55,8 @@ def main():
         rows.append(["the same over TLS", *serving(folder, Authority(folder).issue("server"), options.rounds)])
     print("| work | own code, µs | library, µs | library / own |\n|---|---|---|---|")
     for work, own, library in rows:
-        print(f"| {work} | {float(own) / 1000:,.2f} | {float(library) / 1000:,.2f} | {float(library) / float(own):.2f} |")
+        own_us, library_us = float(own) / 1000, float(library) / 1000
+        print(f"| {work} | {own_us:,.2f} | {library_us:,.2f} | {library_us / own_us:.2f} |")
 
 
 if __name__ == "__main__":

@@ -150,7 +150,7 @@ def publish(tables, options):
 def main():
     parser = argparse.ArgumentParser(prog="tests/bench/run fleet", description=__doc__)
     parser.add_argument("--size", type=int, action="append", help="the instances; may be repeated (10000 and 100000)")
-    parser.add_argument("--quick", action="store_true", help="a trial of 80 s at the first size, too short for evictions")
+    parser.add_argument("--quick", action="store_true", help="a trial of 80 s at one size, too short for evictions")
     parser.add_argument("--spring", action="store_true", help="each instance is a Spring program (5000 and 15000)")
     parser.add_argument("--busy", action="store_true", help="runs a program beside it that takes one core")
     parser.add_argument("--rounds", type=int, default=1, help="the runs of each size (1)")
