@@ -94,7 +94,7 @@ class Fleet:
         """No instance has an enabled port, so the nodes probe nothing. Self-preservation counts addresses."""
         number = next(self.numbers)
         address, metadata = f"127.1.{number // 250 % 250}.{number % 250 + 1}", {"color": one.color}
-        if number % 2:
+        if number % 2 and one.service == one.service.strip():  # since 0.3.0, Eureka's API removes such blanks
             body = eureka.an_instance(one.service, one.id, ipAddr=address, port={"$": 9000, "@enabled": "false"},
                                       metadata=metadata, leaseInfo=eureka.lease(*LEASE.values()))
             self.send(one.home, "POST", f"/eureka/apps/{quoted(one.service.upper())}", body)
