@@ -70,8 +70,14 @@ std::weak_ptr<const BodyFile> BodyFiles::find(const api::Response& response) {
   }
   std::rotate(recent_.begin(), found, found + 1);
   Body& body = recent_.front();
+  body.was_read = true;
   if (++body.reads == reads_for_a_file) body.file = BodyFile::of(response.shared);
   return body.file;
+}
+
+void BodyFiles::drop_unread() {
+  std::erase_if(recent_, [](const Body& body) { return !body.was_read; });
+  for (Body& body : recent_) body.was_read = false;
 }
 
 }  // namespace muster::net

@@ -29,11 +29,13 @@ class BodyFile {
   const std::size_t size_;
 };
 
-/// Keeps files of the few large bodies that were last read again and again.
+/// Keeps files of the few large bodies that are being read again and again.
 class BodyFiles {
  public:
   /// Counts a read of the body. The result is empty or expired unless the body has a file.
   std::weak_ptr<const BodyFile> find(const api::Response& response);
+  /// Forgets the bodies that were not read since the last call.
+  void drop_unread();
 
  private:
   struct Body {
@@ -41,6 +43,7 @@ class BodyFiles {
     const char* begin = nullptr;
     std::size_t size = 0;
     std::size_t reads = 0;
+    bool was_read = true;
     std::shared_ptr<const BodyFile> file = {};
   };
 

@@ -310,9 +310,11 @@ void Server::Impl::tick() {
     if (!self || !self->ticking_) return;
     self->clock.tick();
     self->check_sessions_and_queues();
+    self->body_files.drop_unread();
     const bool accepted = std::exchange(self->accepted_at_tick_, self->stats.accepted) != self->stats.accepted;
     if (self->sessions_.empty() && (self->draining || !(accepted || self->precedence->behind()))) {
       self->ticking_ = false;
+      self->body_files = {};
     } else {
       self->tick();
     }
