@@ -6,6 +6,7 @@ import contextlib
 import functools
 import itertools
 import json
+import resource
 import shutil
 import statistics
 import subprocess
@@ -30,6 +31,7 @@ KILL, SURVIVORS = "kill", "two nodes"
 PHASES = {"start": 215, "steady": 30, KILL: 30, SURVIVORS: 75}
 QUICK_PHASES = {"start": 60, "steady": 5, KILL: 5, SURVIVORS: 5}
 SIZE_MIN = 1_000
+SPARE_FILES = 1_000  # for the probes of the nodes
 METRICS_PERIOD_S = 5
 
 
@@ -160,6 +162,10 @@ def main():
     sizes = options.size or ([5_000, 15_000] if options.spring else [10_000, 100_000])[:1 if options.quick else 2]
     if min(sizes) < SIZE_MIN or options.rounds < 1:
         parser.error(f"--size must be at least {SIZE_MIN}, and --rounds at least 1")
+    largest = plan_for(max(sizes), options.spring)
+    files = largest["Connections"] + largest["Watchers"] + SPARE_FILES
+    if files > resource.getrlimit(resource.RLIMIT_NOFILE)[1]:
+        parser.error(f"the load needs {files:,} open files; raise `ulimit -Hn`, or lower --size")
     options.phases = QUICK_PHASES if options.quick else PHASES
     options.name = "fleet" + "-spring" * options.spring + "-busy" * options.busy
     say, tables, faults = surroundings.Progress(), {}, []
