@@ -66,6 +66,13 @@ class Reading(ConsoleTest):
         tab.go(target, "Services / Namespace dev, group shop a%2fb", "n1")
         tab.go(f"{target}/n1", "Namespace dev Group shop", "through Nacos")
 
+    def test_a_checked_instance_shows_its_check_and_who_saw_the_last_result(self):
+        node = self.enterContext(Daemon(config='[checks]\nallow = ["127.0.0.0/8"]\n'))
+        self.url = f"http://127.0.0.1:{node.port}"
+        check = {"kind": "http", "path": "/healthz"}
+        self.assertEqual(node.put(path_of("db", "d1"), {"port": node.port, "check": check}).status, 201)
+        self.open("#/services/db/d1", "Check http /healthz", "Last result", "Seen by").sees(absent=["Last renewal"])
+
     def test_a_copy_names_its_link_which_leads_to_all_its_copies(self):
         register(self.node, "orders", "o1")
         for service in ("orders", "mail"):
