@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/text_file.hpp"
 
 namespace muster::config {
 namespace {
@@ -33,17 +34,7 @@ Measure measure_of(const Key& key) {
   return {};
 }
 
-/// Removes blanks, line ends, no-break spaces and byte order marks from both ends.
-std::string_view without_blanks(std::string_view text) {
-  for (std::size_t before = 0; before != text.size();) {
-    before = text.size();
-    for (const std::string_view blank : {" ", "\t", "\r", "\n", "\xc2\xa0", "\xef\xbb\xbf"}) {
-      if (text.starts_with(blank)) text.remove_prefix(blank.size());
-      if (text.ends_with(blank)) text.remove_suffix(blank.size());
-    }
-  }
-  return text;
-}
+using model::without_blanks;
 
 /// Also removes a pair of quotes: `docker --env-file` and lists in compose files pass them on.
 std::string_view without_padding(std::string_view text) {

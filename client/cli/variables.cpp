@@ -9,6 +9,7 @@
 
 #include "client/cli/credential_files.hpp"
 #include "client/cli/failure.hpp"
+#include "proto/model/text_file.hpp"
 
 namespace muster::cli {
 namespace {
@@ -25,20 +26,9 @@ void check_pem(const std::string& name, const std::string& path, const std::stri
 
 }  // namespace
 
-std::string without_blanks(std::string_view text) {
-  for (std::size_t before = 0; before != text.size();) {
-    before = text.size();
-    for (const std::string_view blank : {" ", "\t", "\r", "\n", "\xc2\xa0", "\xef\xbb\xbf"}) {
-      if (text.starts_with(blank)) text.remove_prefix(blank.size());
-      if (text.ends_with(blank)) text.remove_suffix(blank.size());
-    }
-  }
-  return std::string(text);
-}
-
 std::string variable(const char* name) {
   const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing sets variables
-  const std::string text = without_blanks(value == nullptr ? "" : value);
+  const std::string text(model::without_blanks(value == nullptr ? "" : value));
   const bool quoted =
       text.size() >= 2 && (text[0] == '"' || text[0] == '\'') && text.find(text[0], 1) == text.size() - 1;
   return quoted ? text.substr(1, text.size() - 2) : text;
@@ -48,7 +38,7 @@ std::vector<std::string> urls_in(const std::string& list) {
   std::vector<std::string> urls;
   for (std::size_t begin = 0; begin < list.size();) {
     const std::size_t end = std::min(list.find_first_of(",; \t\r\n", begin), list.size());
-    std::string url = without_blanks(std::string_view(list).substr(begin, end - begin));
+    std::string url(model::without_blanks(std::string_view(list).substr(begin, end - begin)));
     if (url.size() >= 2 && url.front() == url.back() && (url[0] == '"' || url[0] == '\''))
       url = url.substr(1, url.size() - 2);
     if (!url.empty()) urls.push_back(url);

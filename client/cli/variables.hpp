@@ -1,16 +1,12 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "muster/settings.hpp"
 
 // The variables of the command, and the files that they name.
 namespace muster::cli {
-
-/// Removes blanks, line ends, no-break spaces and byte order marks from both ends.
-std::string without_blanks(std::string_view text);
 
 /// Returns the value without the blanks, line ends and quotes that a file of variables may leave around it.
 std::string variable(const char* name);

@@ -22,6 +22,18 @@ inline std::string with_plain_lines(std::string_view text) {
   return out;
 }
 
+/// Removes blanks, line ends, no-break spaces and byte order marks from both ends.
+inline std::string_view without_blanks(std::string_view text) {
+  for (std::size_t before = 0; before != text.size();) {
+    before = text.size();
+    for (const std::string_view blank : {" ", "\t", "\r", "\n", "\xc2\xa0", "\xef\xbb\xbf"}) {
+      if (text.starts_with(blank)) text.remove_prefix(blank.size());
+      if (text.ends_with(blank)) text.remove_suffix(blank.size());
+    }
+  }
+  return text;
+}
+
 /// Whether the text is in UTF-16, as Windows PowerShell writes it. It need not have a byte order mark.
 inline bool is_utf16(std::string_view text) {
   return text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff") ||

@@ -7,9 +7,9 @@
 #include "client/cli/credential_files.hpp"
 #include "client/cli/failure.hpp"
 #include "client/cli/sentences.hpp"
-#include "client/cli/variables.hpp"
 #include "client/cli/wording.hpp"
 #include "proto/model/service_name.hpp"
+#include "proto/model/text_file.hpp"
 
 namespace muster::cli {
 namespace {
@@ -31,7 +31,7 @@ std::string fault_of(const Document& entry) {
   for (const char* name : {"service", "id"}) {
     const std::string text = entry[name].text();
     if (text.empty()) return std::string("has no ") + name;
-    if (without_blanks(text) != text) return std::string("has blanks around its ") + name + "; remove them";
+    if (model::without_blanks(text) != text) return std::string("has blanks around its ") + name + "; remove them";
   }
   if (!entry["check"]) return R"(has no check; {"kind": "none"} keeps an instance without checking it)";
   // The node would register the address of this machine.
