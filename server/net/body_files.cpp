@@ -17,7 +17,7 @@ namespace {
 /// A smaller body gains nothing, and a larger one would block the loop for milliseconds while it is copied.
 constexpr std::size_t filed_bytes_min = std::size_t{64} << 10, filed_bytes_max = std::size_t{4} << 20;
 constexpr std::size_t filed_bodies_max = 4;
-/// Making a file costs about as much as sending the body this often.
+/// Making a file copies the body, so a body that is read only once or twice gets none.
 constexpr std::size_t reads_for_a_file = 3;
 
 }  // namespace
@@ -47,7 +47,7 @@ std::optional<std::size_t> BodyFile::send(int socket, std::string_view head, std
     sent = static_cast<std::size_t>(count);
     if (written + sent < head.size()) return sent;
   }
-  // A short count does not say that the socket is full, and only then does the poller report it again.
+  // Go on until EAGAIN: the poller reports the socket again only after it has been full.
   for (auto offset = static_cast<off_t>(written + sent - head.size()); std::cmp_less(offset, size_);) {
     const ssize_t count = ::sendfile(socket, descriptor_, &offset, size_ - static_cast<std::size_t>(offset));
     if (count <= 0) return count < 0 ? after_failure(sent) : std::nullopt;
