@@ -33,9 +33,10 @@ class Phase:
     def most(self, name):
         return max(after.get(name, 0) for _, after in self.samples)
 
-    def rows(self, clients, eureka):
-        """The arguments are what the two load generators have measured in this phase."""
-        clients, eureka = Counter(clients), Counter(eureka)
+    def rows(self, instances, watchers, eureka):
+        """The arguments are what the parts of the load have measured in this phase."""
+        clients, eureka = Counter(instances), Counter(eureka)
+        clients.update(watchers)
         percent, megabytes = 100 / self.seconds, 1 / MEGA / self.seconds
         preserved = max(one["muster_preserved_instances"] for one in self.between)
         behind = [one.get("muster_behind", 0) for one in self.between]

@@ -30,6 +30,7 @@ from secure_node import SecureNode
 KILL, SURVIVORS = "kill", "two nodes"
 PHASES = {"start": 215, "steady": 30, KILL: 30, SURVIVORS: 75}
 QUICK_PHASES = {"start": 60, "steady": 5, KILL: 5, SURVIVORS: 5}
+LOAD_PARTS = ("instances", "watchers", "eureka")
 SIZE_MIN = 1_000
 SPARE_FILES = 1_000  # for the probes of the nodes
 METRICS_PERIOD_S = 5
@@ -85,15 +86,15 @@ def run(size, options, work, say):
         if options.busy:
             spin = ["setpriv", "--pdeathsig", "KILL", "sh", "-c", "while :; do :; done"]
             stack.callback(stack.enter_context(start(spin)).kill)
-        loads = [stack.enter_context(start([options.program, *flags, plan])) for flags in ([], ["-eureka"])]
+        loads = [stack.enter_context(start([options.program, "-part", part, plan])) for part in LOAD_PARTS]
         phases = follow_phases(cluster, options.phases, begin, say)
         say("    checking the lists")
         lines = [load.stdout.readline() for load in loads]
     if not all(lines):
         raise LoadFailed(f"the load ended early: see {log.name}")
-    clients, eureka = map(json.loads, lines)
-    rows = [phase.rows(*seen) for phase, *seen in zip(phases, clients["phases"], eureka["phases"], strict=True)]
-    lists = clients["lists"]
+    instances, watchers, _ = parts = [json.loads(line) for line in lines]
+    rows = [phase.rows(*seen) for phase, *seen in zip(phases, *(part["phases"] for part in parts), strict=True)]
+    lists = instances["lists"] | watchers["lists"]
     rows[-1] += [Row("wrong entries in the last lists of nodes", lists["nodes"], fault=True),
                  Row("wrong entries in the last lists of watchers", lists["watchers"], fault=True),
                  Row("instances whose port was never probed, %", 100 * lists["never_probed"] / size)]
@@ -163,7 +164,7 @@ def main():
     if min(sizes) < SIZE_MIN or options.rounds < 1:
         parser.error(f"--size must be at least {SIZE_MIN}, and --rounds at least 1")
     largest = plan_for(max(sizes), options.spring)
-    files = largest["Connections"] + largest["Watchers"] + SPARE_FILES
+    files = largest["Connections"] + SPARE_FILES
     if files > resource.getrlimit(resource.RLIMIT_NOFILE)[1]:
         parser.error(f"the load needs {files:,} open files; raise `ulimit -Hn`, or lower --size")
     options.phases = QUICK_PHASES if options.quick else PHASES

@@ -5,26 +5,32 @@ import (
 	"log"
 )
 
-// checkLists compares the lists of all watchers, and of all nodes but the killed one, with the instances that run.
-// It also counts the instances to whose port no node has connected, since their crash would not be detected.
-func checkLists(fleet *Fleet, watchers []*Watcher) map[string]int {
-	wrong := map[string]int{"watchers": 0, "nodes": 0, "never_probed": 0}
+// checkWatchers compares the lists of all watchers with the instances that run.
+func (f *Fleet) checkWatchers(watchers []*Watcher) map[string]int {
+	wrong := map[string]int{"watchers": 0}
 	for _, watcher := range watchers {
 		watcher.Lock()
 		for service, list := range watcher.lists {
-			wrong["watchers"] += fleet.differences(service, list)
+			wrong["watchers"] += f.differences(service, list)
 		}
 		watcher.Unlock()
 	}
+	return wrong
+}
+
+// checkNodes compares the lists of all nodes but the killed one with the instances that run. It also counts the
+// instances to whose port no node has connected, since their crash would not be detected.
+func (f *Fleet) checkNodes() map[string]int {
+	wrong := map[string]int{"nodes": 0, "never_probed": 0}
 	for _, node := range plan.Nodes[1:] {
 		client := &Client{kind: "check", nodes: []string{node}}
 		for service := 0; service < plan.Services; service++ {
 			list := read(client, "/v1/services/"+serviceName(service)+"?status=UP")
-			wrong["nodes"] += fleet.differences(service, instancesIn(list))
+			wrong["nodes"] += f.differences(service, instancesIn(list))
 		}
 	}
-	for place := range fleet.places {
-		if _, probed := fleet.probed.Load(fleet.endpointOf(place)); !probed {
+	for place := range f.places {
+		if _, probed := f.probed.Load(f.endpointOf(place)); !probed {
 			wrong["never_probed"]++
 		}
 	}

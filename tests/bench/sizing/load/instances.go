@@ -85,8 +85,23 @@ func startFleet() *Fleet {
 		go fleet.fetchAll()
 	}
 	go fleet.renewAll()
-	go fleet.deploy()
+	go deploy(fleet.hand)
 	return fleet
+}
+
+// followFleet returns a fleet that sends nothing. It only knows which instances are due to run.
+func followFleet() *Fleet {
+	fleet := &Fleet{places: make([]Place, plan.Instances)}
+	go deploy(func(next job) {
+		sleepUntil(next.due - time.Second) // before any watcher can hear of it
+		fleet.places[next.place].advance(next.due)
+	})
+	return fleet
+}
+
+func (p *Place) advance(due time.Duration) {
+	p.replacedAt.Store(int64(due))
+	p.generation.Add(1)
 }
 
 // acceptProbes opens a port on all addresses of loopback, and returns its number.
@@ -129,14 +144,14 @@ func (f *Fleet) renewAll() {
 }
 
 // deploy replaces the instances of a few services at a time, one after another.
-func (f *Fleet) deploy() {
+func deploy(replace func(job)) {
 	lanes := int(math.Ceil(plan.ReplacementsPerSecond / replacementsPerService))
 	for turn := 0; ; turn++ {
 		due := interval + seconds(float64(turn)/plan.ReplacementsPerSecond)
 		if due >= end() {
 			return
 		}
-		f.hand(job{place: (turn%lanes*plan.Instances/lanes + turn/lanes) % plan.Instances, due: due, replace: true})
+		replace(job{place: (turn%lanes*plan.Instances/lanes + turn/lanes) % plan.Instances, due: due, replace: true})
 	}
 }
 
@@ -166,8 +181,7 @@ func (f *Fleet) replace(client *Client, next job) {
 // nextGeneration gives a place its next instance, and returns the one before.
 func (f *Fleet) nextGeneration(next job) Instance {
 	old := f.instanceAt(next.place)
-	f.places[next.place].replacedAt.Store(int64(next.due))
-	f.places[next.place].generation.Add(1)
+	f.places[next.place].advance(next.due)
 	f.probed.Delete(f.endpointOf(next.place))
 	return old
 }

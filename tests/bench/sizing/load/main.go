@@ -52,7 +52,8 @@ func spread(index, count int, period time.Duration) time.Duration {
 }
 
 func main() {
-	eureka := flag.Bool("eureka", false, "play the Eureka clients, instead of the instances and watchers")
+	// Each part is a process of its own, with its own limit of open files.
+	part := flag.String("part", "instances", "whom to play: instances, watchers or eureka")
 	flag.Parse()
 	if err := json.Unmarshal([]byte(flag.Arg(0)), &plan); err != nil {
 		log.Fatal("the argument is no plan: ", err)
@@ -67,12 +68,17 @@ func main() {
 	}()
 
 	check := func() map[string]int { return nil }
-	if *eureka {
-		startEurekaClients()
-	} else {
-		fleet := startFleet()
+	switch *part {
+	case "instances":
+		check = startFleet().checkNodes
+	case "watchers":
+		fleet := followFleet()
 		watchers := startWatchers(fleet)
-		check = func() map[string]int { return checkLists(fleet, watchers) }
+		check = func() map[string]int { return fleet.checkWatchers(watchers) }
+	case "eureka":
+		startEurekaClients()
+	default:
+		log.Fatal("there is no part ", *part)
 	}
 	tally.followPhases()
 	time.Sleep(5 * time.Second) // for the last responses and events
