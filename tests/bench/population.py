@@ -50,6 +50,12 @@ def registration(number, version=0, interval=INTERVAL_S):
             f"Content-Type: application/json\r\nContent-Length: {len(text)}\r\n\r\n{text}").encode()
 
 
+def registration_with_new_id(number):
+    """wrk/rotate.lua replaces the tildes. The instance sends no heartbeats."""
+    old_id = instance_id(number).encode()
+    return registration(number, interval=UNATTENDED_S).replace(old_id, b"~" * 14 + old_id[14:])
+
+
 def heartbeat(number):
     return (f"PUT /eureka/apps/{service_of(number).upper()}/{instance_id(number)}?status=UP&lastDirtyTimestamp={DIRTY} "
             "HTTP/1.1\r\nHost: 127.0.0.1\r\nAccept: application/json\r\nContent-Length: 0\r\n\r\n").encode()

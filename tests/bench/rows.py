@@ -29,6 +29,10 @@ def registrations(contest, server):
     return [people.registration(number, version) for version in range(1, VERSIONS + 1) for number in range(1_000)]
 
 
+def registrations_with_new_ids(contest, server):
+    return [people.registration_with_new_id(number) for number in range(1_000)]
+
+
 def reading(label, path, accept, gzip):
     """Sends the same read to every server. nginx returns a file with the response of a registry."""
     def requests(contest, server):
@@ -80,4 +84,6 @@ def all_rows():
         if size == SIZES[0]:
             rows.append(Row("delta", f"delta of {count}, JSON, {CHURN_PER_SECOND} changes/s", size,
                             reading("delta.json", "/eureka/apps/delta", "application/json", False), churn=True))
+    # This row comes last, since the registries keep its instances.
+    rows.append(Row("new-ids", "registrations, each with a new id", SIZES[0], registrations_with_new_ids))
     return rows

@@ -3,6 +3,7 @@ import argparse
 import base64
 import contextlib
 import http.client
+import resource
 import subprocess
 import sys
 import time
@@ -20,11 +21,13 @@ import population as people
 from background import percentiles
 from cluster_report import Figure
 from credentials import Credentials
+from rows import registrations
 from servers import Nginx, free_port
 
 SERVERS_CORE = 0
 INSTANCES = 1_000
-NO_LIMITS = "[rate_limits]\nreads_per_second = 0\nfull_reads_per_second = 0\n"
+IDLE_CONNECTIONS = 3_000
+NO_LIMITS = "[rate_limits]\nreads_per_second = 0\nfull_reads_per_second = 0\nwrites_per_second = 0\n"
 FLOOD_CONNECTIONS = 1_000  # 16 keep a node busy
 HEARTBEATS_PER_SECOND = 50
 ON_LOAD_CORE = ["taskset", "-c", str(load.LOAD_CORE)]
@@ -44,13 +47,13 @@ def requests_file(work, requests, token):
 
 
 @contextlib.contextmanager
-def filled_node(folder, flags, token, settings=""):
+def filled_node(folder, flags, token, settings="", size=INSTANCES):
     """A node with instances. It also serves plain HTTP, over which they are registered."""
     node = nodes.Node(folder, core=SERVERS_CORE, more="[tls]\nallow_plain = true\n" + settings)
     node.set_peers([])
     node.options += flags
     with node, contextlib.closing(people.Connection(node.port)) as connection:
-        if {connection.exchange(signed(people.registration(number), token)) for number in range(INSTANCES)} != {204}:
+        if {connection.exchange(signed(people.registration(number), token)) for number in range(size)} != {204}:
             raise load.LoadFailed("registering failed")
         yield node
 
@@ -66,33 +69,78 @@ def connect(node, credentials):
     return contextlib.closing(http.client.HTTPSConnection("127.0.0.1", node.port, timeout=20, context=credentials.context))
 
 
+@contextlib.contextmanager
+def nginx_with_tls(folder, credentials, locations):
+    port = free_port()
+    settings = f"""listen 127.0.0.1:{port} ssl; ssl_protocols TLSv1.3; location / {{ return 200; }}
+        ssl_certificate {credentials.certificate}; ssl_certificate_key {credentials.key}; {locations}"""
+    with Nginx(folder, SERVERS_CORE, locations=settings, connections=2 * IDLE_CONNECTIONS) as nginx:
+        nginx.port = port
+        yield nginx
+
+
 def beside_nginx(options, work, say):
     """Both servers have the same certificate, get the same requests, and send the same bodies."""
-    credentials, port, figures = Credentials(work), free_port(), []
+    credentials, figures = Credentials(work), []
     service = "/eureka/apps/" + people.service_of(0).upper()
-    locations = f"""listen 127.0.0.1:{port} ssl; ssl_protocols TLSv1.3;
-        ssl_certificate {credentials.certificate}; ssl_certificate_key {credentials.key}; location / {{ return 200; }}
-        location = {service} {{ alias {work}/service; }} location = /eureka/apps {{ alias {work}/all; }}"""
+    locations = f"location = {service} {{ alias {work}/service; }} location = /eureka/apps {{ alias {work}/all; }}"
+    full_read = people.read("/eureka/apps", gzip=True)
 
     def rate_of(*requests):
         return lambda server: load.measure(server, requests_file(work, requests, credentials.admin), options.seconds,
                                            "https")["per_cpu_second"]
 
-    with filled_node(work / "tls", credentials.options(), credentials.admin, NO_LIMITS) as node, \
-            Nginx(work / "nginx", SERVERS_CORE, locations=locations) as nginx, connect(node, credentials) as connection:
-        nginx.port = port
-        for name, path in (("service", service), ("all", "/eureka/apps")):
-            (work / name).write_bytes(ask(connection, "GET", path, credentials.admin)[1])
-        for what, goal, rate in (("heartbeats", 0.9, rate_of(*map(people.heartbeat, range(INSTANCES)))),
-                                 ("reads of a service of 20", 0.9, rate_of(people.read(service))),
-                                 ("full reads, 1k, gzip", 0.9, rate_of(people.read("/eureka/apps", gzip=True))),
-                                 ("X25519 handshakes", None, lambda server: handshakes.rate(server, "X25519", options.seconds)),
-                                 ("P-384 handshakes", None, lambda server: handshakes.rate(server, "P-384", options.seconds))):
-            say(f"    {what}")
-            pairs = [(rate(node), rate(nginx)) for _ in range(options.rounds)]
-            figures += [Figure(f"{what} over TLS", "per CPU second", [ours for ours, _ in pairs]),
-                        Figure("the same, relative to nginx", "x", [ours / theirs for ours, theirs in pairs], least=goal)]
+    @contextlib.contextmanager
+    def both(size):
+        with filled_node(work / f"tls-{size}", credentials.options(), credentials.admin, NO_LIMITS, size) as node, \
+                connect(node, credentials) as connection:
+            for name, path in (("service", service), ("all", "/eureka/apps")):
+                (work / name).write_bytes(ask(connection, "GET", path, credentials.admin)[1])
+            with nginx_with_tls(work / f"nginx-{size}", credentials, locations) as nginx:
+                yield node, nginx
+
+    def handshakes_with(group):
+        return lambda server: handshakes.rate(server, group, options.seconds)
+
+    # nginx refuses a POST to a file.
+    writes = [each for each in registrations(None, None) if not each.startswith(f"POST {service} ".encode())]
+    for size, rows in {INSTANCES: (("heartbeats", 1.0, rate_of(*map(people.heartbeat, range(INSTANCES)))),
+                                   ("reads of a service of 20", 0.9, rate_of(people.read(service))),
+                                   ("full reads, 1k, gzip", 0.9, rate_of(full_read)),
+                                   ("registrations", None, rate_of(*writes)),
+                                   ("X25519 handshakes", None, handshakes_with("X25519")),
+                                   ("P-384 handshakes", None, handshakes_with("P-384"))),
+                       10 * INSTANCES: (("full reads, 10k, gzip", 0.9, rate_of(full_read)),)}.items():
+        with both(size) as (node, nginx):
+            for what, goal, rate in rows:
+                say(f"    {what}")
+                pairs = [(rate(node), rate(nginx)) for _ in range(options.rounds)]
+                figures += [Figure(f"{what} over TLS", "per CPU second", [ours for ours, _ in pairs]),
+                            Figure("the same, relative to nginx", "x", [ours / theirs for ours, theirs in pairs], least=goal)]
     return figures
+
+
+def idle_memory(options, work, say):
+    """How much the resident memory grows for each connection that has sent one heartbeat."""
+    credentials, pairs = Credentials(work), []
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+
+    def kibibytes_each(server):
+        with contextlib.ExitStack() as connections:
+            before = server.resident_bytes()
+            for number in range(IDLE_CONNECTIONS):
+                connection = connections.enter_context(connect(server, credentials))
+                if ask(connection, "PUT", people.heartbeat(number % INSTANCES).split()[1].decode(), credentials.admin)[0] != 200:
+                    raise load.LoadFailed("a heartbeat failed")
+            return (server.resident_bytes() - before) / IDLE_CONNECTIONS / 1024
+
+    for turn in range(options.rounds):
+        say(f"    round {turn + 1}")
+        with filled_node(work / f"idle-{turn}", credentials.options(), credentials.admin) as node, \
+                nginx_with_tls(work / f"idle-nginx-{turn}", credentials, "") as nginx:
+            pairs.append((kibibytes_each(node), kibibytes_each(nginx)))
+    return [Figure("memory of an idle TLS connection", "KiB", [ours for ours, _ in pairs]),
+            Figure("the same, relative to nginx", "x", [ours / theirs for ours, theirs in pairs], most=1)]
 
 
 def token_cost(options, work, say):
@@ -152,7 +200,7 @@ def floods(options, work, say):
     return figures
 
 
-ROWS = {"tls": beside_nginx, "token": token_cost, "flood": floods}
+ROWS = {"tls": beside_nginx, "memory": idle_memory, "token": token_cost, "flood": floods}
 
 
 def main():

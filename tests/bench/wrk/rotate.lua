@@ -1,7 +1,8 @@
 -- Sends the requests of the file $MUSTER_REQUESTS in turn, again and again. For each request, the file has a line with
 -- the length, and then the bytes. With $MUSTER_RATE, wrk sends that many requests a second. Each has a fixed due time,
--- so late requests catch up.
-local requests, count, at = {}, 0, 0
+-- so late requests catch up. A run of 14 tildes in a request is replaced by a number that never repeats.
+local requests, endings, count, at = {}, {}, 0, 0
+local serial = os.time() % 1e7 * 1e7
 
 function init()
   local file = assert(io.open(os.getenv("MUSTER_REQUESTS"), "rb"))
@@ -11,13 +12,19 @@ function init()
     file:read(1)
     count = count + 1
     requests[count] = file:read(length)
+    local from, to = requests[count]:find(("~"):rep(14), 1, true)
+    if from then
+      requests[count], endings[count] = requests[count]:sub(1, from - 1), requests[count]:sub(to + 1)
+    end
   end
   file:close()
 end
 
 function request()
   at = at % count + 1
-  return requests[at]
+  if not endings[at] then return requests[at] end
+  serial = serial + 1
+  return requests[at] .. string.format("%014.0f", serial) .. endings[at]
 end
 
 local rate, sent, began = tonumber(os.getenv("MUSTER_RATE") or ""), 0, nil
