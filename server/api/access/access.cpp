@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <set>
-#include <sstream>
 #include <utility>
 
 #include "proto/model/escape.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/service_name.hpp"
+#include "server/api/content.hpp"
 
 namespace muster::api {
 
@@ -113,13 +113,13 @@ std::optional<Problem> Access::check_service(const Request& request, Role role, 
 std::optional<Problem> Access::check_vips(const Request& request, const model::Instance& instance) {
   if (!tokens_) return std::nullopt;
   const Identity* const identity = identity_of(*request.connection);
-  std::istringstream names(model::service_key(instance.vip_address + ',' + instance.secure_vip_address));
+  const std::string names = model::service_key(instance.vip_address + ',' + instance.secure_vip_address);
   std::size_t without_role = 0;
-  for (std::string name; std::getline(names >> std::ws, name, ',');) {
-    name.erase(name.find_last_not_of(" \t") + 1);  // some clients trim the names
+  for (std::string_view left = names; !left.empty();) {
+    const std::string_view name = split_off(left, ',');  // some clients trim the names, too
     if (name.empty() || (identity && identity->roles.allow(Role::register_, name, settings_.matching))) continue;
     if (++without_role <= free_vips_max && !is_risky_vip(name) && !tokens_->claim(name) &&
-        !sources_.has_instances(name))
+        !sources_.has_instances(std::string(name)))
       continue;
     if (auto problem = check_service(request, Role::register_, name)) {
       problem->detail += " The registration has this name as a VIP address.";
