@@ -1,7 +1,10 @@
 #include "server/net/tls_stream.hpp"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
@@ -40,6 +43,22 @@ class TlsRecords {
   std::size_t offset_ = 0;
   std::array<char, SSL3_RT_MAX_PLAIN_LENGTH> buffer_;
 };
+
+/// While it exists, the kernel joins writes. Otherwise each record is a packet of its own, and wakes the receiver.
+class Cork {
+ public:
+  explicit Cork(int descriptor) : descriptor_(descriptor) { set(1); }
+  ~Cork() { set(0); }
+  Cork(const Cork&) = delete;
+  Cork& operator=(const Cork&) = delete;
+
+ private:
+  void set(int on) const { static_cast<void>(::setsockopt(descriptor_, IPPROTO_TCP, TCP_CORK, &on, sizeof on)); }
+
+  const int descriptor_;
+};
+
+constexpr std::size_t corked_bytes_min = std::size_t{2} * SSL3_RT_MAX_PLAIN_LENGTH;
 
 }  // namespace
 
@@ -140,6 +159,10 @@ bool TlsStream::at_end() {
 }
 
 std::optional<std::size_t> TlsStream::write(std::span<const iovec> pieces) {
+  std::size_t offered = 0;
+  for (const iovec& piece : pieces) offered += piece.iov_len;
+  std::optional<Cork> cork;
+  if (offered >= corked_bytes_min) cork.emplace(descriptor());
   TlsRecords records(pieces);
   std::size_t written = 0;
   for (std::string_view record = records.next(); !record.empty(); record = records.next()) {
