@@ -13,10 +13,6 @@ namespace {
 
 using model::equal_ignoring_case;
 
-// Level 1 compresses a registry to a sixteenth, at 652 MB/s. Higher levels take several times as long, and save only a
-// few percent.
-constexpr int compression_level = 1;
-
 /// "0.25" gives 250, and so does ".25", which Java sends. Text that is not a number gives 0. Numbers above 1 give 1000.
 int parse_quality(std::string_view text) {
   if (text.starts_with('"')) text.remove_prefix(1);
@@ -56,9 +52,11 @@ using Compressor = std::unique_ptr<libdeflate_compressor, Releaser<libdeflate_co
 using Decompressor =
     std::unique_ptr<libdeflate_decompressor, Releaser<libdeflate_decompressor, libdeflate_free_decompressor>>;
 
-// One compressor per thread, since each takes some hundred kilobytes.
-libdeflate_compressor* compressor() {
-  thread_local const Compressor kept(libdeflate_alloc_compressor(compression_level));
+// Each thread keeps its compressors, since each takes some hundred kilobytes.
+libdeflate_compressor* compressor_for(Compression compression) {
+  thread_local Compressor fast, thorough;
+  Compressor& kept = compression == Compression::fast ? fast : thorough;
+  if (!kept) kept.reset(libdeflate_alloc_compressor(static_cast<int>(compression)));
   if (!kept) throw std::bad_alloc();
   return kept.get();
 }
@@ -169,11 +167,12 @@ std::variant<std::string_view, BodyError> body_of(const Request& request, std::s
   return inflate(request.body, bytes_max, storage);
 }
 
-std::string gzip(std::string_view body) {
+std::string gzip(std::string_view body, Compression compression) {
+  libdeflate_compressor* const compressor = compressor_for(compression);
   // The room is as large as the body, and a list needs a twentieth of it. Pages that are never written cost no memory.
-  const std::size_t room = libdeflate_gzip_compress_bound(compressor(), body.size());
+  const std::size_t room = libdeflate_gzip_compress_bound(compressor, body.size());
   const auto out = std::make_unique_for_overwrite<char[]>(room);
-  const std::size_t size = libdeflate_gzip_compress(compressor(), body.data(), body.size(), out.get(), room);
+  const std::size_t size = libdeflate_gzip_compress(compressor, body.data(), body.size(), out.get(), room);
   if (size == 0) throw std::runtime_error("libdeflate reports no room within its own bound");
   return {out.get(), size};
 }

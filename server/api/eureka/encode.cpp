@@ -15,6 +15,10 @@ namespace dialect = muster::eureka;
 /// The cost of adding one run to a document, in the unit of work_of().
 constexpr std::size_t work_joining = 400;
 
+/// Every client fetches the delta, so sending it costs more than compressing it. But a longer delta than this would
+/// take over a quarter of a second to compress thoroughly.
+constexpr std::size_t thorough_entries_max = 40'000;
+
 // The field `versions__delta` of a full read. Clients that read -1 there never fetch deltas. Netflix's server sends 1.
 constexpr std::string_view registry_version = "1";
 constexpr std::string_view picked_version = "-1";
@@ -49,7 +53,7 @@ std::vector<std::vector<const core::Entry*>> by_service(std::span<const core::En
 
 /// Encodes entries in any order. The list is compressed as a whole, since none of it is cached.
 DocumentPtr encode_list(std::span<const core::EntryPtr> entries, std::string_view version, std::string_view hash,
-                        Form form, const Presentation& presentation, std::string tag) {
+                        Form form, const Presentation& presentation, std::string tag, Compression compression) {
   EntryWriter writer(presentation);
   std::string out;
   const auto separate = [&](bool first) {
@@ -68,7 +72,7 @@ DocumentPtr encode_list(std::span<const core::EntryPtr> entries, std::string_vie
   }
   dialect::close_list(out, version, hash, form.format, form.shape);
   const std::size_t work = work_for(entries, std::numeric_limits<std::size_t>::max());
-  return Document::of(form, form.gzip ? gzip(out) : std::move(out), std::move(tag), work);
+  return Document::of(form, form.gzip ? gzip(out, compression) : std::move(out), std::move(tag), work);
 }
 
 /// Adds up the work for many entries. Reads entries until the sum reaches `exact_up_to`, and uses their mean for the
@@ -124,8 +128,9 @@ DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Pre
 }
 
 DocumentPtr encode_delta(const core::DeltaView& view, Form form, const Presentation& presentation, std::string tag) {
+  const auto compression = view.entries.size() <= thorough_entries_max ? Compression::thorough : Compression::fast;
   return encode_list(view.entries, delta_version(*view.registry), hash_of_registry(*view.registry, presentation), form,
-                     presentation, std::move(tag));
+                     presentation, std::move(tag), compression);
 }
 
 DocumentPtr encode_service(const core::ServiceView& view, Form form, const Presentation& presentation,
@@ -148,7 +153,7 @@ DocumentPtr encode_service(const core::ServiceView& view, Form form, const Prese
 DocumentPtr encode_picked(const core::ListView& entries, Form form, const Presentation& presentation) {
   core::StatusCounts counts{};
   for (const core::EntryPtr& entry : entries) ++counts[static_cast<std::size_t>(shown_status(*entry, presentation))];
-  return encode_list(entries, picked_version, dialect::hash_code(counts), form, presentation, {});
+  return encode_list(entries, picked_version, dialect::hash_code(counts), form, presentation, {}, Compression::fast);
 }
 
 std::size_t work_for(std::span<const core::EntryPtr> entries, std::size_t exact_up_to) {

@@ -5,8 +5,10 @@
 
 namespace muster::api::eureka {
 
-LiveDocument::LiveDocument(Form form, Background& background, CostModel& costs, Clock clock, ThreadClock thread_clock)
-    : form_(form),
+LiveDocument::LiveDocument(Kind kind, Form form, Background& background, CostModel& costs, Clock clock,
+                           ThreadClock thread_clock)
+    : kind_(kind),
+      form_(form),
       background_(background),
       costs_(costs),
       clock_(std::move(clock)),
@@ -113,7 +115,7 @@ void LiveDocument::finish(DocumentPtr document, std::chrono::nanoseconds took, s
   encoding_ = false;
   const bool failed = !document;
   if (!failed) background_time_ = took;
-  next_due_ = std::max<TimePoint>(next_due_ + period_factor * background_time_, encoding_at_ + period_min);
+  next_due_ = std::max<TimePoint>(next_due_ + period(), encoding_at_ + period_min);
   // Meanwhile the loop may have encoded a newer state, if that took little time. Then keep the newer one.
   if (!failed && (!current_ || current_at_ < encoding_at_)) {
     costs_.learn(form_, document->work, cost);
@@ -124,6 +126,12 @@ void LiveDocument::finish(DocumentPtr document, std::chrono::nanoseconds took, s
   const DocumentPtr result = failed ? nullptr : current_;
   const std::chrono::milliseconds its_age = failed ? std::chrono::milliseconds(0) : age(clock_());
   for (Done& done : std::exchange(waiters_, {})) done(result, its_age);
+}
+
+std::chrono::nanoseconds LiveDocument::period() const {
+  const std::chrono::nanoseconds usual = period_factor * background_time_;
+  if (kind_ == Kind::registry) return usual;
+  return std::max(usual, std::min(delta_period_factor * background_time_, stretched_period_max));
 }
 
 /// Whether so little is left to encode that the next encoding should begin at once. During a long encoding, only a

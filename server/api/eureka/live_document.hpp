@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -20,7 +21,8 @@ using ThreadClock = std::function<std::chrono::nanoseconds()>;
 /// fresh as it can within a limited share of a processor:
 /// * If encoding the newest state takes at most inline_max, it is encoded on the loop, and every reader gets it.
 /// * Otherwise `background` encodes it once per period. A period is 5 times the duration of an encoding, and at least
-///   100 ms. If little is left to encode, the next encoding begins at once.
+///   100 ms. If little is left to encode, the next encoding begins at once. A period of the delta is 25 times that
+///   duration, as long as this is under a second: a delta is always encoded whole, and a fleet reads it all the time.
 /// * Meanwhile readers get the last finished document, with its age. If there is none, or if it is older than one
 ///   period plus the duration of one encoding, they wait for the next one.
 /// Runs on the loop.
@@ -41,7 +43,9 @@ class LiveDocument {
   /// `document` is null when encoding failed. `age` is 0 for the newest state.
   using Done = std::function<void(DocumentPtr document, std::chrono::milliseconds age)>;
 
-  LiveDocument(Form form, Background& background, CostModel& costs, Clock clock,
+  enum class Kind : std::uint8_t { registry, delta };
+
+  LiveDocument(Kind kind, Form form, Background& background, CostModel& costs, Clock clock,
                ThreadClock thread_clock = thread_time);
   ~LiveDocument();
   LiveDocument(const LiveDocument&) = delete;
@@ -70,14 +74,18 @@ class LiveDocument {
   void encode_here(const Source& source, const Done& done);
   void encode_in_background(Source source);
   void finish(DocumentPtr document, std::chrono::nanoseconds took, std::chrono::nanoseconds cost);
+  std::chrono::nanoseconds period() const;
   bool catches_up(std::chrono::nanoseconds estimate) const;
   bool fresh_enough(TimePoint now) const;
   std::chrono::milliseconds age(TimePoint now) const;
 
   static constexpr std::chrono::milliseconds period_min{100};
   static constexpr int period_factor = 5;
+  static constexpr int delta_period_factor = 25;
+  static constexpr std::chrono::nanoseconds stretched_period_max = std::chrono::seconds(1);
   static constexpr std::chrono::seconds idle_max{30};
 
+  const Kind kind_;
   const Form form_;
   Background& background_;
   CostModel& costs_;

@@ -130,8 +130,10 @@ Reads::Reads(Registry& registry, Background& background, const Settings& setting
     for (const Shape shape : {Shape::full, Shape::compact}) {
       for (const bool gzip : {false, true}) {
         const Form form{format, shape, gzip};
-        full_[form.index()] = std::make_unique<LiveDocument>(form, background_, costs_, clock_);
-        delta_[form.index()] = std::make_unique<LiveDocument>(form, background_, list_costs_, clock_);
+        full_[form.index()] =
+            std::make_unique<LiveDocument>(LiveDocument::Kind::registry, form, background_, costs_, clock_);
+        delta_[form.index()] =
+            std::make_unique<LiveDocument>(LiveDocument::Kind::delta, form, background_, list_costs_, clock_);
       }
     }
   }

@@ -50,9 +50,10 @@ struct Bench {
   int estimates = 0;
   std::vector<std::pair<std::string, long>> answers;  ///< body and age
 
-  Bench() {
+  explicit Bench(LiveDocument::Kind kind = LiveDocument::Kind::registry) {
     document.emplace(
-        api::eureka::Form{}, background, costs, [this] { return now; }, [this] { return now.time_since_epoch(); });
+        kind, api::eureka::Form{}, background, costs, [this] { return now; },
+        [this] { return now.time_since_epoch(); });
   }
 
   void read(std::size_t work) {
@@ -129,6 +130,23 @@ TEST_CASE("an expensive document is encoded again after five times its encoding 
   bench.background.work_once();
   bench.read(Bench::expensive);
   CHECK(bench.last() == Answered("body 2", 0));
+}
+
+TEST_CASE("a delta is encoded again after 25 times its encoding time, but waits over a second only if it is slow") {
+  for (const auto& [takes, period] : {std::pair(3ms, 100ms), {10ms, 250ms}, {100ms, 1000ms}, {400ms, 2000ms}}) {
+    Bench bench(LiveDocument::Kind::delta);
+    bench.takes = takes;
+    bench.read(Bench::expensive);
+    bench.background.work_once();
+    ++bench.revision;
+    bench.now += period - takes - 1ms;
+    bench.read(Bench::expensive);
+    CHECK(bench.last() == Answered("body 1", period.count() - 1));
+    CHECK(bench.background.jobs.empty());
+    bench.now += 1ms;
+    bench.read(Bench::expensive);
+    CHECK(bench.background.jobs.size() == 1);
+  }
 }
 
 TEST_CASE("a reader that joins a running encoding gets the last document, or waits if that is too old") {
