@@ -13,8 +13,6 @@ import (
 	"time"
 )
 
-const pauseMin = time.Second // the longest pause is a third of the interval
-
 // requestTimeout returns the default of Netflix's client or of muster's.
 func requestTimeout(kind string) time.Duration {
 	if kind == "eureka" {
@@ -101,17 +99,25 @@ func (c *Client) disconnect() {
 	}
 }
 
-// moveOn gives up the node in use. From the second failure in a row on it waits, longer each time, as real clients do.
-// Otherwise handshakes that time out would keep a busy machine from ever catching up.
+// moveOn gives up the node in use.
 func (c *Client) moveOn(reason error) {
 	log.Printf("%.3f s: %s leaves %s: %v", now().Seconds(), c.kind, c.nodes[0], reason)
 	tally.add("moves", now(), 1)
 	c.disconnect()
 	c.nodes = append(c.nodes[1:], c.nodes[0])
-	if c.failures++; c.failures > 1 {
-		pause := math.Min(interval.Seconds()/3, pauseMin.Seconds()*math.Pow(2, float64(c.failures-2)))
-		time.Sleep(seconds(pause * (1 + rand.Float64()) / 2))
+	c.failures++
+	time.Sleep(seconds(c.pauseSeconds() * (1 + rand.Float64()) / 2))
+}
+
+// pauseSeconds returns the longest pause before the next attempt: of Netflix's client, the starter, or muster's others.
+func (c *Client) pauseSeconds() float64 {
+	switch {
+	case c.kind == "eureka" || c.failures == 1 || (plan.Spring && c.failures <= len(c.nodes)):
+		return 0
+	case plan.Spring:
+		return math.Min(2, 0.1*math.Pow(2, float64(c.failures-len(c.nodes))))
 	}
+	return math.Min(interval.Seconds()/3, math.Pow(2, float64(c.failures-2)))
 }
 
 // ask tries each node once, and copies the body of the response to `out`. It returns the status, or 0 if all failed.

@@ -32,7 +32,6 @@ type job struct {
 	place   int
 	due     time.Duration
 	replace bool
-	fetch   bool // only Spring programs do
 }
 
 // Fleet has the instances. Those of a host share one connection.
@@ -80,9 +79,6 @@ func startFleet() *Fleet {
 		} else {
 			go fleet.runHost(newClient("instance", host), jobs)
 		}
-	}
-	if plan.Spring {
-		go fleet.fetchAll()
 	}
 	go fleet.renewAll()
 	go deploy(fleet.hand)

@@ -77,6 +77,9 @@ func main() {
 		check = func() map[string]int { return fleet.checkWatchers(watchers) }
 	case "eureka":
 		startEurekaClients()
+		if plan.Spring {
+			startFetchers()
+		}
 	default:
 		log.Fatal("there is no part ", *part)
 	}

@@ -7,23 +7,41 @@ import (
 	"time"
 )
 
-// Program plays the Spring programs of one place. Each has a connection of its own, over which it registers, renews
-// and fetches with Eureka's API.
+// Program plays the Spring programs of one place. Each registers and renews over a connection of its own, and fetches
+// over a second one, as Netflix's client does.
 type Program struct {
-	fleet   *Fleet
-	client  *Client
-	dirty   int64 // Unix time in milliseconds
-	hasList bool
+	fleet  *Fleet
+	client *Client
+	dirty  int64 // Unix time in milliseconds
 }
 
 func applicationPath(place int) string {
 	return "/eureka/apps/" + strings.ToUpper(serviceName(serviceOf(place)))
 }
 
-// fetchAll makes each program fetch between its heartbeats.
-func (f *Fleet) fetchAll() {
-	for turn := 0; ; turn++ {
-		f.hand(job{place: turn % plan.Instances, due: interval/2 + spread(turn, plan.Instances, interval), fetch: true})
+// startFetchers plays the second connection of each program, which fetches whenever the first one registers or renews.
+func startFetchers() {
+	fleet := &Fleet{}
+	for place := 0; place < plan.Instances; place++ {
+		fleet.hosts = append(fleet.hosts, make(chan job, 10))
+		go runFetcher(newClient("eureka", place), fleet.hosts[place])
+	}
+	go fleet.renewAll()
+	go deploy(fleet.hand)
+}
+
+func runFetcher(client *Client, jobs chan job) {
+	hasList := false
+	for next := range jobs {
+		if next.replace {
+			client.disconnect()
+			hasList = false
+		}
+		if hasList {
+			client.measure("delta", next.due, "GET", "/eureka/apps/delta", eurekaHeaders, "")
+		} else {
+			hasList = client.measure("registry", next.due, "GET", "/eureka/apps", eurekaHeaders, "") == http.StatusOK
+		}
 	}
 }
 
@@ -33,11 +51,7 @@ func (p *Program) run(jobs chan job) {
 		case next.replace:
 			cancel(p.client, applicationPath(next.place)+"/"+p.fleet.nextGeneration(next).id(), next.due)
 			p.client.disconnect()
-			p.hasList = false
 			p.register(next)
-			p.fetch(next)
-		case next.fetch:
-			p.fetch(next)
 		case p.fleet.places[next.place].registered:
 			path := fmt.Sprintf("%s/%s?status=UP&lastDirtyTimestamp=%d",
 				applicationPath(next.place), p.fleet.instanceAt(next.place).id(), p.dirty)
@@ -47,14 +61,6 @@ func (p *Program) run(jobs chan job) {
 		default:
 			p.register(next)
 		}
-	}
-}
-
-func (p *Program) fetch(next job) {
-	if p.hasList {
-		p.client.measure("delta", next.due, "GET", "/eureka/apps/delta", eurekaHeaders, "")
-	} else {
-		p.hasList = p.client.measure("registry", next.due, "GET", "/eureka/apps", eurekaHeaders, "") == http.StatusOK
 	}
 }
 

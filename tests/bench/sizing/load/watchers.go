@@ -10,10 +10,15 @@ import (
 	"time"
 )
 
-const (
-	servicesPerWatcher = 5
-	aliveEvery         = 5 * time.Second // as in muster's clients
-)
+const servicesPerWatcher = 5
+
+// watchStyle returns how the starter watches, or else how muster's other clients do.
+func watchStyle() (parameter string, aliveEvery, silenceMax time.Duration) {
+	if plan.Spring {
+		return "vip", 2 * time.Second, 3500 * time.Millisecond
+	}
+	return "service", 5 * time.Second, 12500 * time.Millisecond
+}
 
 // List has the instances of one service.
 type List map[Instance]struct{}
@@ -21,18 +26,20 @@ type List map[Instance]struct{}
 // Watcher follows some services over one stream, and keeps their lists.
 type Watcher struct {
 	sync.Mutex
-	fleet  *Fleet
-	lists  map[int]List
-	cursor string
+	fleet      *Fleet
+	lists      map[int]List
+	cursor     string
+	silenceMax time.Duration
 }
 
 func startWatchers(fleet *Fleet) (watchers []*Watcher) {
+	parameter, aliveEvery, silenceMax := watchStyle()
 	for number := 0; number < plan.Watchers; number++ {
-		watcher := &Watcher{fleet: fleet, lists: map[int]List{}}
+		watcher := &Watcher{fleet: fleet, lists: map[int]List{}, silenceMax: silenceMax}
 		path := "/v1/watch?alive_ms=" + strconv.FormatInt(aliveEvery.Milliseconds(), 10)
 		for _, service := range rand.Perm(plan.Services)[:servicesPerWatcher] {
 			watcher.lists[service] = List{}
-			path += "&service=" + serviceName(service)
+			path += "&" + parameter + "=" + serviceName(service)
 		}
 		watchers = append(watchers, watcher)
 		go watcher.run(newClient("watcher", number), path, interval+spread(number, plan.Watchers, interval))
@@ -75,7 +82,7 @@ func (w *Watcher) follow(client *Client, path string) error {
 			w.apply(event, value)
 		case "id":
 			w.cursor, client.failures = string(value), 0
-			client.conn.SetDeadline(time.Now().Add(aliveEvery * 5 / 2))
+			client.conn.SetDeadline(time.Now().Add(w.silenceMax))
 		}
 	}
 }
