@@ -127,7 +127,7 @@ class Contest:
                 churn = row.churn and server.name != "nginx"
                 with (load.background("churn", server.port, row.size, all_of.CHURN_PER_SECOND) if churn
                       else nullcontext({})) as report:
-                    results[server.name].append(load.measure(server, files[server.name], seconds))
+                    results[server.name].append(load.measure(server, files[server.name], row.seconds or seconds))
                 if churn:
                     churned.setdefault(server.name, []).append(report["rate"])
                 if server.name != "nginx":

@@ -19,6 +19,7 @@ class Row:
     requests: object  # callable(contest, server) -> list of raw requests
     churn: bool = False
     goals: dict = field(default_factory=dict)
+    seconds: int | None = None  # of each measurement, in place of the option
 
 
 def heartbeats(contest, server):
@@ -60,7 +61,7 @@ def body_of(port, path, accept, gzip):
 
 READS = {
     "json": ("JSON", "application/json", False, {"nginx": 0.9, "spring": 6}),
-    "gzip": ("JSON gzip", "application/json", True, {"nginx": 0.9, "spring": 11}),
+    "gzip": ("JSON gzip", "application/json", True, {"nginx": 1.0, "spring": 11}),
     "xml": ("XML", "application/xml", False, {"nginx": 0.9, "spring": 6}),
 }
 
@@ -80,10 +81,11 @@ def all_rows():
             make = reading(f"full-{count}-{key}.{suffix}", "/eureka/apps", accept, gzip)
             rows.append(Row(f"full-{count}-{key}", f"full read of {count}, {words}", size, make, goals=goals))
             rows.append(Row(f"full-{count}-{key}-churn", f"full read of {count}, {words}, "
-                            f"{CHURN_PER_SECOND} changes/s", size, make, churn=True))
+                            f"{CHURN_PER_SECOND} changes/s", size, make, churn=True,
+                            goals={"nginx": 0.9} if gzip else {}))
         if size == SIZES[0]:
-            rows.append(Row("delta", f"delta of {count}, JSON, {CHURN_PER_SECOND} changes/s", size,
-                            reading("delta.json", "/eureka/apps/delta", "application/json", False), churn=True))
-    # This row comes last, since the registries keep its instances.
-    rows.append(Row("new-ids", "registrations, each with a new id", SIZES[0], registrations_with_new_ids))
+            rows.append(Row("delta", f"delta of {count}, JSON gzip, {CHURN_PER_SECOND} changes/s", size,
+                            reading("delta.json", "/eureka/apps/delta", "application/json", True), churn=True))
+    # The registries keep the instances of this row. So it comes last, and is too short to reach their limits.
+    rows.append(Row("new-ids", "registrations, each with a new id", SIZES[0], registrations_with_new_ids, seconds=1))
     return rows

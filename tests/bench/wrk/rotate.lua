@@ -1,6 +1,7 @@
 -- Sends the requests of the file $MUSTER_REQUESTS in turn, again and again. For each request, the file has a line with
 -- the length, and then the bytes. With $MUSTER_RATE, wrk sends that many requests a second. Each has a fixed due time,
--- so late requests catch up. A run of 14 tildes in a request is replaced by a number that never repeats.
+-- so late requests catch up. A run of 14 tildes in a request is replaced by a number that never repeats,
+-- with its last digit first: ascending ids would be easier for a server.
 local requests, endings, count, at = {}, {}, 0, 0
 local serial = os.time() % 1e7 * 1e7
 
@@ -24,7 +25,7 @@ function request()
   at = at % count + 1
   if not endings[at] then return requests[at] end
   serial = serial + 1
-  return requests[at] .. string.format("%014.0f", serial) .. endings[at]
+  return requests[at] .. string.format("%014.0f", serial):reverse() .. endings[at]
 end
 
 local rate, sent, began = tonumber(os.getenv("MUSTER_RATE") or ""), 0, nil
