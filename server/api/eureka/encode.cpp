@@ -15,9 +15,9 @@ namespace dialect = muster::eureka;
 /// The cost of adding one run to a document, in the unit of work_of().
 constexpr std::size_t work_joining = 400;
 
-/// Every client fetches the delta, so sending it costs more than compressing it. But a longer delta than this would
-/// take over a quarter of a second to compress thoroughly.
-constexpr std::size_t thorough_entries_max = 40'000;
+/// Every client fetches the delta, so sending it costs more than compressing it. But a longer text than this would take
+/// so long to compress thoroughly that readers would get older deltas; see LiveDocument.
+constexpr std::size_t thorough_bytes_max = std::size_t{8} << 20;
 
 // The field `versions__delta` of a full read. Clients that read -1 there never fetch deltas. Netflix's server sends 1.
 constexpr std::string_view registry_version = "1";
@@ -72,6 +72,7 @@ DocumentPtr encode_list(std::span<const core::EntryPtr> entries, std::string_vie
   }
   dialect::close_list(out, version, hash, form.format, form.shape);
   const std::size_t work = work_for(entries, std::numeric_limits<std::size_t>::max());
+  if (out.size() > thorough_bytes_max) compression = Compression::fast;
   return Document::of(form, form.gzip ? gzip(out, compression) : std::move(out), std::move(tag), work);
 }
 
@@ -128,9 +129,8 @@ DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Pre
 }
 
 DocumentPtr encode_delta(const core::DeltaView& view, Form form, const Presentation& presentation, std::string tag) {
-  const auto compression = view.entries.size() <= thorough_entries_max ? Compression::thorough : Compression::fast;
   return encode_list(view.entries, delta_version(*view.registry), hash_of_registry(*view.registry, presentation), form,
-                     presentation, std::move(tag), compression);
+                     presentation, std::move(tag), Compression::thorough);
 }
 
 DocumentPtr encode_service(const core::ServiceView& view, Form form, const Presentation& presentation,

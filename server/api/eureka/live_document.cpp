@@ -115,7 +115,7 @@ void LiveDocument::finish(DocumentPtr document, std::chrono::nanoseconds took, s
   encoding_ = false;
   const bool failed = !document;
   if (!failed) background_time_ = took;
-  next_due_ = std::max<TimePoint>(next_due_ + period(), encoding_at_ + period_min);
+  next_due_ = std::max<TimePoint>(next_due_ + period(cost), encoding_at_ + period_min);
   // Meanwhile the loop may have encoded a newer state, if that took little time. Then keep the newer one.
   if (!failed && (!current_ || current_at_ < encoding_at_)) {
     costs_.learn(form_, document->work, cost);
@@ -128,10 +128,10 @@ void LiveDocument::finish(DocumentPtr document, std::chrono::nanoseconds took, s
   for (Done& done : std::exchange(waiters_, {})) done(result, its_age);
 }
 
-std::chrono::nanoseconds LiveDocument::period() const {
+std::chrono::nanoseconds LiveDocument::period(std::chrono::nanoseconds cost) const {
   const std::chrono::nanoseconds usual = period_factor * background_time_;
   if (kind_ == Kind::registry) return usual;
-  return std::max(usual, std::min(delta_period_factor * background_time_, stretched_period_max));
+  return std::max(usual, std::min(delta_period_factor * cost, stretched_period_max));
 }
 
 /// Whether so little is left to encode that the next encoding should begin at once. During a long encoding, only a

@@ -21,8 +21,9 @@ using ThreadClock = std::function<std::chrono::nanoseconds()>;
 /// fresh as it can within a limited share of a processor:
 /// * If encoding the newest state takes at most inline_max, it is encoded on the loop, and every reader gets it.
 /// * Otherwise `background` encodes it once per period. A period is 5 times the duration of an encoding, and at least
-///   100 ms. If little is left to encode, the next encoding begins at once. A period of the delta is 25 times that
-///   duration, as long as this is under a second: a delta is always encoded whole, and a fleet reads it all the time.
+///   100 ms. If little is left to encode, the next encoding begins at once. A delta is always encoded whole, and a
+///   fleet reads it all the time. So its period is also at least 25 times the CPU time of an encoding, up to half a
+///   second. Clients fetch at most once a second, so this makes no delta older than the list that they have.
 /// * Meanwhile readers get the last finished document, with its age. If there is none, or if it is older than one
 ///   period plus the duration of one encoding, they wait for the next one.
 /// Runs on the loop.
@@ -74,7 +75,7 @@ class LiveDocument {
   void encode_here(const Source& source, const Done& done);
   void encode_in_background(Source source);
   void finish(DocumentPtr document, std::chrono::nanoseconds took, std::chrono::nanoseconds cost);
-  std::chrono::nanoseconds period() const;
+  std::chrono::nanoseconds period(std::chrono::nanoseconds cost) const;
   bool catches_up(std::chrono::nanoseconds estimate) const;
   bool fresh_enough(TimePoint now) const;
   std::chrono::milliseconds age(TimePoint now) const;
@@ -82,7 +83,7 @@ class LiveDocument {
   static constexpr std::chrono::milliseconds period_min{100};
   static constexpr int period_factor = 5;
   static constexpr int delta_period_factor = 25;
-  static constexpr std::chrono::nanoseconds stretched_period_max = std::chrono::seconds(1);
+  static constexpr std::chrono::nanoseconds stretched_period_max = std::chrono::milliseconds(500);
   static constexpr std::chrono::seconds idle_max{30};
 
   const Kind kind_;

@@ -133,7 +133,7 @@ Reads::Reads(Registry& registry, Background& background, const Settings& setting
         full_[form.index()] =
             std::make_unique<LiveDocument>(LiveDocument::Kind::registry, form, background_, costs_, clock_);
         delta_[form.index()] =
-            std::make_unique<LiveDocument>(LiveDocument::Kind::delta, form, background_, list_costs_, clock_);
+            std::make_unique<LiveDocument>(LiveDocument::Kind::delta, form, background_, delta_costs_, clock_);
       }
     }
   }
@@ -217,7 +217,7 @@ void Reads::delta(const ExchangePtr& exchange) {
   // The delta also changes when old entries leave it, without a new revision. So the tag includes the number of
   // entries.
   source.tag = tag('d', view->registry->revision, view->entries.size(), form);
-  source.work = [this, view, form] { return work_for(view->entries, list_costs_.too_much(form)); };
+  source.work = [this, view, form] { return work_for(view->entries, delta_costs_.too_much(form)); };
   source.encode = [view, form, presentation, tag = source.tag] { return encode_delta(*view, form, presentation, tag); };
   read_live(delta_, exchange, form, std::move(source));
 }
@@ -268,7 +268,7 @@ void Reads::read_vip(const ExchangePtr& exchange, bool secure) {
   std::vector<core::ServiceViewPtr> services = registry_.services_of_vip(*name, secure);
   while (services.empty() && name + 1 != exchange->names.end()) services = registry_.services_of_vip(*++name, secure);
   Form form = list_form(exchange->request);
-  const std::size_t work = work_for(services, list_costs_.too_much(form));
+  const std::size_t work = work_for(services, costs_.too_much(form));
   if (work < gzip_bytes_min) form = form.plain();
   if (services.empty())
     return respond_document(*exchange, encode_picked(core::pick_vip(services, *name, secure), form, presentation), {},

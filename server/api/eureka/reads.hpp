@@ -56,8 +56,8 @@ class Reads {
   Clock clock_;
   std::string boot_;                 ///< part of every entity tag, since revisions start again with each process
   std::uint64_t presentations_ = 0;  ///< how often it has changed
-  CostModel costs_;                  ///< for the registry and for applications
-  CostModel list_costs_;             ///< for deltas and VIP lists, which are compressed as a whole
+  CostModel costs_;                  ///< for the registry, applications and VIP lists
+  CostModel delta_costs_;            ///< deltas are compressed more thoroughly
   EarlierReaders earlier_readers_{registry_};
   Resting resting_{registry_};
   Live full_;

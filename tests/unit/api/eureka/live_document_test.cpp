@@ -132,8 +132,8 @@ TEST_CASE("an expensive document is encoded again after five times its encoding 
   CHECK(bench.last() == Answered("body 2", 0));
 }
 
-TEST_CASE("a delta is encoded again after 25 times its encoding time, but waits over a second only if it is slow") {
-  for (const auto& [takes, period] : {std::pair(3ms, 100ms), {10ms, 250ms}, {100ms, 1000ms}, {400ms, 2000ms}}) {
+TEST_CASE("a delta is encoded again after 25 times its encoding time, but waits over 500 ms only if it is slow") {
+  for (const auto& [takes, period] : {std::pair(3ms, 100ms), {10ms, 250ms}, {60ms, 500ms}, {400ms, 2000ms}}) {
     Bench bench(LiveDocument::Kind::delta);
     bench.takes = takes;
     bench.read(Bench::expensive);
