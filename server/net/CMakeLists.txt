@@ -48,6 +48,8 @@ add_library(muster_net STATIC
 )
 target_link_libraries(muster_net PUBLIC muster_api Threads::Threads PRIVATE OpenSSL::SSL PkgConfig::nghttp2)
 set_target_properties(muster_net PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)
-muster_batches(muster_net)
 add_subdirectory(dns)
+muster_batches(muster_net)
+# -O2 takes much longer for Beast's WebSocket, which runs once for a whole batch of messages.
+set_source_files_properties(peers/web_socket.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
 add_subdirectory(checks)
