@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/check.hpp"
 #include "proto/v1/json_writer.hpp"
 
 namespace muster::api::prometheus {
