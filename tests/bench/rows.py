@@ -86,6 +86,6 @@ def all_rows():
         if size == SIZES[0]:
             rows.append(Row("delta", f"delta of {count}, JSON gzip, {CHURN_PER_SECOND} changes/s", size,
                             reading("delta.json", "/eureka/apps/delta", "application/json", True), churn=True))
-    # The registries keep the instances of this row. So it comes last, and is too short to reach their limits.
+    # This row leaves its instances registered, so it runs last. It is short, to stay below limits.instances.
     rows.append(Row("new-ids", "registrations, each with a new id", SIZES[0], registrations_with_new_ids, seconds=1))
     return rows

@@ -15,8 +15,8 @@ namespace dialect = muster::eureka;
 /// The cost of adding one run to a document, in the unit of work_of().
 constexpr std::size_t work_joining = 400;
 
-/// Every client fetches the delta, so sending it costs more than compressing it. But a longer text than this would take
-/// so long to compress thoroughly that readers would get older deltas; see LiveDocument.
+/// Every client fetches the delta, so it is compressed thoroughly, up to this size. For a larger delta that would take
+/// too long, and readers would get an older one meanwhile.
 constexpr std::size_t thorough_bytes_max = std::size_t{8} << 20;
 
 // The field `versions__delta` of a full read. Clients that read -1 there never fetch deltas. Netflix's server sends 1.

@@ -21,9 +21,9 @@ using ThreadClock = std::function<std::chrono::nanoseconds()>;
 /// fresh as it can within a limited share of a processor:
 /// * If encoding the newest state takes at most inline_max, it is encoded on the loop, and every reader gets it.
 /// * Otherwise `background` encodes it once per period. A period is 5 times the duration of an encoding, and at least
-///   100 ms. If little is left to encode, the next encoding begins at once. A delta is always encoded whole, and a
-///   fleet reads it all the time. So its period is also at least 25 times the CPU time of an encoding, up to half a
-///   second. Clients fetch at most once a second, so this makes no delta older than the list that they have.
+///   100 ms. If little is left to encode, the next encoding begins at once.
+/// * A delta is always encoded whole, and a fleet reads it all the time. So its period is longer: 25 times the CPU time
+///   of an encoding, up to half a second. That is less than a second, the shortest fetch interval of clients.
 /// * Meanwhile readers get the last finished document, with its age. If there is none, or if it is older than one
 ///   period plus the duration of one encoding, they wait for the next one.
 /// Runs on the loop.

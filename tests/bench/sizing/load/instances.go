@@ -85,7 +85,7 @@ func startFleet() *Fleet {
 	return fleet
 }
 
-// followFleet returns a fleet that sends nothing. It only knows which instances are due to run.
+// followFleet follows the schedule of the deployment, and sends no requests. Watchers compare their lists with it.
 func followFleet() *Fleet {
 	fleet := &Fleet{places: make([]Place, plan.Instances)}
 	go deploy(func(next job) {

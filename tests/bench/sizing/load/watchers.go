@@ -12,8 +12,8 @@ import (
 
 const servicesPerWatcher = 5
 
-// watchStyle returns how the starter watches, or else how muster's other clients do.
-func watchStyle() (parameter string, aliveEvery, silenceMax time.Duration) {
+// watchSettings returns the starter's settings in a Spring fleet, and otherwise those of muster's other clients.
+func watchSettings() (parameter string, aliveEvery, silenceMax time.Duration) {
 	if plan.Spring {
 		return "vip", 2 * time.Second, 3500 * time.Millisecond
 	}
@@ -33,7 +33,7 @@ type Watcher struct {
 }
 
 func startWatchers(fleet *Fleet) (watchers []*Watcher) {
-	parameter, aliveEvery, silenceMax := watchStyle()
+	parameter, aliveEvery, silenceMax := watchSettings()
 	for number := 0; number < plan.Watchers; number++ {
 		watcher := &Watcher{fleet: fleet, lists: map[int]List{}, silenceMax: silenceMax}
 		path := "/v1/watch?alive_ms=" + strconv.FormatInt(aliveEvery.Milliseconds(), 10)
