@@ -59,10 +59,16 @@ def before_call(context, case, kwargs):
         case.query["address"] = real_network(case.query["address"])
     if case.query and case.operation.definition.raw.get("operationId") in ("listServices", "searchInstances"):
         fit_page(case.query)
+    if (case.query and case.operation.definition.raw.get("operationId") == "orphanedOverrides"
+            and case.query.keys() & {"host", "address"} and case.meta and case.meta.generation.mode.is_positive):
+        case.query = {name: case.query[name] for name in ("host", "address") if name in case.query}  # no pages of these
     if within_limits(case.body) != case.body:  # after any assignment, schemathesis takes a missing body for a wrong one
         case.body = within_limits(case.body)
     if case.operation.definition.raw.get("operationId") not in ("register", "registerNew") or not isinstance(case.body, dict):
         return
+    # A check excludes a lease. Which checks a node accepts depends on its checks.allow, which is empty here.
+    if case.body.get("check") and case.meta and case.meta.generation.mode.is_positive:
+        case.body = {name: value for name, value in case.body.items() if name != "lease"} | {"check": {"kind": "none"}}
     # Names that the description forbids stay: they are to be refused.
     fitting = [name for name, length in LENGTHS.items()
                if isinstance(case.body.get(name), str) and len(case.body[name]) <= length]
