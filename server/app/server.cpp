@@ -151,8 +151,9 @@ void Server::start_listening() {
   log_->info("listening address={} port={} start_ms={:.1f}", inputs_.listen.address, net_.port(), took.count());
   const std::string here =
       is_every_address(inputs_.listen.address) ? "127.0.0.1" : model::host_in_url(inputs_.listen.address);
-  log_->info("try: curl {}-X PUT {}://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'",
-             credentials_.state().tokens.value ? "-u :$TOKEN " : "", scheme(), here, net_.port());
+  log_->info("try: curl {}{}-X PUT {}://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'",
+             scheme() == "https" ? "--cacert $CA_FILE " : "", credentials_.state().tokens.value ? "-u :$TOKEN " : "",
+             scheme(), here, net_.port());
 }
 
 void Server::join_cluster() {
