@@ -263,6 +263,7 @@ AntiEntropy::Store::Repaired Node::Impl::repair(const KeyedRecord& item) {
   out.here = !same_writes(merged, slot.entry->record);
   const bool more = !same_writes(merged, item.record);
   if (out.here || more) repaired_at = time.running();
+  if (out.here) replication.note_transferred(item.record);
   if (out.here && !item.record.registration && override_value(item.record)) got_withheld_override = true;
   install(slot, std::move(merged));
   const Slot* now = more ? records.find(item.key) : nullptr;

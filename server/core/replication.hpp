@@ -119,9 +119,9 @@ class Replication {
   Monotonic progressed() const { return progressed_; }
   /// Whether everything that this peer had when its link came up has arrived.
   bool merged(const model::Origin& peer) const;
-  /// Whether this node has writes that known() does not cover, from a transfer that has not ended.
+  /// Whether this node has writes that known() does not cover, from a repair or an unfinished transfer.
   bool has_unnamed_writes() const { return !known().covers(transferred_); }
-  /// Call it for each record of a snapshot, which may have been taken during a transfer.
+  /// Call it for each record of a repair, and of a snapshot, which may have been taken during a transfer.
   void note_transferred(const Record& record);
   /// The clock of the last write of this node that was sent to the peers.
   std::uint64_t written_until() const { return written_; }

@@ -2,7 +2,8 @@
 
 #include <string>
 
-#include "tests/sim/cluster/fleet.hpp"
+#include "tests/sim/cluster/oracles/roaming_reader.hpp"
+#include "tests/sim/cluster/scenario.hpp"
 
 // Scenarios of faults that random clusters found.
 namespace muster::sim {
@@ -269,6 +270,28 @@ TEST_CASE("nodes merge the entries of an ended boot within a second of each othe
     for (const std::size_t i : cluster.members())
       CHECK(cluster.node(i).known().at(ended) == model::VersionVector::settled);
   }
+}
+
+TEST_CASE("a moving reader drops an instance that it saw only because a repair overtook its registration") {
+  Fleet fleet;
+  Cluster& cluster = fleet.cluster;
+  cluster.run_for(2s);
+  cluster.set_wire(losing(1000));
+  cluster.machine(0).ask(registration("a", 1, 600, 3000));
+  peer::Repair repair;
+  cluster.node(0).service("orders")->for_each([&](const core::EntryPtr& entry) {
+    repair.records.push_back({entry->key(), entry->record});
+  });
+  cluster.machine(1).deliver(core::PeerMessage{cluster.machine(0).origin(), repair});
+  RoamingReader reader({"orders"});
+  reader.poll(cluster.machine(1));
+  REQUIRE(reader.ids().size() == 1);
+  CHECK_NOTHROW(reader.poll(cluster.machine(2)));
+  CHECK(reader.ids().empty());
+  cluster.set_wire({});
+  cluster.run_for(5s);
+  CHECK(fleet.listed_by_all("a"));
+  CHECK_FALSE(cluster.node(1).shows_more_than_known());
 }
 
 }  // namespace muster::sim

@@ -103,20 +103,19 @@ void RoamingReader::expect_equal(core::Node& node) const {
   const auto follows = [this](const std::string& service) {
     return services_.empty() || std::binary_search(services_.begin(), services_.end(), service);
   };
-  std::size_t count = 0;
+  std::set<core::Key> at_node;
   for (const core::SegmentPtr& segment : node.registry()->segments) {
     for (const core::EntryPtr& entry : segment->entries) {
       if (!follows(*entry->service)) continue;
       const auto known = copy_.find(entry->key());
-      ++count;
+      at_node.insert(entry->key());
       if (known == copy_.end() || !known->second.listed) violated(entry->key(), "lacks");
       if (!core::same_content(known->second.record, entry->record)) violated(entry->key(), "has an old copy of");
       if (known->second.status != entry->visible) violated(entry->key(), "has another status of");
     }
   }
   for (const auto& [key, known] : copy_)
-    if (known.listed && !node.service(key.service)) violated(key, "still lists");
-  if (count != ids().size()) throw std::runtime_error("a reader that moves between nodes lists too many instances\n");
+    if (known.listed && !at_node.contains(key)) violated(key, "still lists");
 }
 
 std::set<std::string> RoamingReader::ids() const {
