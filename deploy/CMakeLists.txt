@@ -58,11 +58,10 @@ set(CPACK_DEBIAN_MUSTERD_PACKAGE_NAME musterd)
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_DEPENDS "adduser, openssl")
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_RECOMMENDS "curl, logrotate")
-set(CPACK_DEBIAN_MUSTERD_DESCRIPTION "service registry for Eureka and Nacos clients and plain HTTP
-Services register over HTTP and keep a lease alive by heartbeats; who wants to
-call them asks for the list. musterd speaks the REST dialect of Netflix Eureka,
-so that its clients point at it unchanged, and an API of its own. Several nodes
-are one registry, without leader or quorum.")
+set(CPACK_DEBIAN_MUSTERD_DESCRIPTION "service registry for Eureka, Nacos and Consul clients
+Services register, keep their lease alive with heartbeats, and find each other.
+musterd serves the clients of Eureka, Nacos and Consul, and has a plain HTTP API
+and DNS. Several nodes form one registry, without a leader or a quorum.")
 set(debian ${CMAKE_CURRENT_SOURCE_DIR}/debian)
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_CONTROL_EXTRA ${debian}/conffiles ${debian}/postinst ${debian}/prerm ${debian}/postrm)
 

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: muster
-description: A service registry for Eureka and Nacos clients and plain HTTP, as a cluster of equal nodes
+description: A service registry for Eureka, Nacos and Consul clients and plain HTTP, as a cluster of equal nodes
 type: application
 version: 0.3.0
 appVersion: 0.3.0
