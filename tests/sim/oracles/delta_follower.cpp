@@ -9,18 +9,30 @@ namespace {
 
 constexpr std::string_view name = "delta follower";
 
+/// Whether the node has had more changes than its log holds, and the delta lists each live instance as it is.
+bool follows_overflow(SimNode& node, const core::DeltaView& delta, const Snapshot& all) {
+  if (delta.registry->revision <= node.settings().limits.changes) return false;
+  std::size_t current = 0;
+  for (const core::EntryPtr& entry : delta.entries) {
+    const auto found = all.find(key_of(*entry));
+    if (entry->action != core::Action::deleted && found != all.end() && same_content(*entry, *found->second.entry))
+      ++current;
+  }
+  return current == all.size();
+}
+
 }  // namespace
 
 void DeltaFollower::poll(SimNode& node, const Poll& poll) {
   const core::Monotonic now = poll.now.monotonic;
   if (now < next_) return;
   next_ = now + core::Monotonic{random_.between(0, core::Monotonic(60s).count())};
-  const core::Gauges gauges = node.core().gauges();
   const bool too_old = now - fetched_ > node.settings().change_retention - 1s;
-  const bool overflowed = gauges.changes >= node.settings().limits.changes;
-  if (!has_copy_ || too_old || overflowed || random_.permille(20)) fetch_all(poll.snapshot);
+  if (!has_copy_ || too_old || random_.permille(20)) fetch_all(poll.snapshot);
   const core::DeltaViewPtr delta = node.core().delta();
   apply(node, *delta);
+  // After an overflow, a delta can lack removals. It lists all live instances, so the counts reveal what is left over.
+  if (follows_overflow(node, *delta, poll.snapshot) && copy_.size() > poll.snapshot.size()) fetch_all(poll.snapshot);
   compare(node, *delta, poll.snapshot);
   fetched_ = now;
 }
