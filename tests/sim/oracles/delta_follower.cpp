@@ -9,8 +9,9 @@ namespace {
 
 constexpr std::string_view name = "delta follower";
 
-/// Whether the node has had more changes than its log holds, and the delta lists each live instance as it is.
-bool follows_overflow(SimNode& node, const core::DeltaView& delta, const Snapshot& all) {
+/// Whether the change log may have overflowed: the number of changes so far exceeds its limit, and the delta contains
+/// the current version of every live instance.
+bool log_may_have_overflowed(SimNode& node, const core::DeltaView& delta, const Snapshot& all) {
   if (delta.registry->revision <= node.settings().limits.changes) return false;
   std::size_t current = 0;
   for (const core::EntryPtr& entry : delta.entries) {
@@ -31,8 +32,10 @@ void DeltaFollower::poll(SimNode& node, const Poll& poll) {
   if (!has_copy_ || too_old || random_.permille(20)) fetch_all(poll.snapshot);
   const core::DeltaViewPtr delta = node.core().delta();
   apply(node, *delta);
-  // After an overflow, a delta can lack removals. It lists all live instances, so the counts reveal what is left over.
-  if (follows_overflow(node, *delta, poll.snapshot) && copy_.size() > poll.snapshot.size()) fetch_all(poll.snapshot);
+  // After the log overflows, a delta can omit removed instances. A Eureka client then counts more instances than the
+  // node reports, and fetches the full registry.
+  if (copy_.size() > poll.snapshot.size() && log_may_have_overflowed(node, *delta, poll.snapshot))
+    fetch_all(poll.snapshot);
   compare(node, *delta, poll.snapshot);
   fetched_ = now;
 }
