@@ -23,7 +23,7 @@ using boost::system::error_code;
 constexpr std::size_t first_capacity = 4096;      // Fits a usual heartbeat or registration.
 constexpr std::size_t least_room = 1024;          // To read fewer bytes is not worth a system call.
 constexpr std::size_t kept_capacity = 16 * 1024;  // A larger buffer is freed after its request.
-constexpr std::size_t kept_fields = 32;           // Longer lists of headers are freed with the buffer.
+constexpr std::size_t usual_fields = 16;          // Headers of a request.
 constexpr std::size_t framing_per_byte = 8;       // Chunks of one byte need five bytes of framing each.
 
 api::Method method_of(http::verb verb) {
@@ -233,6 +233,7 @@ void RequestReader::make_space() {
   if (end_ > 0) std::memcpy(moved.get(), buffer_.get(), end_);
   buffer_ = std::move(moved);
   set_capacity(larger);
+  fields_.reserve(usual_fields);
 }
 
 void RequestReader::set_capacity(std::size_t capacity) {
@@ -373,6 +374,7 @@ bool RequestReader::chunk_line_is_possible() const {
 
 inline void RequestReader::show_head() {
   headers_.clear();
+  headers_.reserve(fields_.size());
   for (const Field& field : fields_) headers_.push_back({view(field.name), view(field.value)});
   request_.method_name = view(method_);
   request_.target = view(target_);
@@ -401,8 +403,7 @@ void RequestReader::release_request() {
   request_.method_name = request_.target = request_.body = {};
   request_.headers = {};
   target_ = {};
-  fields_ = {};
-  headers_ = {};
+  fields_.clear();
   if (!has_leftover()) drop();
 }
 
@@ -428,9 +429,9 @@ void RequestReader::drop() {
   buffer_.reset();
   set_capacity(0);
   begin_ = parsed_ = end_ = 0;
-  if (fields_.capacity() <= kept_fields) return;
-  fields_ = {};
-  headers_ = {};
+  request_.headers = {};
+  fields_ = std::vector<Field>();  // `= {}` would keep the capacity
+  headers_ = std::vector<api::Header>();
 }
 
 }  // namespace muster::net
