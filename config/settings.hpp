@@ -108,7 +108,7 @@ struct Retention {
 };
 
 struct Http {
-  std::size_t connections = 30'000;
+  std::size_t connections = 40'000;
   std::size_t headers = 100;
   std::size_t header_bytes = 16 * 1024;
   std::size_t body_bytes = 1 << 20;

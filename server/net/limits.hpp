@@ -14,7 +14,7 @@ struct Limits {
   /// How many connections may be open. Beyond this, the server closes inactive ones to accept new ones: see
   /// fair_share.hpp. If all are busy, a new connection gets a 503; with TLS it is only closed. Must be below the
   /// process's limit of open files.
-  std::size_t connections = 30'000;
+  std::size_t connections = 40'000;
   /// How many refused connections may stay open until their clients have read the 503. Further ones are closed without
   /// a response.
   std::size_t refused_kept = 256;
