@@ -113,8 +113,8 @@ void print_status(const Document& status, const std::string& node) {
   }
   if (status["started_empty"])
     print_line(
-        "The registry has started without data. Instances with a lease return with their next heartbeat; "
-        "register checked ones and those of Consul's API again.");
+        "The registry has started without data. If it had instances before, those with a lease return with their "
+        "next heartbeat; register checked ones and those of Consul's API again.");
   if (summary["drained"].number() > 0) print_line("`muster instances --drained` lists the drains.");
 }
 
