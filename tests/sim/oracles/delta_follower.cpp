@@ -9,10 +9,10 @@ namespace {
 
 constexpr std::string_view name = "delta follower";
 
-/// Whether the change log may have overflowed: the number of changes so far exceeds its limit, and the delta contains
-/// the current version of every live instance.
-bool log_may_have_overflowed(SimNode& node, const core::DeltaView& delta, const Snapshot& all) {
-  if (delta.registry->revision <= node.settings().limits.changes) return false;
+/// Whether the change log has overflowed. Then the node has had more changes than the log holds, builds each delta anew
+/// instead of caching it, and lists the current version of every live instance in it.
+bool log_has_overflowed(SimNode& node, const core::DeltaView& delta, const Snapshot& all) {
+  if (delta.registry->revision <= node.settings().limits.changes || node.core().delta().get() == &delta) return false;
   std::size_t current = 0;
   for (const core::EntryPtr& entry : delta.entries) {
     const auto found = all.find(key_of(*entry));
@@ -34,8 +34,7 @@ void DeltaFollower::poll(SimNode& node, const Poll& poll) {
   apply(node, *delta);
   // After the log overflows, a delta can omit removed instances. A Eureka client then counts more instances than the
   // node reports, and fetches the full registry.
-  if (copy_.size() > poll.snapshot.size() && log_may_have_overflowed(node, *delta, poll.snapshot))
-    fetch_all(poll.snapshot);
+  if (copy_.size() > poll.snapshot.size() && log_has_overflowed(node, *delta, poll.snapshot)) fetch_all(poll.snapshot);
   compare(node, *delta, poll.snapshot);
   fetched_ = now;
 }
