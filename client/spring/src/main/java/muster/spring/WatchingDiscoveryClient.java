@@ -28,6 +28,7 @@ class WatchingDiscoveryClient extends EurekaDiscoveryClient {
 
   @Override
   public List<String> getServices() {
-    return discovery.services(super.getServices());
+    List<String> fetched = super.getServices();
+    return HealthIndicators.areCalling() ? fetched : discovery.services(fetched);
   }
 }

@@ -28,7 +28,8 @@ class WatchingReactiveDiscoveryClient extends EurekaReactiveDiscoveryClient {
 
   @Override
   public Flux<String> getServices() {
-    return super.getServices().collectList().flatMapIterable(discovery::services);
+    Flux<String> fetched = super.getServices();
+    return HealthIndicators.areCalling() ? fetched : fetched.collectList().flatMapIterable(discovery::services);
   }
 
   private Mono<List<ServiceInstance>> follow(String vip, List<ServiceInstance> fetched) {
