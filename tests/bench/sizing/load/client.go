@@ -13,10 +13,17 @@ import (
 	"time"
 )
 
-// requestTimeout returns the default of Netflix's client or of muster's.
-func requestTimeout(kind string) time.Duration {
-	if kind == "eureka" {
-		return 8 * time.Second
+const netflixTimeout = 8 * time.Second
+
+// requestTimeout returns the default of the client that this one plays.
+func (c *Client) requestTimeout() time.Duration {
+	switch {
+	case c.kind == "eureka" && plan.Spring:
+		return 180 * time.Second
+	case c.kind == "eureka":
+		return netflixTimeout
+	case c.kind == "watcher" && plan.Spring && (c.failures == 0 || c.failures >= len(c.nodes)):
+		return 5 * time.Second // the starter hurries only while it has other nodes to try
 	}
 	return 2 * time.Second
 }
@@ -72,7 +79,7 @@ func addressOf(host int) net.IP {
 
 // send sends a request to the node in use, and reads the head of the response.
 func (c *Client) send(method, path, headers, body string) (*http.Response, error) {
-	deadline := time.Now().Add(requestTimeout(c.kind))
+	deadline := time.Now().Add(c.requestTimeout())
 	if c.conn == nil {
 		dialer := net.Dialer{Deadline: deadline, LocalAddr: &net.TCPAddr{IP: c.from}, KeepAlive: -1}
 		socket, err := dialer.Dial("tcp4", c.nodes[0])
@@ -120,9 +127,11 @@ func (c *Client) pauseSeconds() float64 {
 	return math.Min(interval.Seconds()/3, math.Pow(2, float64(c.failures-2)))
 }
 
-// ask tries each node once, and copies the body of the response to `out`. It returns the status, or 0 if all failed.
+// ask makes as many attempts as there are nodes, and copies the body of the response to `out`. It returns the status,
+// or 0 if all failed.
 func (c *Client) ask(method, path, headers, body string, out io.Writer) int {
 	for range c.nodes {
+		wasConnected := c.conn != nil
 		response, err := c.send(method, path, headers, body)
 		if err == nil {
 			_, err = io.Copy(out, response.Body)
@@ -134,17 +143,28 @@ func (c *Client) ask(method, path, headers, body string, out io.Writer) int {
 			c.failures = 0
 			return response.StatusCode
 		}
-		c.moveOn(err)
+		if c.kind == "eureka" && wasConnected {
+			c.disconnect() // Netflix's client spends its second attempt on the same node
+		} else {
+			c.moveOn(err)
+		}
 	}
 	return 0
 }
 
 // measure sends a request that was due at `due`, and records its delay as `name`. A failure counts with its delay, too.
 func (c *Client) measure(name string, due time.Duration, method, path, headers, body string) int {
+	tally.add("unanswered", due, 1)
 	status := c.ask(method, path, headers, body, io.Discard)
+	tally.add("unanswered", due, -1)
 	tally.delay(name, due)
-	if status/100 != 2 {
-		log.Printf("%.3f s: %s %s failed with status %d", now().Seconds(), method, path, status)
+	took := now() - due
+	if took > netflixTimeout {
+		tally.add("slow", due, 1)
+	}
+	// Spring's socket waits for minutes, but its scheduler gives a request up after one interval.
+	if status/100 != 2 || (plan.Spring && took > interval) {
+		log.Printf("%.3f s: %s %s failed with status %d after %v", now().Seconds(), method, path, status, took)
 		tally.add("failed", due, 1)
 	}
 	return status

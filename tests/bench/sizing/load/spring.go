@@ -49,31 +49,32 @@ func (p *Program) run(jobs chan job) {
 	for next := range jobs {
 		switch {
 		case next.replace:
+			p.register(next, "DOWN")
 			cancel(p.client, applicationPath(next.place)+"/"+p.fleet.nextGeneration(next).id(), next.due)
 			p.client.disconnect()
-			p.register(next)
+			p.register(next, "UP")
 		case p.fleet.places[next.place].registered:
 			path := fmt.Sprintf("%s/%s?status=UP&lastDirtyTimestamp=%d",
 				applicationPath(next.place), p.fleet.instanceAt(next.place).id(), p.dirty)
 			if p.client.measure("heartbeat", next.due, "PUT", path, "", "") == http.StatusNotFound {
-				p.register(next)
+				p.register(next, "UP")
 			}
 		default:
-			p.register(next)
+			p.register(next, "UP")
 		}
 	}
 }
 
-func (p *Program) register(next job) {
+func (p *Program) register(next job, status string) {
 	instance := p.fleet.instanceAt(next.place)
 	p.dirty = time.Now().UnixMilli()
 	body := fmt.Sprintf(`{"instance":{"instanceId":"%s","app":"%s","vipAddress":"%[2]s","secureVipAddress":"%[2]s",`+
-		`"ipAddr":"%s","hostName":"%s","port":{"$":%d,"@enabled":"true"},"status":"UP",`+
+		`"ipAddr":"%s","hostName":"%s","port":{"$":%d,"@enabled":"true"},"status":"%[9]s",`+
 		`"homePageUrl":"http://%[4]s:%[5]d/","statusPageUrl":"http://%[4]s:%[5]d/actuator/info",`+
 		`"healthCheckUrl":"http://%[4]s:%[5]d/actuator/health","dataCenterInfo":{"name":"MyOwn"},`+
 		`"leaseInfo":{"renewalIntervalInSecs":30,"durationInSecs":90},"lastDirtyTimestamp":%[6]d,`+
 		`"metadata":{"management.port":"%[5]d","zone":"zone-%[7]d","version":"1.%[8]d.0"}}}`,
 		instance.id(), serviceName(serviceOf(next.place)), p.client.from, fmt.Sprintf("host-%05d.example.net", next.place),
-		p.fleet.ports[0], p.dirty, next.place/len(plan.Nodes)%3, instance.generation)
+		p.fleet.ports[0], p.dirty, next.place/len(plan.Nodes)%3, instance.generation, status)
 	p.fleet.sendRegistration(p.client, next, "POST", applicationPath(next.place), "Content-Type: application/json\r\n", body)
 }
