@@ -21,7 +21,7 @@ ChangeLog::Logged* ChangeLog::find(std::uint64_t revision) {
   return const_cast<Logged*>(std::as_const(*this).find(revision));
 }
 
-void ChangeLog::append(Slot& slot, Cause cause, EntryPtr entry, Monotonic at, std::uint64_t revision) {
+void ChangeLog::append(Slot& slot, Cause cause, EntryPtr entry, Moment at, std::uint64_t revision) {
   assert(changes_.empty() || changes_.back().revision < revision);
   // Readers need only the latest content, so the replaced content is dropped.
   if (Logged* earlier = find(slot.change)) earlier->entry.reset();

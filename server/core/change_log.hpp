@@ -15,19 +15,25 @@ namespace muster::core {
 /// are read from it. Runs on the registry loop.
 class ChangeLog {
  public:
+  /// A point in time on two clocks of RunningTime.
+  struct Moment {
+    Monotonic awake{0};
+    Monotonic running{0};
+  };
+
   /// Appends a change.
-  void append(Slot& slot, Cause cause, EntryPtr entry, Monotonic at, std::uint64_t revision);
-  /// Drops changes older than `retention`. If more than `length_max` are left, drops those that a later change
+  void append(Slot& slot, Cause cause, EntryPtr entry, Moment at, std::uint64_t revision);
+  /// Drops changes that have expired. If more than `length_max` are left, drops those that a later change
   /// replaced, then the oldest. Calls `dropped(Service&, const EntryPtr&)` for each, so that the caller can remove the
   /// service if nothing else needs it. If the entry is not null, the caller can also remove its slot.
   template <class Dropped>
-  void trim(Monotonic now, Monotonic retention, std::size_t length_max, Dropped&& dropped) {
-    while (!changes_.empty() && now - changes_.front().at > retention) drop_oldest(dropped);
+  void trim(Moment now, Monotonic retention, std::size_t length_max, Dropped&& dropped) {
+    while (!changes_.empty() && has_expired(changes_.front().at, now, retention)) drop_oldest(dropped);
     if (changes_.size() <= length_max) return;
     drop_superseded(dropped);
     if (changes_.size() <= length_max - length_max / 4) return;  // leave room, or this would run at every change
     while (changes_.size() > length_max - length_max / 4) drop_oldest(dropped);
-    complete_again_ = now + retention;
+    complete_again_ = now.running + retention;
   }
   /// Whether the log has all changes within the retention. Returns false if some were dropped early.
   bool complete(Monotonic now) const { return now >= complete_again_; }
@@ -47,9 +53,17 @@ class ChangeLog {
 
  private:
   struct Logged : ContentChange {  ///< without an entry if a later change replaced it
-    Monotonic at{0};               ///< running time
-    Service* service = nullptr;    ///< exists as long as it has changes here
+    Moment at;
+    Service* service = nullptr;  ///< exists as long as it has changes here
   };
+
+  /// Clients may fail to read a node that is behind, so a change stays until the node has kept up for half of the
+  /// retention. It never stays for more than twice the retention: a delta that keeps growing would keep the node
+  /// behind.
+  static bool has_expired(Moment at, Moment now, Monotonic retention) {
+    const Monotonic age = now.awake - at.awake;
+    return age > retention && (now.running - at.running > retention / 2 || age > 2 * retention);
+  }
 
   const Logged* find(std::uint64_t revision) const;
   Logged* find(std::uint64_t revision);

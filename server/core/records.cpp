@@ -88,7 +88,7 @@ void Records::publish(Slot& slot, Record record, Times times, Cause cause, Actio
   catalog_.replace(slot, entry, live);
   catalog_.changed(*slot.service, ++revision_);
   if (slot.service->presumed_dead > 0 && slot.service->up() == 0) emptied_ = true;
-  log_.append(slot, cause, entry, time_.running(), revision_);
+  log_.append(slot, cause, entry, {time_.awake(), time_.running()}, revision_);
   delta_view_.reset();
   Change& change = report(slot, cause, by_, std::move(earlier));
   change.revision = revision_;
@@ -165,7 +165,8 @@ void Records::drop_if_empty(Slot& slot) {
 }
 
 void Records::trim_log(Monotonic retention, std::size_t length_max) {
-  log_.trim(time_.running(), retention, length_max, [this](Service& service, const EntryPtr& entry) {
+  const ChangeLog::Moment now{time_.awake(), time_.running()};
+  log_.trim(now, retention, length_max, [this](Service& service, const EntryPtr& entry) {
     delta_view_.reset();
     if (Slot* slot = entry ? catalog_.find(*service.name, entry->id) : nullptr)
       drop_if_empty(*slot);

@@ -115,4 +115,17 @@ TEST_CASE("a node that stays behind ends drains on time, answers writes, and evi
   CHECK(fleet.listed_by_none("a"));
 }
 
+TEST_CASE("the delta of a node that is behind waits for its readers, but does not keep growing") {
+  const auto [behind, kept] = GENERATE(table<Time, Time>({{0s, 180s}, {60s, 180s}, {200s, 290s}, {600s, 360s}}));
+  CAPTURE(behind.count());
+  Fleet fleet;
+  fleet.cluster.machine(0).ask(registration("a", 1, 1000, 3000));
+  fleet.cluster.machine(0).deliver(core::Backlog{true});
+  fleet.cluster.schedule().after(behind, [&fleet] { fleet.cluster.machine(0).deliver(core::Backlog{false}); });
+  fleet.cluster.run_for(kept - 2s);
+  CHECK(fleet.cluster.node(0).delta()->entries.size() == 1);
+  fleet.cluster.run_for(4s);
+  CHECK(fleet.cluster.node(0).delta()->entries.empty());
+}
+
 }  // namespace muster::sim

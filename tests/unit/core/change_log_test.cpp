@@ -19,10 +19,10 @@ struct World {
     slot.service = &service;
     auto entry = std::make_shared<Entry>();
     entry->id = id;
-    log.append(slot, Cause::changed, entry, at, ++revision);
+    log.append(slot, Cause::changed, entry, {at, at}, ++revision);
   }
   void trim(Monotonic now, Monotonic retention, std::size_t length) {
-    log.trim(now, retention, length, [](Service&, const EntryPtr&) {});
+    log.trim({now, now}, retention, length, [](Service&, const EntryPtr&) {});
   }
 };
 
