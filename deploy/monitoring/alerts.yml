@@ -119,15 +119,27 @@ groups:
           description: "If they are dead, see `muster preservation list`, and release them."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-dead-instance-still-listed'
 
-      # A single pause stays in this metric for about a minute.
+      # A single pause stays in the lag for about a minute. A node that is behind keeps its lag short, and may catch up
+      # for moments.
       - alert: MusterNodeOverloaded
-        expr: muster_loop_lag_seconds > 1
+        expr: muster_loop_lag_seconds > 1 or avg_over_time(muster_behind[2m]) > 0.5
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Node {{ $labels.instance }} delays requests by {{ $value | humanizeDuration }}."
+          summary: "Node {{ $labels.instance }} delays or drops requests."
           description: "Give it more CPU, or spread its clients over the nodes."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-slow'
+
+      - alert: MusterNodeFull
+        expr: >-
+          rate(muster_http_connections_replaced_total[5m]) > 0 or rate(muster_http_connections_refused_total[5m]) > 0
+          or rate(muster_watchers_refused_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.instance }} has no room for more connections or watchers."
+          description: "`muster status` names the limits. Raise them, so that one node can take all clients."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-full'
 
       - alert: MusterSnapshotsFail
         expr: increase(muster_snapshot_failures_total[10m]) > 0

@@ -23,7 +23,7 @@ struct AlertRule {
 constexpr std::string_view about_nodes = "why-is-a-node-not-ready-or-not-linked";
 
 /// In the order in which they are shown: causes come before their effects.
-constexpr std::array<AlertRule, 16> alert_rules{{
+constexpr std::array<AlertRule, 17> alert_rules{{
     {"MusterUnavailable", true, about_nodes, "Start the other nodes, or wait until this one is ready."},
     {"MusterNodeDown", false, about_nodes,
      "Start it again, if need be with an empty disk. If it is gone for good, remove it from cluster.peers, send "
@@ -38,6 +38,7 @@ constexpr std::array<AlertRule, 16> alert_rules{{
     {"MusterFileUnusable", false, "why-can-a-node-not-use-a-file",
      "Check the file, its rights and the free space; the node tries again by itself."},
     {"MusterNodeOverloaded", false, "why-is-a-node-slow", "Give it more CPU, or spread its clients over the nodes."},
+    {"MusterNodeFull", false, "why-is-a-node-full", "Raise that limit, so that one node can take all clients."},
     {"MusterServiceDown", true, "why-has-a-service-no-instance-up",
      "`muster why NAME` has the cause. After a failed deployment, roll it back. If the service is gone for good, "
      "run `muster retire NAME`."},

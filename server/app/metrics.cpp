@@ -202,6 +202,7 @@ void add_watches(Families& out, const api::WatchCounts& watches) {
   out.add({{"form", "stream"}}, static_cast<double>(watches.streams));
   out.add({{"form", "poll"}}, static_cast<double>(watches.polls));
   out.gauge("muster_watchers_blocked", "Streams whose client has yet to read what was sent.", watches.blocked);
+  out.counter("muster_watchers_refused_total", "Streams and long polls refused for lack of room.", watches.refused);
   out.counter("muster_watch_events_total", "Events sent to streams.", watches.events);
 }
 

@@ -54,7 +54,8 @@ void add_java_faults(const OwnFacts& own, std::vector<peer::Fault>& out) {
 }  // namespace
 
 std::vector<peer::Fault> OwnFaults::update(const OwnFacts& own, const ClusterFacts& cluster) {
-  if (own.now - samples_.back().at >= sample_period) samples_.push_back({own.now, own.access, own.snapshots_failed});
+  if (own.now - samples_.back().at >= sample_period)
+    samples_.push_back({own.now, own.access, own.snapshots_failed, own.turned_away});
   while (samples_.size() > 1 && own.now - samples_[1].at >= snapshot_window) samples_.pop_front();
 
   std::vector<peer::Fault> out;
@@ -73,6 +74,7 @@ std::vector<peer::Fault> OwnFaults::update(const OwnFacts& own, const ClusterFac
         {"MusterSnapshotsFail", "writes its snapshots again", "this alert ends ten minutes after the last failure"});
   add_file_faults(own, cluster.now_ms, out);
   add_requests(own, out);
+  add_turned_away(own, out);
   add_java_faults(own, out);
   for (peer::Fault& fault : out) fault.detail = config::without_passwords(fault.detail);
   return out;
@@ -96,6 +98,16 @@ void OwnFaults::add_requests(const OwnFacts& own, std::vector<peer::Fault>& out)
     if (own.access.throttled[kind] > sample_before(own.now, rate_window).access.throttled[kind])
       out.push_back({"MusterClientsThrottled", "has throttled clients in the last five minutes",
                      "they were over the rate limit of the kind " + std::string(api::traffic_names[kind])});
+}
+
+void OwnFaults::add_turned_away(const OwnFacts& own, std::vector<peer::Fault>& out) const {
+  const TurnedAway& before = sample_before(own.now, rate_window).turned_away;
+  if (own.turned_away.connections > before.connections)
+    out.push_back({"MusterNodeFull", "has closed or refused connections in the last five minutes",
+                   "it reached http.connections or its limit of open files"});
+  if (own.turned_away.watchers > before.watchers)
+    out.push_back({"MusterNodeFull", "has refused watchers in the last five minutes",
+                   "it reached v1.watchers, v1.watchers_per_identity or v1.watched_names"});
 }
 
 void OwnFaults::add_peers(core::Monotonic now, const ClusterFacts& cluster, std::vector<peer::Fault>& out) {

@@ -15,11 +15,18 @@
 
 namespace muster::app {
 
+/// Counts the clients for which a node had no room.
+struct TurnedAway {
+  std::uint64_t connections = 0;  ///< closed or refused
+  std::uint64_t watchers = 0;
+};
+
 /// What a node knows about itself.
 struct OwnFacts {
   core::Monotonic now{0};
   std::chrono::microseconds loop_lag{0};
   bool behind = false;
+  TurnedAway turned_away;
   api::AccessCounts access;
   std::uint64_t snapshots_failed = 0;
   std::string snapshot_problem;                      ///< empty if the last one was written
@@ -41,11 +48,13 @@ class OwnFaults {
     core::Monotonic at{0};
     api::AccessCounts access;
     std::uint64_t snapshots_failed = 0;
+    TurnedAway turned_away;
   };
 
   /// The newest sample that is at least this old, or else the first.
   const Sample& sample_before(core::Monotonic now, std::chrono::seconds age) const;
   void add_requests(const OwnFacts& own, std::vector<peer::Fault>& out) const;
+  void add_turned_away(const OwnFacts& own, std::vector<peer::Fault>& out) const;
   void add_peers(core::Monotonic now, const ClusterFacts& cluster, std::vector<peer::Fault>& out);
 
   std::deque<Sample> samples_{Sample{}};

@@ -57,6 +57,8 @@ OwnFacts Server::own_facts() {
   own.now = Clock::monotonic() - started_;
   own.loop_lag = watch_.lag();
   own.behind = registry_.gauges().behind;
+  own.turned_away = {.connections = net_.stats().replaced + net_.stats().refused_full,
+                     .watchers = apis_.watches().refused};
   own.access = access_.counts();
   if (snapshots_) {
     own.snapshots_failed = snapshots_->figures().failed;

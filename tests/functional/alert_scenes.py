@@ -1,4 +1,5 @@
 """Real faults, one after the other, for the tests of what `muster status` and the console say about them."""
+import contextlib
 import re
 import signal
 import tempfile
@@ -64,6 +65,16 @@ def of_services():
         yield Scene(node, ["MusterInstancesPreserved", "No instance is UP and renews in orders, payments"])
 
 
+def of_a_full_node():
+    with musterd.Daemon(config="[http]\nconnections = 32\n[v1]\nwatchers = 0\n") as node:
+        with contextlib.ExitStack() as stack:
+            for _ in range(40):
+                stack.enter_context(node.connect()).exchange("GET", "/healthz", {}, None)
+        yield Scene(node, ["MusterNodeFull", "it reached http.connections or its limit of open files"])
+        node.get("/v1/watch")
+        yield Scene(node, ["has refused watchers"])
+
+
 def of_a_cluster():
     nodes = cluster.Cluster(config="[snapshot]\nperiod_ms = 200\n")
     own, second, third = nodes
@@ -115,4 +126,4 @@ def of_a_removed_node():
         yield Scene(nodes[0], ["MusterNodesMissing", "The cluster has 1 of the 2 nodes"])
 
 
-ALL = (of_one_node, of_services, of_a_cluster, of_a_removed_node)
+ALL = (of_one_node, of_services, of_a_full_node, of_a_cluster, of_a_removed_node)

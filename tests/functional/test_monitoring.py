@@ -49,7 +49,7 @@ class Series:
             for name, labels, value in SAMPLE.findall(node.get("/metrics").text + "up 1"):
                 if name in WORDS_OF_RULES:
                     # The nodes of the test may be slow on a busy machine.
-                    sample = "0" if name == "muster_loop_lag_seconds" else value
+                    sample = "0" if name in ("muster_loop_lag_seconds", "muster_behind") else value
                     self.values[f'{name}{{instance="n{number}",job="{job}",{labels}}}'] = [sample] * (STEPS + 1)
 
     def set(self, pattern, value, steps=ALWAYS):
@@ -145,6 +145,10 @@ class WithNodes(unittest.TestCase):
             (healthy().retire_n2().set('.*instance="n[12]"', "stale", range(20, STEPS + 1)), "NodesMissing"),
             (healthy().set("muster_preserved_instances", 5), "InstancesPreserved"),
             (healthy().set("muster_loop_lag_seconds", 1.5), "NodeOverloaded"),
+            (healthy().set("muster_behind", lambda step: int(step % 5 > 0)), "NodeOverloaded"),
+            (healthy().set("muster_http_connections_replaced_total", lambda step: step), "NodeFull"),
+            (healthy().set("muster_http_connections_refused_total", lambda step: step), "NodeFull"),
+            (healthy().set("muster_watchers_refused_total", lambda step: step), "NodeFull"),
             (healthy().set("muster_snapshot_failures_total", 1), "SnapshotsFail"),
             (healthy().set("muster_file_error.*tokens", 1), "FileUnusable"),
             (healthy().set("muster_tls_certificate_expiry_seconds", 13 * 86400), "CertificateExpires"),
@@ -183,6 +187,8 @@ class WithNodes(unittest.TestCase):
             Series(self.nodes).set("muster_peer_differing_records", 3).case("repaired differences"),
             Series(self.nodes).set('muster_instances.*"n0"', 0).case("one node lacks an instance"),
             Series(self.nodes).set("muster_access_(throttled|refused)_total", 100).case("one burst of requests"),
+            Series(self.nodes).set("muster_behind", 1, range(8, 12)).case("clients move"),
+            Series(self.nodes).set("muster_http_connections_replaced_total", 100).case("one burst of connections"),
             Series(self.nodes).set("muster_file_error", 1, range(8, 10)).case("a file is being replaced"),
             Series(self.nodes).set("muster_eureka_peer_up", 0, range(8, 20)).case("a Java server restarts"),
             Series(self.nodes).set("muster_tls_certificate_expiry_seconds", 15 * 86400).case("15 days are left"),

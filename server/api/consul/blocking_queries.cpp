@@ -62,7 +62,7 @@ void BlockingQueries::ask(const Exchange& exchange, Question question) {
   WatchNames names;
   if (asked.is_of_one_service()) names.services = {asked.name};
   const std::string& identity = exchange.request.caller->identity;
-  if (const char* limit = hub_.limit_reached(identity, names))
+  if (const char* limit = hub_.refuse_if_full(identity, names))
     return exchange.fail(429, "Too many clients wait for changes at this node: see the setting " + std::string(limit));
   const core::Monotonic next_body = is_current ? core::Monotonic::max() : client.answer->kept_until;
   Waiting& waiting = waiting_.emplace_back(*this, names, identity, std::move(client));

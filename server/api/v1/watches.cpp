@@ -157,8 +157,8 @@ Watches::Watches(Registry& registry, Background& background, const WatchSettings
       random_(static_cast<std::minstd_rand::result_type>(registry.wall_ms())) {}
 
 /// Returns a problem if there is no place for another watcher.
-std::optional<Problem> Watches::check_limits(const std::string& identity, const WatchNames& names) const {
-  if (const char* limit = hub_.limit_reached(identity, names)) return too_many_watchers(limit);
+std::optional<Problem> Watches::check_limits(const std::string& identity, const WatchNames& names) {
+  if (const char* limit = hub_.refuse_if_full(identity, names)) return too_many_watchers(limit);
   return std::nullopt;
 }
 

@@ -94,7 +94,7 @@ class Watches {
  private:
   friend WatchStream;
 
-  std::optional<Problem> check_limits(const std::string& identity, const WatchNames& names) const;
+  std::optional<Problem> check_limits(const std::string& identity, const WatchNames& names);
 
   Registry& registry_;
   Background& background_;

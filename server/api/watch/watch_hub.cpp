@@ -9,6 +9,12 @@ const char* WatchHub::limit_reached(const std::string& identity, const WatchName
   return schedule.topics().has_room(names, settings_.names_max, registry_.core()) ? nullptr : "v1.watched_names";
 }
 
+const char* WatchHub::refuse_if_full(const std::string& identity, const WatchNames& names) {
+  const char* const limit = limit_reached(identity, names);
+  if (limit) ++counts.refused;
+  return limit;
+}
+
 void WatchHub::note_poll(const Request& request, std::string_view service, core::Monotonic time) {
   recent_polls_.note(service, watch_client_of(request), time,
                      {.monotonic = registry_.monotonic(), .wall_ms = registry_.wall_ms()});

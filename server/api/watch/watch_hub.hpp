@@ -25,6 +25,7 @@ struct WatchCounts {
   std::size_t polls = 0;    ///< requests that wait for a change
   std::size_t blocked = 0;  ///< streams whose client has yet to read what was sent
   std::uint64_t events = 0;
+  std::uint64_t refused = 0;  ///< streams and polls that found no place
 };
 
 /// What the watchers of all APIs share: one schedule, one set of limits, and one list for operators.
@@ -34,8 +35,8 @@ class WatchHub {
   WatchHub(Registry& registry, const WatchSettings& settings)
       : schedule(registry), registry_(registry), settings_(settings) {}
 
-  /// Returns the setting that leaves no place for another watcher, or null.
-  const char* limit_reached(const std::string& identity, const WatchNames& names) const;
+  /// Returns the setting that leaves no place for another watcher, and counts the refusal. Null if there is a place.
+  const char* refuse_if_full(const std::string& identity, const WatchNames& names);
   /// Remembers the client of a request for a service, which waits at most for `time`.
   void note_poll(const Request& request, std::string_view service, core::Monotonic time);
   const RecentPolls& recent_polls() const { return recent_polls_; }
@@ -46,6 +47,8 @@ class WatchHub {
   WatchPlaces poll_places{counts.polls};
 
  private:
+  const char* limit_reached(const std::string& identity, const WatchNames& names) const;
+
   Registry& registry_;
   const WatchSettings& settings_;
   RecentPolls recent_polls_;

@@ -54,13 +54,16 @@ TEST_CASE("alerts about counters end when their window has passed") {
   own.access.refused[0] = 400;
   own.access.throttled[0] = 1;
   own.snapshots_failed = 1;
+  own.turned_away = {.connections = 1, .watchers = 1};
   std::map<std::string, std::chrono::seconds> last;
   for (auto now = 1s; now < 1000s; ++now) {
     own.now = now;
     for (const peer::Fault& fault : faults.update(own, {})) last[fault.alert] = now;
   }
-  CHECK(last == decltype(last){
-                    {"MusterRequestsRefused", 309s}, {"MusterClientsThrottled", 309s}, {"MusterSnapshotsFail", 609s}});
+  CHECK(last == decltype(last){{"MusterRequestsRefused", 309s},
+                               {"MusterClientsThrottled", 309s},
+                               {"MusterNodeFull", 309s},
+                               {"MusterSnapshotsFail", 609s}});
 }
 
 TEST_CASE("a start gets a note after five minutes, and notes name the largest losses") {
