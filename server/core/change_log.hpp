@@ -29,14 +29,15 @@ class ChangeLog {
   template <class Dropped>
   void trim(Moment now, Monotonic retention, std::size_t length_max, Dropped&& dropped) {
     while (!changes_.empty() && has_expired(changes_.front().at, now, retention)) drop_oldest(dropped);
+    if (overflowed_ && has_expired(*overflowed_, now, retention)) overflowed_.reset();
     if (changes_.size() <= length_max) return;
     drop_superseded(dropped);
     if (changes_.size() <= length_max - length_max / 4) return;  // leave room, or this would run at every change
     while (changes_.size() > length_max - length_max / 4) drop_oldest(dropped);
-    complete_again_ = now.running + retention;
+    overflowed_ = now;
   }
   /// Whether the log has all changes within the retention. Returns false if some were dropped early.
-  bool complete(Monotonic now) const { return now >= complete_again_; }
+  bool complete() const { return !overflowed_; }
 
   /// The last change of each instance that changed, oldest first.
   std::vector<EntryPtr> latest() const;
@@ -84,7 +85,8 @@ class ChangeLog {
 
   std::deque<Logged> changes_;  ///< ordered by revision; some revisions may be missing
   std::uint64_t dropped_ = 0;   ///< the last revision that was dropped from the front
-  Monotonic complete_again_{0};
+  /// When changes were last dropped early, until they would have expired.
+  std::optional<Moment> overflowed_;
 };
 
 }  // namespace muster::core

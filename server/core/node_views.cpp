@@ -35,7 +35,7 @@ Gauges Node::Impl::gauges() const {
 }
 
 DeltaViewPtr Node::Impl::delta_view() {
-  if (records.log().complete(time.running())) return records.delta_view();
+  if (records.log().complete()) return records.delta_view();
   // Some changes were dropped early. Eureka clients would not notice, because their hash covers only status counts. So
   // the delta lists all live instances, and all removed ones of services that still have a live instance.
   std::vector<EntryPtr> ended = tombstones.entries();

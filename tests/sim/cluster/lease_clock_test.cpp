@@ -118,12 +118,14 @@ TEST_CASE("a node that stays behind ends drains on time, answers writes, and evi
 TEST_CASE("the delta of a node that is behind waits for its readers, but does not keep growing") {
   const auto [behind, kept] = GENERATE(table<Time, Time>({{0s, 180s}, {60s, 180s}, {200s, 290s}, {600s, 360s}}));
   CAPTURE(behind.count());
-  Fleet fleet;
-  fleet.cluster.machine(0).ask(registration("a", 1, 1000, 3000));
+  ClusterOptions options;
+  options.settings.limits.changes = GENERATE(4u, 100u);  // with the first, the log overflows
+  Fleet fleet(options);
+  for (const char* id : {"a", "b", "c", "d", "e"}) fleet.cluster.machine(0).ask(registration(id, 1, 1000, 3000));
   fleet.cluster.machine(0).deliver(core::Backlog{true});
   fleet.cluster.schedule().after(behind, [&fleet] { fleet.cluster.machine(0).deliver(core::Backlog{false}); });
   fleet.cluster.run_for(kept - 2s);
-  CHECK(fleet.cluster.node(0).delta()->entries.size() == 1);
+  CHECK(fleet.cluster.node(0).delta()->entries.size() == 5);
   fleet.cluster.run_for(4s);
   CHECK(fleet.cluster.node(0).delta()->entries.empty());
 }
