@@ -16,6 +16,8 @@ constexpr Monotonic doubt{1'000'000};
 /// picks one of three nodes at random does this once in 30,000 times.
 constexpr std::uint8_t forwards_max = 10;
 constexpr Monotonic home_check_period{1'000'000};
+/// By default, Spring's Eureka client waits 180 s for a response, and then tries the same node once more.
+constexpr std::chrono::seconds sticky_client_timeout{360};
 
 Monotonic seconds(std::uint64_t s) {
   return std::chrono::seconds(s);
@@ -25,6 +27,13 @@ Monotonic seconds(std::uint64_t s) {
 bool is_copy(const model::PayloadView& view) {
   return std::any_of(view.metadata.begin(), view.metadata.end(),
                      [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
+}
+
+/// Whether the client may still wait for a response of its home node. If that node's host was lost, nothing has closed
+/// the connection, and the client does not notice that the node has restarted or was replaced.
+bool may_wait_for_lost_home(const Slot& slot) {
+  return slot.scopes.node_choice == NodeChoice::sticky && slot.evidence.port == Port::open &&
+         !is_unreachable(slot.entry->record);
 }
 
 }  // namespace
@@ -183,6 +192,8 @@ bool Leases::has_expired_at_other_home(Slot& slot) {
     wheel_.set(slot, std::min(end, now + seconds(lease.interval_s) / 4));
   } else if (self_preservation_.preserve(slot, now, time_.wall_ms())) {
     states_.set_of_other_home(slot, LeaseState::preserved);
+  } else if (settings_.self_preservation.enabled && may_wait_for_lost_home(slot) && now < end + sticky_client_timeout) {
+    wheel_.set(slot, now + home_check_period);
   } else {
     return true;
   }

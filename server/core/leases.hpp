@@ -25,7 +25,8 @@ namespace muster::core {
 ///
 /// * If this node is the home, the lease lasts for its duration after the last renewal.
 /// * If another node is the home, its beacons renew the lease. If they stop, the instance has one lease and two
-///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node.
+///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node. A client with
+///   NodeChoice::sticky and an open port also gets the time for which it may wait for the lost node.
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
 ///   If it expects at most one peer, it may be the only survivor. Only clients with NodeChoice::avoids_isolated leave
 ///   it then, and their leases get one further term.

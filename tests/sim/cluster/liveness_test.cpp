@@ -158,6 +158,37 @@ TEST_CASE("nodes that restart one by one after the loss of a zone show its dead 
   CHECK(zones.up_at(2) == 4);
 }
 
+TEST_CASE("a client that waits for a lost node stays listed after that node's return, while its port is open") {
+  const Time away = GENERATE(values<Time>({1s, 20s, 60s}));
+  ClusterOptions options;
+  options.machines = GENERATE(2u, 3u);
+  Zones zones(6, options);
+  zones.start();
+  zones.programs[0]->freeze();
+  zones.cluster.machine(0).pause();
+  for (std::size_t i = 1; i < 6; ++i) zones.programs[i]->move(1);
+  zones.cluster.run_for(away);
+  zones.cluster.machine(0).kill();
+  zones.cluster.machine(0).start(GENERATE(DiskFate::newest, DiskFate::fresh));
+  zones.cluster.run_for(360s);
+  CHECK(zones.cluster.evictions() == 0);
+  CHECK(zones.all_show("0", model::Status::up));
+  SECTION("it renews again") {
+    zones.programs[0]->thaw();
+    zones.cluster.run_for(1min);
+    CHECK(zones.cluster.evictions() == 0);
+  }
+  SECTION("it is frozen for good") {
+    zones.cluster.run_for(35s);
+    CHECK(zones.listed_by_none("0"));
+  }
+  SECTION("it dies") {
+    zones.programs[0]->kill();
+    zones.cluster.run_for(20s);
+    CHECK(zones.listed_by_none("0"));
+  }
+}
+
 TEST_CASE("a node that has restarted connects to the ports again, before their zone is lost") {
   Zones zones(6);
   zones.start();
