@@ -162,8 +162,10 @@ func (c *Client) measure(name string, due time.Duration, method, path, headers, 
 	if took > netflixTimeout {
 		tally.add("slow", due, 1)
 	}
+	// A node may have executed a cancel just before it was killed. The next one then responds with 404.
+	accepted := status/100 == 2 || (method == "DELETE" && status == http.StatusNotFound)
 	// Spring's socket waits for minutes, but its scheduler gives a request up after one interval.
-	if status/100 != 2 || (plan.Spring && took > interval) {
+	if !accepted || (plan.Spring && took > interval) {
 		log.Printf("%.3f s: %s %s failed with status %d after %v", now().Seconds(), method, path, status, took)
 		tally.add("failed", due, 1)
 	}

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"log"
 	"math"
 	"net"
@@ -183,11 +182,7 @@ func (f *Fleet) nextGeneration(next job) Instance {
 }
 
 func cancel(client *Client, path string, due time.Duration) {
-	// A node may have executed the cancel just before it was killed. The next one then responds with 404.
-	status := client.ask("DELETE", path, "", "", io.Discard)
-	if status/100 != 2 && status != http.StatusNotFound {
-		tally.add("failed", due, 1)
-	}
+	client.measure("cancel", due, "DELETE", path, "", "")
 }
 
 // register sends the fields that Spring's client sends.
