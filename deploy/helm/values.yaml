@@ -39,6 +39,7 @@ clusterDomain: cluster.local
 ipv6: false  # listen on IPv6 too
 fullnameOverride: ""
 
+# For up to 1,000 programs. docs/sizing.md has larger fleets.
 resources:
   requests: {cpu: 100m, memory: 128Mi}
 
