@@ -110,14 +110,14 @@ def cut(path):
 
 class Restarts(unittest.TestCase):
     def test_all_nodes_crash_at_once_and_the_registry_is_back(self):
-        names = [f"i{number}" for number in range(50)]
+        names = [f"instance-{number}" for number in range(50)]
         with cluster.Cluster(config=cluster.SNAPSHOTS) as nodes:
             for number, name in enumerate(names):
                 nodes[number % 3].put(f"/v1/services/kept/instances/{name}", LONG)
-            nodes[0].put("/v1/services/kept/instances/i0/drain", {"reason": "disk"})
+            nodes[0].put("/v1/services/kept/instances/instance-0/drain", {"reason": "a new disk"})
             nodes.wait_equal()
             for node in nodes:
-                self.snapshot_has(node, b"i49", b"disk")
+                self.snapshot_has(node, names[-1], "a new disk")
             nodes.together(cluster.Node.crash)
             watchers = [Impatient(node, "kept", names) for node in nodes]
             nodes.together(lambda node: node.restart())
@@ -127,7 +127,7 @@ class Restarts(unittest.TestCase):
             nodes.wait_equal()
             for node in nodes:
                 self.assertEqual(node.ids("kept"), sorted(names))
-                self.assertEqual(node.get("/v1/services/kept/instances/i0").json()["status"], "OUT_OF_SERVICE")
+                self.assertEqual(node.get("/v1/services/kept/instances/instance-0").json()["status"], "OUT_OF_SERVICE")
 
     def test_a_restart_does_not_change_when_instances_registered_and_came_up(self):
         node = cluster.Node(cluster.free_port())
@@ -155,25 +155,27 @@ class Restarts(unittest.TestCase):
         node.start()
         eventually(15, lambda: self.assertTrue(snapshots(node)), "the snapshot of the empty registry")
         began = time.monotonic()
-        node.put("/v1/services/kept/instances/i0", LONG)
-        self.snapshot_has(node, b"i0")
-        for number in range(1, 10):
-            node.put(f"/v1/services/kept/instances/i{number}", LONG)
-        self.snapshot_has(node, b"i9")
+        names = [f"instance-{number}" for number in range(10)]
+        node.put(f"/v1/services/kept/instances/{names[0]}", LONG)
+        self.snapshot_has(node, names[0])
+        for name in names[1:]:
+            node.put(f"/v1/services/kept/instances/{name}", LONG)
+        self.snapshot_has(node, names[-1])
         self.assertLess(time.monotonic() - began, 25, "by default the next one is due after 30 s")
         node.crash()
         node.restart()
-        self.assertEqual(node.ids("kept"), [f"i{number}" for number in range(10)])
+        self.assertEqual(node.ids("kept"), names)
         node.stop()
 
     def snapshot_has(self, node, *texts):
+        """The texts must be long, or times and checksums contain them by chance."""
         def written():
             files = snapshots(node)
             self.assertTrue(files)
             with open(files[0], "rb") as file:
                 content = file.read()
             for text in texts:
-                self.assertIn(text, content)
+                self.assertIn(text.encode(), content)
         eventually(30, written, "the snapshot")
 
     def test_a_node_without_its_data_gets_all_from_the_others(self):
