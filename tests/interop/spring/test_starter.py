@@ -228,6 +228,23 @@ class TrustStoreOfTheJvm(CallerTest):
         self.follows_changes(node, ("rest",))
 
 
+class HungNode(CallerTest):
+    def test_eurekas_client_renews_at_another_node(self):
+        def counted(node, name):
+            return re.search(rf"^muster_{name}_total [1-9]", node.get("/metrics").raw.decode(), re.MULTILINE)
+
+        nodes = self.enterContext(cluster.Cluster())
+        caller = self.enterContext(Caller(self.folder, BOOT, [f"http://{node.address}/eureka/" for node in nodes],
+                                          NO_FETCHES, *BLOCKING))
+        caller.ask("fetched")
+        self.soon(lambda: self.assertTrue(any(counted(node, "registrations") for node in nodes)))
+        home = next(node for node in nodes if counted(node, "registrations"))
+        others = [node for node in nodes if node is not home]
+        with home.frozen():
+            musterd.eventually(80, lambda: self.assertTrue(any(counted(node, "renewals") for node in others)),
+                               "a renewal at another node")
+
+
 class JavaServer(CallerTest):
     def test_eurekas_list_is_used(self):
         server = self.enterContext(servers.Spring(self.folder))

@@ -18,6 +18,8 @@ const netflixTimeout = 8 * time.Second
 // requestTimeout returns the default of the client that this one plays.
 func (c *Client) requestTimeout() time.Duration {
 	switch {
+	case c.kind == "eureka" && plan.Spring && c.hasStarter:
+		return 12 * time.Second
 	case c.kind == "eureka" && plan.Spring:
 		return 180 * time.Second
 	case c.kind == "eureka":
@@ -51,17 +53,18 @@ func (c countedConn) Write(buffer []byte) (int, error) {
 
 // Client keeps one connection. It has its own order of the nodes, and stays at a node until that fails.
 type Client struct {
-	kind     string
-	from     net.IP
-	nodes    []string // the first one is in use
-	conn     net.Conn
-	reader   *bufio.Reader
-	failures int // in a row
+	kind       string
+	from       net.IP
+	nodes      []string // the first one is in use
+	conn       net.Conn
+	reader     *bufio.Reader
+	failures   int // in a row
+	hasStarter bool
 }
 
 // newClient returns a client on the host with this number.
 func newClient(kind string, host int) *Client {
-	client := &Client{kind: kind, from: addressOf(host)}
+	client := &Client{kind: kind, from: addressOf(host), hasStarter: host/len(plan.Nodes)%3 == 0}
 	home := host % len(plan.Nodes)
 	client.nodes = append(client.nodes, plan.Nodes[home])
 	for _, other := range rand.Perm(len(plan.Nodes)) {

@@ -10,15 +10,12 @@ import (
 	"time"
 )
 
-const servicesPerWatcher = 5
-
-// watchSettings returns the starter's settings in a Spring fleet, and otherwise those of muster's other clients.
-func watchSettings() (parameter string, aliveEvery, silenceMax time.Duration) {
-	if plan.Spring {
-		return "vip", 2 * time.Second, 3500 * time.Millisecond
-	}
-	return "service", 5 * time.Second, 12500 * time.Millisecond
-}
+const (
+	servicesPerWatcher = 5
+	// The settings of the starter and of muster's other clients.
+	aliveEvery = 2 * time.Second
+	silenceMax = 3500 * time.Millisecond
+)
 
 // List has the instances of one service.
 type List map[Instance]struct{}
@@ -26,16 +23,18 @@ type List map[Instance]struct{}
 // Watcher follows some services over one stream, and keeps their lists.
 type Watcher struct {
 	sync.Mutex
-	fleet      *Fleet
-	lists      map[int]List
-	cursor     string
-	silenceMax time.Duration
+	fleet  *Fleet
+	lists  map[int]List
+	cursor string
 }
 
 func startWatchers(fleet *Fleet) (watchers []*Watcher) {
-	parameter, aliveEvery, silenceMax := watchSettings()
+	parameter := "service"
+	if plan.Spring {
+		parameter = "vip"
+	}
 	for number := 0; number < plan.Watchers; number++ {
-		watcher := &Watcher{fleet: fleet, lists: map[int]List{}, silenceMax: silenceMax}
+		watcher := &Watcher{fleet: fleet, lists: map[int]List{}}
 		path := "/v1/watch?alive_ms=" + strconv.FormatInt(aliveEvery.Milliseconds(), 10)
 		for _, service := range rand.Perm(plan.Services)[:servicesPerWatcher] {
 			watcher.lists[service] = List{}
@@ -82,7 +81,7 @@ func (w *Watcher) follow(client *Client, path string) error {
 			w.apply(event, value)
 		case "id":
 			w.cursor, client.failures = string(value), 0
-			client.conn.SetDeadline(time.Now().Add(w.silenceMax))
+			client.conn.SetDeadline(time.Now().Add(silenceMax))
 		}
 	}
 }

@@ -17,6 +17,7 @@ import org.springframework.cloud.netflix.eureka.reactive.EurekaReactiveDiscovery
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.PropertySource;
 
 /**
  * Replaces Spring's discovery clients for Eureka. Adding clients would not do: Spring takes the first list that is not
@@ -27,6 +28,7 @@ import org.springframework.context.annotation.Configuration;
 @ConditionalOnDiscoveryEnabled
 @ConditionalOnProperty(
     name = {"muster.watch.enabled", "eureka.client.enabled", "eureka.client.fetch-registry"}, matchIfMissing = true)
+@PropertySource("classpath:muster/spring/timeouts.properties") // every setting of the program takes precedence
 public class MusterAutoConfiguration {
   @Bean
   static BalancerCaches musterBalancerCaches() {

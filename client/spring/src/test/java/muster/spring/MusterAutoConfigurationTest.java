@@ -76,6 +76,14 @@ class MusterAutoConfigurationTest {
   }
 
   @Test
+  void timeoutsOfTheProgramStay() {
+    runner.withPropertyValues("eureka.client.timeout.socket-timeout=60000").run(context -> {
+      assertThat(context.getEnvironment().getProperty("eureka.client.timeout.socket-timeout")).isEqualTo("60000");
+      assertThat(context.getEnvironment().getProperty("eureka.client.timeout.connect-timeout")).isEqualTo("5000");
+    });
+  }
+
+  @Test
   void beansOfTheProgramStay() {
     EurekaDiscoveryClient own = new EurekaDiscoveryClient(eureka, new EurekaClientConfigBean());
     runner.withBean(EurekaDiscoveryClient.class, () -> own)
