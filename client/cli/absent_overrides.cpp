@@ -63,8 +63,9 @@ SelectedAbsent select_absent(Session& session, const Arguments& arguments) {
       (is_certain ? out.rows : out.doubtful).push_back(row);
   }
   const Admin::Query earlier = earlier_addresses(session, hosts);
-  const auto there = earlier.empty() ? response : session.admin().request({.path = "/v1/overrides", .query = earlier});
-  if (earlier.empty() || !there) return out;
+  if (earlier.empty()) return out;
+  const auto there = session.admin().request({.path = "/v1/overrides", .query = earlier});
+  if (!there) return out;
   for (const Document& row : override_rows(session.read(there), arguments)) {
     const auto is_same = [&](const Document& other) { return key_of(other) == key_of(row); };
     if (is_drained(row) && (!arguments.has("ID") || row["id"].is(arguments.text("ID"))) &&
