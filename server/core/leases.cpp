@@ -16,8 +16,6 @@ constexpr Monotonic doubt{1'000'000};
 /// picks one of three nodes at random does this once in 30,000 times.
 constexpr std::uint8_t forwards_max = 10;
 constexpr Monotonic home_check_period{1'000'000};
-/// By default, Spring's Eureka client waits 180 s for a response, and then tries the same node once more.
-constexpr std::chrono::seconds sticky_client_timeout{360};
 
 Monotonic seconds(std::uint64_t s) {
   return std::chrono::seconds(s);
@@ -27,13 +25,6 @@ Monotonic seconds(std::uint64_t s) {
 bool is_copy(const model::PayloadView& view) {
   return std::any_of(view.metadata.begin(), view.metadata.end(),
                      [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
-}
-
-/// Whether the client may still wait for a response of its home node. If that node's host was lost, nothing has closed
-/// the connection, and the client does not notice that the node has restarted or was replaced.
-bool may_wait_for_lost_home(const Slot& slot) {
-  return slot.scopes.node_choice == NodeChoice::sticky && slot.evidence.port == Port::open &&
-         !is_unreachable(slot.entry->record);
 }
 
 }  // namespace
@@ -129,12 +120,20 @@ bool Leases::has_expired(Slot& slot) {
     wheel_.set(slot, end + forwarding_delay);
   } else if (slot.sent_away && settings_.self_preservation.enabled && !is_unreachable(slot.entry->record)) {
     keep_sent_away(slot);
-  } else if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) {
-    states_.set(slot, LeaseState::preserved);
   } else {
-    return true;
+    if (may_back_off_after_pause(slot)) self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
+    if (!self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) return true;
+    states_.set(slot, LeaseState::preserved);
   }
   return false;
+}
+
+/// Whether a pause of this node may have made the client renew less often. A renewal right after the pause does not
+/// speak against that: it may have waited here, while its client gave up.
+bool Leases::may_back_off_after_pause(const Slot& slot) const {
+  const RunningTime::Pause pause = time_.last_long_pause();
+  const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
+  return pause.length >= interval && slot.renewed < pause.end + interval && may_wait_for_home(slot);
 }
 
 /// Keeps an expired lease whose client was sent away. If the isolation has just ended, the further term lets the writes
@@ -192,8 +191,6 @@ bool Leases::has_expired_at_other_home(Slot& slot) {
     wheel_.set(slot, std::min(end, now + seconds(lease.interval_s) / 4));
   } else if (self_preservation_.preserve(slot, now, time_.wall_ms())) {
     states_.set_of_other_home(slot, LeaseState::preserved);
-  } else if (settings_.self_preservation.enabled && may_wait_for_lost_home(slot) && now < end + sticky_client_timeout) {
-    wheel_.set(slot, now + home_check_period);
   } else {
     return true;
   }

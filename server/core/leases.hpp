@@ -25,8 +25,8 @@ namespace muster::core {
 ///
 /// * If this node is the home, the lease lasts for its duration after the last renewal.
 /// * If another node is the home, its beacons renew the lease. If they stop, the instance has one lease and two
-///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node. A client with
-///   NodeChoice::sticky and an open port also gets the time for which it may wait for the lost node.
+///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node.
+/// * After a pause of this node, a lease whose client may still wait is preserved like that of a silent home node.
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
 ///   If it expects at most one peer, it may be the only survivor. Only clients with NodeChoice::avoids_isolated leave
 ///   it then, and their leases get one further term.
@@ -90,6 +90,7 @@ class Leases {
   void begin_term(Slot& slot);
   void schedule(Slot& slot);
   bool may_leave_isolated_node(const Slot& slot) const;
+  bool may_back_off_after_pause(const Slot& slot) const;
   void keep_sent_away(Slot& slot);
   bool has_expired_at_other_home(Slot& slot);
   void check_other_homes(std::vector<SelfPreservation::Eviction>& expired);

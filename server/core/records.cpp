@@ -165,6 +165,9 @@ void Records::drop_if_empty(Slot& slot) {
 }
 
 void Records::trim_log(Monotonic retention, std::size_t length_max) {
+  // Readers that gave up during a long pause return late. They may not notice that they have missed changes.
+  const RunningTime::Pause pause = time_.last_long_pause();
+  if (pause.length > retention && time_.running() < pause.end + 2 * retention) retention *= 2;
   const ChangeLog::Moment now{time_.awake(), time_.running()};
   log_.trim(now, retention, length_max, [this](Service& service, const EntryPtr& entry) {
     delta_view_.reset();

@@ -24,8 +24,8 @@ void RunningTime::advance(Now now) {
   const bool is_stutter = late < stutter_max && before < stutter_until_;
   const Monotonic pause = late >= pause_min && !is_stutter ? late : Monotonic{0};
   paused_ += pause;
-  if (pause > Monotonic{0}) ++pauses_;
   if (behind_ || stood_lately_ + to_make_up_ > Monotonic{0}) stand(monotonic_ - before - pause);
+  if (pause > Monotonic{0}) note_pause(pause);
   if (late > lateness) resume(late, before < reading_until_);
 }
 
@@ -42,6 +42,12 @@ void RunningTime::stand(Monotonic span) {
   to_make_up_ -= std::min(span, to_make_up_);
   stood_ += granted;
   stood_lately_ = std::max(stood_lately_ + granted - (span - wanted), Monotonic{0});
+}
+
+void RunningTime::note_pause(Monotonic length) {
+  ++pauses_;
+  if (length >= last_long_pause_.length || running() > last_long_pause_.end + client_backoff_max)
+    last_long_pause_ = {length, running()};
 }
 
 void RunningTime::resume(Monotonic stop, bool was_reading) {

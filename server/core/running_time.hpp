@@ -29,6 +29,13 @@ class RunningTime {
   static constexpr Monotonic stutter_max{4'000'000}, stutter_gap{2'000'000};
   /// A node needs this long to notice that it is behind. To make up for that, running time stands this much longer.
   static constexpr Monotonic backlog_notice{1'000'000};
+  /// Eureka's Java client doubles its interval after each time-out. By default, it then waits this long at most.
+  static constexpr Monotonic client_backoff_max{300'000'000};
+
+  struct Pause {
+    Monotonic length{0};
+    Monotonic end{0};  ///< running time
+  };
 
   explicit RunningTime(Now now);
 
@@ -64,9 +71,12 @@ class RunningTime {
   /// The running time up to which leases may expire: what arrived before it has been read.
   Monotonic read_until() const { return monotonic_ >= reading_until_ ? running() : resumed_before_; }
   std::uint64_t pauses() const { return pauses_; }
+  /// The last pause that clients may have noticed. A shorter one replaces it only after `client_backoff_max`.
+  Pause last_long_pause() const { return last_long_pause_; }
 
  private:
   void stand(Monotonic span);
+  void note_pause(Monotonic length);
   void resume(Monotonic stop, bool was_reading);
 
   Monotonic monotonic_;
@@ -76,6 +86,7 @@ class RunningTime {
 
   Monotonic paused_{0};  ///< the sum of all pauses
   std::uint64_t pauses_ = 0;
+  Pause last_long_pause_;
   Monotonic stutter_until_ = Monotonic::min();  ///< a stop that begins before then follows a long one
   Monotonic reading_until_{0};   ///< until then the node reads what waited during its last stop; the caller's clock
   bool stutters_ = false;        ///< the last stop began while it was still reading

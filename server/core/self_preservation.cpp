@@ -166,6 +166,8 @@ void SelfPreservation::update_homes(const std::function<HomeState(const std::str
     Scope& scope = *place->second;
     if (scope.kind != ScopeKind::home) break;
     const HomeState state = state_of(scope.name);
+    // Clients that still wait since an earlier failure must not shorten the preservation for this one.
+    if (scope.preserved && !scope.silent && state != HomeState::explained && !isolated_) scope.since = now;
     scope.silent = state != HomeState::explained;
     scope.ended = state == HomeState::ended;
     const bool next_period = !scope.silent && now - scope.lately >= home_memory;
@@ -227,7 +229,7 @@ Scope* SelfPreservation::failing_scope_of(const Slot& slot) const {
 /// `scope` is the home node or the service of the instance.
 bool SelfPreservation::is_kept_by_open_port(const Slot& slot, const Scope& scope) const {
   if (slot.evidence.port != Port::open || is_unreachable(slot.entry->record) || is_of_copy(slot.scopes)) return false;
-  if (scope.kind != ScopeKind::service) return scope.silent;
+  if (scope.kind != ScopeKind::service) return scope.silent || may_wait_for_home(slot);
   const Service& service = *slot.service;
   const std::size_t overdue = service.lease_states.size();
   const bool most_fail = (service.size - overdue) * 2 < std::max(scope.members, service.size);
@@ -238,8 +240,8 @@ bool SelfPreservation::preserve(Slot& slot, Monotonic now, WallMs wall_ms) {
   assert(slot.scopes.failing);
   if (!settings_.enabled) return false;
   Scope* scope = failing_scope_of(slot);
-  for (Scope* each : {slot.scopes.home, slot.scopes.service})
-    if (!scope && each && is_kept_by_open_port(slot, *each)) scope = each;
+  for (Scope* each : {slot.scopes.service, slot.scopes.home})  // a service's limit is shorter
+    if ((!scope || !infrastructure(*scope)) && each && is_kept_by_open_port(slot, *each)) scope = each;
   if (!scope) return false;
   if (!scope->preserved) begin(*scope, now, wall_ms);
   slot.unlink();
@@ -384,6 +386,11 @@ std::vector<Preservation> SelfPreservation::preservations(Monotonic now, WallMs 
   out.reserve(preserving_.size());
   for (const Scope* scope : preserving_) out.push_back(describe(*scope, now, wall_ms));
   return out;
+}
+
+bool may_wait_for_home(const Slot& slot) {
+  return slot.scopes.node_choice == NodeChoice::sticky && slot.evidence.port == Port::open &&
+         !is_unreachable(slot.entry->record) && !is_of_copy(slot.scopes);
 }
 
 std::string subnet_of(std::string_view address) {

@@ -130,4 +130,18 @@ TEST_CASE("the delta of a node that is behind waits for its readers, but does no
   CHECK(fleet.cluster.node(0).delta()->entries.empty());
 }
 
+TEST_CASE("the delta of a node that has hung waits for readers that have backed off") {
+  const auto [pause, kept] = GENERATE(table<Time, Time>({{60s, 180s}, {290s, 360s}}));
+  Fleet fleet;
+  fleet.cluster.run_for(5s);
+  fleet.cluster.machine(0).pause();
+  fleet.cluster.machine(1).ask(registration("a", 1, 1000, 3000));
+  fleet.cluster.run_for(pause);
+  fleet.cluster.machine(0).resume();
+  fleet.cluster.run_for(kept - 2s);
+  CHECK(fleet.cluster.node(0).delta()->entries.size() == 1);
+  fleet.cluster.run_for(10s);
+  CHECK(fleet.cluster.node(0).delta()->entries.empty());
+}
+
 }  // namespace muster::sim

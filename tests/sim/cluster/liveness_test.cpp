@@ -158,35 +158,77 @@ TEST_CASE("nodes that restart one by one after the loss of a zone show its dead 
   CHECK(zones.up_at(2) == 4);
 }
 
-TEST_CASE("a client that waits for a lost node stays listed after that node's return, while its port is open") {
+TEST_CASE("a client that waits for a hung or lost node stays listed after that node's return, while its port is open") {
   const Time away = GENERATE(values<Time>({1s, 20s, 60s}));
   ClusterOptions options;
   options.machines = GENERATE(2u, 3u);
-  Zones zones(6, options);
+  Zones zones(GENERATE(1u, 6u), options);
   zones.start();
   zones.programs[0]->freeze();
   zones.cluster.machine(0).pause();
-  for (std::size_t i = 1; i < 6; ++i) zones.programs[i]->move(1);
+  for (std::size_t i = 1; i < zones.programs.size(); ++i) zones.programs[i]->move(1);
   zones.cluster.run_for(away);
-  zones.cluster.machine(0).kill();
-  zones.cluster.machine(0).start(GENERATE(DiskFate::newest, DiskFate::fresh));
+  const std::optional<DiskFate> restart =
+      GENERATE(values<std::optional<DiskFate>>({DiskFate::newest, DiskFate::fresh, std::nullopt}));
+  if (!restart && away < 5s) return;  // no client notices such a pause
+  if (restart) {
+    zones.cluster.machine(0).kill();
+    zones.cluster.machine(0).start(*restart);
+  } else {
+    zones.cluster.machine(0).resume();
+    zones.cluster.machine(0).ask(core::Renew{key("0")});  // it has waited in the socket
+  }
   zones.cluster.run_for(360s);
   CHECK(zones.cluster.evictions() == 0);
   CHECK(zones.all_show("0", model::Status::up));
+  CHECK(zones.evidence(1, "0") == Evidence::port_open);
   SECTION("it renews again") {
     zones.programs[0]->thaw();
     zones.cluster.run_for(1min);
     CHECK(zones.cluster.evictions() == 0);
   }
   SECTION("it is frozen for good") {
-    zones.cluster.run_for(35s);
+    zones.cluster.run_for(10min);
     CHECK(zones.listed_by_none("0"));
   }
   SECTION("it dies") {
     zones.programs[0]->kill();
-    zones.cluster.run_for(20s);
+    zones.cluster.run_for(8s);
+    if (zones.programs.size() > 1) CHECK(zones.up_at(1) == zones.programs.size() - 1);
+    zones.cluster.run_for(30s);
     CHECK(zones.listed_by_none("0"));
   }
+}
+
+TEST_CASE("a frozen program is evicted on time if its node's pause was short, or it has renewed since") {
+  const auto [pause, renews_for] = GENERATE(table<Time, Time>({{2s, 0s}, {60s, 11s}}));
+  Zones zones(6);
+  zones.start();
+  zones.cluster.machine(0).pause();
+  zones.programs[0]->freeze();
+  zones.cluster.run_for(pause);
+  zones.cluster.machine(0).resume();
+  for (Time passed = 0s; passed < renews_for; passed += 1s) {
+    zones.cluster.machine(0).ask(core::Renew{key("0")});
+    zones.cluster.run_for(1s);
+  }
+  zones.cluster.run_for(17s);
+  CHECK(zones.listed_by_none("0"));
+}
+
+TEST_CASE("a client that still waits does not shorten the preservation when its node fails again") {
+  Zones zones(6);
+  zones.start();
+  zones.programs[0]->freeze();
+  zones.cluster.machine(0).kill();
+  zones.cluster.machine(0).start(DiskFate::newest);
+  zones.cluster.run_for(10min);
+  zones.programs[3]->move(0);
+  zones.cluster.run_for(2min);
+  zones.programs[3]->freeze();
+  zones.cluster.machine(0).pause();
+  zones.cluster.run_for(14min);
+  CHECK(zones.status(1, "3") == model::Status::up);
 }
 
 TEST_CASE("a node that has restarted connects to the ports again, before their zone is lost") {
