@@ -19,6 +19,8 @@ constexpr std::chrono::milliseconds alarming_expiry = std::chrono::days(14);
 constexpr double alarming_backlog_s = 10;
 /// On a busy cluster, a comparison finds records that differ only because writes are under way.
 constexpr std::chrono::seconds difference_patience{60};
+/// A node that has just died still counts as reachable, until it has been silent for two seconds.
+constexpr std::chrono::seconds relay_patience{3};
 
 /// The first warning that contains the text, or `otherwise`.
 std::string warning_about(const OwnFacts& own, std::string_view text, std::string_view otherwise = {}) {
@@ -104,25 +106,29 @@ void OwnFaults::add_turned_away(const OwnFacts& own, std::vector<peer::Fault>& o
   const TurnedAway& before = sample_before(own.now, rate_window).turned_away;
   if (own.turned_away.connections > before.connections)
     out.push_back({"MusterNodeFull", "has closed or refused connections in the last five minutes",
-                   "it reached http.connections or its limit of open files"});
+                   own.turned_away.lacks_open_files ? "it reached its limit of open files (ulimit -n, LimitNOFILE)"
+                                                    : "it reached http.connections"});
   if (own.turned_away.watchers > before.watchers)
     out.push_back({"MusterNodeFull", "has refused watchers in the last five minutes",
-                   "it reached v1.watchers, v1.watchers_per_identity or v1.watched_names"});
+                   "it reached " + std::string(own.turned_away.watcher_limit)});
 }
 
 void OwnFaults::add_peers(core::Monotonic now, const ClusterFacts& cluster, std::vector<peer::Fault>& out) {
   if (cluster.isolated)
     out.push_back(
         {"MusterNodeIsolated", "is isolated", "it reaches less than half of the other nodes, so its lists may be old"});
-  const auto earlier = std::exchange(differing_since_, {});
+  const auto differed = std::exchange(differing_since_, {});
+  const auto relayed = std::exchange(relayed_since_, {});
+  const auto note_since = [now](auto& current, const auto& earlier, const std::string& address) {
+    const auto known = earlier.find(address);
+    return current[address] = known == earlier.end() ? now : known->second;
+  };
   for (const core::PeerView& peer : cluster.peers) {
-    if (peer.reach == core::Reach::relayed)
+    if (peer.reach == core::Reach::relayed && now - note_since(relayed_since_, relayed, peer.address) >= relay_patience)
       out.push_back(
           {"MusterLinkMissing", "has no direct link to " + peer.address, "messages arrive only through other nodes"});
     if (!peer.linked || peer.equal || !peer.comparison || peer.comparison->differing == 0) continue;
-    const auto known = earlier.find(peer.address);
-    const core::Monotonic since = differing_since_[peer.address] = known == earlier.end() ? now : known->second;
-    if (now - since >= difference_patience)
+    if (now - note_since(differing_since_, differed, peer.address) >= difference_patience)
       out.push_back({"MusterRegistriesDiffer", "has another registry than " + peer.address,
                      "records that differed at the last comparison: " + std::to_string(peer.comparison->differing)});
   }

@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "proto/peer/notices.hpp"
@@ -19,6 +20,8 @@ namespace muster::app {
 struct TurnedAway {
   std::uint64_t connections = 0;  ///< closed or refused
   std::uint64_t watchers = 0;
+  bool lacks_open_files = false;        ///< they, not http.connections, limit the connections
+  std::string_view watcher_limit = {};  ///< the setting that caused the last refusal
 };
 
 /// What a node knows about itself.
@@ -58,7 +61,9 @@ class OwnFaults {
   void add_peers(core::Monotonic now, const ClusterFacts& cluster, std::vector<peer::Fault>& out);
 
   std::deque<Sample> samples_{Sample{}};
-  std::map<std::string, core::Monotonic> differing_since_;  ///< by the address of the peer
+  // By the address of the peer:
+  std::map<std::string, core::Monotonic> differing_since_;
+  std::map<std::string, core::Monotonic> relayed_since_;
 };
 
 }  // namespace muster::app

@@ -58,7 +58,9 @@ OwnFacts Server::own_facts() {
   own.loop_lag = watch_.lag();
   own.behind = registry_.gauges().behind;
   own.turned_away = {.connections = net_.stats().replaced + net_.stats().refused_full,
-                     .watchers = apis_.watches().refused};
+                     .watchers = apis_.watches().refused,
+                     .lacks_open_files = net_.limits().is_capped_by_open_files,
+                     .watcher_limit = apis_.watches().last_limit};
   own.access = access_.counts();
   if (snapshots_) {
     own.snapshots_failed = snapshots_->figures().failed;
@@ -84,6 +86,9 @@ void Server::review_alerts(bool retirements_changed) {
   missing_nodes_.update(facts, retirements_, Clock::monotonic() - started_ >= list_settled_after);
   std::vector<peer::Fault> faults = own_faults_.update(own_facts(), facts);
   const bool changed = faults != faults_ || retirements_changed;
+  for (const peer::Fault& fault : faults)
+    if (fault.alert == "MusterNodeFull" && std::ranges::find(faults_, fault) == faults_.end())
+      log_->warn("this node {}: {}", fault.summary, fault.detail);
   faults_ = std::move(faults);
   if (!cluster_) return;
   cluster_->send_notices(changed, [this] { return notices_now(); });

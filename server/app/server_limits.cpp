@@ -32,6 +32,7 @@ net::Limits Server::limits_within_open_files() {
         "(ulimit -n, LimitNOFILE)",
         limits.connections, open_files_max_, served);
     limits.connections = served;
+    limits.is_capped_by_open_files = true;
   }
   limits.refused_kept = std::min(limits.refused_kept, available - limits.connections);
   return limits;

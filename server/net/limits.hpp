@@ -15,6 +15,7 @@ struct Limits {
   /// fair_share.hpp. If all are busy, a new connection gets a 503; with TLS it is only closed. Must be below the
   /// process's limit of open files.
   std::size_t connections = 40'000;
+  bool is_capped_by_open_files = false;  ///< `connections` is lower than its setting
   /// How many refused connections may stay open until their clients have read the 503. Further ones are closed without
   /// a response.
   std::size_t refused_kept = 256;

@@ -216,11 +216,12 @@ void Server::Impl::close_inactive() {
   const auto network = chosen.front().network;
   const auto same =
       std::count_if(places.begin(), places.end(), [&](const Share& one) { return one.network == network; });
-  report(
-      "all " + std::to_string(limits.connections) + " http.connections are in use, " + std::to_string(same) +
-      " of them by " + chosen.front().session->caller().address +
-      ": the ones that were quiet for longest are closed to admit new ones. Raise http.connections if so many clients "
-      "are expected, for example behind a proxy.");
+  const char* const limit =
+      limits.is_capped_by_open_files ? "the limit of open files (ulimit -n, LimitNOFILE)" : "http.connections";
+  report("all " + std::to_string(limits.connections) + " http.connections are in use, " + std::to_string(same) +
+         " of them by " + chosen.front().session->caller().address +
+         ": the ones that were quiet for longest are closed to admit new ones. Raise " + limit +
+         " if so many clients are expected, for example behind a proxy.");
   for_each(sessions_of(chosen), [](Session& session) { session.give_up_place(); });
 }
 
@@ -437,6 +438,10 @@ void Server::check_watchers(const std::function<bool(api::Connection&)>& allowed
 
 void Server::drain(std::chrono::milliseconds deadline, std::function<void()> done) {
   impl_->drain(deadline, std::move(done));
+}
+
+const Limits& Server::limits() const {
+  return impl_->limits;
 }
 
 const Stats& Server::stats() const {

@@ -50,6 +50,7 @@ class Server {
   std::unique_ptr<PortPair> listen(const PortPair::Wanted& wanted);
 
   void set_limits(Limits limits);  ///< open connections use them from their next request on
+  const Limits& limits() const;
 
   /// New connections use TLS with this context from now on. Open ones are not affected.
   void set_tls(TlsContextPtr context);

@@ -11,7 +11,9 @@ const char* WatchHub::limit_reached(const std::string& identity, const WatchName
 
 const char* WatchHub::refuse_if_full(const std::string& identity, const WatchNames& names) {
   const char* const limit = limit_reached(identity, names);
-  if (limit) ++counts.refused;
+  if (!limit) return nullptr;
+  ++counts.refused;
+  counts.last_limit = limit;
   return limit;
 }
 

@@ -25,7 +25,8 @@ struct WatchCounts {
   std::size_t polls = 0;    ///< requests that wait for a change
   std::size_t blocked = 0;  ///< streams whose client has yet to read what was sent
   std::uint64_t events = 0;
-  std::uint64_t refused = 0;  ///< streams and polls that found no place
+  std::uint64_t refused = 0;    ///< streams and polls that found no place
+  const char* last_limit = "";  ///< the setting that caused the last refusal
 };
 
 /// What the watchers of all APIs share: one schedule, one set of limits, and one list for operators.

@@ -48,6 +48,15 @@ TEST_CASE("registries that stay different get an alert, and writes under way get
   CHECK_THAT(document_at(130s), Catch::Contains("MusterRegistriesDiffer") && Catch::Contains("muster diff"));
 }
 
+TEST_CASE("a link counts as missing only after the time in which a dead node still seems reachable") {
+  ClusterFacts cluster = linked_with({"b:1"}, 0);
+  cluster.peers.front().reach = core::Reach::relayed;
+  OwnFaults faults;
+  OwnFacts own;
+  for (own.now = 0s; own.now <= 2s; own.now += 1s) CHECK(faults.update(own, cluster).empty());
+  CHECK(faults.update(own, cluster).at(0).alert == "MusterLinkMissing");
+}
+
 TEST_CASE("alerts about counters end when their window has passed") {
   OwnFaults faults;
   OwnFacts own;
