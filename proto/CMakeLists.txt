@@ -13,6 +13,7 @@ target_sources(muster_proto PRIVATE
   model/preservation.cpp
   model/record.cpp
   model/limits.cpp
+  model/sorting.cpp
   model/spelling.cpp
   model/service_name.cpp
   model/tags.cpp

@@ -8,6 +8,7 @@
 
 #include "proto/consul/scalars.hpp"
 #include "proto/model/ascii.hpp"
+#include "proto/model/sorting.hpp"
 #include "proto/v1/parse.hpp"
 
 namespace muster::consul {
@@ -163,7 +164,7 @@ bool BodyReader::headers(Element value, Check& out) {
                                  fail("Header", "may have only ASCII names and values without control characters"));
     });
   });
-  std::ranges::stable_sort(out.headers, {}, [](std::string_view line) { return line.substr(0, line.find(':')); });
+  model::stable_sort(out.headers, {}, [](std::string_view line) { return line.substr(0, line.find(':')); });
   return read;
 }
 
@@ -228,7 +229,7 @@ bool BodyReader::weights(Element value, Weights& out) {
 bool BodyReader::meta(Element value, model::Metadata& out) {
   const bool read =
       fields(value, [&](const std::string&, Element part) { return text(part, out.emplace_back(field_, "").second); });
-  std::ranges::stable_sort(out, {}, &model::Metadata::value_type::first);
+  model::stable_sort(out, {}, &model::Metadata::value_type::first);
   const auto same_key = [](const auto& a, const auto& b) { return a.first == b.first; };
   out.erase(std::unique(out.begin(), out.end(), same_key), out.end());
   return read;
@@ -242,7 +243,7 @@ bool BodyReader::tagged_addresses(Element value, std::vector<TaggedAddress>& out
       return name != "port" || number(part, std::numeric_limits<std::uint16_t>::max(), added.port);
     });
   });
-  std::ranges::stable_sort(out, {}, &TaggedAddress::tag);
+  model::stable_sort(out, {}, &TaggedAddress::tag);
   return read;
 }
 

@@ -7,6 +7,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/service_name.hpp"
+#include "proto/model/sorting.hpp"
 #include "proto/nacos/read.hpp"
 
 namespace muster::nacos {
@@ -184,7 +185,7 @@ void number_hosts(std::vector<Host>& batch) {
     normalize(host.metadata);
     if (host.cluster == default_cluster) host.cluster.clear();
   }
-  std::sort(batch.begin(), batch.end());
+  model::stable_sort(batch);
   batch.erase(std::unique(batch.begin(), batch.end()), batch.end());
   std::map<std::string, unsigned> counts;
   for (Host& host : batch) host.number = ++counts[instance_id(host)];

@@ -6,8 +6,8 @@ configure_file(version.cpp.in ${PROJECT_BINARY_DIR}/generated/server/app/version
 # All of the daemon but main(), so that tests can link its parts.
 add_library(muster_app STATIC)
 target_link_libraries(muster_app
-  PUBLIC muster_checker muster_bridges muster_net muster_store muster_config spdlog::spdlog
-  PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11 prometheus-cpp::core)
+  PUBLIC muster_net muster_store muster_config spdlog::spdlog
+  PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11 prometheus-cpp::core OpenSSL::SSL)
 target_sources(muster_app PRIVATE
   alerts_document.cpp
   audit.cpp
@@ -67,7 +67,14 @@ add_subdirectory(nacos)
 add_subdirectory(consul)
 add_subdirectory(dns)
 add_subdirectory(prometheus)
+# Only the daemon links these two. In its batch, they do not compile Asio's templates again.
+add_subdirectory(../bridges bridges)
+add_subdirectory(../net/checks net_checks)
 muster_batches(muster_app)
+target_sources(muster_app PRIVATE $<TARGET_OBJECTS:muster_http>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  target_compile_options(muster_app PRIVATE -Wno-mismatched-new-delete -Wno-subobject-linkage)  # as muster_http
+endif()
 # Little of this code runs for a request, and -O2 takes much longer for CLI11, spdlog and JSON.
 target_compile_options(muster_app PRIVATE $<$<CONFIG:Release>:-O1>)
 

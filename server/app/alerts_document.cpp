@@ -7,6 +7,7 @@
 
 #include "config/printable.hpp"
 #include "proto/model/service_name.hpp"
+#include "proto/model/sorting.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/app/missing_nodes.hpp"
 
@@ -177,7 +178,7 @@ std::string alerts_document(const AlertFacts& facts) {
   std::vector<Alert> alerts;
   add_node_alerts(facts, alerts);
   add_service_alerts(facts, alerts);
-  std::ranges::stable_sort(alerts, {}, rule_of);
+  model::stable_sort(alerts, {}, rule_of);
   std::string text;
   v1::JsonWriter out(text);
   out.open_object().key("alerts").open_array();

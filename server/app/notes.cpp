@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "proto/model/service_name.hpp"
+#include "proto/model/sorting.hpp"
 
 namespace muster::app {
 namespace {
@@ -56,8 +57,8 @@ void write_note_groups(v1::JsonWriter& out, const NoteGroups& groups, std::strin
                        Note (*note_of)(const std::string&, const NoteGroup&)) {
   std::vector<const NoteGroups::value_type*> order;
   for (const auto& group : groups) order.push_back(&group);
-  std::ranges::stable_sort(order, std::greater(),
-                           [](const auto* one) { return std::pair(one->second.names.size(), one->second.at_ms); });
+  model::stable_sort(order, std::greater(),
+                     [](const auto* one) { return std::pair(one->second.names.size(), one->second.at_ms); });
   for (std::size_t at = 0; at < std::min(order.size(), notes_of_a_kind_max); ++at) {
     const auto& [name, group] = *order[at];
     Note note = note_of(name, group);

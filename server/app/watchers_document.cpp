@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 
+#include "proto/model/sorting.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/api/v1/watcher_list.hpp"
 
@@ -66,7 +67,7 @@ std::string watchers_document(const api::v1::WatchersQuery& query, const std::ve
     total += node.watchers.total;
     truncated = truncated || node.watchers.truncated;
   }
-  std::stable_sort(rows.begin(), rows.end(), [](const RowAtNode& a, const RowAtNode& b) { return *a.row < *b.row; });
+  model::stable_sort(rows, [](const RowAtNode& a, const RowAtNode& b) { return *a.row < *b.row; });
   truncated = truncated || rows.size() > query.limit;
   rows.resize(std::min(rows.size(), query.limit));
 

@@ -1,6 +1,5 @@
 #include "server/core/confirmations.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace muster::core {
@@ -20,16 +19,20 @@ std::vector<Reply> Confirmations::receive(const model::Origin& peer, const peer:
   VersionVector has = member->known;
   has.raise(peer, replication_.known().at(peer));  // a peer always knows its own writes
   has.raise(message.origin, message.to);
-  const auto confirmed = std::stable_partition(waiting_.begin(), waiting_.end(), [&](const Waiting& waits) {
+  const auto still_waits = [&](const Waiting& waits) {
     const EntryPtr& entry = waits.reply.outcome.state.entry;
     if (!peer::reads_key(member->dialect, waits.key.service, waits.key.id)) return true;  // it was withheld
     return waits.clock > message.to || (entry && lacking(entry->record, has));
-  });
-  for (auto waits = confirmed; waits != waiting_.end(); ++waits) {
+  };
+  for (auto waits = waiting_.begin(); waits != waiting_.end();) {
+    if (still_waits(*waits)) {
+      ++waits;
+      continue;
+    }
     waits->reply.outcome.nodes = 2;
     out.push_back(std::move(waits->reply));
+    waits = waiting_.erase(waits);
   }
-  waiting_.erase(confirmed, waiting_.end());
   return out;
 }
 

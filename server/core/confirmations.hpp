@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstddef>
-#include <deque>
+#include <list>
 #include <vector>
 
 #include "server/core/membership.hpp"
@@ -44,7 +44,7 @@ class Confirmations {
   const Membership& membership_;
   const Replication& replication_;
   Outbox& outbox_;
-  std::deque<Waiting> waiting_;  ///< ordered by clock and by deadline
+  std::list<Waiting> waiting_;  ///< ordered by clock and by deadline
 };
 
 }  // namespace muster::core

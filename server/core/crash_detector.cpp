@@ -97,7 +97,7 @@ bool CrashDetector::has_moved_here(const Slot& slot, const Caller& caller) const
   return target && calls_from(caller, *target);
 }
 
-std::vector<Slot*> CrashDetector::live_slots(const KeyHashes& hashes) const {
+std::vector<Slot*> CrashDetector::live_slots(std::span<const std::uint64_t> hashes) const {
   std::vector<Slot*> out;
   for (const std::uint64_t hash : hashes)
     for (Slot* slot : records_.catalog().tree().leaf(ContentTree::leaf_of(hash)))
@@ -112,7 +112,7 @@ void CrashDetector::connection_closed(std::uint64_t connection, bool by_client) 
   const KeyHashes keys = std::move(place->second);
   followed_.erase(place);
   if (!by_client) return;
-  for (Slot* slot : live_slots(keys))
+  for (Slot* slot : live_slots(keys.sequence()))
     if (slot->port.connection == connection) {
       slot->port.connection = 0;
       slot->port.closed_ms = static_cast<std::uint32_t>(time_.wall_ms());

@@ -4,6 +4,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -98,7 +99,7 @@ class CrashDetector {
  private:
   using KeyHashes = boost::container::flat_set<std::uint64_t>;
   /// Returns the live instances with these hashes. If two have the same hash, it returns both.
-  std::vector<Slot*> live_slots(const KeyHashes& hashes) const;
+  std::vector<Slot*> live_slots(std::span<const std::uint64_t> hashes) const;
 
   enum class Step : std::uint8_t {
     opening,    ///< first connections after a registration, to learn whether the port accepts any

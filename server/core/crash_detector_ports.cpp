@@ -58,7 +58,7 @@ void CrashDetector::queue_opening(Slot& slot) {
 
 void CrashDetector::open_queued() {
   for (; !queued_.empty() && can_decide() && may_open(); queued_.pop_front())
-    for (Slot* slot : live_slots({queued_.front()})) {
+    for (Slot* slot : live_slots({&queued_.front(), 1})) {
       const bool waited = slot->port.queued;
       slot->port.queued = false;
       if (waited && leases_.is_home(*slot) && slot->port.open_in != round_) learn_port(*slot, nullptr);
@@ -70,7 +70,7 @@ void CrashDetector::learn_ports_again() {
   while (!to_learn_.empty() && can_decide() && may_open()) {
     const auto place = followed_.find(to_learn_.back());
     if (place != followed_.end())
-      for (Slot* slot : live_slots(place->second))
+      for (Slot* slot : live_slots(place->second.sequence()))
         if (leases_.is_home(*slot) && slot->port.open_in != 0 && slot->port.open_in != round_)
           learn_port(*slot, nullptr);
     to_learn_.pop_back();

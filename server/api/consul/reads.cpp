@@ -7,6 +7,7 @@
 #include "proto/consul/write.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/service_name.hpp"
+#include "proto/model/sorting.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/content.hpp"
 
@@ -85,7 +86,7 @@ std::vector<wire::Listed> Reads::own(const Exchange& exchange) const {
   for (const core::Key& key : agents_.keys(Agents::By::agent, exchange.request.caller->address))
     if (const core::EntryPtr entry = registry_.core().instance(key).entry) out.push_back(listed_of(*entry));
   // An object has each key once.
-  std::stable_sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.service.id < b.service.id; });
+  model::stable_sort(out, [](const auto& a, const auto& b) { return a.service.id < b.service.id; });
   const auto same_id = [](const auto& a, const auto& b) { return a.service.id == b.service.id; };
   out.erase(std::unique(out.begin(), out.end(), same_id), out.end());
   return out;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "proto/model/sorting.hpp"
 #include "server/core/checks/checked_record.hpp"
 
 namespace muster::api::nacos {
@@ -36,7 +37,7 @@ wire::OrFailure<std::vector<Registrations::Held>> Registrations::prepare(const R
     out.push_back({std::get<core::Register>(std::move(read))});
     out.back().command.lease = {connection_lease.interval_s, connection_lease.duration_s};
   }
-  std::sort(out.begin(), out.end(), [](const Held& a, const Held& b) { return a.command.key.id < b.command.key.id; });
+  model::stable_sort(out, [](const Held& a, const Held& b) { return a.command.key.id < b.command.key.id; });
   return out;
 }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "proto/model/sorting.hpp"
 #include "server/core/checks/checks.hpp"
 #include "server/core/status_rules.hpp"
 
@@ -30,7 +31,7 @@ void Checks::conclude_rounds() {
       schedule(key, state, time_.awake());
       continue;
     }
-    std::ranges::stable_sort(round.by_node, {}, [](const auto& item) { return rank_as_evidence(item.second); });
+    model::stable_sort(round.by_node, {}, [](const auto& item) { return rank_as_evidence(item.second); });
     const Version status_before = state.status_version;
     conclude(state, round);
     const bool was_blind = state.silent_since && state.began_in_isolation && !is_isolated();

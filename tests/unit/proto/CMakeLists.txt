@@ -15,6 +15,7 @@ muster_test_program(unit_proto TEST unit_proto LABELS unit
     read_json_test.cpp
     read_pairs_test.cpp
     service_name_test.cpp
+    sorting_test.cpp
     status_test.cpp
     unusable_records_test.cpp
     write_native_test.cpp

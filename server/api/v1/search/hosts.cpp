@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 
+#include "proto/model/sorting.hpp"
 #include "proto/v1/write.hpp"
 #include "server/api/v1/search/segment_facts.hpp"
 
@@ -82,8 +83,8 @@ void write_overdue_hosts(muster::v1::JsonWriter& out, const RegistryMoment& mome
   std::vector<OverdueHost> hosts;
   for (const auto& [term, host] : suspects)
     if (!host.lives) hosts.push_back(host);
-  std::ranges::sort(hosts, {}, &OverdueHost::address);
-  std::ranges::stable_sort(hosts, std::greater(), &OverdueHost::instances);
+  model::stable_sort(hosts, {}, &OverdueHost::address);
+  model::stable_sort(hosts, std::greater(), &OverdueHost::instances);
   hosts.resize(std::min(hosts.size(), written_max));
   out.open_array();
   for (const OverdueHost& host : hosts) {

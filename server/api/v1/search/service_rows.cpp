@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "proto/model/sorting.hpp"
 #include "server/api/v1/search/segment_facts.hpp"
 
 namespace muster::api::v1 {
@@ -36,7 +37,7 @@ std::vector<ServiceRow> count_services(const RegistryMoment& moment) {
     if (find_service(services, service.name) == nullptr)
       gone.push_back({service.name, {}, service.since_ms, service.cancelled});
   const auto by_name = [](const ServiceRow& a, const ServiceRow& b) { return a.name < b.name; };
-  std::sort(gone.begin(), gone.end(), by_name);
+  model::stable_sort(gone, by_name);
   const auto first_gone = services.insert(services.end(), gone.begin(), gone.end());
   std::inplace_merge(services.begin(), first_gone, services.end(), by_name);
   return services;
