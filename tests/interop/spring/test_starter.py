@@ -235,7 +235,7 @@ class HungNode(CallerTest):
 
         nodes = self.enterContext(cluster.Cluster())
         caller = self.enterContext(Caller(self.folder, BOOT, [f"http://{node.address}/eureka/" for node in nodes],
-                                          NO_FETCHES, *BLOCKING))
+                                          NO_FETCHES))
         caller.ask("fetched")
         self.soon(lambda: self.assertTrue(any(counted(node, "registrations") for node in nodes)))
         home = next(node for node in nodes if counted(node, "registrations"))
