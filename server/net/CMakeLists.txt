@@ -36,6 +36,7 @@ add_library(muster_net STATIC
   reserved_callers.cpp
   response_writer.cpp
   server.cpp
+  server_full.cpp
   session.cpp
   session_grpc.cpp
   session_output.cpp

@@ -3,19 +3,15 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <system_error>
 #include <utility>
 
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 
-#include "server/net/fair_share.hpp"
-#include "server/net/open_port.hpp"
 #include "server/net/peers/endpoint.hpp"
-#include "server/net/session.hpp"
+#include "server/net/server_impl.hpp"
 
 namespace muster::net {
 namespace {
@@ -29,9 +25,6 @@ constexpr milliseconds longest_deadline_tick{250};
 constexpr milliseconds shortest_deadline_tick{5};
 constexpr std::chrono::seconds report_interval{1};
 constexpr std::chrono::seconds rare_report_interval{10};
-/// To choose which connections to close, the server must visit all of them. So it frees a hundredth of the limit at a
-/// time.
-constexpr std::size_t freed_part = 100;
 /// How long the server stays behind after the last sign. Dropped clients pause before they return.
 constexpr milliseconds catch_up_time{3'000};
 
@@ -42,102 +35,7 @@ milliseconds tick_for(const Limits& limits) {
   return std::clamp(shortest / 4, shortest_deadline_tick, longest_deadline_tick);
 }
 
-std::vector<SessionPtr> sessions_of(const std::vector<Share>& shares) {
-  std::vector<SessionPtr> out;
-  out.reserve(shares.size());
-  for (const Share& share : shares) out.emplace_back(share.session);
-  return out;
-}
-
 }  // namespace
-
-class Server::Impl final : public ServerContext, public OpenPort::Owner, public std::enable_shared_from_this<Impl> {
- public:
-  Impl(boost::asio::io_context& io, api::Handler& handler, api::Refuse refuse, Limits initial,
-       std::function<void(const std::string&)> report_function)
-      : ServerContext(io, std::move(initial)),
-        report_(std::move(report_function)),
-        main_(io, *this, {.handler = &handler, .refuse = refuse, .for_peers = true}),
-        tick_(io),
-        drain_deadline_(io) {}
-
-  OpenPort& main_port() { return main_; }
-
-  std::shared_ptr<Precedence> shared_precedence() const override { return precedence; }
-  void opened(OpenPort& port) override;
-  void closing(OpenPort& port) override;
-  void accepted(const Port& port, std::unique_ptr<ByteStream> stream, const tcp::endpoint& peer) override;
-  void accept_failed(const std::string& reason, unsigned turned_away) override;
-  void session_closed(Session& session) override;
-  void resume_later(Session& session) override;
-  void cut_slow_readers_later() override;
-  void refuse_requests(const Session& growing) override;
-  void report_tls(const std::string& sentence) override { report_rarely(next_tls_report_, sentence); }
-  void report_grpc(const std::string& sentence) override { report_rarely(next_grpc_report_, sentence); }
-  void report(const std::string& sentence) override;
-
-  void drain(milliseconds deadline, std::function<void()> done);
-  void close();
-  void check_watchers(const std::function<bool(api::Connection&)>& allowed) {
-    for_each_session([&](Session& session) {
-      session.check_grpc_access();
-      if (session.is_watching() && (session.lacks_tls() || !allowed(session.connection()))) session.close();
-    });
-  }
-  void on_closed(Closed closed) { closed_ = std::move(closed); }
-  void on_behind(std::function<void(bool)> changed) { behind_changed_ = std::move(changed); }
-
- private:
-  void report_rarely(std::chrono::steady_clock::time_point& next, const std::string& sentence);
-  void start_ticking();
-  void tick();
-  void check_sessions_and_queues();
-  bool check_resumed();
-  void set_behind(bool behind);
-  std::array<Poller*, 3> pollers() const { return {poller.get(), heartbeat_poller.get(), newcomer_poller.get()}; }
-  void finish_draining_if_empty();
-  void post_resume();
-  void cut_slow_readers();
-  void close_inactive();
-  template <typename Action>
-  void for_each_session(Action action) {
-    std::vector<SessionPtr> open;
-    open.reserve(sessions_.size());
-    for (Session& session : sessions_) open.emplace_back(&session);
-    for_each(open, action);
-  }
-  /// Calls `action` for each open session. An action may close other sessions, because it may call a handler, which may
-  /// respond to other requests.
-  template <typename Action>
-  static void for_each(const std::vector<SessionPtr>& sessions, Action action) {
-    for (const SessionPtr& session : sessions)
-      if (session->is_open()) action(*session);
-  }
-
-  std::function<void(const std::string&)> report_;
-  Closed closed_;
-  OpenPort main_;
-  std::vector<OpenPort*> ports_;  ///< those that listen, or did until the drain began
-  bool polling_ = false;
-  boost::intrusive::list<Session> sessions_;
-  std::deque<SessionPtr> to_resume_;  ///< while it is not empty, a turn is posted or runs
-  QueueMark resume_mark_;
-  std::size_t before_resume_mark_ = 0;  ///< how many of `to_resume_`
-  std::function<void(bool)> behind_changed_;
-  milliseconds behind_until_{0};
-  std::vector<ReservedCallers::Key> steered_;  ///< the callers that have their own queue now
-  std::uint64_t accepted_at_tick_ = 0;
-  std::size_t refused_open_ = 0;
-  boost::asio::steady_timer tick_;
-  boost::asio::steady_timer drain_deadline_;
-  std::function<void()> drained_;
-  bool ticking_ = false;
-  bool cut_due_ = false;
-  std::optional<milliseconds> all_busy_at_;
-  std::optional<std::chrono::steady_clock::time_point> last_report_;
-  std::chrono::steady_clock::time_point next_tls_report_;
-  std::chrono::steady_clock::time_point next_grpc_report_;
-};
 
 void Server::Impl::opened(OpenPort& port) {
   ports_.push_back(&port);
@@ -199,43 +97,6 @@ void Server::Impl::session_closed(Session& session) {
   finish_draining_if_empty();
 }
 
-/// Closes inactive connections to make room for new ones. Otherwise one client with many connections could lock out all
-/// others.
-void Server::Impl::close_inactive() {
-  if (all_busy_at_ == clock.now())
-    return;  // search once per tick: thousands of connections may arrive, and each search visits all sessions
-  std::vector<Share> places;
-  places.reserve(sessions_.size());
-  for (const Session& session : sessions_)
-    if (session.counted()) places.push_back(session.place());
-  const std::vector<Share> chosen = shares_to_free(places, limits.connections / freed_part + 1);
-  if (chosen.empty()) {
-    all_busy_at_ = clock.now();
-    return;
-  }
-  const auto network = chosen.front().network;
-  const auto same =
-      std::count_if(places.begin(), places.end(), [&](const Share& one) { return one.network == network; });
-  const char* const limit =
-      limits.is_capped_by_open_files ? "the limit of open files (ulimit -n, LimitNOFILE)" : "http.connections";
-  report("all " + std::to_string(limits.connections) + " http.connections are in use, " + std::to_string(same) +
-         " of them by " + chosen.front().session->caller().address +
-         ": the ones that were quiet for longest are closed to admit new ones. Raise " + limit +
-         " if so many clients are expected, for example behind a proxy.");
-  for_each(sessions_of(chosen), [](Session& session) { session.give_up_place(); });
-}
-
-void Server::Impl::refuse_requests(const Session& growing) {
-  std::vector<Share> requests;
-  requests.reserve(sessions_.size());
-  for (const Session& session : sessions_)
-    if (&session != &growing) requests.push_back(session.request_memory());
-  const std::size_t excess = request_bytes - limits.request_bytes;
-  for_each(sessions_of(shares_to_free(requests, excess + limits.request_bytes / freed_part)),
-           [](Session& session) { session.give_up_request(); });
-  report("requests in progress exceed http.request_bytes: the ones that were quiet for longest get a 503");
-}
-
 void Server::Impl::resume_later(Session& session) {
   to_resume_.emplace_back(&session);
   if (to_resume_.size() == 1) post_resume();
@@ -256,31 +117,6 @@ void Server::Impl::post_resume() {
     self->precedence->set_crowded(Work::resumed, !self->to_resume_.empty());
     if (!self->to_resume_.empty()) self->post_resume();
   });
-}
-
-void Server::Impl::cut_slow_readers_later() {
-  if (std::exchange(cut_due_, true)) return;
-  boost::asio::post(loop, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->cut_slow_readers();
-  });
-}
-
-/// Disconnects slow clients until the unsent bodies fit the limit. Two bodies may always wait, however large: the
-/// current registry, and the one that a change has just replaced.
-void Server::Impl::cut_slow_readers() {
-  cut_due_ = false;
-  while (unsent.bytes() > limits.unsent_bytes && unsent.bodies() > 2) {
-    report("responses to slow readers exceed http.unsent_bytes: the readers of the oldest are disconnected");
-    const auto slowest = std::min_element(sessions_.begin(), sessions_.end(), [](const Session& a, const Session& b) {
-      if ((a.unsent_body() != nullptr) != (b.unsent_body() != nullptr)) return a.unsent_body() != nullptr;
-      return a.writing_since() < b.writing_since();
-    });
-    for_each_session([this, body = slowest->unsent_body()](Session& session) {
-      if (session.unsent_body() != body) return;
-      ++stats.cut_for_space;
-      session.cut();
-    });
-  }
 }
 
 void Server::Impl::report_rarely(std::chrono::steady_clock::time_point& next, const std::string& sentence) {
