@@ -1,5 +1,6 @@
 """Corrects what schemathesis cannot know from the description."""
 import re
+from urllib.parse import unquote
 
 import schemathesis
 
@@ -20,6 +21,17 @@ def within_limits(body: object) -> object:
 def filter_body(context, body):
     """Drops empty arrays: they are valid, but schemathesis also generates them as invalid data."""
     return body != []
+
+
+def is_too_long_only_in_bytes(text: str, limit: int) -> bool:
+    return len(text) <= limit < len(text.encode(errors="replace"))
+
+
+@schemathesis.hook
+def filter_path_parameters(context, path_parameters):
+    """Names are limited in bytes, but a schema can only count characters."""
+    return not any(is_too_long_only_in_bytes(unquote(str((path_parameters or {}).get(name, ""))), length)
+                   for name, length in LENGTHS.items())
 
 
 @schemathesis.hook
