@@ -70,15 +70,15 @@ def of_a_full_node():
         with contextlib.ExitStack() as stack:
             for _ in range(40):
                 stack.enter_context(node.connect()).exchange("GET", "/healthz", {}, None)
-        yield Scene(node, ["MusterNodeFull", "it reached http.connections"])
+        yield Scene(node, ["MusterNodeFull", "reached http.connections"])
         node.get("/v1/watch")
-        yield Scene(node, ["has refused watchers", "it reached v1.watchers"])
+        yield Scene(node, ["has refused watchers", "reached v1.watchers"])
         node.wait_for_log("warning .* it reached v1.watchers$")
     with musterd.Daemon(open_files=200) as node:
         with contextlib.ExitStack() as stack:
             for _ in range(150):
                 stack.enter_context(node.connect()).exchange("GET", "/healthz", {}, None)
-        yield Scene(node, ["MusterNodeFull", "it reached its limit of open files"])
+        yield Scene(node, ["MusterNodeFull", "reached its limit of open files"])
         node.wait_for_log("closed to admit new ones. Raise the limit of open files")
 
 
