@@ -11,7 +11,7 @@ namespace muster::model {
 std::vector<std::size_t> sorted_positions(std::size_t count, const std::function<bool(std::size_t, std::size_t)>& less);
 
 /// Sorts like std::ranges::stable_sort, but moves each item only once. Use it for items that hold strings or vectors:
-/// the standard algorithms inline dozens of moves, and take about a second to compile for each such type.
+/// the standard algorithms inline dozens of moves, which makes them slow to compile for each such type.
 template <typename Item, typename Less = std::less<>, typename Key = std::identity>
 void stable_sort(std::vector<Item>& items, Less less = {}, Key key = {}) {
   if (items.size() < 2) return;

@@ -20,7 +20,7 @@ namespace muster::app {
 struct TurnedAway {
   std::uint64_t connections = 0;  ///< closed or refused
   std::uint64_t watchers = 0;
-  bool lacks_open_files = false;        ///< they, not http.connections, limit the connections
+  bool lacks_open_files = false;        ///< their limit is lower than http.connections needs
   std::string_view watcher_limit = {};  ///< the setting that caused the last refusal
 };
 

@@ -108,7 +108,7 @@ struct Scopes {
 /// * A service is preserved when `failing_percent` of its instances and of its addresses fail.
 /// * A lease whose port is open is also preserved if its home node is silent, if most of its service fails, or if this
 ///   node is cut off from its only peer. An open port alone is not enough, since a frozen process has one.
-/// * If may_wait_for_home(), it is enough that the home node was silent or has stopped, even if it is back.
+/// * A Eureka client with an open port stays preserved even after its home node is back: see may_wait_for_home().
 ///
 /// A preservation ends when its scope recovers, when an operator releases it, or when its time is up. In the last two
 /// cases the preserved leases are evicted in batches. An isolated node sends its clients away one by one, so in the
@@ -210,7 +210,7 @@ class SelfPreservation {
 };
 
 /// Whether the client runs, but may not renew for minutes after its home node has hung or lost its host. Spring's
-/// Eureka client waits 180 s for a response, and makes ever longer pauses between its attempts.
+/// Eureka client waits 180 s for a response, and backs off between its attempts.
 bool may_wait_for_home(const Slot& slot);
 
 /// The /24 or /64 network of an IP address, in CIDR notation; empty if the text is not an IP address.
