@@ -39,6 +39,7 @@ struct Connection {
   std::optional<std::vector<CertificateName>> certificate_names;
   std::shared_ptr<Login> login;  ///< what Access knows from the last request
   core::SendAway::Reader reader = {};
+  std::optional<core::Monotonic> last_eureka_list = {};  ///< when it last got the full list or the delta
 };
 
 /// One complete request. All views point into the session's buffers. They are valid as long as its Responder, also

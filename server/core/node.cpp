@@ -142,6 +142,10 @@ void Node::drop_views() {
 bool Node::may_import() const {
   return impl_->startup.has_waited();
 }
+DeltaReach Node::delta_reach() const {
+  const Monotonic now = impl_->time.running();
+  return {impl_->settings.change_retention, now >= impl_->late_readers_from && now < impl_->late_readers_until};
+}
 DeltaViewPtr Node::delta() {
   return impl_->delta_view();
 }

@@ -187,6 +187,13 @@ struct RefillView {
   bool single = false;    ///< the node neither has nor expects a peer
 };
 
+/// Which readers a delta brings up to date.
+struct DeltaReach {
+  Monotonic retention{0};  ///< those whose last read is no older than this
+  /// Another node fell silent between half of that time and 20 minutes ago. Its readers may have waited there.
+  bool readers_may_arrive_late = false;
+};
+
 /// Everything that a node keeps on disk, at one moment. Immutable, for any thread.
 struct Snapshot {
   StateCut state;
@@ -228,6 +235,7 @@ class Node {
   std::vector<LeasedSegment> leased_segments() const;
   ServicesViewPtr services();
   DeltaViewPtr delta();
+  DeltaReach delta_reach() const;
   /// Returns the services with a live instance that lists this VIP address, ordered by name. See pick_vip().
   std::vector<ServiceViewPtr> services_of_vip(std::string_view name, bool secure);
   /// Returns the ordered names of the services with a live instance that has this among its vip_keys().

@@ -77,6 +77,8 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   Checks checks;
   Liveness liveness;
   NodeWatch node_watch;
+  Monotonic late_readers_from{0};  ///< running time; see DeltaReach
+  Monotonic late_readers_until{0};
   Effects effects;  ///< the effects of the event that is being handled
   ClusterPreservation cluster_preservation;
   Counters counters;
@@ -213,6 +215,7 @@ class Node::Impl final : public Replication::Store, public AntiEntropy::Store {
   Reach reach_of(const Membership::Member& member, Monotonic running) const;
   Withheld withheld_from(Dialect dialect) const;
   void watch_nodes();
+  void expect_late_readers(const Membership::Member& member);
   std::vector<peer::Report::Address> gone_before() const;
 
   // node_updates.cpp

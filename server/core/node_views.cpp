@@ -89,12 +89,23 @@ Withheld Node::Impl::withheld_from(Dialect dialect) const {
   return out;
 }
 
+/// The clients of a node whose process has ended move at once. Those of a hung node or a lost host wait for their
+/// time-outs, also if another node has replaced it meanwhile. Spring's have needed up to 15 minutes.
+void Node::Impl::expect_late_readers(const Membership::Member& member) {
+  constexpr Monotonic silence_min = std::chrono::seconds(10);
+  constexpr Monotonic wait_max = std::chrono::minutes(20);
+  if (member.closed_link || time.running() - member.last_message < silence_min) return;
+  if (time.running() >= late_readers_until) late_readers_from = member.last_message + settings.change_retention / 2;
+  late_readers_until = std::max(late_readers_until, member.last_message + wait_max);
+}
+
 /// Reports which nodes came and went.
 void Node::Impl::watch_nodes() {
   node_watch.keep(membership.members());
   for (const auto& [node, member] : membership.members()) {
     if (!member.linked && names.replaced(node)) continue;
     const Reach reach = reach_of(member, time.running());
+    expect_late_readers(member);
     if (const auto news = node_watch.update(member.origin, reach, member.last_message, time.running()))
       effects.nodes.push_back({names.name(node), reach, news->known, news->away, member.leases.count});
   }

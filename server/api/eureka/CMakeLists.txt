@@ -6,6 +6,7 @@ target_sources(muster_api PRIVATE
   entry_out.cpp
   errors.cpp
   eureka_api.cpp
+  late_readers.cpp
   live_document.cpp
   native_defaults.cpp
   negotiate.cpp

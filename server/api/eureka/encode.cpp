@@ -106,12 +106,13 @@ class Sum {
 }  // namespace
 
 DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Presentation& presentation,
-                            std::string tag) {
+                            std::string tag, bool as_delta) {
   EntryWriter writer(presentation);
   DocumentBuilder builder(form);
+  const std::string version = as_delta ? delta_version(view) : std::string(registry_version);
   const std::string hash = hash_of_registry(view, presentation);
   std::size_t work = view.segments.size() * work_joining;
-  dialect::open_list(builder.text(), registry_version, hash, form.format, form.shape);
+  dialect::open_list(builder.text(), version, hash, form.format, form.shape);
   const core::Segment* before = nullptr;
   for (const core::SegmentPtr& segment : view.segments) {
     if (before == nullptr)
@@ -124,7 +125,7 @@ DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Pre
     before = segment.get();
   }
   if (before != nullptr) dialect::close_application(builder.text(), form.format);
-  dialect::close_list(builder.text(), registry_version, hash, form.format, form.shape);
+  dialect::close_list(builder.text(), version, hash, form.format, form.shape);
   return builder.finish(std::move(tag), work);
 }
 

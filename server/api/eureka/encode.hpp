@@ -13,8 +13,9 @@
 namespace muster::api::eureka {
 
 /// The whole registry. The hash code comes from the same view as the instances.
+/// With `as_delta`, it has the version of the delta: py-eureka-client skips a delta with the version of the last.
 DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Presentation& presentation,
-                            std::string tag);
+                            std::string tag, bool as_delta = false);
 
 /// The recent changes. The hash code is that of the whole registry in the same state.
 DocumentPtr encode_delta(const core::DeltaView& view, Form form, const Presentation& presentation, std::string tag);

@@ -130,8 +130,9 @@ Reads::Reads(Registry& registry, Background& background, const Settings& setting
     for (const Shape shape : {Shape::full, Shape::compact}) {
       for (const bool gzip : {false, true}) {
         const Form form{format, shape, gzip};
-        full_[form.index()] =
-            std::make_unique<LiveDocument>(LiveDocument::Kind::registry, form, background_, costs_, clock_);
+        for (Live* live : {&full_, &full_as_delta_})
+          (*live)[form.index()] =
+              std::make_unique<LiveDocument>(LiveDocument::Kind::registry, form, background_, costs_, clock_);
         delta_[form.index()] =
             std::make_unique<LiveDocument>(LiveDocument::Kind::delta, form, background_, delta_costs_, clock_);
       }
@@ -180,24 +181,35 @@ bool Reads::respond_with_last(const Live& live, const Exchange& exchange) {
 bool Reads::drop_idle() {
   const auto now = clock_();
   bool dropped = false;
-  for (const Live* live : {&full_, &delta_})
+  for (const Live* live : {&full_, &delta_, &full_as_delta_})
     for (const auto& document : *live) dropped |= document->drop_if_idle(now);
   return dropped;
 }
 
+/// Returns whether a delta would be too short for the reader.
+bool Reads::note_list_read(const Exchange& exchange) {
+  return late_readers_.note_read(exchange.request, registry_.core().delta_reach(), registry_.monotonic());
+}
+
 void Reads::registry(const ExchangePtr& exchange) {
+  note_list_read(*exchange);
   if (const core::CallerPtr& caller = exchange->request.caller) earlier_readers_.gets_list(caller);
-  if (respond_with_last(full_, *exchange)) return;
+  read_full(exchange, /*as_delta=*/false);
+}
+
+void Reads::read_full(const ExchangePtr& exchange, bool as_delta) {
+  Live& live = as_delta ? full_as_delta_ : full_;
+  if (respond_with_last(live, *exchange)) return;
   const Presentation presentation = presentation_now();
   const core::RegistryViewPtr view = registry_.registry();
   const Form form = list_form(exchange->request);
   LiveDocument::Source source;
-  source.tag = tag('r', view->revision, view->size, form);
+  source.tag = tag(as_delta ? 'a' : 'r', view->revision, view->size, form);
   source.work = [this, view, form] { return work_for(*view, form, costs_.too_much(form)); };
-  source.encode = [view, form, presentation, tag = source.tag] {
-    return encode_registry(*view, form, presentation, tag);
+  source.encode = [view, form, presentation, tag = source.tag, as_delta] {
+    return encode_registry(*view, form, presentation, tag, as_delta);
   };
-  read_live(full_, exchange, form, std::move(source));
+  read_live(live, exchange, form, std::move(source));
 }
 
 void Reads::delta(const ExchangePtr& exchange) {
@@ -205,6 +217,7 @@ void Reads::delta(const ExchangePtr& exchange) {
   if (caller && earlier_readers_.must_wait(*caller)) return respond_refilling(*exchange);
   if (!settings_.delta)
     return respond_error(*exchange, 403, "apps/delta is disabled on this node (eureka.delta); use apps");
+  if (note_list_read(*exchange)) return read_full(exchange, /*as_delta=*/true);
   if (respond_with_last(delta_, *exchange)) return;
   const Form form = list_form(exchange->request);
   std::chrono::milliseconds age{0};

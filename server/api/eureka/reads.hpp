@@ -12,6 +12,7 @@
 #include "server/api/eureka/encode.hpp"
 #include "server/api/eureka/eureka_api.hpp"
 #include "server/api/eureka/exchange.hpp"
+#include "server/api/eureka/late_readers.hpp"
 #include "server/api/eureka/live_document.hpp"
 #include "server/api/eureka/resting.hpp"
 #include "server/api/registry.hpp"
@@ -44,6 +45,8 @@ class Reads {
   Presentation presentation_now();
   std::string tag(char kind, std::uint64_t revision, std::uint64_t more, Form form) const;
   static bool respond_with_last(const Live& live, const Exchange& exchange);
+  bool note_list_read(const Exchange& exchange);
+  void read_full(const ExchangePtr& exchange, bool as_delta);
   void read_live(Live& live, const ExchangePtr& exchange, Form form, LiveDocument::Source source);
   void encode_exactly(const ExchangePtr& exchange, Form form, std::size_t work, std::function<DocumentPtr()> encode);
   void read_instance(const ExchangePtr& exchange, core::Key key);
@@ -59,9 +62,11 @@ class Reads {
   CostModel costs_;                  ///< for the registry, applications and VIP lists
   CostModel delta_costs_;            ///< deltas are compressed more thoroughly
   EarlierReaders earlier_readers_{registry_};
+  LateReaders late_readers_;
   Resting resting_{registry_};
   Live full_;
   Live delta_;
+  Live full_as_delta_;  ///< see LateReaders
   std::shared_ptr<bool> alive_;
 };
 

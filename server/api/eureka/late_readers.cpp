@@ -1,0 +1,45 @@
+#include "server/api/eureka/late_readers.hpp"
+
+#include <optional>
+#include <utility>
+
+#include "proto/model/ascii.hpp"
+#include "server/api/content.hpp"
+#include "server/api/cut_off.hpp"
+#include "server/core/running_time.hpp"
+
+namespace muster::api::eureka {
+namespace {
+
+/// Scripts keep no list, and ask for the delta to see the recent changes. Eureka's clients name themselves, or else
+/// accept gzip.
+bool keeps_list(const Request& request) {
+  return request.caller && request.method == Method::get && !is_from_script(request) &&
+         (!request.header("User-Agent").empty() || accepts_gzip(request));
+}
+
+}  // namespace
+
+bool LateReaders::note_read(const Request& request, const core::DeltaReach& reach, core::Monotonic now) {
+  if (!keeps_list(request)) return false;
+  // The document of the last read may have been half a second old.
+  const core::Monotonic oldest_safe = now - reach.retention + std::chrono::milliseconds(500);
+  if (by_address_.size() >= addresses_max) by_address_.clear();
+  const auto [place, is_new_address] = by_address_.try_emplace(request.caller->address);
+  Address& address = place->second;
+  const bool ends_gap = !is_new_address && address.last_read < oldest_safe;
+  // While the connection of the last read is open, another one belongs to another reader. That tells nothing of a
+  // reader that connects for each request.
+  const bool keeps_connection = !model::equal_ignoring_case(request.header("Connection"), "close");
+  const bool is_new_reader = is_new_address || (keeps_connection && !address.last_caller.expired());
+  address.last_read = now;
+  address.last_caller = request.caller;
+  if (ends_gap) address.late_until = now + core::RunningTime::client_backoff_max;
+
+  // The connection of a trusted proxy has the number 0, and serves many readers.
+  const std::optional<core::Monotonic> on_connection = std::exchange(request.connection->last_eureka_list, now);
+  if (on_connection && request.caller->connection != 0) return *on_connection < oldest_safe;
+  return ends_gap || (is_new_reader && (reach.readers_may_arrive_late || now < address.late_until));
+}
+
+}  // namespace muster::api::eureka

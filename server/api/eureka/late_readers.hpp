@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "server/api/http.hpp"
+#include "server/core/node.hpp"
+
+namespace muster::api::eureka {
+
+/// Finds readers that may have missed changes which the delta no longer lists. Eureka's hash only counts statuses, so
+/// such a reader would keep a replaced instance for good. It gets all instances in place of the delta: then it has too
+/// many, notices that, and fetches the full list.
+///
+/// A reader is known by its connection, or else by its address. Lives on the loop.
+class LateReaders {
+ public:
+  /// Beyond this number, all addresses are forgotten.
+  static constexpr std::size_t addresses_max = 100'000;
+
+  /// Call it for each full list or delta that is served. Returns whether a delta would be too short for its reader.
+  bool note_read(const Request& request, const core::DeltaReach& reach, core::Monotonic now);
+
+ private:
+  struct Address {
+    core::Monotonic last_read{0};
+    std::weak_ptr<const core::Caller> last_caller;  ///< expires with its connection at the latest
+    core::Monotonic late_until{0};  ///< after a gap, further readers at the address may return until then
+  };
+
+  std::map<std::string, Address> by_address_;
+};
+
+}  // namespace muster::api::eureka
