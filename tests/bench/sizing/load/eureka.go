@@ -2,7 +2,7 @@ package main
 
 import "time"
 
-const eurekaHeaders = "Accept: application/json\r\nAccept-Encoding: gzip\r\n"
+const eurekaHeaders = "Accept: application/json\r\nAccept-Encoding: gzip\r\nUser-Agent: Apache-HttpClient/5\r\n"
 
 // startEurekaClients starts clients that fetch the registry once, and then deltas. They do not unpack what they get.
 func startEurekaClients() {
