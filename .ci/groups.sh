@@ -41,7 +41,7 @@ group fuzz sanitizer 'proto/ config/ server/net/ server/api/access/ server/api/d
 eureka='proto/eureka/ server/api/eureka/ tests/interop/clients/'
 nacos='proto/nacos/ server/api/nacos/ server/app/nacos/ server/net/grpc/ tests/interop/nacos/'
 group eureka scenario "$eureka tests/interop/differential/" \
-  'tests/run interop differential clients secure steeltoe'
+  'tests/run interop differential clients late-readers secure steeltoe'
 group eureka-faults scenario "$eureka server/bridges/ server/core/crash tests/interop/migration/" \
   'tests/run interop cluster crash java-peer'
 group eureka-programs scenario 'tests/interop/programs' \
@@ -86,4 +86,5 @@ group replacement long '' 'tests/run interop replacement'
 group nacos-restarts long '' 'tests/run interop nacos-restarts'
 group nacos-moving long '' 'tests/run interop nacos-moving'
 group portable long '' 'tests/run portable'
-group linters long '' '& tests/run linters --all' '& tests/run tidy'
+group linters long '' '& tests/run linters --all'
+group tidy long '' '& tests/run tidy'
