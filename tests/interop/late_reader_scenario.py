@@ -29,7 +29,7 @@ class LateReaders(unittest.TestCase):
         folder = CACHE / "late-readers"
         shutil.rmtree(folder, ignore_errors=True)
         folder.mkdir(parents=True)
-        node = self.enterContext(Daemon(config="[retention]\nchange_s = 8\n"))
+        node = self.enterContext(Daemon(config="[retention]\nchange_s = 16\n"))
         self.assertEqual(eureka.register(node, "SHOP", "old", leaseInfo=eureka.lease(1000, 3000)).status, 204)
         drivers = [all_drivers()[name]() for name in ("python", "spring", "netflix")]
         for driver in drivers:

@@ -27,19 +27,21 @@ bool LateReaders::note_read(const Request& request, const core::DeltaReach& reac
   if (by_address_.size() >= addresses_max) by_address_.clear();
   const auto [place, is_new_address] = by_address_.try_emplace(request.caller->address);
   Address& address = place->second;
-  const bool ends_gap = !is_new_address && address.last_read < oldest_safe;
+  if (!is_new_address && address.last_read < oldest_safe) address.gap_ended = now;
   // While the connection of the last read is open, another one belongs to another reader. That tells nothing of a
   // reader that connects for each request.
   const bool keeps_connection = !model::equal_ignoring_case(request.header("Connection"), "close");
   const bool is_new_reader = is_new_address || (keeps_connection && !address.last_caller.expired());
   address.last_read = now;
   address.last_caller = request.caller;
-  if (ends_gap) address.late_until = now + core::RunningTime::client_backoff_max;
 
   // The connection of a trusted proxy has the number 0, and serves many readers.
   const std::optional<core::Monotonic> on_connection = std::exchange(request.connection->last_eureka_list, now);
   if (on_connection && request.caller->connection != 0) return *on_connection < oldest_safe;
-  return ends_gap || (is_new_reader && (reach.readers_may_arrive_late || now < address.late_until));
+  // The readers at an address return one by one: within their interval, or later if they have backed off.
+  if (now < address.gap_ended + reach.retention / 4) return true;
+  const bool may_return = now < address.gap_ended + core::RunningTime::client_backoff_max;
+  return is_new_reader && (may_return || reach.readers_may_arrive_late);
 }
 
 }  // namespace muster::api::eureka

@@ -26,8 +26,8 @@ class LateReaders {
  private:
   struct Address {
     core::Monotonic last_read{0};
-    std::weak_ptr<const core::Caller> last_caller;  ///< expires with its connection at the latest
-    core::Monotonic late_until{0};  ///< after a gap, further readers at the address may return until then
+    std::weak_ptr<const core::Caller> last_caller;       ///< expires with its connection at the latest
+    core::Monotonic gap_ended = core::Monotonic::min();  ///< the last read after a gap of the retention
   };
 
   std::map<std::string, Address> by_address_;

@@ -46,13 +46,17 @@ struct SharedAddressReader {
 
 }  // namespace
 
-TEST_CASE_METHOD(SettledEurekaServer, "a reader that was away for longer than the retention gets all instances once") {
+TEST_CASE_METHOD(SettledEurekaServer,
+                 "a reader that was away for longer than the retention gets all instances at first") {
   CHECK(lists_all("10.1.0.1", spring_agent, "/eureka/apps"));
   CHECK_FALSE(lists_all("10.1.0.2"));
   registry.advance(seconds(170));
   CHECK_FALSE(lists_all("10.1.0.2"));
   registry.advance(seconds(20));
   CHECK(lists_all("10.1.0.1"));
+  registry.advance(seconds(30));
+  CHECK(lists_all("10.1.0.1"));  // on a new connection, this may be another reader
+  registry.advance(seconds(30));
   CHECK_FALSE(lists_all("10.1.0.1"));
   CHECK_FALSE(lists_all("10.1.0.2"));
 }
@@ -123,8 +127,8 @@ TEST_CASE("all readers at an address are late after it was away") {
   SharedAddressReader first;
   SharedAddressReader second;
   CHECK(first.is_late(readers, 1200, false));
-  CHECK(second.is_late(readers, 1210, false));
   CHECK_FALSE(first.is_late(readers, 1230, false));
+  CHECK(second.is_late(readers, 1300, false));
 }
 
 TEST_CASE("a reader behind a trusted proxy is known by its forwarded address") {
