@@ -190,7 +190,7 @@ struct RefillView {
 /// Which readers a delta brings up to date.
 struct DeltaReach {
   Monotonic retention{0};  ///< those whose last read is no older than this
-  /// Another node fell silent between half of that time and 20 minutes ago. Its readers may have waited there.
+  /// Whether a peer has hung or vanished lately. Its readers may arrive here after a long time-out.
   bool readers_may_arrive_late = false;
 };
 

@@ -29,7 +29,7 @@ class RunningTime {
   static constexpr Monotonic stutter_max{4'000'000}, stutter_gap{2'000'000};
   /// A node needs this long to notice that it is behind. To make up for that, running time stands this much longer.
   static constexpr Monotonic backlog_notice{1'000'000};
-  /// Eureka's Java client doubles its interval after each time-out. With default settings, this is the longest.
+  /// Eureka's Java client doubles its interval after each time-out. By default, this is the maximum interval.
   static constexpr Monotonic client_backoff_max{300'000'000};
 
   struct Pause {

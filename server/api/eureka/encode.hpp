@@ -13,7 +13,7 @@
 namespace muster::api::eureka {
 
 /// The whole registry. The hash code comes from the same view as the instances.
-/// With `as_delta`, it has the version of the delta: py-eureka-client skips a delta with the version of the last.
+/// `as_delta` writes the delta's version, since py-eureka-client ignores a delta whose version has not changed.
 DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Presentation& presentation,
                             std::string tag, bool as_delta = false);
 
