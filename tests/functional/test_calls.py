@@ -14,6 +14,7 @@ from calls import Callee, Caller
 from cluster import SNAPSHOTS, Cluster
 
 WAIT_SECONDS = 30
+RATE = 200
 
 
 class Calls(unittest.TestCase):
@@ -24,7 +25,7 @@ class Calls(unittest.TestCase):
 
     def caller(self, **options):
         """Starts a caller, and waits for its first call."""
-        caller = self.enterContext(Caller(self.nodes, rate=200, poll_ms=200, **options))
+        caller = self.enterContext(Caller(self.nodes, rate=RATE, poll_ms=200, **options))
         self.soon(lambda: self.assertTrue(caller.calls()), "a call")
         return caller
 
@@ -49,6 +50,16 @@ class Calls(unittest.TestCase):
         now = time.monotonic()
         self.soon(lambda: self.assertIn(callee.name, {call.tried[0] for call in caller.calls(now) if call.ok}), "an answer")
 
+    def earlier_calls_end(self, caller):
+        """Waits until all calls that are due by now have ended. Otherwise one could meet a fault at each of its attempts."""
+        now = time.monotonic()
+
+        def none_is_missing():
+            due = sorted(call.due for call in caller.calls())
+            self.assertGreater(due[-1], now)
+            self.assertEqual([one for one, following in itertools.pairwise(due) if one <= now and following - one > 1.5 / RATE], [])
+        self.soon(none_is_missing, "the end of earlier calls")
+
     def none_failed(self, caller):
         self.some_calls(caller)
         self.assertEqual([call for call in caller.calls() if not call.ok], [])
@@ -59,6 +70,7 @@ class Calls(unittest.TestCase):
         for callee, (begin, end) in zip(self.callees, itertools.cycle(faults)):
             self.strike(caller, callee, begin)
             end(callee)
+            self.earlier_calls_end(caller)
         self.none_failed(caller)
         self.assertGreater(sum(len(call.tried) > 1 for call in caller.calls()), 0, "calls were repeated")
         caller = self.caller(policy="round_robin")
