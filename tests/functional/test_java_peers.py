@@ -353,6 +353,30 @@ class Repairs(BridgeTest):
             send_batch(daemon, shown)
         self.soon(lambda: java.status("a"), "OUT_OF_SERVICE")
 
+    def test_changes_of_a_drain_at_java_do_not_come_back_after_a_plain_registration(self):
+        java = JavaServer()
+        daemon = self.bridged(java)
+        daemon.put(NATIVE + "n", {"port": 80})
+        self.soon(lambda: java.status("n"), "UP")
+        for action, status in (("StatusUpdate", "OUT_OF_SERVICE"), ("DeleteStatusOverride", "UP")):
+            self.settle(daemon, java)
+            send_batch(daemon, entry(action, "ORDERS", "n", status=status))
+            self.assertEqual(eureka.read(daemon, "ORDERS", "n")["status"], status)
+        self.settle(daemon, java)
+        self.assertEqual([action for action in java.actions("n") if action != "Heartbeat"], ["Register"])
+
+    def test_the_end_of_a_drain_at_java_holds_if_the_override_of_a_node_crosses_it(self):
+        """Java reads the status of an entry when it sends it. By then the override of the node has arrived."""
+        java = JavaServer()
+        daemon = self.bridged(java)
+        for status in ("OUT_OF_SERVICE", "DOWN"):
+            daemon.put(NATIVE + status, {"port": 80})
+            daemon.put(f"/eureka/apps/ORDERS/{status}/status?value={status}")
+            self.soon(lambda name=status: java.status(name), status)
+            send_batch(daemon, entry("DeleteStatusOverride", "ORDERS", status, status=status))
+            self.assertEqual(eureka.read(daemon, "ORDERS", status)["status"], "UP")
+            self.soon(lambda name=status: java.status(name), "UP")
+
     def test_a_drain_in_the_backlog_of_a_killed_node_arrives(self):
         java = self.enterContext(JavaServer())
         nodes = self.enterContext(Cluster(2, options=("--eureka-peer", java.url())))

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -71,6 +72,14 @@ bool follows_server(const core::Record& record, core::WallMs now_ms) {
   return (now_ms - written_ms > overtaking_ms || core::gateway_of(record) == unknown_gateway);
 }
 
+/// The instance's own status in an entry that ends an override, if it has one. With UNKNOWN, Java says that it has lost
+/// that status. And it reads the status when it sends the entry, by when a node may have sent it the override again.
+std::optional<core::Status> status_after_override(const BatchEntry& entry, const core::InstanceState& known) {
+  const bool repeats_override =
+      known.entry && entry.status != core::Status::up && entry.status == core::override_value(known.entry->record);
+  return repeats_override || entry.status == core::Status::unknown ? std::nullopt : entry.status;
+}
+
 /// The entries of one batch. It responds when all of them have their result.
 class RunningBatch : public std::enable_shared_from_this<RunningBatch> {
  public:
@@ -129,10 +138,8 @@ std::string RunningBatch::add(const BatchEntry& entry) {
           .key = std::move(key), .value = entry.status.value_or(core::Status::unknown), .kind = kind});
       break;
     case BatchAction::delete_override:
-      // With UNKNOWN, Java says that it has lost the reported status. This node may still have it.
-      run(core::ClearOverride{.key = std::move(key),
-                              .kind = kind,
-                              .status = entry.status == core::Status::unknown ? std::nullopt : entry.status});
+      run(core::ClearOverride{
+          .key = key, .kind = kind, .status = status_after_override(entry, registry_.core().instance(key))});
       break;
   }
   return {};

@@ -44,6 +44,14 @@ News own_news(const core::InstanceState& state, const model::Origin& self) {
   return news;
 }
 
+/// What an item has replaced at the server. A registration of an instance that is plainly UP leaves an override alone.
+News written_by(const OutgoingBatch::Item& item) {
+  const News& sent = item.waiting.news;
+  const bool is_plainly_up =
+      !item.entry || (item.entry->visible == core::Status::up && !core::override_value(item.entry->record));
+  return {.registration = sent.registration, .override_ = sent.override_ || (sent.registration && !is_plainly_up)};
+}
+
 }  // namespace
 
 std::string_view to_string(PeerState state) {
@@ -87,8 +95,12 @@ void Sender::add(const core::Key& key, const News& news) {
   if (idle_) send_after(gathering_time);
 }
 
-void Sender::add_if_crossed(const core::Key& key, const News& news) {
-  if (written_.contains(key) || written_before_.contains(key)) add(key, news);
+void Sender::add_if_crossed(const core::Key& key, News news) {
+  News written;
+  for (const auto* const period : {&written_, &written_before_})
+    if (const auto found = period->find(key); found != period->end()) written.add(found->second);
+  news.override_ = news.override_ && written.override_;
+  if (written.any() && news.any()) add(key, news);
 }
 
 core::Monotonic Sender::backlog_age() const {
@@ -185,7 +197,7 @@ void Sender::on_results(std::span<const muster::eureka::BatchResult> results) {
   }
   for (const OutgoingBatch::Item& item : batch_->items()) {
     const OutgoingBatch::Sequel sequel = batch_->evaluate(item, results);
-    if (item.waiting.news.registration || item.waiting.news.override_) written_.insert(item.waiting.key);
+    if (const News written = written_by(item); written.any()) written_[item.waiting.key].add(written);
     if (sequel.news.any()) backlog_.add({item.waiting.key, sequel.news, surroundings_.registry.monotonic()});
     if (sequel.rejected) retry_or_drop(item.waiting);
     rejected = rejected || sequel.rejected;

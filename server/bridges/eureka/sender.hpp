@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,8 +41,9 @@ class Sender {
 
   void add(const core::Key& key, const News& news);
   /// A Java server has changed the instance. It holds its batches for a while, so what this node has sent lately may
-  /// have arrived after that change, and undone it. Only then are the news added.
-  void add_if_crossed(const core::Key& key, const News& news);
+  /// have arrived after that change, and undone it. Only then are the news added, since they may in turn undo the
+  /// server's next change.
+  void add_if_crossed(const core::Key& key, News news);
   void set_backlog_max(std::size_t instances) { backlog_max_ = instances; }
   Connection& connection() { return connection_; }
 
@@ -88,8 +89,8 @@ class Sender {
   std::size_t resent_segments_ = 0;
   bool missed_ends_ = false;           ///< a cancel has found no room
   std::vector<core::EntryPtr> ended_;  ///< to look at for such cancels
-  /// The instances whose registration or override was sent lately: in this period, and in the one before.
-  std::set<core::Key> written_, written_before_;
+  /// The registrations and overrides that were sent lately: in this period, and in the one before.
+  std::map<core::Key, News> written_, written_before_;
   core::Monotonic next_period_{0};
   PeerState state_ = PeerState::connecting;
   std::string reason_;
