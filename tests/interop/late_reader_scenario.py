@@ -4,6 +4,7 @@ Method: the clients share one address, and read every 3 s. They are stopped unti
 import shutil
 import signal
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -53,6 +54,20 @@ class LateReaders(unittest.TestCase):
         for driver in drivers:
             with self.subTest(client=driver.name):
                 self.follow(driver, "new", PATIENCE_S)
+
+    def test_python_follows_at_another_node_with_the_same_revision_and_hash(self):
+        first, second = self.enterContext(Daemon()), self.enterContext(Daemon())
+        for node, name in ((first, "kept"), (second, "kept"), (second, "new")):
+            self.assertEqual(eureka.register(node, "SHOP", name, leaseInfo=eureka.lease(1000, 3000)).status, 204)
+        driver = all_drivers()["python"]()
+        self.addCleanup(driver.kill)
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        driver.start(f"http://127.0.0.1:{first.port}/eureka/,http://127.0.0.1:{second.port}/eureka", folder, TIMES)
+        driver.wait_ready(START_S)
+        self.assertEqual(eureka.register(first, "SHOP", "old", leaseInfo=eureka.lease(1000, 3000)).status, 204)
+        eventually(PATIENCE_S, lambda: self.assertEqual(sorted(driver.find("SHOP")), ["kept", "old"]))
+        first.stop()
+        eventually(PATIENCE_S, lambda: self.assertEqual(sorted(driver.find("SHOP")), ["kept", "new"]))
 
 
 if __name__ == "__main__":

@@ -23,6 +23,10 @@ constexpr std::size_t thorough_bytes_max = std::size_t{8} << 20;
 constexpr std::string_view registry_version = "1";
 constexpr std::string_view picked_version = "-1";
 
+std::string delta_version(const core::RegistryView& view, const Presentation& presentation) {
+  return std::to_string(presentation.first_delta_version + view.revision);
+}
+
 const std::string& first_service(const core::Segment& segment) {
   return *segment.entries.front()->service;
 }
@@ -109,7 +113,7 @@ DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Pre
                             std::string tag, bool as_delta) {
   EntryWriter writer(presentation);
   DocumentBuilder builder(form);
-  const std::string version = as_delta ? delta_version(view) : std::string(registry_version);
+  const std::string version = as_delta ? delta_version(view, presentation) : std::string(registry_version);
   const std::string hash = hash_of_registry(view, presentation);
   std::size_t work = view.segments.size() * work_joining;
   dialect::open_list(builder.text(), version, hash, form.format, form.shape);
@@ -130,8 +134,9 @@ DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Pre
 }
 
 DocumentPtr encode_delta(const core::DeltaView& view, Form form, const Presentation& presentation, std::string tag) {
-  return encode_list(view.entries, delta_version(*view.registry), hash_of_registry(*view.registry, presentation), form,
-                     presentation, std::move(tag), Compression::thorough);
+  return encode_list(view.entries, delta_version(*view.registry, presentation),
+                     hash_of_registry(*view.registry, presentation), form, presentation, std::move(tag),
+                     Compression::thorough);
 }
 
 DocumentPtr encode_service(const core::ServiceView& view, Form form, const Presentation& presentation,
@@ -186,10 +191,6 @@ std::size_t work_for(const core::ServiceView& view, Form form, std::size_t exact
     sum.add(std::span<const core::EntryPtr>(slice.segment->entries).subspan(slice.begin, slice.end - slice.begin));
   }
   return sum.work();
-}
-
-std::string delta_version(const core::RegistryView& view) {
-  return std::to_string(view.revision + 1);
 }
 
 }  // namespace muster::api::eureka

@@ -34,8 +34,4 @@ std::size_t work_for(std::span<const core::EntryPtr> entries, std::size_t exact_
 /// of the instances, it is an upper bound.
 std::size_t work_for(std::span<const core::ServiceViewPtr> services, std::size_t exact_up_to);
 
-/// The field `versions__delta` of a delta. It differs after every change. It is never 0, and never -1, which would make
-/// clients stop using deltas.
-std::string delta_version(const core::RegistryView& view);
-
 }  // namespace muster::api::eureka

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "proto/model/service_name.hpp"
+#include "server/api/content.hpp"
 #include "server/api/cut_off.hpp"
 #include "server/api/eureka/batches.hpp"
 #include "server/api/eureka/errors.hpp"
@@ -54,9 +55,15 @@ Traffic traffic_of(const EurekaRoute& route) {
   return route.handler == RouteHandler(&Reads::registry) ? Traffic::full_read : Traffic::read;
 }
 
-/// Whether clients keep what they read here, and so lose nothing if a read fails.
-bool is_cached_by_clients(ReadHandler read) {
-  return read == &Reads::registry || read == &Reads::delta || read == &Reads::vip || read == &Reads::secure_vip;
+bool is_from_py_eureka_client(const Request& request) {
+  return !request.has_header("User-Agent") && !request.has_header("Accept") && accepts_gzip(request);
+}
+
+/// Whether the client keeps what it reads here, and so loses nothing if the read fails. py-eureka-client 0.13.3 hangs
+/// for good, heartbeats included, if a delta fails and the one of its next server makes it fetch the full list.
+bool survives_failure(ReadHandler read, const Request& request) {
+  if (read == &Reads::delta) return !is_from_py_eureka_client(request);
+  return read == &Reads::registry || read == &Reads::vip || read == &Reads::secure_vip;
 }
 
 /// Whether `segment` is `word`. Ignores the matrix parameters (`;name=value`) that may follow each segment.
@@ -251,8 +258,8 @@ void EurekaApi::Impl::run(const EurekaRoute& route, Exchange& exchange) {
   if (const auto* const batch = std::get_if<BatchHandler>(&handler)) return (batches_.**batch)(exchange);
   if (const auto* const show = std::get_if<StatusHandler>(&handler)) return (status_page_.**show)(exchange);
   const ReadHandler read = std::get<ReadHandler>(handler);
-  if (is_cached_by_clients(read) && fails_list_read(send_away_, exchange.request, exchange.request.path(),
-                                                    read == &Reads::delta, registry_.monotonic()))
+  if (survives_failure(read, exchange.request) && fails_list_read(send_away_, exchange.request, exchange.request.path(),
+                                                                  read == &Reads::delta, registry_.monotonic()))
     return exchange.respond(cut_off_response(exchange.error_format));
   (reads_.*read)(std::make_shared<const Exchange>(std::move(exchange)));
 }

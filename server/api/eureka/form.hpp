@@ -25,6 +25,9 @@ struct Presentation {
   std::uint32_t native_interval_s = 0;
   /// Instances that are UP, but are shown as OUT_OF_SERVICE; null if there are none. See resting.hpp.
   std::shared_ptr<const std::set<model::Key>> resting = {};
+  /// The `versions__delta` of a delta is this plus the revision. It is never 0, and never -1, which would make clients
+  /// stop using deltas.
+  std::uint64_t first_delta_version = 1;
 
   bool operator==(const Presentation&) const = default;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <random>
 
 #include "proto/model/service_name.hpp"
 #include "server/api/content.hpp"
@@ -60,6 +61,13 @@ void respond_refilling(const Exchange& exchange) {
       exchange.error_format);
   response.add_header("Retry-After", "5");
   exchange.respond(std::move(response));
+}
+
+/// py-eureka-client ignores a delta with the version and the hash of its last one, also of another node or process.
+/// Revisions of those are close to each other. The range leaves room for clients that read the version into 32 bits.
+std::uint64_t random_delta_version() {
+  std::random_device random;
+  return std::uniform_int_distribution<std::uint64_t>(2, 1'000'000'000)(random);
 }
 
 LiveDocument::Done document_callback(const ExchangePtr& exchange) {
@@ -124,6 +132,7 @@ Reads::Reads(Registry& registry, Background& background, const Settings& setting
       background_(background),
       settings_(settings),
       clock_(std::move(clock)),
+      first_delta_version_(random_delta_version()),
       alive_(std::make_shared<bool>(true)) {
   append_hexadecimal(boot_, static_cast<std::uint64_t>(registry_.wall_ms()));
   for (const Format format : {Format::json, Format::xml}) {
@@ -150,6 +159,7 @@ Presentation Reads::presentation_now() {
   if (resting_.update()) encode_anew();
   Presentation out = settings_.presentation();
   out.resting = resting_.keys();
+  out.first_delta_version = first_delta_version_;
   return out;
 }
 

@@ -59,8 +59,9 @@ class Reads {
   Clock clock_;
   std::string boot_;                 ///< part of every entity tag, since revisions start again with each process
   std::uint64_t presentations_ = 0;  ///< how often it has changed
-  CostModel costs_;                  ///< for the registry, applications and VIP lists
-  CostModel delta_costs_;            ///< deltas are compressed more thoroughly
+  const std::uint64_t first_delta_version_;
+  CostModel costs_;        ///< for the registry, applications and VIP lists
+  CostModel delta_costs_;  ///< deltas are compressed more thoroughly
   EarlierReaders earlier_readers_{registry_};
   LateReaders late_readers_;
   Resting resting_{registry_};

@@ -47,4 +47,10 @@ TEST_CASE_METHOD(CutOffEurekaServer, "a cut-off node serves Java servers, script
   CHECK(send_away.sent_away() == 0);
 }
 
+TEST_CASE_METHOD(CutOffEurekaServer, "py-eureka-client is sent away by its heartbeat, and not by its delta") {
+  const Headers python = {{"Accept-Encoding", "gzip, deflate"}, {"Connection", "close"}};
+  CHECK(get("/eureka/apps/delta", python).status == 200);
+  CHECK(renew(python) == 502);
+}
+
 }  // namespace muster::test

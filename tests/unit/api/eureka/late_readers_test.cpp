@@ -44,6 +44,13 @@ struct SharedAddressReader {
   }
 };
 
+/// `body` is XML.
+std::int32_t version_in(const std::string& body) {
+  const std::string_view mark = "<versions__delta>";
+  REQUIRE_THAT(body, Catch::Contains(std::string(mark)));
+  return std::stoi(body.substr(body.find(mark) + mark.size()));
+}
+
 }  // namespace
 
 TEST_CASE_METHOD(SettledEurekaServer,
@@ -67,7 +74,16 @@ TEST_CASE_METHOD(SettledEurekaServer, "all instances in place of a delta have th
   registry.advance(seconds(200));
   const std::string body = gunzip(get("/eureka/apps/delta", python).body);
   CHECK_THAT(body, Catch::Contains(Body{}.id));
-  CHECK_THAT(body, Catch::Contains("<versions__delta>" + std::to_string(registry.registry()->revision + 1) + "<"));
+  CHECK(version_in(body) == version_in(get("/eureka/apps/delta", {{"User-Agent", "curl/8.5.0"}}).body));
+}
+
+TEST_CASE("the deltas of two nodes have different versions at the same revision") {
+  const Headers script = {{"User-Agent", "curl/8.5.0"}};
+  SettledEurekaServer one;
+  SettledEurekaServer other;
+  REQUIRE(one.registry.registry()->revision == other.registry.registry()->revision);
+  CHECK(version_in(one.get("/eureka/apps/delta", script).body) !=
+        version_in(other.get("/eureka/apps/delta", script).body));
 }
 
 TEST_CASE_METHOD(SettledEurekaServer, "a script gets only the recent changes, however rarely it asks") {

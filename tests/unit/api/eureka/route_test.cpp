@@ -21,11 +21,13 @@ TEST_CASE("a path means the same with or without a version, and with additional 
   test::EurekaServer server;
   register_instance(server, "A", "i");
   register_instance(server, "DELTA", "x");
+  const std::string delta = server.get("/eureka/apps/delta").body;
+  REQUIRE(delta != server.get("/eureka/apps").body);
   // How the response begins, or the methods of a path that cannot be read.
   const std::pair<const char*, const char*> paths[] = {
       {"/apps", R"({"applications":{"versions__delta":"1",)"},
       {"/apps//", R"({"applications":{"versions__delta":"1",)"},
-      {"/apps/delta/", R"({"applications":{"versions__delta":"3",)"},
+      {"/apps/delta/", delta.c_str()},
       {"/apps/DELTA", R"({"application":{"name":"DELTA",)"},
       {"/apps/a", R"({"application":{"name":"A",)"},
       {"/apps//a//i/", R"({"instance":{"instanceId":"i",)"},
