@@ -72,12 +72,11 @@ bool follows_server(const core::Record& record, core::WallMs now_ms) {
   return (now_ms - written_ms > overtaking_ms || core::gateway_of(record) == unknown_gateway);
 }
 
-/// The instance's own status in an entry that ends an override, if it has one. With UNKNOWN, Java says that it has lost
-/// that status. And it reads the status when it sends the entry, by when a node may have sent it the override again.
-std::optional<core::Status> status_after_override(const BatchEntry& entry, const core::InstanceState& known) {
-  const bool repeats_override =
-      known.entry && entry.status != core::Status::up && entry.status == core::override_value(known.entry->record);
-  return repeats_override || entry.status == core::Status::unknown ? std::nullopt : entry.status;
+/// Whether an entry that ends an override still shows its status. Java reads the status only when it sends the entry,
+/// so the override was set again meanwhile. Its status must not become the instance's own, which no operator could end.
+bool shows_override(const BatchEntry& entry, const core::InstanceState& known) {
+  const auto override_ = known.entry ? core::override_value(known.entry->record) : std::nullopt;
+  return override_ && override_ == entry.status && override_ != core::Status::up && override_ != core::Status::unknown;
 }
 
 /// The entries of one batch. It responds when all of them have their result.
@@ -138,8 +137,11 @@ std::string RunningBatch::add(const BatchEntry& entry) {
           .key = std::move(key), .value = entry.status.value_or(core::Status::unknown), .kind = kind});
       break;
     case BatchAction::delete_override:
-      run(core::ClearOverride{
-          .key = key, .kind = kind, .status = status_after_override(entry, registry_.core().instance(key))});
+      if (shows_override(entry, registry_.core().instance(key))) break;
+      // With UNKNOWN, Java says that it has lost the reported status. This node may still have it.
+      run(core::ClearOverride{.key = std::move(key),
+                              .kind = kind,
+                              .status = entry.status == core::Status::unknown ? std::nullopt : entry.status});
       break;
   }
   return {};

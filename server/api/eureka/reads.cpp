@@ -63,8 +63,8 @@ void respond_refilling(const Exchange& exchange) {
   exchange.respond(std::move(response));
 }
 
-/// py-eureka-client ignores a delta with the version and the hash of its last one, also of another node or process.
-/// Revisions of those are close to each other. The range leaves room for clients that read the version into 32 bits.
+/// py-eureka-client ignores a delta with the version and the hash of its last one, even if it comes from another node
+/// or process, whose revision is often the same. The range leaves room for clients that read the version into 32 bits.
 std::uint64_t random_delta_version() {
   std::random_device random;
   return std::uniform_int_distribution<std::uint64_t>(2, 1'000'000'000)(random);

@@ -44,11 +44,11 @@ News own_news(const core::InstanceState& state, const model::Origin& self) {
   return news;
 }
 
-/// What an item has replaced at the server. A registration of an instance that is plainly UP leaves an override alone.
+/// What an item may have replaced at the server. A registration that is plainly UP leaves an override alone.
 News written_by(const OutgoingBatch::Item& item) {
+  if (!item.entry) return {.end = true};
   const News& sent = item.waiting.news;
-  const bool is_plainly_up =
-      !item.entry || (item.entry->visible == core::Status::up && !core::override_value(item.entry->record));
+  const bool is_plainly_up = item.entry->visible == core::Status::up && !core::override_value(item.entry->record);
   return {.registration = sent.registration, .override_ = sent.override_ || (sent.registration && !is_plainly_up)};
 }
 
@@ -99,8 +99,8 @@ void Sender::add_if_crossed(const core::Key& key, News news) {
   News written;
   for (const auto* const period : {&written_, &written_before_})
     if (const auto found = period->find(key); found != period->end()) written.add(found->second);
-  news.override_ = news.override_ && written.override_;
-  if (written.any() && news.any()) add(key, news);
+  news.override_ = news.override_ && (written.override_ || written.end);  // a cancel removes an override
+  if ((written.registration || written.override_) && news.any()) add(key, news);
 }
 
 core::Monotonic Sender::backlog_age() const {

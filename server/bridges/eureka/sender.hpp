@@ -89,7 +89,7 @@ class Sender {
   std::size_t resent_segments_ = 0;
   bool missed_ends_ = false;           ///< a cancel has found no room
   std::vector<core::EntryPtr> ended_;  ///< to look at for such cancels
-  /// The registrations and overrides that were sent lately: in this period, and in the one before.
+  /// The registrations, overrides and cancels that were sent lately: in this period, and in the one before.
   std::map<core::Key, News> written_, written_before_;
   core::Monotonic next_period_{0};
   PeerState state_ = PeerState::connecting;
