@@ -72,8 +72,9 @@ bool follows_server(const core::Record& record, core::WallMs now_ms) {
   return (now_ms - written_ms > overtaking_ms || core::gateway_of(record) == unknown_gateway);
 }
 
-/// Whether an entry that ends an override still shows its status. Java reads the status only when it sends the entry,
-/// so the override was set again meanwhile. Its status must not become the instance's own, which no operator could end.
+/// Whether an entry that ends an override still has the override's status. Java reads the status when it sends the
+/// entry, so this means that the override was set again. Applying the entry would make that status the reported one,
+/// and ending the override would no longer bring the instance back.
 bool shows_override(const BatchEntry& entry, const core::InstanceState& known) {
   const auto override_ = known.entry ? core::override_value(known.entry->record) : std::nullopt;
   return override_ && override_ == entry.status && override_ != core::Status::up && override_ != core::Status::unknown;

@@ -59,8 +59,8 @@ bool is_from_py_eureka_client(const Request& request) {
   return !request.has_header("User-Agent") && !request.has_header("Accept") && accepts_gzip(request);
 }
 
-/// Whether the client keeps what it reads here, and so loses nothing if the read fails. py-eureka-client 0.13.3 hangs
-/// for good, heartbeats included, if a delta fails and the one of its next server makes it fetch the full list.
+/// Whether the client keeps what it reads here, and so loses nothing if the read fails. py-eureka-client 0.13.3 can
+/// deadlock after a failed delta: it tries the next server, and if it then needs the full list, its heartbeats stop.
 bool survives_failure(ReadHandler read, const Request& request) {
   if (read == &Reads::delta) return !is_from_py_eureka_client(request);
   return read == &Reads::registry || read == &Reads::vip || read == &Reads::secure_vip;

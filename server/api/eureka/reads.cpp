@@ -63,8 +63,8 @@ void respond_refilling(const Exchange& exchange) {
   exchange.respond(std::move(response));
 }
 
-/// py-eureka-client ignores a delta with the version and the hash of its last one, even if it comes from another node
-/// or process, whose revision is often the same. The range leaves room for clients that read the version into 32 bits.
+/// py-eureka-client ignores a delta that has the same version and hash as its last one. Two nodes often have the same
+/// revision, so each process starts at a random version. It stays well below 2^31, for clients with 32-bit integers.
 std::uint64_t random_delta_version() {
   std::random_device random;
   return std::uniform_int_distribution<std::uint64_t>(2, 1'000'000'000)(random);

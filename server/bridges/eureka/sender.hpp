@@ -41,8 +41,8 @@ class Sender {
 
   void add(const core::Key& key, const News& news);
   /// A Java server has changed the instance. It holds its batches for a while, so what this node has sent lately may
-  /// have arrived after that change, and undone it. Only then are the news added, since they may in turn undo the
-  /// server's next change.
+  /// have arrived after that change, and undone it. Only then are the news added: a needless repeat could undo
+  /// the server's next change.
   void add_if_crossed(const core::Key& key, News news);
   void set_backlog_max(std::size_t instances) { backlog_max_ = instances; }
   Connection& connection() { return connection_; }
