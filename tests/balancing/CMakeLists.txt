@@ -5,7 +5,7 @@ add_dependencies(simulators balancing)
 add_test(NAME balancing COMMAND balancing)
 set_tests_properties(balancing PROPERTIES LABELS sim)
 
-# Callers and callees of tests/functional/test_calls.py.
+# Callers and callees of tests/functional/libraries/test_calls.py.
 add_executable(balancing_calls calls.cpp)
 target_link_libraries(balancing_calls PRIVATE muster_options muster_client CLI11::CLI11 Threads::Threads)
 target_compile_options(balancing_calls PRIVATE -O0)  # it waits for the network, and CLI11 is slow to optimise

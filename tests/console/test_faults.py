@@ -8,8 +8,8 @@ from tab import Tab
 
 # isort: split
 from browser import Chromium
+from health.test_crash import LEARNED, Program
 from musterd import main
-from test_crash import LEARNED, Program
 
 
 class Faults(unittest.TestCase):

@@ -4,7 +4,7 @@ the first example of their page. Method: a new repository has the files of the w
 own folder and daemon. It needs pip in the Python that runs it.
 
 The C++ client takes a minute to compile. tests/package/test_client_package.py tests its packages, and
-tests/functional/test_subproject.py its git URL."""
+tests/functional/libraries/test_subproject.py its git URL."""
 import functools
 import http.server
 import json

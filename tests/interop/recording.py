@@ -1,4 +1,5 @@
-"""Saves the requests that went through a Tap, byte for byte. tests/functional/test_programs.py sends them again."""
+"""Saves the requests that went through a Tap, byte for byte.
+tests/functional/eureka_api/test_programs.py sends them again."""
 import collections
 import json
 import re

@@ -1,5 +1,5 @@
 """Checks that dialogues.json has what a real Consul responds to these requests. With --record, it writes that file.
-tests/functional/test_consul_replay.py sends the same requests to musterd."""
+tests/functional/parts/test_consul_replay.py sends the same requests to musterd."""
 import json
 import sys
 import tempfile

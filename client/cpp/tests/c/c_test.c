@@ -1,5 +1,6 @@
 /* Goal: a program in C can register and find instances, and each error says what is wrong. Method: the program calls all
- * functions of muster.h with a real node, whose URL is its argument. tests/functional/test_cpp_library.py runs it. */
+ * functions of muster.h with a real node, whose URL is its argument.
+ * tests/functional/libraries/test_cpp_library.py runs it. */
 #include <muster/muster.h>
 #include <stdio.h>
 #include <stdlib.h>

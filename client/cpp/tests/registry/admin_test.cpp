@@ -1,5 +1,5 @@
-// Goal: Admin sends nothing that is wrong, and reports nodes that fail. tests/functional/test_command*.py have real
-// nodes. Method: the public API, and ports that refuse connections.
+// Goal: Admin sends nothing that is wrong, and reports nodes that fail. tests/functional/command/test_command*.py
+// have real nodes. Method: the public API, and ports that refuse connections.
 #include "muster/admin.hpp"
 
 #include <catch2/catch.hpp>

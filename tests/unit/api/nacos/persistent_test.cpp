@@ -1,5 +1,5 @@
 // Goal: persistent instances are checked instances, and Nacos's requests treat them as Nacos does. Method: requests
-// over HTTP and gRPC. No check is run here; tests/functional/test_nacos.py has real ports.
+// over HTTP and gRPC. No check is run here; tests/functional/parts/test_nacos.py has real ports.
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 

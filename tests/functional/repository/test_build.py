@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+"""Goal: the scripts that build muster work in a copied checkout, and show the time that is left.
+Method: the functions of deploy/build.sh build a tiny project, and read output of ninja."""
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(small LANGUAGES NONE)
+add_custom_target(greeting COMMAND echo built in ${CMAKE_SOURCE_DIR})
+"""
+
+
+def run(script, *arguments, text=None):
+    done = subprocess.run(["bash", "-euo", "pipefail", "-c", f". '{ROOT}/deploy/build.sh'; {script}", "test", *arguments], input=text,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
+    return done.returncode, done.stdout
+
+
+class Build(unittest.TestCase):
+    def build(self, folder):
+        code, output = run('configure_build "$1" "$1/build" && compile "$1" "$1/build" greeting', folder)
+        self.assertEqual(code, 0, output)
+        self.assertIn(f"built in {folder}\n", output)
+        return output
+
+    def test_a_copied_checkout_is_configured_again(self):
+        with tempfile.TemporaryDirectory() as folder:
+            first, second = os.path.join(folder, "first"), os.path.join(folder, "second")
+            os.mkdir(first)
+            with open(os.path.join(first, "CMakeLists.txt"), "w", encoding="utf-8") as file:
+                file.write(PROJECT)
+            self.build(first)
+            self.assertNotIn("copied", self.build(first))
+            shutil.copytree(first, second)
+            self.assertIn(f"was copied from {first}/build", self.build(second))
+            self.assertNotIn("copied", self.build(second))
+
+    def test_the_remaining_time_is_estimated_from_the_finished_steps(self):
+        steps = "[1/8 3.1] Building a\n[2/8 20.9] Building b\nb.cpp:1: warning: odd\n[3/8 21.5] Building c\n[8/8 60.0] Linking\n"
+        self.assertEqual(run("show_steps", text=steps),
+                         (0, "  2 of 8 steps after 20 s; about 1 min 0 s left\nb.cpp:1: warning: odd\n"))
+
+    def test_a_failed_build_is_reported(self):
+        with tempfile.TemporaryDirectory() as folder:
+            code, output = run('configure_build "$1" "$1/build"', folder)
+            self.assertNotEqual(code, 0)
+            self.assertIn("does not appear to contain CMakeLists.txt", output)
+
+
+if __name__ == "__main__":
+    unittest.main()

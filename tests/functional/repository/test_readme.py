@@ -1,0 +1,208 @@
+#!/usr/bin/env python3
+"""Goal: the examples of the README and of the manual's first pages work when they are copied.
+Method: the test changes only addresses, ports and the heartbeat interval. It runs the curl lines in order, and each
+program until it has registered and renewed. The Java example needs a JDK, so it runs only when it is named:
+test_readme.py JavaExample."""
+import contextlib
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+import cluster
+import muster_command
+import musterd
+from thin_clients import languages
+
+GETTING_STARTED = "docs/getting-started.md"
+RUN_SECONDS = 300  # go compiles the example first, and its standard library on a fresh machine
+
+
+def read(page):
+    return Path(languages.ROOT, page).read_text(encoding="utf-8")
+
+
+def blocks(page):
+    """The fenced blocks as (language, text)."""
+    return re.findall(r"^```(\w+)\n(.*?)^```$", read(page), re.MULTILINE | re.DOTALL)
+
+
+def programs():
+    """The examples as {language: text}. The one that uses muster's own client has the key `client`."""
+    found = blocks(GETTING_STARTED)
+    return {"client" if text.startswith("import muster\n") else language: text for language, text in found}
+
+
+def curl_lines(page):
+    """The indented lines that call curl. A line that ends with a backslash is joined with the next one."""
+    return re.findall(r"^ {4,}(curl .*)", read(page).replace("\\\n", " "), re.MULTILINE)
+
+
+class ThreeNodes(unittest.TestCase):
+    """The hosts 10.0.0.N of the recipe become 127.0.0.N, each with its own folder."""
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.environment = {"PATH": os.path.dirname(os.path.abspath(musterd.binary())) + ":" + os.environ["PATH"]}
+
+    def shell(self, lines):
+        done = subprocess.run(["sh", "-ec", lines], cwd=self.folder, env=self.environment, capture_output=True,
+                              text=True, timeout=RUN_SECONDS, check=False)
+        self.assertEqual(done.returncode, 0, f"{lines}\n{done.stdout}{done.stderr}")
+        return done.stdout
+
+    @contextlib.contextmanager
+    def node(self, address, config, start):
+        host = self.folder / address
+        host.mkdir()
+        (host / "musterd.toml").write_text(config, encoding="utf-8")
+        for name in ("node.pem", "node.key", "secret", "tokens"):
+            shutil.copy(self.folder / name, host)
+        command = shlex.split(start.replace("127.0.0.1", address))
+        with subprocess.Popen(command, cwd=host, env=self.environment) as process:
+            try:
+                yield
+            finally:
+                process.terminate()
+        self.assertEqual(process.returncode, 0)
+
+    def test_the_recipe_gives_a_cluster_with_tls(self):
+        port = str(cluster.free_port())
+        credentials, config, start, check = (text.replace("10.0.0.", "127.0.0.").replace("8761", port)
+                                             for _, text in blocks("docs/cluster.md"))
+        self.shell(credentials)
+        for address in ("127.0.0.1", "127.0.0.2", "127.0.0.3"):
+            self.enterContext(self.node(address, config, start))
+        ready, register, find, peers = check.splitlines()
+        self.shell(ready)
+
+        def linked():
+            self.assertEqual([peer["linked"] for peer in json.loads(self.shell(peers))["peers"]], [True, True])
+        musterd.eventually(cluster.LINKED_SECONDS, linked, "the links")
+        self.assertEqual(json.loads(self.shell(register))["id"], "s1")
+        musterd.eventually(cluster.LINKED_SECONDS, lambda: self.assertIn('"id":"s1"', self.shell(find)), "the look-up")
+
+
+class ExampleTest(musterd.DaemonTest):
+    def here(self, text):
+        self.assertRegex(text, r"(localhost|127\.0\.0\.1):8761")
+        return re.sub(r"(localhost|127\.0\.0\.1):8761", rf"\1:{self.daemon.port}", text)
+
+    def keeps_alive(self, instance_id, text, short, name, *command):
+        """Runs an example until it has renewed its lease. `short`: the interval in the example, and a shorter one for
+        the test."""
+        self.assertIn(short[0], text)
+        path = os.path.join(self.daemon.folder, name)
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(self.here(text).replace(*short))
+        target = f"/v1/services/orders/instances/{instance_id}"
+        environment = {**os.environ, "GO111MODULE": "off", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"}
+        environment.setdefault("GOCACHE", os.path.join(languages.ROOT, "build", "go-cache"))
+        with open(path + ".log", "w+", encoding="utf-8") as log:
+            if name.endswith(".go"):
+                subprocess.run([*command, path], env=environment, check=True, timeout=RUN_SECONDS, stderr=log)
+                command, path = (), path.removesuffix(".go")
+            process = subprocess.Popen([*command, path], stdout=log, stderr=log, env=environment)
+            try:
+                def instance():
+                    self.assertIsNone(process.poll(), "it has ended")
+                    reply = self.expect(self.daemon.get(target), 200)
+                    return reply.json()
+
+                def renewed():
+                    now = instance()
+                    self.assertGreater(now["lease"]["renewed_at"], now["registered_at"])
+                first = musterd.eventually(RUN_SECONDS, instance, "its registration")
+                self.assertEqual(first["port"], 9000)
+                musterd.eventually(RUN_SECONDS, renewed, "its renewal")
+            except AssertionError as error:
+                log.seek(0)
+                raise AssertionError(f"{error}\nOutput:\n{log.read(1000)}") from error
+            finally:
+                process.kill()
+                process.wait()
+
+
+class CurlLines(ExampleTest):
+    def setUp(self):
+        self.restart()
+
+    def run_lines(self, page, count):
+        """Runs the `count` curl lines of a page, and returns what each printed."""
+        lines = curl_lines(page)
+        self.assertEqual(len(lines), count)
+        printed = []
+        for line in lines:
+            arguments = shlex.split(self.here(line), comments=True)[1:]
+            if "-N" in arguments:
+                self.streams(arguments)
+                continue
+            done = subprocess.run(["curl", "--silent", "--show-error", "--fail-with-body", *arguments],
+                                  capture_output=True, text=True, timeout=musterd.ANSWER_SECONDS, check=False)
+            self.assertEqual(done.returncode, 0, f"{line}\n{done.stdout}{done.stderr}")
+            printed.append(done.stdout)
+        return printed
+
+    def streams(self, arguments):
+        """A stream does not end, so curl is stopped once it has shown the first events."""
+        with subprocess.Popen(["curl", "--silent", *arguments], stdout=subprocess.PIPE, text=True) as curl:
+            self.assertIn("event: synced\n", iter(curl.stdout.readline, ""))
+            curl.kill()
+
+    def test_the_readme_finds_what_it_registered(self):
+        _, found = self.run_lines("README.md", 2)
+        self.assertEqual([(one["id"], one["port"]) for one in json.loads(found)["instances"]], [("o1", 8080)])
+
+    def test_getting_started_ends_with_a_cancelled_instance(self):
+        events = json.loads(self.run_lines(GETTING_STARTED, 9)[-1])["events"]
+        self.assertEqual(events[-1]["cause"], "cancelled")
+
+    def test_the_events_show_the_drain_of_a_deployment(self):
+        self.run_lines("README.md", 2)
+        muster_command.register(self.daemon, "orders", "o2")
+        for line in re.findall(r"^ {4,}muster (.*)", read("docs/deploying-services.md"), re.MULTILINE):
+            subprocess.run([muster_command.binary(), *shlex.split(line), "--nodes", muster_command.url(self.daemon)],
+                           capture_output=True, timeout=muster_command.SECONDS, check=True)
+        instance, events = map(json.loads, self.run_lines("docs/troubleshooting.md", 2))
+        self.assertEqual(instance["status"], "UP")
+        self.assertEqual([event["cause"] for event in events["events"][-2:]], ["drained", "undrained"])
+
+
+class Programs(ExampleTest):
+    def test_python(self):
+        self.keeps_alive("py1", programs()["python"], ("sleep(10)", "sleep(.1)"), "orders.py", sys.executable)
+
+    def test_node(self):
+        self.keeps_alive("js1", programs()["js"], ("10_000", "100"), "orders.mjs", "node")
+
+    def test_go(self):
+        out = os.path.join(self.daemon.folder, "orders")
+        self.keeps_alive("go1", programs()["go"], ("10 * time.Second", "time.Second / 10"), "orders.go", "go", "build", "-o", out)
+
+    def test_client(self):
+        """The example finds the service that deploy/quickstart runs."""
+        self.expect(self.daemon.put("/v1/services/demo/instances/demo-1", {"port": 9001}), 201)
+        environment = {**os.environ, "PYTHONPATH": os.path.join(languages.ROOT, "client", "python")}
+        done = subprocess.run([sys.executable, "-c", self.here(programs()["client"])], capture_output=True, text=True,
+                              env=environment, cwd=self.daemon.folder, timeout=RUN_SECONDS, check=False)
+        self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "127.0.0.1 9001\n", ""))
+        events = self.daemon.get("/v1/events?service=shop&id=shop-1").json()["events"]
+        self.assertEqual((events[0]["cause"], events[-1]["cause"]), ("registered", "cancelled"))
+
+
+class JavaExample(ExampleTest):
+    def test_java(self):
+        """`java` compiles a source file before it runs it."""
+        self.keeps_alive("java1", programs()["java"], ("10_000", "100"), "Orders.java", "java")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2, defaultTest=["CurlLines", "Programs", "ThreeNodes"])
