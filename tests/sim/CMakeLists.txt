@@ -4,6 +4,7 @@ add_library(muster_sim OBJECT
   cluster/chronicle.cpp
   cluster/cluster.cpp
   cluster/disk.cpp
+  cluster/effects_hash.cpp
   cluster/machine.cpp
   cluster/oracles/acknowledged_present.cpp
   cluster/oracles/bytes.cpp

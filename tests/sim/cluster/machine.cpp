@@ -83,6 +83,7 @@ void Machine::ask_confirmed(core::Command command, Answered answered) {
 
 core::Effects Machine::handle(core::Event event) {
   core::Effects effects = node_->handle(std::move(event), now());
+  effects_hash_.add(effects);
   disk_.follow(*node_, schedule_.now());
   for (core::Change& change : effects.changes) changes_.push_back({schedule_.now(), std::move(change)});
   plan(effects.wake_up);

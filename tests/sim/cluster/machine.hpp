@@ -10,6 +10,7 @@
 #include "server/core/node.hpp"
 #include "tests/sim/clock.hpp"
 #include "tests/sim/cluster/disk.hpp"
+#include "tests/sim/cluster/effects_hash.hpp"
 #include "tests/sim/schedule.hpp"
 
 namespace muster::sim {
@@ -86,6 +87,7 @@ class Machine {
   Connect connect_;
   Check check_;
   Disk disk_;
+  EffectsHash effects_hash_;
   Time save_period_{0};
   std::unique_ptr<core::Node> node_;
   std::deque<core::Event> waiting_;
