@@ -7,7 +7,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "server/app/command_line.hpp"
+#include "server/app/exit_code.hpp"
 
 namespace muster::app {
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <map>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 
@@ -10,14 +9,9 @@
 #include "server/app/cluster_secrets.hpp"
 #include "server/app/credentials.hpp"
 #include "server/app/listen_address.hpp"
+#include "server/app/start_refused.hpp"
 
 namespace muster::app {
-
-/// The node cannot start. what() explains why, and what to do.
-class StartRefused : public std::runtime_error {
- public:
-  using std::runtime_error::runtime_error;
-};
 
 /// What a start needs besides the configuration itself.
 struct StartInputs {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "server/core/events.hpp"
 #include "server/core/membership.hpp"
-#include "server/core/node.hpp"
 #include "server/core/node_names.hpp"
 #include "server/core/outbox.hpp"
 #include "server/core/self_preservation.hpp"

@@ -4,8 +4,8 @@
 #include <list>
 #include <vector>
 
+#include "server/core/events.hpp"
 #include "server/core/membership.hpp"
-#include "server/core/node.hpp"
 #include "server/core/outbox.hpp"
 #include "server/core/replication.hpp"
 #include "server/core/running_time.hpp"

@@ -4,7 +4,7 @@
 #include <map>
 #include <optional>
 
-#include "server/core/node.hpp"
+#include "server/core/events.hpp"
 
 namespace muster::core {
 

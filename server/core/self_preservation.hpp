@@ -14,6 +14,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
+#include "server/core/scopes.hpp"
 #include "server/core/settings.hpp"
 #include "server/core/timer_wheel.hpp"
 #include "server/core/view.hpp"
@@ -77,21 +78,6 @@ struct Scope {
   WallMs since_ms = 0;
   TimerList waiting;  ///< preserved slots, the longest preserved first
   std::size_t waiting_count = 0;
-};
-
-/// The scopes that an instance belongs to, or null if it has none of that kind.
-struct Scopes {
-  Scope* service = nullptr;  ///< null for a copy
-  Scope* subnet = nullptr;
-  Scope* zone = nullptr;
-  Scope* home = nullptr;  ///< only if another node is the home, or this one preserves the lease as it is isolated
-  Scope* all = nullptr;
-  Scope* preserving = nullptr;                  ///< the scope that preserves the lease now
-  Monotonic preserved_at{0};                    ///< when `preserving` began to do so
-  bool failing = false;                         ///< counted as failing
-  bool home_silent = false;                     ///< counted as failing only in the scope of its silent home node
-  NodeChoice node_choice = NodeChoice::sticky;  ///< from the payload
-  std::uint32_t address = 0;                    ///< hash of the address of the instance
 };
 
 /// Decides whether leases expire because instances died or because the network is broken. A lease counts as failing as

@@ -8,7 +8,7 @@
 #include <boost/container/deque.hpp>
 
 #include "server/core/other_hosts.hpp"
-#include "server/core/self_preservation.hpp"
+#include "server/core/scopes.hpp"
 #include "server/core/timer_wheel.hpp"
 #include "server/core/view.hpp"
 

@@ -5,7 +5,7 @@
 #include "config/key_table.hpp"
 #include "proto/model/peer_address.hpp"
 #include "server/api/consul/consul_api.hpp"
-#include "server/app/start_inputs.hpp"
+#include "server/app/start_refused.hpp"
 
 namespace muster::app::consul {
 namespace {

@@ -9,7 +9,7 @@
 #include "server/api/dns/dns_api.hpp"
 #include "server/app/all_keys.hpp"
 #include "server/app/dns/settings.hpp"
-#include "server/app/start_inputs.hpp"
+#include "server/app/start_refused.hpp"
 #include "server/net/alarm.hpp"
 #include "server/net/dns/port.hpp"
 #include "server/net/ports.hpp"

@@ -5,7 +5,7 @@
 #include "server/api/nacos/nacos_api.hpp"
 #include "server/api/watch/watch_clients.hpp"
 #include "server/app/nacos/settings.hpp"
-#include "server/app/start_inputs.hpp"
+#include "server/app/start_refused.hpp"
 #include "server/net/ports.hpp"
 #include "server/net/server.hpp"
 
