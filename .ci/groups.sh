@@ -39,16 +39,16 @@ group fuzz sanitizer 'proto/ config/ server/net/ server/api/access/ server/api/d
   'tests/run fuzz 15'
 
 eureka='proto/eureka/ server/api/eureka/ tests/interop/clients/'
-nacos='proto/nacos/ server/api/nacos/ server/app/nacos/ server/net/grpc/ tests/interop/nacos/'
+nacos='proto/nacos/ server/api/nacos/ server/parts/nacos/ server/net/grpc/ tests/interop/nacos/'
 group eureka scenario "$eureka tests/interop/differential/" \
   'tests/run interop differential clients late-readers secure steeltoe'
-group eureka-faults scenario "$eureka server/bridges/ server/core/crash tests/interop/migration/" \
+group eureka-faults scenario "$eureka server/parts/ server/core/health/crash tests/interop/migration/" \
   'tests/run interop cluster crash java-peer'
 group eureka-programs scenario 'tests/interop/programs' \
   'tests/run interop programs'
 group native scenario 'proto/v1/ server/api/v1/ client/python/ client/node/ client/go/ tests/interop/python_frameworks/' \
   'tests/run interop schemathesis requests python-frameworks proxies install java'
-group dns scenario 'proto/dns/ server/api/dns/ server/net/dns/ server/app/dns/ tests/interop/dns/ docs/dns.md' \
+group dns scenario 'proto/dns/ server/api/dns/ server/net/dns/ server/parts/dns/ tests/interop/dns/ docs/dns.md' \
   'tests/run interop dns'
 group starter scenario 'client/spring/ tests/interop/spring/' \
   'tests/run interop starter-all'
@@ -56,12 +56,12 @@ group nacos scenario "$nacos" \
   'tests/run interop nacos nacos-secure nacos-go-frameworks'
 group nacos-frameworks scenario "$nacos" \
   'tests/run interop nacos-frameworks nacos-failover'
-consul='proto/consul/ server/api/consul/ server/api/watch/ server/app/consul/ tests/interop/consul/ docs/consul.md'
+consul='proto/consul/ server/api/consul/ server/api/watch/ server/parts/consul/ tests/interop/consul/ docs/consul.md'
 group consul scenario "$consul" \
   'tests/run interop consul-programs'
 group consul-spring scenario "$consul" \
   'tests/run interop consul-spring'
-group cut-off scenario "$eureka $nacos server/core/send_away server/api/cut_off tests/interop/cut_off" \
+group cut-off scenario "$eureka $nacos server/core/cluster/send_away server/api/common/cut_off tests/interop/cut_off" \
   'tests/run interop cut-off nacos-cut-off'
 group sync-etcd scenario 'client/sync/ tests/interop/sync/' \
   'tests/run interop sync-quick sync-etcd'

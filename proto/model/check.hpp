@@ -12,7 +12,7 @@
 #include "proto/model/instance.hpp"
 #include "proto/model/ip_address.hpp"
 
-// The check of an instance that has no lease, and its results. These are only values: `server/core/checks` has the
+// The check of an instance that has no lease, and its results. These are only values: `server/core/health` has the
 // rules.
 namespace muster::model {
 

@@ -83,7 +83,7 @@ struct HomeLeases {
   bool operator==(const HomeLeases&) const = default;
 };
 
-/// Whether instances of an earlier life of the cluster may still be missing. See server/core/refill.hpp.
+/// Whether instances of an earlier life of the cluster may still be missing. See server/core/cluster/refill.hpp.
 enum class RefillPhase : std::uint8_t {
   complete,
   unread,     ///< the cluster has started without data, and no reader has got an instance from it yet

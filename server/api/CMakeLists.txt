@@ -6,27 +6,27 @@ target_sources(muster_api PRIVATE
   access/access.cpp
   access/pattern_index.cpp
   access/rate_limiter.cpp
-  access/roles.cpp
+  access/request_filter.cpp
   access/tokens.cpp
-  apis.cpp
-  browser_check.cpp
-  client_address.cpp
-  conflict.cpp
-  content.cpp
-  counted_api.cpp
-  cut_off.cpp
-  document.cpp
-  http.cpp
-  problem.cpp
-  request_filter.cpp
-  router.cpp
-  routes.cpp
-  uri.cpp
-  warning.cpp
+  common/conflict.cpp
+  common/cut_off.cpp
+  http/browser_check.cpp
+  http/client_address.cpp
+  http/content.cpp
+  http/counted_api.cpp
+  http/document.cpp
+  http/http.cpp
+  http/problem.cpp
+  http/roles.cpp
+  http/router.cpp
+  http/routes.cpp
+  http/uri.cpp
+  http/warning.cpp
   watch/watch_clients.cpp
   watch/watch_hub.cpp
   watch/watch_schedule.cpp
   watch/watch_topics.cpp
+  apis.cpp
 )
 add_subdirectory(eureka)
 add_subdirectory(v1)

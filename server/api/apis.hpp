@@ -8,14 +8,14 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/background.hpp"
-#include "server/api/counted_api.hpp"
+#include "server/api/access/request_filter.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
+#include "server/api/common/slots.hpp"
 #include "server/api/eureka/eureka_api.hpp"
+#include "server/api/http/counted_api.hpp"
+#include "server/api/http/router.hpp"
 #include "server/api/ops/operations_api.hpp"
-#include "server/api/registry.hpp"
-#include "server/api/request_filter.hpp"
-#include "server/api/router.hpp"
-#include "server/api/slots.hpp"
 #include "server/api/v1/native_api.hpp"
 
 namespace muster::api {

@@ -1,7 +1,7 @@
 if(MUSTER_SANITIZE)
   add_compile_options(-O0)  # with sanitizers, optimising Asio's templates takes five times as long as compiling them
 endif()
-configure_file(version.cpp.in ${PROJECT_BINARY_DIR}/generated/server/app/version.cpp @ONLY)
+configure_file(process/version.cpp.in ${PROJECT_BINARY_DIR}/generated/server/app/version.cpp @ONLY)
 
 # All of the daemon but main(), so that tests can link its parts.
 add_library(muster_app STATIC)
@@ -9,66 +9,62 @@ target_link_libraries(muster_app
   PUBLIC muster_net muster_store muster_config spdlog::spdlog
   PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11 prometheus-cpp::core OpenSSL::SSL)
 target_sources(muster_app PRIVATE
-  alerts_document.cpp
-  audit.cpp
-  audit_lines.cpp
-  background.cpp
-  change_details.cpp
-  cluster.cpp
-  cluster_notices.cpp
-  cluster_size.cpp
-  cluster_secrets.cpp
-  cluster_watchers.cpp
+  cluster/cluster.cpp
+  cluster/cluster_notices.cpp
+  cluster/cluster_size.cpp
+  cluster/cluster_watchers.cpp
+  cluster/settings_comparison.cpp
+  cluster/watcher_census.cpp
+  cluster/watchers_document.cpp
+  events/audit.cpp
+  events/audit_lines.cpp
+  events/change_details.cpp
+  events/empty_services.cpp
+  events/event_log.cpp
+  events/event_ring.cpp
+  events/notes.cpp
+  process/background.cpp
+  process/log.cpp
+  process/loop_watch.cpp
+  process/memory_keeper.cpp
+  process/process.cpp
+  process/signals.cpp
+  registry/checked_file.cpp
+  registry/checked_instances.cpp
+  registry/registry_loop.cpp
+  registry/retirements.cpp
+  registry/saved_state.cpp
+  registry/snapshots.cpp
+  settings/cluster_secrets.cpp
+  settings/credential_files.cpp
+  settings/credentials.cpp
+  settings/exposure.cpp
+  settings/listen_address.cpp
+  settings/peers_file.cpp
+  settings/peers_file_watch.cpp
+  settings/secret_file.cpp
+  settings/settings_map.cpp
+  status/alerts_document.cpp
+  status/deprecated_metrics.cpp
+  status/metrics.cpp
+  status/missing_nodes.cpp
+  status/node_document.cpp
+  status/only_preserved_services.cpp
+  status/own_faults.cpp
+  status/peers_document.cpp
   command_line.cpp
-  credential_files.cpp
-  credentials.cpp
-  deprecated_metrics.cpp
-  event_ring.cpp
-  empty_services.cpp
-  event_log.cpp
-  exposure.cpp
-  listen_address.cpp
-  log.cpp
-  loop_watch.cpp
-  memory_keeper.cpp
-  metrics.cpp
-  missing_nodes.cpp
-  node_document.cpp
-  notes.cpp
-  only_preserved_services.cpp
-  own_faults.cpp
-  parts.cpp
-  peers_document.cpp
-  peers_file.cpp
-  peers_file_watch.cpp
-  process.cpp
-  registry_loop.cpp
-  retirements.cpp
   run_daemon.cpp
-  saved_state.cpp
-  secret_file.cpp
   server.cpp
-  server_limits.cpp
   server_alerts.cpp
+  server_limits.cpp
   server_retirements.cpp
   server_status.cpp
-  settings_comparison.cpp
-  settings_map.cpp
-  signals.cpp
-  snapshots.cpp
   start_inputs.cpp
   token_command.cpp
-  watcher_census.cpp
-  watchers_document.cpp
   ${PROJECT_BINARY_DIR}/generated/server/app/version.cpp
 )
-add_subdirectory(checks)
-add_subdirectory(nacos)
-add_subdirectory(consul)
-add_subdirectory(dns)
-add_subdirectory(prometheus)
 # Only the daemon links these two. In its batch, they do not compile Asio's templates again.
-add_subdirectory(../bridges bridges)
+add_subdirectory(../parts parts)
 add_subdirectory(../net/checks net_checks)
 muster_batches(muster_app)
 target_sources(muster_app PRIVATE $<TARGET_OBJECTS:muster_http>)

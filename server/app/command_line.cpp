@@ -11,10 +11,10 @@
 
 #include "config/as_meant.hpp"
 #include "config/printable.hpp"
-#include "server/app/all_keys.hpp"
-#include "server/app/parts.hpp"
+#include "server/app/process/version.hpp"
 #include "server/app/token_command.hpp"
-#include "server/app/version.hpp"
+#include "server/parts/interface/all_keys.hpp"
+#include "server/parts/parts.hpp"
 
 namespace muster::app {
 namespace {

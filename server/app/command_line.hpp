@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "config/load.hpp"
-#include "server/app/exit_code.hpp"
+#include "server/app/process/exit_code.hpp"
 
 namespace muster::app {
 

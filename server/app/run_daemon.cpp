@@ -13,10 +13,10 @@
 
 #include "config/printable.hpp"
 #include "server/app/command_line.hpp"
-#include "server/app/log.hpp"
-#include "server/app/process.hpp"
+#include "server/app/process/log.hpp"
+#include "server/app/process/process.hpp"
+#include "server/app/process/signals.hpp"
 #include "server/app/server.hpp"
-#include "server/app/signals.hpp"
 #include "server/app/start_inputs.hpp"
 
 namespace muster::app {

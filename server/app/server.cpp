@@ -13,13 +13,13 @@
 
 #include "config/reload.hpp"
 #include "proto/model/peer_address.hpp"
-#include "server/api/problem.hpp"
-#include "server/app/clock.hpp"
-#include "server/app/exposure.hpp"
-#include "server/app/metrics.hpp"
-#include "server/app/process.hpp"
-#include "server/app/settings_map.hpp"
-#include "server/app/version.hpp"
+#include "server/api/http/problem.hpp"
+#include "server/app/process/clock.hpp"
+#include "server/app/process/process.hpp"
+#include "server/app/process/version.hpp"
+#include "server/app/settings/exposure.hpp"
+#include "server/app/settings/settings_map.hpp"
+#include "server/app/status/metrics.hpp"
 
 namespace muster::app {
 namespace {

@@ -4,11 +4,11 @@
 
 #include <boost/asio/post.hpp>
 
-#include "server/app/alerts_document.hpp"
-#include "server/app/clock.hpp"
-#include "server/app/only_preserved_services.hpp"
+#include "server/app/process/clock.hpp"
 #include "server/app/server.hpp"
-#include "server/core/write_times.hpp"
+#include "server/app/status/alerts_document.hpp"
+#include "server/app/status/only_preserved_services.hpp"
+#include "server/core/values/write_times.hpp"
 
 // What needs an operator's attention: /v1/alerts, and the notices that nodes exchange for it.
 namespace muster::app {

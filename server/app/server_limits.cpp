@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "server/app/server.hpp"
-#include "server/app/settings_map.hpp"
+#include "server/app/settings/settings_map.hpp"
 
 // Fits the limits of the connections into the file descriptors of the process.
 namespace muster::app {

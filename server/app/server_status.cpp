@@ -1,11 +1,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/app/clock.hpp"
-#include "server/app/exposure.hpp"
-#include "server/app/node_document.hpp"
-#include "server/app/only_preserved_services.hpp"
+#include "server/app/process/clock.hpp"
 #include "server/app/server.hpp"
+#include "server/app/settings/exposure.hpp"
+#include "server/app/status/node_document.hpp"
+#include "server/app/status/only_preserved_services.hpp"
 
 // What the daemon reports about itself: /readyz, /v1/node, /v1/peers, /v1/events, /v1/watchers and /metrics.
 namespace muster::app {

@@ -7,11 +7,11 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
-#include "server/app/all_keys.hpp"
-#include "server/app/audit.hpp"
-#include "server/app/exposure.hpp"
-#include "server/app/parts.hpp"
-#include "server/app/peers_file_watch.hpp"
+#include "server/app/events/audit.hpp"
+#include "server/app/settings/exposure.hpp"
+#include "server/app/settings/peers_file_watch.hpp"
+#include "server/parts/interface/all_keys.hpp"
+#include "server/parts/parts.hpp"
 #include "server/store/data_directory.hpp"
 
 namespace muster::app {

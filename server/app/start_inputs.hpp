@@ -6,10 +6,10 @@
 
 #include "config/endpoint.hpp"
 #include "config/settings.hpp"
-#include "server/app/cluster_secrets.hpp"
-#include "server/app/credentials.hpp"
-#include "server/app/listen_address.hpp"
-#include "server/app/start_refused.hpp"
+#include "server/app/settings/cluster_secrets.hpp"
+#include "server/app/settings/credentials.hpp"
+#include "server/app/settings/listen_address.hpp"
+#include "server/parts/interface/start_refused.hpp"
 
 namespace muster::app {
 

@@ -10,8 +10,8 @@
 
 #include "config/printable.hpp"
 #include "proto/v1/json_writer.hpp"
-#include "server/app/clock.hpp"
-#include "server/app/credential_files.hpp"
+#include "server/app/process/clock.hpp"
+#include "server/app/settings/credential_files.hpp"
 #include "server/store/file.hpp"
 
 namespace muster::app {

@@ -1,69 +1,69 @@
 add_library(muster_core STATIC
-  anti_entropy.cpp
-  catalog.cpp
-  change.cpp
-  change_log.cpp
-  checks/check_reports.cpp
-  checks/check_rounds.cpp
-  checks/check_verdicts.cpp
-  checks/checked_record.cpp
-  checks/checks.cpp
-  cluster_preservation.cpp
-  confirmations.cpp
-  content_hash.cpp
-  content_tree.cpp
-  crash_detector.cpp
-  crash_detector_departures.cpp
-  crash_detector_ports.cpp
-  evidence.cpp
-  gateway.cpp
-  kept_connections.cpp
-  knowledge.cpp
-  lease_states.cpp
-  lease_terms.cpp
-  leases.cpp
-  liveness.cpp
-  membership.cpp
-  metadata_undo.cpp
+  base/rules.cpp
+  base/running_time.cpp
+  base/timer_wheel.cpp
+  base/trusted_clock.cpp
+  catalog/catalog.cpp
+  catalog/change_log.cpp
+  catalog/content_tree.cpp
+  catalog/ordered_leaves.cpp
+  catalog/other_hosts.cpp
+  cluster/anti_entropy.cpp
+  cluster/confirmations.cpp
+  cluster/knowledge.cpp
+  cluster/membership.cpp
+  cluster/node_names.cpp
+  cluster/node_watch.cpp
+  cluster/refill.cpp
+  cluster/replication.cpp
+  cluster/send_away.cpp
+  cluster/startup.cpp
+  health/check_reports.cpp
+  health/check_rounds.cpp
+  health/check_verdicts.cpp
+  health/checks.cpp
+  health/crash_detector.cpp
+  health/crash_detector_departures.cpp
+  health/crash_detector_ports.cpp
+  health/kept_connections.cpp
+  health/liveness.cpp
+  health/port_watch.cpp
+  health/probes.cpp
+  health/successors.cpp
+  leases/cluster_preservation.cpp
+  leases/lease_states.cpp
+  leases/lease_terms.cpp
+  leases/leases.cpp
+  leases/self_preservation.cpp
+  records/overrides.cpp
+  records/records.cpp
+  records/tombstones.cpp
+  values/change.cpp
+  values/checked_record.cpp
+  values/content_hash.cpp
+  values/evidence.cpp
+  values/gateway.cpp
+  values/metadata_undo.cpp
+  values/probe.cpp
+  values/probe_obstacle.cpp
+  values/record.cpp
+  values/status_rules.cpp
+  values/view.cpp
+  values/write_times.cpp
   node.cpp
   node_commands.cpp
   node_endings.cpp
   node_events.cpp
   node_gateway.cpp
-  node_names.cpp
   node_notes.cpp
   node_registration.cpp
   node_status.cpp
   node_store.cpp
   node_updates.cpp
   node_views.cpp
-  node_watch.cpp
-  ordered_leaves.cpp
-  other_hosts.cpp
-  overrides.cpp
-  port_watch.cpp
-  probe.cpp
-  probe_obstacle.cpp
-  probes.cpp
-  record.cpp
-  records.cpp
-  refill.cpp
-  replication.cpp
-  rules.cpp
-  running_time.cpp
-  self_preservation.cpp
-  send_away.cpp
-  startup.cpp
-  status_rules.cpp
-  successors.cpp
-  timer_wheel.cpp
-  tombstones.cpp
-  trusted_clock.cpp
-  view.cpp
-  write_times.cpp
 )
 target_link_libraries(muster_core PUBLIC muster_proto PRIVATE PkgConfig::xxhash)
-muster_batches(muster_core BATCH rules.cpp)  # rules.cpp must be alone: see rules.hpp
+muster_batches(muster_core BATCH base/rules.cpp)  # base/rules.cpp must be alone: see base/rules.hpp
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # When a variant is copied, g++ 12 reports the alternatives that it does not contain.
   target_compile_options(muster_core PRIVATE -Wno-maybe-uninitialized)

@@ -10,19 +10,19 @@
 #include <vector>
 
 #include "proto/peer/message.hpp"
-#include "server/core/anti_entropy.hpp"
-#include "server/core/change.hpp"
-#include "server/core/checks/check_run.hpp"
-#include "server/core/command.hpp"
-#include "server/core/events.hpp"
-#include "server/core/gateway.hpp"
-#include "server/core/probe.hpp"
-#include "server/core/replication.hpp"
-#include "server/core/settings.hpp"
-#include "server/core/startup.hpp"
-#include "server/core/time.hpp"
-#include "server/core/update.hpp"
-#include "server/core/view.hpp"
+#include "server/core/base/settings.hpp"
+#include "server/core/base/time.hpp"
+#include "server/core/cluster/anti_entropy.hpp"
+#include "server/core/cluster/replication.hpp"
+#include "server/core/cluster/startup.hpp"
+#include "server/core/values/change.hpp"
+#include "server/core/values/check_run.hpp"
+#include "server/core/values/command.hpp"
+#include "server/core/values/events.hpp"
+#include "server/core/values/gateway.hpp"
+#include "server/core/values/probe.hpp"
+#include "server/core/values/update.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::core {
 

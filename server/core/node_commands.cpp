@@ -2,9 +2,9 @@
 #include <memory>
 #include <utility>
 
-#include "server/core/metadata_undo.hpp"
 #include "server/core/node_impl.hpp"
-#include "server/core/status_rules.hpp"
+#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/status_rules.hpp"
 
 // Executes all commands except registrations.
 namespace muster::core {

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "server/core/node_impl.hpp"
-#include "server/core/status_rules.hpp"
+#include "server/core/values/status_rules.hpp"
 
 // Ends instances, and forgets them.
 namespace muster::core {

@@ -2,8 +2,8 @@
 #include <iterator>
 #include <utility>
 
+#include "server/core/base/rules.hpp"
 #include "server/core/node_impl.hpp"
-#include "server/core/rules.hpp"
 
 // Messages from peers, and the passing of time.
 namespace muster::core {

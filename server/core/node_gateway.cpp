@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/core/gateway.hpp"
 #include "server/core/node_impl.hpp"
+#include "server/core/values/gateway.hpp"
 
 // Applies the rules of gateway.hpp to commands.
 namespace muster::core {

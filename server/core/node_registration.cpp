@@ -4,12 +4,12 @@
 #include <string>
 #include <utility>
 
-#include "server/core/lease_terms.hpp"
-#include "server/core/metadata_undo.hpp"
+#include "server/core/base/rules.hpp"
+#include "server/core/leases/lease_terms.hpp"
 #include "server/core/node_impl.hpp"
-#include "server/core/rules.hpp"
-#include "server/core/status_rules.hpp"
-#include "server/core/write_times.hpp"
+#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/status_rules.hpp"
+#include "server/core/values/write_times.hpp"
 
 // Executes registrations.
 namespace muster::core {

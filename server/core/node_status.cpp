@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "server/core/node_impl.hpp"
-#include "server/core/status_rules.hpp"
+#include "server/core/values/status_rules.hpp"
 
 // Sets, removes and corrects overrides of the kind `status`. status_rules.hpp says how they are stored.
 namespace muster::core {

@@ -1,10 +1,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/core/metadata_undo.hpp"
+#include "server/core/base/rules.hpp"
 #include "server/core/node_impl.hpp"
-#include "server/core/rules.hpp"
-#include "server/core/status_rules.hpp"
+#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/status_rules.hpp"
 
 // Installs records that other nodes wrote, or that this node kept on disk.
 namespace muster::core {

@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/core/base/rules.hpp"
 #include "server/core/node_impl.hpp"
-#include "server/core/rules.hpp"
 
 // What changed for readers that follow the registry.
 namespace muster::core {

@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/core/base/rules.hpp"
 #include "server/core/node_impl.hpp"
-#include "server/core/rules.hpp"
 
 // Builds what operators and readers see of the node.
 namespace muster::core {

@@ -2,24 +2,30 @@ if(MUSTER_SANITIZE)
   add_compile_options(-O0)  # with sanitizers, optimising Asio's templates takes five times as long as compiling them
 endif()
 add_library(muster_net STATIC
-  accept_limit.cpp
-  body_files.cpp
-  byte_stream.cpp
-  coarse_clock.cpp
-  departures.cpp
-  fair_share.cpp
-  flooding_callers.cpp
+  checks/prober.cpp
   grpc/channel.cpp
   grpc/channel_input.cpp
   grpc/channel_output.cpp
   grpc/message_reader.cpp
-  handshake_turns.cpp
-  listener.cpp
-  open_port.cpp
+  http/body_files.cpp
+  http/request_reader.cpp
+  http/response_writer.cpp
+  io/byte_stream.cpp
+  io/coarse_clock.cpp
+  io/endpoint.cpp
+  io/poller.cpp
+  io/precedence.cpp
+  io/upgrade.cpp
+  overload/accept_limit.cpp
+  overload/departures.cpp
+  overload/fair_share.cpp
+  overload/flooding_callers.cpp
+  overload/handshake_turns.cpp
+  overload/reserved_callers.cpp
+  overload/throttle.cpp
   peers/address_book.cpp
   peers/admission.cpp
   peers/async_stream.cpp
-  peers/endpoint.cpp
   peers/handshake.cpp
   peers/identity.cpp
   peers/items.cpp
@@ -29,23 +35,17 @@ add_library(muster_net STATIC
   peers/refusals.cpp
   peers/status.cpp
   peers/web_socket.cpp
-  poller.cpp
-  precedence.cpp
-  prober.cpp
-  request_reader.cpp
-  reserved_callers.cpp
-  response_writer.cpp
+  tls/tls_certificates.cpp
+  tls/tls_context.cpp
+  tls/tls_stream.cpp
+  listener.cpp
+  open_port.cpp
   server.cpp
   server_full.cpp
   session.cpp
   session_grpc.cpp
   session_output.cpp
   session_tls.cpp
-  throttle.cpp
-  tls_certificates.cpp
-  tls_context.cpp
-  tls_stream.cpp
-  upgrade.cpp
 )
 target_link_libraries(muster_net PUBLIC muster_api Threads::Threads PRIVATE OpenSSL::SSL PkgConfig::nghttp2)
 set_target_properties(muster_net PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)

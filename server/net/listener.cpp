@@ -16,8 +16,8 @@
 
 #include <boost/asio/post.hpp>
 
-#include "server/net/departures.hpp"
-#include "server/net/response_writer.hpp"
+#include "server/net/http/response_writer.hpp"
+#include "server/net/overload/departures.hpp"
 
 namespace muster::net {
 namespace {

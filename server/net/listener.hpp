@@ -11,12 +11,12 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include "server/api/http.hpp"
-#include "server/net/accept_limit.hpp"
-#include "server/net/byte_stream.hpp"
-#include "server/net/flooding_callers.hpp"
-#include "server/net/precedence.hpp"
-#include "server/net/reserved_callers.hpp"
+#include "server/api/http/http.hpp"
+#include "server/net/io/byte_stream.hpp"
+#include "server/net/io/precedence.hpp"
+#include "server/net/overload/accept_limit.hpp"
+#include "server/net/overload/flooding_callers.hpp"
+#include "server/net/overload/reserved_callers.hpp"
 
 namespace muster::net {
 

@@ -4,8 +4,8 @@
 #include <memory>
 #include <string>
 
+#include "server/net/io/ports.hpp"
 #include "server/net/listener.hpp"
-#include "server/net/ports.hpp"
 #include "server/net/session.hpp"
 
 namespace muster::net {

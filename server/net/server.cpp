@@ -10,7 +10,7 @@
 
 #include <boost/asio/post.hpp>
 
-#include "server/net/peers/endpoint.hpp"
+#include "server/net/io/endpoint.hpp"
 #include "server/net/server_impl.hpp"
 
 namespace muster::net {

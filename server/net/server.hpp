@@ -9,11 +9,11 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "server/api/http.hpp"
-#include "server/net/limits.hpp"
-#include "server/net/ports.hpp"
-#include "server/net/tls_context.hpp"
-#include "server/net/upgrade.hpp"
+#include "server/api/http/http.hpp"
+#include "server/net/io/limits.hpp"
+#include "server/net/io/ports.hpp"
+#include "server/net/io/upgrade.hpp"
+#include "server/net/tls/tls_context.hpp"
 
 namespace muster::net {
 

@@ -5,7 +5,7 @@
 
 #include <boost/asio/post.hpp>
 
-#include "server/net/fair_share.hpp"
+#include "server/net/overload/fair_share.hpp"
 #include "server/net/server_impl.hpp"
 
 // Makes room when connections, requests or unsent responses have reached their limit.

@@ -13,22 +13,22 @@
 #include <boost/smart_ptr/intrusive_ptr.hpp>
 #include <boost/smart_ptr/intrusive_ref_counter.hpp>
 
-#include "server/api/http.hpp"
-#include "server/net/byte_stream.hpp"
-#include "server/net/coarse_clock.hpp"
-#include "server/net/departures.hpp"
-#include "server/net/fair_share.hpp"
+#include "server/api/http/http.hpp"
 #include "server/net/grpc/channel.hpp"
-#include "server/net/handshake_turns.hpp"
-#include "server/net/limits.hpp"
-#include "server/net/poller.hpp"
-#include "server/net/request_reader.hpp"
-#include "server/net/reserved_callers.hpp"
-#include "server/net/response_writer.hpp"
-#include "server/net/throttle.hpp"
-#include "server/net/tls_context.hpp"
-#include "server/net/unsent_bodies.hpp"
-#include "server/net/upgrade.hpp"
+#include "server/net/http/request_reader.hpp"
+#include "server/net/http/response_writer.hpp"
+#include "server/net/io/byte_stream.hpp"
+#include "server/net/io/coarse_clock.hpp"
+#include "server/net/io/limits.hpp"
+#include "server/net/io/poller.hpp"
+#include "server/net/io/upgrade.hpp"
+#include "server/net/overload/departures.hpp"
+#include "server/net/overload/fair_share.hpp"
+#include "server/net/overload/handshake_turns.hpp"
+#include "server/net/overload/reserved_callers.hpp"
+#include "server/net/overload/throttle.hpp"
+#include "server/net/overload/unsent_bodies.hpp"
+#include "server/net/tls/tls_context.hpp"
 
 namespace muster::net {
 

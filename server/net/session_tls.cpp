@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "server/net/session.hpp"
-#include "server/net/tls_stream.hpp"
+#include "server/net/tls/tls_stream.hpp"
 
 // How a session of a server with TLS begins.
 namespace muster::net {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "proto/model/version.hpp"
-#include "server/core/time.hpp"
+#include "server/core/base/time.hpp"
 #include "server/store/file.hpp"
 
 namespace muster::store {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/core/time.hpp"
+#include "server/core/base/time.hpp"
 #include "server/store/file.hpp"
 
 /// Snapshot files. Each contains byte strings (chunks) that only the caller interprets. A directory keeps the two

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "config/load.hpp"
-#include "server/app/nacos/settings.hpp"
-#include "server/bridges/eureka/settings.hpp"
+#include "server/parts/eureka_peers/settings.hpp"
+#include "server/parts/nacos/settings.hpp"
 
 namespace {
 

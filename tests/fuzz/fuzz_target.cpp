@@ -5,7 +5,7 @@
 
 #include "proto/model/limits.hpp"
 #include "server/api/eureka/path_names.hpp"
-#include "server/api/uri.hpp"
+#include "server/api/http/uri.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace muster::api;

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "server/net/tls_stream.hpp"
+#include "server/net/tls/tls_stream.hpp"
 
 namespace {
 

@@ -16,18 +16,25 @@ ARROWS = {
     "server/store": {"server/store", "server/core", "proto"},
     "server/api": {"server/api", "server/core", "proto"},
     "server/net": {"server/net", "server/api", "server/core", "proto"},
-    "server/bridges": {"server/bridges", "server/net", "server/api", "server/core", "config", "proto"},
-    "server/app": {"server/app", "server/bridges", "server/net", "server/api", "server/store", "server/core", "config",
+    "server/parts": {"server/parts", "server/net", "server/api", "server/core", "config", "proto"},
+    "server/app": {"server/app", "server/parts", "server/net", "server/api", "server/store", "server/core", "config",
                    "proto"},
 }
 FREE = {"tests"}  # may include everything
-# An API is a folder of server/api that has a header such as eureka_api.hpp.
-APIS = tuple({path.rpartition("/")[0] for path in project.files() if re.fullmatch(r"server/api/\w+/\w+_api\.hpp", path)})
+# The subfolders of a layer, the lowest first. A file may include its own subfolder and those of earlier entries.
+# Subfolders in one entry may not include each other. "." stands for the files directly in the layer.
+ORDER = {
+    "server/core": ["base", "values", "catalog", "cluster", "records", "leases", "health", "node", "."],
+    "server/api": ["http", "access", "common", "watch", "eureka v1 nacos consul dns prometheus ops", "."],
+    "server/net": ["io", "tls", "overload", "http", "grpc dns peers checks", "."],
+    "server/parts": ["interface", "nacos consul dns prometheus eureka_peers", "."],
+    "server/app": ["process", "settings", "events", "registry", "cluster", "status", "."],
+}
 # The core gets the time and all input from its caller. It has no clock, socket or file of its own.
 CORE_HEADERS = ("boost/asio", "boost/beast", "spdlog/", "thread", "future", "fstream", "iostream", "filesystem",
                 "unistd.h", "sys/", "netinet/", "ctime", "time.h")
 CORE_WORDS = re.compile(r"::now\s*\(|\brandom_device\b|\bsleep_for\b|\bgetenv\b")
-# An API states the habits of its clients as rules: see server/core/command.hpp. Comments may name it.
+# An API states the habits of its clients as rules: see server/core/values/command.hpp. Comments may name it.
 API_NAMES = re.compile(r"eureka|nacos|consul(?!t)|(?<![a-z])(?:native|api)(?![a-z])", re.IGNORECASE)
 SLOW_HEADERS = ("boost/beast", "nlohmann/json.hpp")  # expensive to compile: in .cpp files only
 INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>)')
@@ -40,6 +47,16 @@ def room_of(path):
     return "/".join(parts[:2]) if parts[0] == "server" else parts[0]
 
 
+def subfolder_of(path):
+    parts = path.split("/")
+    return parts[2] if len(parts) > 3 else "."
+
+
+def rank_of(path):
+    """Returns the place of the file's subfolder in ORDER, or -1 if it has none."""
+    return next((rank for rank, names in enumerate(ORDER[room_of(path)]) if subfolder_of(path) in names.split()), -1)
+
+
 def includes(text):
     for number, line in enumerate(text.splitlines(), 1):
         match = INCLUDE.match(line)
@@ -49,6 +66,9 @@ def includes(text):
 
 def findings(path, text):
     room = room_of(path)
+    if room in ORDER and rank_of(path) < 0:
+        yield f"{path}:1: give the folder {subfolder_of(path)} a place in ORDER, in tests/lint/layers.py"
+        return
     if path.endswith(".hpp") and "#pragma once" not in text:
         yield f"{path}:1: the header has no #pragma once"
     for number, own, foreign in includes(text):
@@ -70,9 +90,9 @@ def _own_include(path, number, room, own):
         yield f"{path}:{number}: include \"{own}\" by its path from the project's top"
     elif room_of(own) not in ARROWS.get(room, set()):
         yield f"{path}:{number}: {room} may not include {own}"
-    for api in APIS:
-        if own.startswith(APIS) and path.startswith(api + "/") and not own.startswith(api + "/"):
-            yield f"{path}:{number}: one API may not include another: {own}"
+    elif room in ORDER and room_of(own) == room and subfolder_of(own) != subfolder_of(path):
+        if rank_of(own) >= rank_of(path):
+            yield f"{path}:{number}: {room}/{subfolder_of(path)} may not include {own}; see ORDER in tests/lint/layers.py"
 
 
 def _foreign_include(path, number, room, foreign):

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "server/api/problem.hpp"
+#include "server/api/http/problem.hpp"
 #include "server/net/listener.hpp"
 #include "tests/net/client.hpp"
 #include "tests/net/cluster.hpp"

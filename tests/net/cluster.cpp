@@ -1,6 +1,6 @@
 #include "tests/net/cluster.hpp"
 
-#include "server/api/problem.hpp"
+#include "server/api/http/problem.hpp"
 #include "tests/net/client.hpp"
 
 namespace muster::test {

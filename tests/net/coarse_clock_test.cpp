@@ -1,7 +1,7 @@
 // Goal: deadlines are not late because the clock lost time. Method: the test compares the clock with the system's.
 #include <catch2/catch.hpp>
 
-#include "server/net/coarse_clock.hpp"
+#include "server/net/io/coarse_clock.hpp"
 
 TEST_CASE("the clock loses no fractions of a millisecond, however often it ticks", "[net]") {
   constexpr std::chrono::milliseconds span{20};

@@ -8,7 +8,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 
-#include "server/net/departures.hpp"
+#include "server/net/overload/departures.hpp"
 #include "tests/net/one_loop.hpp"
 
 namespace muster::test {

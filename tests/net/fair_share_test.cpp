@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "server/net/fair_share.hpp"
+#include "server/net/overload/fair_share.hpp"
 
 namespace muster {
 

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/problem.hpp"
+#include "server/api/http/problem.hpp"
 #include "tests/net/toy_server.hpp"
 #include "tests/net/toy_service.hpp"
 

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "server/net/handshake_turns.hpp"
-#include "server/net/tls_context.hpp"
-#include "server/net/tls_stream.hpp"
+#include "server/net/overload/handshake_turns.hpp"
+#include "server/net/tls/tls_context.hpp"
+#include "server/net/tls/tls_stream.hpp"
 #include "tests/net/one_loop.hpp"
 
 namespace muster::test {

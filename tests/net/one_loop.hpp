@@ -7,7 +7,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "server/api/problem.hpp"
+#include "server/api/http/problem.hpp"
 #include "server/net/server.hpp"
 #include "tests/net/client.hpp"
 #include "tests/net/cluster.hpp"

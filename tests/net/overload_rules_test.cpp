@@ -10,10 +10,10 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "server/net/accept_limit.hpp"
-#include "server/net/flooding_callers.hpp"
-#include "server/net/precedence.hpp"
-#include "server/net/reserved_callers.hpp"
+#include "server/net/io/precedence.hpp"
+#include "server/net/overload/accept_limit.hpp"
+#include "server/net/overload/flooding_callers.hpp"
+#include "server/net/overload/reserved_callers.hpp"
 
 namespace muster::test {
 namespace {

@@ -1,6 +1,6 @@
 // Goal: the result of a probe tells apart a listening server, a closed port, and everything that proves nothing.
 // Method: probes to real sockets on loopback.
-#include "server/net/prober.hpp"
+#include "server/net/checks/prober.hpp"
 
 #include <sys/resource.h>
 

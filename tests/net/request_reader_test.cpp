@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "server/net/request_reader.hpp"
+#include "server/net/http/request_reader.hpp"
 
 namespace muster {
 namespace {

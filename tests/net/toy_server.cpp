@@ -4,7 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "server/api/problem.hpp"
+#include "server/api/http/problem.hpp"
 #include "tests/net/client.hpp"
 
 namespace muster::test {

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/grpc.hpp"
+#include "server/api/http/grpc.hpp"
 
 namespace muster::test {
 

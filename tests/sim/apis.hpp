@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/api/eureka/client_rules.hpp"
-#include "server/core/command.hpp"
+#include "server/core/values/command.hpp"
 
 // The rules that each API gives to the commands of its clients.
 namespace muster::sim {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "server/core/command.hpp"
+#include "server/core/values/command.hpp"
 #include "tests/sim/apis.hpp"
 #include "tests/sim/network.hpp"
 #include "tests/sim/sim_node.hpp"

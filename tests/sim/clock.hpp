@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/core/time.hpp"
+#include "server/core/base/time.hpp"
 #include "tests/sim/schedule.hpp"
 
 namespace muster::sim {

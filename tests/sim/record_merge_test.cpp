@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "server/core/record.hpp"
+#include "server/core/values/record.hpp"
 #include "tests/sim/random.hpp"
 #include "tests/sim/seeds.hpp"
 

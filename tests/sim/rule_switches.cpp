@@ -10,7 +10,7 @@ bool& sim::switched_off(core::Rule rule) {
   return switches.at(static_cast<std::size_t>(rule));
 }
 
-// Replaces the definition in server/core/rules.cpp.
+// Replaces the definition in server/core/base/rules.cpp.
 bool core::applies(Rule rule) {
   return !sim::switched_off(rule);
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/core/rules.hpp"
+#include "server/core/base/rules.hpp"
 
 namespace muster::sim {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/core/running_time.hpp"
+#include "server/core/base/running_time.hpp"
 
 namespace muster::sim {
 

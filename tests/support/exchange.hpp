@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "proto/model/ascii.hpp"
-#include "server/api/http.hpp"
+#include "server/api/http/http.hpp"
 
 // Sends one request to an API without a socket and keeps the response.
 namespace muster::test {

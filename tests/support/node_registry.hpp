@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/background.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/core/node.hpp"
 
 // A registry for tests of the APIs: a real core::Node behind api::Registry. The test moves the clock. Every command

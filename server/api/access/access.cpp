@@ -8,7 +8,7 @@
 #include "proto/model/escape.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/service_name.hpp"
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api {
 

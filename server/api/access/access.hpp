@@ -12,9 +12,9 @@
 #include "proto/model/instance.hpp"
 #include "server/api/access/rate_limiter.hpp"
 #include "server/api/access/tokens.hpp"
-#include "server/api/client_address.hpp"
-#include "server/api/http.hpp"
-#include "server/api/problem.hpp"
+#include "server/api/http/client_address.hpp"
+#include "server/api/http/http.hpp"
+#include "server/api/http/problem.hpp"
 
 namespace muster::api {
 

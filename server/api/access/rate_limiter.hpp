@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/core/time.hpp"
+#include "server/core/base/time.hpp"
 
 namespace muster::api {
 

@@ -8,9 +8,9 @@
 #include <variant>
 #include <vector>
 
-#include "server/api/access/certificate_name.hpp"
 #include "server/api/access/pattern_index.hpp"
-#include "server/api/access/roles.hpp"
+#include "server/api/http/certificate_name.hpp"
+#include "server/api/http/roles.hpp"
 
 namespace muster::api {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "server/api/consul/listed.hpp"
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 
 namespace muster::api::consul {
 

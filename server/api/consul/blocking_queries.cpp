@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "proto/consul/scalars.hpp"
-#include "server/api/content.hpp"
-#include "server/api/doubt.hpp"
+#include "server/api/common/doubt.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::consul {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/limits.hpp"
-#include "server/api/routes.hpp"
+#include "server/api/http/routes.hpp"
 
 namespace muster::api::consul {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "proto/consul/service.hpp"
 #include "proto/model/limits.hpp"
-#include "server/api/exchange.hpp"
-#include "server/api/problem.hpp"
-#include "server/api/uri.hpp"
+#include "server/api/http/exchange.hpp"
+#include "server/api/http/problem.hpp"
+#include "server/api/http/uri.hpp"
 
 namespace muster::api::consul {
 

@@ -3,7 +3,7 @@
 #include <string_view>
 
 #include "server/api/consul/exchange.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::api::consul {
 

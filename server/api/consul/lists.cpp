@@ -10,7 +10,7 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/tags.hpp"
 #include "server/api/consul/listed.hpp"
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::consul {
 namespace {

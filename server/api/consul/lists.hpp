@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "server/api/common/registry.hpp"
 #include "server/api/consul/exchange.hpp"
-#include "server/api/registry.hpp"
 
 namespace muster::api::consul {
 

@@ -9,7 +9,7 @@
 #include "proto/model/service_name.hpp"
 #include "proto/model/sorting.hpp"
 #include "server/api/consul/listed.hpp"
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::consul {
 namespace {

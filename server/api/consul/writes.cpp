@@ -8,9 +8,9 @@
 #include "proto/consul/read.hpp"
 #include "proto/consul/scalars.hpp"
 #include "proto/model/ascii.hpp"
-#include "server/api/check_refusal.hpp"
+#include "server/api/common/check_refusal.hpp"
 #include "server/api/consul/listed.hpp"
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::consul {
 namespace {

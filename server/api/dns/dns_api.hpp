@@ -7,9 +7,9 @@
 #include <string_view>
 
 #include "proto/dns/query.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/dns/settings.hpp"
 #include "server/api/dns/zone.hpp"
-#include "server/api/registry.hpp"
 
 namespace muster::api::dns {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "proto/model/ip_address.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/dns/settings.hpp"
-#include "server/api/registry.hpp"
 
 // The names below the top of the zone. All texts leave out the zone, and are written as dns::Query::name is.
 //

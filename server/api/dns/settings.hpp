@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "proto/model/ip_address.hpp"
-#include "server/api/access/roles.hpp"
+#include "server/api/http/roles.hpp"
 
 namespace muster::api::dns {
 

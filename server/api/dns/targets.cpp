@@ -5,7 +5,7 @@
 
 #include "proto/dns/records.hpp"
 #include "proto/model/tags.hpp"
-#include "server/core/metadata_undo.hpp"
+#include "server/core/values/metadata_undo.hpp"
 
 namespace muster::api::dns {
 namespace {

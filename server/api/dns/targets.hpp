@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "proto/model/ip_address.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::api::dns {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "proto/dns/records.hpp"
-#include "server/api/doubt.hpp"
+#include "server/api/common/doubt.hpp"
 
 namespace muster::api::dns {
 namespace {

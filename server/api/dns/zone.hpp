@@ -10,10 +10,10 @@
 #include <string_view>
 
 #include "proto/dns/response.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/dns/names.hpp"
 #include "server/api/dns/record_set.hpp"
 #include "server/api/dns/settings.hpp"
-#include "server/api/registry.hpp"
 
 namespace muster::api::dns {
 

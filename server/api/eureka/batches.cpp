@@ -9,14 +9,14 @@
 
 #include "proto/eureka/batch.hpp"
 #include "proto/model/service_name.hpp"
+#include "server/api/common/gateway_names.hpp"
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/entry_out.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/reads.hpp"
 #include "server/api/eureka/writes.hpp"
-#include "server/api/gateway_names.hpp"
-#include "server/core/metadata_undo.hpp"
-#include "server/core/write_times.hpp"
+#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/write_times.hpp"
 
 namespace muster::api::eureka {
 namespace {

@@ -9,7 +9,8 @@
 
 namespace muster::api::eureka {
 
-/// Executes what Java servers pass on from their clients. The core gets them as gateways: see server/core/gateway.hpp.
+/// Executes what Java servers pass on from their clients. The core gets them as gateways: see
+/// server/core/values/gateway.hpp.
 class Batches {
  public:
   Batches(Registry& registry, Access& access, const Settings& settings)

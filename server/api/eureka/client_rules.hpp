@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/core/command.hpp"
+#include "server/core/values/command.hpp"
 
 // The habits of Eureka's clients and servers, as rules for the core.
 namespace muster::api::eureka {

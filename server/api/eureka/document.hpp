@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/api/eureka/run.hpp"
-#include "server/api/http.hpp"
+#include "server/api/http/http.hpp"
 
 namespace muster::api::eureka {
 

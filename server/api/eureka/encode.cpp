@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "proto/model/service_name.hpp"
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::eureka {
 namespace {

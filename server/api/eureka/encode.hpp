@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "server/api/eureka/document.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 // Encodes views as the documents of the Eureka API. Safe on any thread: views are immutable, and their caches are
 // locked.

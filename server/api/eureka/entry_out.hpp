@@ -8,7 +8,7 @@
 
 #include "server/api/eureka/form.hpp"
 #include "server/api/eureka/native_defaults.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::api::eureka {
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "proto/model/escape.hpp"
-#include "server/api/content.hpp"
-#include "server/api/cut_off.hpp"
-#include "server/api/problem.hpp"
+#include "server/api/common/cut_off.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/problem.hpp"
 
 namespace muster::api::eureka {
 namespace {

@@ -8,8 +8,7 @@
 #include <vector>
 
 #include "proto/model/service_name.hpp"
-#include "server/api/content.hpp"
-#include "server/api/cut_off.hpp"
+#include "server/api/common/cut_off.hpp"
 #include "server/api/eureka/batches.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/exchange.hpp"
@@ -17,6 +16,7 @@
 #include "server/api/eureka/path_names.hpp"
 #include "server/api/eureka/reads.hpp"
 #include "server/api/eureka/writes.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::eureka {
 namespace {

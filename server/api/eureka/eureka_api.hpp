@@ -8,12 +8,12 @@
 
 #include "proto/model/limits.hpp"
 #include "server/api/access/access.hpp"
-#include "server/api/background.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/eureka/form.hpp"
 #include "server/api/eureka/status_page.hpp"
-#include "server/api/http.hpp"
-#include "server/api/registry.hpp"
-#include "server/api/routes.hpp"
+#include "server/api/http/http.hpp"
+#include "server/api/http/routes.hpp"
 
 namespace muster::api::eureka {
 

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "server/api/eureka/form.hpp"
-#include "server/api/exchange.hpp"
-#include "server/api/uri.hpp"
-#include "server/core/command.hpp"
+#include "server/api/http/exchange.hpp"
+#include "server/api/http/uri.hpp"
+#include "server/core/values/command.hpp"
 
 namespace muster::api::eureka {
 

@@ -10,7 +10,7 @@
 
 #include "proto/eureka/write.hpp"
 #include "proto/model/record.hpp"
-#include "server/api/slots.hpp"
+#include "server/api/common/slots.hpp"
 
 namespace muster::api::eureka {
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "proto/model/ascii.hpp"
-#include "server/api/content.hpp"
-#include "server/api/cut_off.hpp"
-#include "server/core/running_time.hpp"
+#include "server/api/common/cut_off.hpp"
+#include "server/api/http/content.hpp"
+#include "server/core/base/running_time.hpp"
 
 namespace muster::api::eureka {
 namespace {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "server/api/http.hpp"
+#include "server/api/http/http.hpp"
 #include "server/core/node.hpp"
 
 namespace muster::api::eureka {

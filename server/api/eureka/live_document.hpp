@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "server/api/background.hpp"
+#include "server/api/common/background.hpp"
 #include "server/api/eureka/cost.hpp"
 #include "server/api/eureka/document.hpp"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "proto/model/ascii.hpp"
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::eureka {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "server/api/eureka/form.hpp"
-#include "server/api/http.hpp"
+#include "server/api/http/http.hpp"
 
 namespace muster::api::eureka {
 

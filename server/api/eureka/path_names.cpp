@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "proto/model/limits.hpp"
-#include "server/api/uri.hpp"
+#include "server/api/http/uri.hpp"
 
 namespace muster::api::eureka {
 namespace {

@@ -6,10 +6,10 @@
 #include <random>
 
 #include "proto/model/service_name.hpp"
-#include "server/api/content.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/negotiate.hpp"
-#include "server/api/warning.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/warning.hpp"
 
 namespace muster::api::eureka {
 namespace {

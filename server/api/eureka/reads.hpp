@@ -6,7 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "server/api/background.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/eureka/cost.hpp"
 #include "server/api/eureka/earlier_readers.hpp"
 #include "server/api/eureka/encode.hpp"
@@ -15,7 +16,6 @@
 #include "server/api/eureka/late_readers.hpp"
 #include "server/api/eureka/live_document.hpp"
 #include "server/api/eureka/resting.hpp"
-#include "server/api/registry.hpp"
 
 namespace muster::api::eureka {
 

@@ -7,11 +7,11 @@
 
 #include "proto/eureka/read.hpp"
 #include "proto/model/service_name.hpp"
-#include "server/api/content.hpp"
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/negotiate.hpp"
 #include "server/api/eureka/path_names.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::eureka {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/core/metadata_undo.hpp"
+#include "server/core/values/metadata_undo.hpp"
 
 namespace muster::api::eureka {
 namespace {

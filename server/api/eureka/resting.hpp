@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/api/registry.hpp"
+#include "server/api/common/registry.hpp"
 
 namespace muster::api::eureka {
 

@@ -8,7 +8,7 @@
 
 #include "server/api/eureka/entry_out.hpp"
 #include "server/api/eureka/form.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 // A run is a sequence of encoded instances, the unit in which bodies are cached and shared. It has neither the
 // beginning of its first application nor the end of its last one. So a document consists of runs with a few bytes

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "proto/model/status.hpp"
-#include "server/api/conflict.hpp"
-#include "server/api/cut_off.hpp"
+#include "server/api/common/conflict.hpp"
+#include "server/api/common/cut_off.hpp"
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/reads.hpp"

@@ -7,11 +7,11 @@
 #include <variant>
 
 #include "proto/eureka/read.hpp"
-#include "server/api/content.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/eureka/eureka_api.hpp"
 #include "server/api/eureka/exchange.hpp"
-#include "server/api/registry.hpp"
-#include "server/api/uri.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/uri.hpp"
 
 namespace muster::api::eureka {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "proto/model/ip_address.hpp"
-#include "server/api/doubt.hpp"
+#include "server/api/common/doubt.hpp"
 
 namespace muster::api::nacos {
 namespace {

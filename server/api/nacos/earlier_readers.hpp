@@ -5,7 +5,7 @@
 #include <set>
 #include <string_view>
 
-#include "server/api/registry.hpp"
+#include "server/api/common/registry.hpp"
 
 namespace muster::api::nacos {
 

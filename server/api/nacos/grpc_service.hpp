@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "server/api/grpc.hpp"
+#include "server/api/http/grpc.hpp"
 #include "server/api/nacos/naming.hpp"
 #include "server/api/nacos/push_schedule.hpp"
 

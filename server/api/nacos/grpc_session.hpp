@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "proto/nacos/payload.hpp"
-#include "server/api/grpc.hpp"
+#include "server/api/http/grpc.hpp"
 #include "server/api/nacos/naming.hpp"
 #include "server/api/nacos/registrations.hpp"
 #include "server/api/nacos/subscriptions.hpp"

@@ -4,8 +4,8 @@
 #include <memory>
 #include <vector>
 
-#include "server/api/http.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/registry.hpp"
+#include "server/api/http/http.hpp"
 
 namespace muster::api::nacos {
 

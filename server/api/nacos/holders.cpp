@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "server/core/content_tree.hpp"
+#include "server/core/catalog/content_tree.hpp"
 
 namespace muster::api::nacos {
 namespace {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/registry.hpp"
+#include "server/api/common/registry.hpp"
 
 namespace muster::api::nacos {
 

@@ -3,11 +3,11 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/content.hpp"
-#include "server/api/cut_off.hpp"
+#include "server/api/common/cut_off.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/routes.hpp"
+#include "server/api/http/uri.hpp"
 #include "server/api/nacos/http_call.hpp"
-#include "server/api/routes.hpp"
-#include "server/api/uri.hpp"
 
 namespace muster::api::nacos {
 namespace {

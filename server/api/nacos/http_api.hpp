@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "server/api/http.hpp"
+#include "server/api/http/http.hpp"
 #include "server/api/nacos/held_polls.hpp"
 #include "server/api/nacos/lapsed.hpp"
 #include "server/api/nacos/mark_keeper.hpp"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "server/api/exchange.hpp"
+#include "server/api/http/exchange.hpp"
 #include "server/api/nacos/held_polls.hpp"
 #include "server/api/nacos/lapsed.hpp"
 #include "server/api/nacos/marks.hpp"

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/content.hpp"
-#include "server/api/cut_off.hpp"
+#include "server/api/common/cut_off.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/uri.hpp"
 #include "server/api/nacos/http_call.hpp"
-#include "server/api/uri.hpp"
 
 // The HTTP requests that read instances and services. Callers get cached lists. The other routes are for operators:
 // they also show instances that are disabled or dead, with their exact weights.

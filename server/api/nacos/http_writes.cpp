@@ -3,9 +3,9 @@
 #include <vector>
 
 #include "proto/nacos/read.hpp"
-#include "server/api/cut_off.hpp"
+#include "server/api/common/cut_off.hpp"
 #include "server/api/nacos/http_call.hpp"
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 
 // The HTTP requests that register, renew, mark and remove instances.
 namespace muster::api::nacos {

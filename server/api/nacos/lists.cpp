@@ -12,10 +12,10 @@
 #include <xxhash.h>
 
 #include "proto/model/service_name.hpp"
-#include "server/api/content.hpp"
-#include "server/core/checks/checked_record.hpp"
-#include "server/core/hybrid_clock.hpp"
-#include "server/core/status_rules.hpp"
+#include "server/api/http/content.hpp"
+#include "server/core/base/hybrid_clock.hpp"
+#include "server/core/values/checked_record.hpp"
+#include "server/core/values/status_rules.hpp"
 
 namespace muster::api::nacos {
 namespace {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "server/api/common/registry.hpp"
 #include "server/api/nacos/settings.hpp"
-#include "server/api/registry.hpp"
 
 namespace muster::api::nacos {
 

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/api/common/registry.hpp"
 #include "server/api/nacos/marks.hpp"
-#include "server/api/registry.hpp"
 
 namespace muster::api::nacos {
 

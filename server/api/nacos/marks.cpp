@@ -4,11 +4,11 @@
 #include <string>
 #include <utility>
 
-#include "server/api/content.hpp"
-#include "server/api/uri.hpp"
-#include "server/core/checks/checked_record.hpp"
-#include "server/core/metadata_undo.hpp"
-#include "server/core/status_rules.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/uri.hpp"
+#include "server/core/values/checked_record.hpp"
+#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/status_rules.hpp"
 
 namespace muster::api::nacos {
 namespace {

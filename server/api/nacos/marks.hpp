@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "server/api/nacos/settings.hpp"
-#include "server/core/command.hpp"
+#include "server/core/values/command.hpp"
 
 // A *mark* is what an operator sets for an instance through Nacos's API: whether it is enabled, its weight, and further
 // metadata. It wins over what the instance registers. It is stored as overrides, with two more that tell which of them

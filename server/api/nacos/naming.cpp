@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/api/check_refusal.hpp"
+#include "server/api/common/check_refusal.hpp"
 #include "server/api/nacos/marks.hpp"
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 
 namespace muster::api::nacos {
 namespace {

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "server/api/access/access.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/nacos/earlier_readers.hpp"
 #include "server/api/nacos/holders.hpp"
 #include "server/api/nacos/lists.hpp"
 #include "server/api/nacos/settings.hpp"
-#include "server/api/registry.hpp"
 
 namespace muster::api::nacos {
 

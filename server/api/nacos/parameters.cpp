@@ -6,8 +6,8 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/nacos/read.hpp"
-#include "server/api/content.hpp"
-#include "server/api/uri.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/uri.hpp"
 
 namespace muster::api::nacos {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/grpc.hpp"
+#include "server/api/http/grpc.hpp"
 #include "server/api/nacos/naming.hpp"
 #include "server/api/nacos/push_schedule.hpp"
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <string>
 
-#include "server/api/content.hpp"
-#include "server/api/document.hpp"
-#include "server/api/problem.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/document.hpp"
+#include "server/api/http/problem.hpp"
 
 namespace muster::api::ops {
 namespace {

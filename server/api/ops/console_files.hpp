@@ -3,7 +3,7 @@
 #include <span>
 #include <string_view>
 
-#include "server/api/http.hpp"
+#include "server/api/http/http.hpp"
 
 // Serves the files of server/console, which are built into the program. They hold no data, so they need no token.
 namespace muster::api::ops {

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "proto/v1/openapi.hpp"
-#include "server/api/document.hpp"
-#include "server/api/exchange.hpp"
+#include "server/api/http/document.hpp"
+#include "server/api/http/exchange.hpp"
+#include "server/api/http/problem.hpp"
 #include "server/api/ops/console_files.hpp"
 #include "server/api/ops/front_page.hpp"
-#include "server/api/problem.hpp"
 
 namespace muster::api::ops {
 namespace {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "server/api/access/access.hpp"
-#include "server/api/http.hpp"
-#include "server/api/routes.hpp"
+#include "server/api/http/http.hpp"
+#include "server/api/http/routes.hpp"
 
 namespace muster::api::ops {
 

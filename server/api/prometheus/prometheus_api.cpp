@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "proto/model/service_name.hpp"
-#include "server/api/content.hpp"
-#include "server/api/document.hpp"
-#include "server/api/doubt.hpp"
-#include "server/api/problem.hpp"
+#include "server/api/common/doubt.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/document.hpp"
+#include "server/api/http/problem.hpp"
+#include "server/api/http/uri.hpp"
 #include "server/api/prometheus/target_list.hpp"
-#include "server/api/uri.hpp"
 
 namespace muster::api::prometheus {
 namespace {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "server/api/access/access.hpp"
-#include "server/api/background.hpp"
-#include "server/api/http.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
+#include "server/api/http/http.hpp"
 
 namespace muster::api::prometheus {
 

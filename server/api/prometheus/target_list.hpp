@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::api::prometheus {
 

@@ -6,7 +6,7 @@
 
 #include "proto/v1/json_writer.hpp"
 #include "server/core/node.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 // The names that fields and values of /v1 had in an earlier release. They work beside the current ones.
 namespace muster::api::v1 {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "proto/peer/notices.hpp"
-#include "server/api/problem.hpp"
+#include "server/api/http/problem.hpp"
 #include "server/api/v1/event_query.hpp"
 #include "server/api/v1/watchers_query.hpp"
 

@@ -4,7 +4,7 @@
 
 #include "proto/v1/write.hpp"
 #include "server/api/v1/problems.hpp"
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 
 namespace muster::api::v1 {
 namespace {

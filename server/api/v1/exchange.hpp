@@ -2,9 +2,9 @@
 
 #include <memory>
 
-#include "server/api/exchange.hpp"
+#include "server/api/http/exchange.hpp"
 #include "server/api/v1/target.hpp"
-#include "server/core/command.hpp"
+#include "server/core/values/command.hpp"
 
 namespace muster::api::v1 {
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "server/core/checks/checked_record.hpp"
-#include "server/core/metadata_undo.hpp"
-#include "server/core/write_times.hpp"
+#include "server/core/values/checked_record.hpp"
+#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/write_times.hpp"
 
 namespace muster::api::v1 {
 namespace {

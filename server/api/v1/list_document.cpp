@@ -3,9 +3,9 @@
 #include <mutex>
 #include <vector>
 
-#include "server/api/content.hpp"
-#include "server/api/document.hpp"
-#include "server/api/slots.hpp"
+#include "server/api/common/slots.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/document.hpp"
 #include "server/api/v1/instance_document.hpp"
 
 namespace muster::api::v1 {

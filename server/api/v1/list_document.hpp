@@ -4,7 +4,7 @@
 #include <string>
 
 #include "server/api/v1/selection.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 // Writes lists as JSON. Safe on any thread: views are immutable.
 namespace muster::api::v1 {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/api/content.hpp"
-#include "server/api/document.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/document.hpp"
 #include "server/api/v1/list_document.hpp"
 #include "server/api/v1/problems.hpp"
 

@@ -10,8 +10,8 @@
 #include <tuple>
 #include <vector>
 
-#include "server/api/background.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/v1/exchange.hpp"
 #include "server/api/v1/selection.hpp"
 #include "server/api/v1/watches.hpp"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::v1 {
 

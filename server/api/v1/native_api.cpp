@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "proto/model/service_name.hpp"
-#include "server/api/problem.hpp"
+#include "server/api/http/problem.hpp"
 #include "server/api/v1/exchange.hpp"
 #include "server/api/v1/preconditions.hpp"
 #include "server/api/v1/problems.hpp"

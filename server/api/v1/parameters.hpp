@@ -11,10 +11,10 @@
 
 #include "proto/model/status.hpp"
 #include "proto/model/version.hpp"
+#include "server/api/http/warning.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/target.hpp"
-#include "server/api/warning.hpp"
-#include "server/core/command.hpp"
+#include "server/core/values/command.hpp"
 
 namespace muster::api::v1 {
 

@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-#include "server/api/content.hpp"
-#include "server/api/document.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/document.hpp"
 #include "server/api/v1/instance_document.hpp"
 
 namespace muster::api::v1 {

@@ -3,9 +3,9 @@
 #include <optional>
 #include <string>
 
-#include "server/api/http.hpp"
-#include "server/api/problem.hpp"
-#include "server/core/view.hpp"
+#include "server/api/http/http.hpp"
+#include "server/api/http/problem.hpp"
+#include "server/core/values/view.hpp"
 
 // If-Match and If-None-Match on writes (RFC 9110 13.1). They are evaluated against this node's present state.
 namespace muster::api::v1 {

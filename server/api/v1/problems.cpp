@@ -1,7 +1,7 @@
 #include "server/api/v1/problems.hpp"
 
 #include "proto/model/ip_address.hpp"
-#include "server/api/check_refusal.hpp"
+#include "server/api/common/check_refusal.hpp"
 
 namespace muster::api::v1 {
 namespace {

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "proto/model/limits.hpp"
-#include "server/api/content.hpp"
-#include "server/api/problem.hpp"
-#include "server/core/command.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/problem.hpp"
+#include "server/core/values/command.hpp"
 
 // All errors of the native API. docs/native-api.md has a table of them.
 namespace muster::api::v1 {

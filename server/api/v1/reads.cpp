@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "server/api/content.hpp"
-#include "server/api/document.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/document.hpp"
 #include "server/api/v1/deprecated_fields.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/list_document.hpp"

@@ -5,7 +5,7 @@
 #include <cstdio>
 #include <random>
 
-#include "server/api/conflict.hpp"
+#include "server/api/common/conflict.hpp"
 
 namespace muster::api::v1 {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "proto/v1/read.hpp"
-#include "server/core/command.hpp"
+#include "server/core/values/command.hpp"
 
 // What the server adds to a registration: a missing id, and warnings.
 namespace muster::api::v1 {

@@ -9,9 +9,9 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
-#include "server/api/slots.hpp"
+#include "server/api/common/slots.hpp"
 #include "server/api/v1/instance_document.hpp"
-#include "server/core/content_hash.hpp"
+#include "server/core/values/content_hash.hpp"
 
 namespace muster::api::v1 {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "server/api/v1/parameters.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 // Finds the instances that pass a filter. All filters share one index for each segment of the registry, so an instance
 // is decoded once, however many filters there are. Safe on any thread: views are immutable.

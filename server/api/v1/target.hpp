@@ -5,8 +5,8 @@
 #include <variant>
 #include <vector>
 
-#include "server/api/problem.hpp"
-#include "server/api/uri.hpp"
+#include "server/api/http/problem.hpp"
+#include "server/api/http/uri.hpp"
 
 namespace muster::api::v1 {
 

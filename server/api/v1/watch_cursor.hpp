@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/core/update.hpp"
+#include "server/core/values/update.hpp"
 
 // The text that a watcher sends back as `Last-Event-ID` to continue where it was, at any node.
 namespace muster::api::v1 {

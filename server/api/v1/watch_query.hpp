@@ -7,7 +7,7 @@
 #include <string>
 
 #include "proto/model/limits.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/v1/exchange.hpp"
 #include "server/api/watch/watch_topics.hpp"
 

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <tuple>
 
-#include "server/api/background.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/v1/watch_content.hpp"
 #include "server/api/v1/watch_part.hpp"
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "proto/peer/watchers.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/watch/watch_clients.hpp"
 #include "server/api/watch/watch_topics.hpp"
 

@@ -10,8 +10,8 @@
 
 #include "proto/model/limits.hpp"
 #include "proto/peer/watchers.hpp"
-#include "server/api/background.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/v1/exchange.hpp"
 #include "server/api/v1/long_poll.hpp"
 #include "server/api/v1/watch_query.hpp"

@@ -6,17 +6,17 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/v1/read.hpp"
-#include "server/api/client_address.hpp"
-#include "server/api/conflict.hpp"
-#include "server/api/content.hpp"
-#include "server/api/uri.hpp"
+#include "server/api/common/conflict.hpp"
+#include "server/api/http/client_address.hpp"
+#include "server/api/http/content.hpp"
+#include "server/api/http/uri.hpp"
 #include "server/api/v1/deprecated_fields.hpp"
 #include "server/api/v1/dry_run.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/preconditions.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/registration.hpp"
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 
 namespace muster::api::v1 {
 namespace {

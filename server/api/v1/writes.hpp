@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/api/registry.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/v1/exchange.hpp"
 #include "server/api/v1/native_api.hpp"
 #include "server/api/v1/parameters.hpp"

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <tuple>
 
-#include "server/api/http.hpp"
-#include "server/core/time.hpp"
+#include "server/api/http/http.hpp"
+#include "server/core/base/time.hpp"
 
 // Who watches: what this node remembers for GET /v1/watchers.
 namespace muster::api {

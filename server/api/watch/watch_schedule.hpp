@@ -8,8 +8,8 @@
 #include <boost/intrusive/list.hpp>
 #include <boost/intrusive/set.hpp>
 
-#include "server/api/pace.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/registry.hpp"
+#include "server/api/watch/pace.hpp"
 #include "server/api/watch/watch_clients.hpp"
 #include "server/api/watch/watch_topics.hpp"
 

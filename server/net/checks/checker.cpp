@@ -18,7 +18,7 @@
 
 #include "proto/http/resolver.hpp"
 #include "server/net/checks/dialogue.hpp"
-#include "server/net/descriptors.hpp"
+#include "server/net/io/descriptors.hpp"
 
 namespace muster::net {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "server/core/checks/check_run.hpp"
+#include "server/core/values/check_run.hpp"
 
 namespace muster::net {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/core/checks/check_run.hpp"
+#include "server/core/values/check_run.hpp"
 
 namespace muster::net {
 

@@ -4,7 +4,7 @@
 
 #include "server/net/dns/tcp_port.hpp"
 #include "server/net/dns/udp_port.hpp"
-#include "server/net/ports.hpp"
+#include "server/net/io/ports.hpp"
 
 namespace muster::net::dns {
 namespace {

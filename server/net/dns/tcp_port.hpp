@@ -12,7 +12,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "server/api/dns/dns_api.hpp"
-#include "server/net/alarm.hpp"
+#include "server/net/io/alarm.hpp"
 
 namespace muster::net::dns {
 

@@ -5,9 +5,9 @@
 #include <list>
 #include <string>
 
-#include "server/api/grpc.hpp"
-#include "server/net/coarse_clock.hpp"
+#include "server/api/http/grpc.hpp"
 #include "server/net/grpc/message_reader.hpp"
+#include "server/net/io/coarse_clock.hpp"
 
 namespace muster::net::grpc {
 

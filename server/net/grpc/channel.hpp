@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "server/api/grpc.hpp"
-#include "server/net/coarse_clock.hpp"
+#include "server/api/http/grpc.hpp"
 #include "server/net/grpc/call.hpp"
-#include "server/net/limits.hpp"
-#include "server/net/unsent_bodies.hpp"
+#include "server/net/io/coarse_clock.hpp"
+#include "server/net/io/limits.hpp"
+#include "server/net/overload/unsent_bodies.hpp"
 
 struct nghttp2_session;
 

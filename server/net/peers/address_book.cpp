@@ -5,7 +5,7 @@
 
 #include <boost/asio/ip/address.hpp>
 
-#include "server/net/peers/endpoint.hpp"
+#include "server/net/io/endpoint.hpp"
 #include "server/net/peers/links.hpp"
 
 namespace muster::net {

@@ -14,7 +14,7 @@
 
 #include "proto/model/peer_address.hpp"
 #include "proto/peer/hello.hpp"
-#include "server/net/peers/endpoint.hpp"
+#include "server/net/io/endpoint.hpp"
 #include "server/net/peers/link.hpp"
 #include "server/net/peers/status.hpp"
 

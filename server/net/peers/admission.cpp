@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "server/net/peers/endpoint.hpp"
+#include "server/net/io/endpoint.hpp"
 
 namespace muster::net {
 

@@ -8,7 +8,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/basic_stream_descriptor.hpp>
 
-#include "server/net/byte_stream.hpp"
+#include "server/net/io/byte_stream.hpp"
 
 namespace muster::net {
 

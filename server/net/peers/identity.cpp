@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "server/net/io/endpoint.hpp"
 #include "server/net/peers/admission.hpp"
-#include "server/net/peers/endpoint.hpp"
 
 namespace muster::net {
 

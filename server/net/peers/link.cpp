@@ -6,7 +6,7 @@
 #include <boost/asio/post.hpp>
 
 #include "proto/model/peer_address.hpp"
-#include "server/net/peers/endpoint.hpp"
+#include "server/net/io/endpoint.hpp"
 
 namespace muster::net {
 namespace {

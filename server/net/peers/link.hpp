@@ -11,7 +11,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "server/net/coarse_clock.hpp"
+#include "server/net/io/coarse_clock.hpp"
 #include "server/net/peers/handshake.hpp"
 #include "server/net/peers/items.hpp"
 #include "server/net/peers/status.hpp"

@@ -8,9 +8,9 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include "server/net/io/endpoint.hpp"
 #include "server/net/peers/admission.hpp"
 #include "server/net/peers/closing_links.hpp"
-#include "server/net/peers/endpoint.hpp"
 #include "server/net/peers/links.hpp"
 #include "server/net/peers/refusals.hpp"
 

@@ -14,12 +14,12 @@
 
 #include "proto/model/version.hpp"
 #include "proto/peer/dialect.hpp"
+#include "server/net/io/upgrade.hpp"
 #include "server/net/peers/address_book.hpp"
 #include "server/net/peers/identity.hpp"
 #include "server/net/peers/items.hpp"
 #include "server/net/peers/link.hpp"
 #include "server/net/peers/status.hpp"
-#include "server/net/upgrade.hpp"
 
 namespace muster::net {
 

@@ -12,9 +12,9 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/websocket.hpp>
 
+#include "server/net/io/endpoint.hpp"
 #include "server/net/peers/async_stream.hpp"
-#include "server/net/peers/endpoint.hpp"
-#include "server/net/tls_stream.hpp"
+#include "server/net/tls/tls_stream.hpp"
 
 namespace muster::net {
 

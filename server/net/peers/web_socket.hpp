@@ -9,8 +9,8 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "server/net/peers/endpoint.hpp"
-#include "server/net/upgrade.hpp"
+#include "server/net/io/endpoint.hpp"
+#include "server/net/io/upgrade.hpp"
 
 namespace muster::net {
 

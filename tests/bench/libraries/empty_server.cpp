@@ -16,7 +16,7 @@
 #include <boost/beast/http.hpp>
 #include <boost/beast/ssl.hpp>
 
-#include "server/api/problem.hpp"
+#include "server/api/http/problem.hpp"
 #include "server/net/server.hpp"
 
 namespace {

@@ -20,9 +20,9 @@
 #include "proto/peer/decode.hpp"
 #include "proto/peer/encode.hpp"
 #include "proto/v1/json_writer.hpp"
-#include "server/api/uri.hpp"
-#include "server/net/request_reader.hpp"
-#include "server/net/response_writer.hpp"
+#include "server/api/http/uri.hpp"
+#include "server/net/http/request_reader.hpp"
+#include "server/net/http/response_writer.hpp"
 
 namespace {
 

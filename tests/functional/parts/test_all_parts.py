@@ -17,7 +17,7 @@ from java_server import JavaServer, entry, send_batch
 from musterd import eventually
 from nacos_grpc import NacosConnection
 
-LIST_OF_PARTS = Path(__file__).resolve().parents[3] / "server" / "app" / "parts.cpp"
+LIST_OF_PARTS = Path(__file__).resolve().parents[3] / "server" / "parts" / "parts.cpp"
 
 
 class JavaPeer:

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 #include "tests/sim/cluster/program.hpp"
 
 // Goal: an instance with a TTL is DOWN when it stops reporting, but not because a node has failed; and it is removed

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 #include "tests/sim/cluster/program.hpp"
 
 // Goal: the status of a checked instance follows the instance, and no fault of a node or its network changes it.

@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "server/core/hybrid_clock.hpp"
+#include "server/core/base/hybrid_clock.hpp"
 #include "tests/sim/cluster/fleet.hpp"
 
 // Goal: a wrong wall clock does no lasting harm, and a right step is followed. Method: clocks of three nodes step while

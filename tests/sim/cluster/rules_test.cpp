@@ -3,7 +3,7 @@
 #include <functional>
 #include <string>
 
-#include "server/core/hybrid_clock.hpp"
+#include "server/core/base/hybrid_clock.hpp"
 #include "tests/sim/cluster/program.hpp"
 #include "tests/sim/cluster/scenario.hpp"
 #include "tests/sim/rule_switches.hpp"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/core/write_times.hpp"
+#include "server/core/values/write_times.hpp"
 #include "tests/sim/cluster/fleet.hpp"
 
 // Goal: every node shows when an instance registered and came up, whatever happens to the nodes. Method: an instance

@@ -5,7 +5,7 @@
 #include <catch2/catch.hpp>
 
 #include "server/app/command_line.hpp"
-#include "server/app/parts.hpp"
+#include "server/parts/parts.hpp"
 
 using namespace muster::app;
 

@@ -6,7 +6,7 @@
 
 #include "config/endpoint.hpp"
 #include "config/keys.hpp"
-#include "server/app/all_keys.hpp"
+#include "server/parts/interface/all_keys.hpp"
 
 using namespace muster::config;
 using muster::app::all_keys;

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 
 #include "config/load.hpp"
-#include "server/app/all_keys.hpp"
+#include "server/parts/interface/all_keys.hpp"
 
 using namespace muster::config;
 using muster::app::all_keys;

@@ -7,7 +7,7 @@
 
 #include "config/load.hpp"
 #include "config/toml_file.hpp"
-#include "server/app/all_keys.hpp"
+#include "server/parts/interface/all_keys.hpp"
 
 using namespace muster::config;
 using muster::app::all_keys;

@@ -3,7 +3,7 @@
 
 #include "config/keys.hpp"
 #include "config/nearest.hpp"
-#include "server/app/all_keys.hpp"
+#include "server/parts/interface/all_keys.hpp"
 
 using namespace muster::config;
 using muster::app::all_keys;

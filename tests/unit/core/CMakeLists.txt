@@ -1,37 +1,37 @@
 muster_test_program(unit_core TEST unit_core LABELS unit
   LIBRARIES muster_core
   SOURCES
-    change_log_test.cpp
-    cluster_preservation_test.cpp
-    confirmations_test.cpp
-    content_tree_test.cpp
-    hybrid_clock_test.cpp
-    lease_states_test.cpp
-    lease_terms_test.cpp
-    leases_test.cpp
-    membership_test.cpp
-    node_names_test.cpp
-    node_watch_test.cpp
-    overrides_test.cpp
-    record_test.cpp
-    records_test.cpp
-    running_time_test.cpp
-    send_away_test.cpp
-    startup_test.cpp
-    timer_wheel_test.cpp
-    tombstones_test.cpp
+    base/hybrid_clock_test.cpp
+    base/running_time_test.cpp
+    base/timer_wheel_test.cpp
+    catalog/change_log_test.cpp
+    catalog/content_tree_test.cpp
+    cluster/confirmations_test.cpp
+    cluster/membership_test.cpp
+    cluster/node_names_test.cpp
+    cluster/node_watch_test.cpp
+    cluster/send_away_test.cpp
+    cluster/startup_test.cpp
+    leases/cluster_preservation_test.cpp
+    leases/lease_states_test.cpp
+    leases/lease_terms_test.cpp
+    leases/leases_test.cpp
+    records/overrides_test.cpp
+    records/records_test.cpp
+    records/tombstones_test.cpp
+    values/record_test.cpp
   BATCH
-    ordered_leaves_test.cpp
-    replication_test.cpp
-    sick_peer_test.cpp
+    catalog/ordered_leaves_test.cpp
+    cluster/replication_test.cpp
+    cluster/sick_peer_test.cpp
   BATCH
-    anti_entropy_test.cpp
-    self_preservation_test.cpp
+    cluster/anti_entropy_test.cpp
+    leases/self_preservation_test.cpp
   BATCH
-    crash_detector_test.cpp
-    departures_test.cpp
-    lowered_limits_test.cpp
+    catalog/other_hosts_test.cpp
+    health/crash_detector_test.cpp
+    health/departures_test.cpp
+    node/lowered_limits_test.cpp
+    node/registering_test.cpp
     node_test.cpp
-    other_hosts_test.cpp
-    registering_test.cpp
 )

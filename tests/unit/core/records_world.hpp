@@ -3,11 +3,11 @@
 #include <string>
 #include <utility>
 
-#include "server/core/membership.hpp"
-#include "server/core/outbox.hpp"
-#include "server/core/records.hpp"
-#include "server/core/replication.hpp"
-#include "server/core/running_time.hpp"
+#include "server/core/base/outbox.hpp"
+#include "server/core/base/running_time.hpp"
+#include "server/core/cluster/membership.hpp"
+#include "server/core/cluster/replication.hpp"
+#include "server/core/records/records.hpp"
 
 // The records of a node without the rest of the node, for tests of the parts that change records.
 namespace muster::core::test {

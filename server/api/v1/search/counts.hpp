@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 // The health of instances, and their numbers by state.
 namespace muster::api::v1 {

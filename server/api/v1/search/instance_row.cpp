@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "server/api/v1/instance_document.hpp"
-#include "server/core/checks/checked_record.hpp"
-#include "server/core/gateway.hpp"
-#include "server/core/status_rules.hpp"
-#include "server/core/write_times.hpp"
+#include "server/core/values/checked_record.hpp"
+#include "server/core/values/gateway.hpp"
+#include "server/core/values/status_rules.hpp"
+#include "server/core/values/write_times.hpp"
 
 namespace muster::api::v1 {
 namespace {

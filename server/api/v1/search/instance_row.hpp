@@ -3,7 +3,7 @@
 #include <string>
 
 #include "server/api/v1/search/instance_search.hpp"
-#include "server/core/node_names.hpp"
+#include "server/core/cluster/node_names.hpp"
 
 namespace muster::api::v1 {
 

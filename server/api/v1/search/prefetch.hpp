@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::api::v1 {
 

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "server/api/document.hpp"
+#include "server/api/http/document.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/search/hosts.hpp"
 #include "server/api/v1/search/pages.hpp"

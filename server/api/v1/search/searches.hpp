@@ -5,8 +5,8 @@
 #include <functional>
 #include <utility>
 
-#include "server/api/background.hpp"
-#include "server/api/registry.hpp"
+#include "server/api/common/background.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/v1/documents.hpp"
 #include "server/api/v1/exchange.hpp"
 

@@ -2,10 +2,10 @@
 
 #include <memory>
 
-#include "server/api/slots.hpp"
+#include "server/api/common/slots.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/search/prefetch.hpp"
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 
 namespace muster::api::v1 {
 

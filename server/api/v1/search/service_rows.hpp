@@ -7,7 +7,7 @@
 
 #include "server/api/v1/documents.hpp"
 #include "server/api/v1/search/counts.hpp"
-#include "server/core/node_names.hpp"
+#include "server/core/cluster/node_names.hpp"
 
 // The counts and the health of each service. Safe on any thread.
 namespace muster::api::v1 {

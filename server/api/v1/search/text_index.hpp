@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/api/v1/selection.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::api::v1 {
 

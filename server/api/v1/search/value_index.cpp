@@ -4,12 +4,12 @@
 #include <bitset>
 #include <string>
 
-#include "server/api/gateway_names.hpp"
+#include "server/api/common/gateway_names.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/search/hosts.hpp"
 #include "server/api/v1/search/prefetch.hpp"
 #include "server/api/v1/search/text_index.hpp"
-#include "server/core/gateway.hpp"
+#include "server/core/values/gateway.hpp"
 
 namespace muster::api::v1 {
 

@@ -8,7 +8,7 @@
 
 #include "proto/model/ip_address.hpp"
 #include "server/api/v1/selection.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::api::v1 {
 

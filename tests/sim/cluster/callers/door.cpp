@@ -1,10 +1,10 @@
 #include "tests/sim/cluster/callers/door.hpp"
 
-#if __has_include("server/core/send_away.hpp")
+#if __has_include("server/core/cluster/send_away.hpp")
 
 #include <map>
 
-#include "server/core/send_away.hpp"
+#include "server/core/cluster/send_away.hpp"
 
 namespace muster::sim::callers {
 

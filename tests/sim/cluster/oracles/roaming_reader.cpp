@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "server/core/replication.hpp"
+#include "server/core/cluster/replication.hpp"
 
 namespace muster::sim {
 namespace {

@@ -9,9 +9,9 @@
 
 #include <catch2/catch.hpp>
 
+#include "server/api/common/slots.hpp"
 #include "server/api/dns/dns_api.hpp"
-#include "server/api/slots.hpp"
-#include "server/core/refill.hpp"
+#include "server/core/cluster/refill.hpp"
 #include "tests/support/node_registry.hpp"
 #include "tests/unit/api/dns/reply.hpp"
 

@@ -12,7 +12,7 @@
 #include "proto/model/payload.hpp"
 #include "server/api/eureka/eureka_api.hpp"
 #include "server/api/eureka/form.hpp"
-#include "server/core/view.hpp"
+#include "server/core/values/view.hpp"
 #include "tests/support/exchange.hpp"
 #include "tests/support/node_registry.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "fixture.hpp"
 #include "proto/model/escape.hpp"
-#include "server/api/uri.hpp"
+#include "server/api/http/uri.hpp"
 
 namespace {
 

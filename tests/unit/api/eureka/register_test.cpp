@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "fixture.hpp"
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 #include "tests/support/strict_decoder.hpp"
 
 namespace {

@@ -4,7 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "proto/nacos/payload.hpp"
-#include "server/api/slots.hpp"
+#include "server/api/common/slots.hpp"
 
 namespace muster::test::nacos {
 namespace {

@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "server/api/slots.hpp"
+#include "server/api/common/slots.hpp"
 #include "tests/unit/api/nacos/fixture.hpp"
 
 namespace muster::test::nacos {

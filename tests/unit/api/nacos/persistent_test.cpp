@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "server/core/checks/checked_record.hpp"
+#include "server/core/values/checked_record.hpp"
 #include "tests/unit/api/nacos/fixture.hpp"
 
 namespace muster::test::nacos {

@@ -7,7 +7,7 @@ muster_test_program(test_api_v1 TEST unit.api.v1 LABELS unit
     http_test.cpp
     long_poll_test.cpp
     malformed_test.cpp
-    ops_test.cpp
+    ../ops/ops_test.cpp
     parts_test.cpp
     read_test.cpp
     register_test.cpp
@@ -16,8 +16,8 @@ muster_test_program(test_api_v1 TEST unit.api.v1 LABELS unit
   BATCH
     filter_test.cpp
     lifecycle_test.cpp
-    precondition_test.cpp
     pace_test.cpp
+    precondition_test.cpp
     watch_test.cpp
     watch_vip_test.cpp
     watchers_test.cpp

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "server/api/content.hpp"
+#include "server/api/http/content.hpp"
 #include "server/api/v1/target.hpp"
 #include "tests/unit/api/v1/fixture.hpp"
 

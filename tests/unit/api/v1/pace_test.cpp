@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "server/api/pace.hpp"
+#include "server/api/watch/pace.hpp"
 
 namespace muster::test {
 namespace {

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "server/api/request_filter.hpp"
+#include "server/api/access/request_filter.hpp"
 #include "tests/unit/api/v1/fixture.hpp"
 
 // Goal: the native API records a registration correctly, whether it has all fields or none, and the response shows what

@@ -1,0 +1,122 @@
+#include "server/api/http/uri.hpp"
+
+#include <algorithm>
+
+#include "proto/model/limits.hpp"
+
+namespace muster::api {
+namespace {
+
+constexpr std::string_view hexadecimal = "0123456789ABCDEF";
+
+int digit_value(char c) {
+  if (c >= '0' && c <= '9') return c - '0';
+  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
+  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
+  return -1;
+}
+
+bool is_unreserved(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
+         c == '_' || c == '~';
+}
+
+bool readable(std::string_view text) {
+  return text.find('\0') == std::string_view::npos && model::valid_utf8(text);
+}
+
+bool add_parameter(Query& query, std::string_view raw, bool only_text) {
+  if (raw.empty()) return true;
+  const auto equals = raw.find('=');
+  if (is_ascii_without<'%', '+'>(raw)) {  // as nearly every parameter is
+    query.emplace_back(raw.substr(0, equals),
+                       equals == std::string_view::npos ? std::string_view() : raw.substr(equals + 1));
+    return true;
+  }
+  std::optional<std::string> key = percent_decode(raw.substr(0, equals), true);
+  std::optional<std::string> value =
+      equals == std::string_view::npos ? std::string() : percent_decode(raw.substr(equals + 1), true);
+  if (!key || !value) return false;
+  if (only_text && (!readable(*key) || !readable(*value))) return false;
+  query.emplace_back(std::move(*key), std::move(*value));
+  return true;
+}
+
+/// Calls `each` with every part of `text` between separators, until it returns false.
+template <class F>
+bool split(std::string_view text, char separator, F&& each) {
+  for (std::size_t begin = 0;;) {
+    const auto end = text.find(separator, begin);
+    if (!each(text.substr(begin, end == std::string_view::npos ? end : end - begin))) return false;
+    if (end == std::string_view::npos) return true;
+    begin = end + 1;
+  }
+}
+
+}  // namespace
+
+std::optional<std::string_view> Target::parameter(std::string_view key) const {
+  const auto found = std::find_if(query.begin(), query.end(), [key](const auto& item) { return item.first == key; });
+  if (found == query.end()) return std::nullopt;
+  return found->second;
+}
+
+[[gnu::flatten]] std::optional<Target> parse_target(std::string_view target) {
+  const auto mark = target.find('?');
+  Target parsed;
+  parsed.path = target.substr(0, mark);
+  parsed.segments.reserve(6);
+  split(parsed.path, '/', [&](std::string_view segment) {
+    if (!segment.empty()) parsed.segments.push_back(segment);
+    return true;
+  });
+  if (mark == std::string_view::npos) return parsed;
+  parsed.query.reserve(4);
+  if (!parse_query(target.substr(mark + 1), /*only_text=*/true, parsed.query)) return std::nullopt;
+  return parsed;
+}
+
+bool parse_query(std::string_view text, bool only_text, Query& query) {
+  return split(text, '&', [&](std::string_view raw) { return add_parameter(query, raw, only_text); });
+}
+
+std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
+  std::optional<std::string> out(std::in_place, text);
+  if (plus_is_space) std::replace(out->begin(), out->end(), '+', ' ');
+  const std::size_t first = text.find('%');
+  if (first == std::string_view::npos) return out;
+  char* const bytes = out->data();
+  std::size_t size = first;
+  for (std::size_t i = first; i < text.size(); ++i) {
+    if (bytes[i] != '%') {
+      bytes[size++] = bytes[i];
+      continue;
+    }
+    if (i + 2 >= text.size()) return std::nullopt;
+    const int high = digit_value(text[i + 1]);
+    const int low = digit_value(text[i + 2]);
+    if (high < 0 || low < 0) return std::nullopt;
+    bytes[size++] = static_cast<char>(high * 16 + low);
+    i += 2;
+  }
+  out->resize(size);
+  return out;
+}
+
+std::string percent_encode(std::string_view text) {
+  std::string out;
+  out.reserve(text.size());
+  for (const char c : text) {
+    if (is_unreserved(c)) {
+      out.push_back(c);
+      continue;
+    }
+    const auto byte = static_cast<unsigned char>(c);
+    out.push_back('%');
+    out.push_back(hexadecimal[byte >> 4]);
+    out.push_back(hexadecimal[byte & 15]);
+  }
+  return out;
+}
+
+}  // namespace muster::api

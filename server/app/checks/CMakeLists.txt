@@ -1,1 +1,0 @@
-target_sources(muster_app PRIVATE checked_file.cpp checked_instances.cpp)

@@ -1,0 +1,39 @@
+#include <memory>
+#include <utility>
+
+#include "server/app/cluster/cluster.hpp"
+
+// What the links do for GET /v1/alerts and for retirements.
+namespace muster::app {
+
+void Cluster::send_notices(bool changed, const std::function<peer::Notices()>& notices) {
+  constexpr std::size_t busy_bytes = 1 << 20;  // replication must never lose its link to these messages
+  net::Message message;
+  for (auto& [origin, link] : links_) {
+    link.notices_due = link.notices_due || changed;
+    if (!link.reads_notices || !link.notices_due || peers_.queued(origin) >= busy_bytes) continue;
+    if (!message) message = std::make_shared<const std::string>(peer::encode_notices(notices()));
+    link.notices_due = false;
+    peers_.send(origin, message);
+  }
+}
+
+void Cluster::receive(const model::Origin& from, peer::Notices notices) {
+  if (receive_notices_) receive_notices_(notices);
+  if (const auto link = links_.find(from); link != links_.end()) link->second.faults = std::move(notices.faults);
+}
+
+std::map<model::Origin, std::vector<peer::Fault>> Cluster::faults_of_peers() const {
+  std::map<model::Origin, std::vector<peer::Fault>> out;
+  for (const auto& [origin, link] : links_) out.emplace(origin, link.faults);
+  return out;
+}
+
+std::vector<std::string> Cluster::peers_without_notices() const {
+  std::vector<std::string> out;
+  for (const auto& [origin, link] : links_)
+    if (!link.reads_notices) out.push_back(registry_.address_of(origin.node));
+  return out;
+}
+
+}  // namespace muster::app

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include <boost/asio/steady_timer.hpp>
+
+#include "server/app/events/audit_lines.hpp"
+#include "server/app/process/background.hpp"
+#include "server/app/process/log.hpp"
+
+namespace muster::app {
+
+/// The audit log. Another thread appends the lines ten times per second. It opens the file each time, so rotation needs
+/// no signal.
+///
+/// Requests never wait for the disk. While it fails, lines wait in memory. Above a limit they are dropped, and a later
+/// line says how many. Call every member on the loop.
+class Audit {
+ public:
+  static constexpr std::size_t waiting_bytes_max = 16 << 20;
+  static constexpr unsigned refusals_per_minute = 6'000;  ///< from all addresses together
+
+  /// Returns why the file cannot be written, or an empty text. Creates nothing.
+  static std::string problem_of(const std::string& path);
+
+  /// `origin` is that of this node.
+  Audit(boost::asio::io_context& loop, Log& log, std::string path, model::Origin origin);
+  /// Writes the remaining lines. The loop must not run afterwards.
+  ~Audit();
+
+  /// Writes the remaining lines now, unless a write hangs. The process may end before the destructor runs. The loop
+  /// must not run afterwards.
+  void finish();
+
+  void add(const core::Command& command, const core::Caller& caller, core::Result result, core::WallMs at_ms);
+  void add(const api::Request& request, api::RefusalReason reason, const api::Problem& problem);
+  /// Writes a line only if a rule of this node made the change. So each change is in the log of one node.
+  void add(const core::Change& change);
+  /// `kind` is "service" or "node".
+  void add_retirement(std::string_view kind, const std::string& name, const core::Caller& caller, core::WallMs at_ms);
+  /// Counts a line that is left out.
+  void drop_line();
+
+  std::uint64_t dropped() const { return dropped_; }
+  /// Whether the last write has failed, or the current one hangs.
+  bool fails() const;
+  /// Why it fails. Empty if it does not.
+  std::string problem() const;
+
+ private:
+  void add(const std::string& line);
+  void write_later();
+  void write_rest();
+  void take_waiting();
+  void on_written();
+
+  Log& log_;
+  const std::string path_;
+  const std::uint64_t node_;
+  const std::uint64_t boot_;
+  api::RateLimiter refusals_;
+  std::string waiting_;
+  std::string writing_;  ///< belongs to the thread while its job runs
+  int error_ = 0;        ///< errno of the last job; belongs to the thread while its job runs
+  std::uint64_t dropped_ = 0;
+  std::uint64_t reported_ = 0;                               ///< the part of `dropped_` that has its line
+  bool busy_ = false;                                        ///< the timer or a job runs
+  int failure_ = 0;                                          ///< errno of the last job that has ended
+  core::Monotonic write_deadline_ = core::Monotonic::max();  ///< of the job that runs
+  boost::asio::steady_timer timer_;
+  Background writer_;
+};
+
+}  // namespace muster::app

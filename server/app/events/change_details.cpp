@@ -1,0 +1,74 @@
+#include "server/app/events/change_details.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace muster::app {
+namespace {
+
+using api::v1::Aspect;
+
+constexpr std::string_view weight_key = "weight";
+
+const model::Override* drain_of(const core::Record& record) {
+  return core::override_value(record) ? record.override_.get() : nullptr;
+}
+
+bool same_drain(const model::Override* a, const model::Override* b) {
+  if (!a || !b) return a == b;
+  return std::tie(a->value, a->reason, a->until_ms) == std::tie(b->value, b->reason, b->until_ms);
+}
+
+bool same_endpoint(const model::PayloadView& a, const model::PayloadView& b) {
+  return std::tie(a.address, a.host_name, a.port, a.secure_port) ==
+         std::tie(b.address, b.host_name, b.port, b.secure_port);
+}
+
+/// Compares all keys but the weight.
+bool same_metadata(const api::v1::InstanceDocument& a, const api::v1::InstanceDocument& b) {
+  const auto &mine = a.all_metadata(), &theirs = b.all_metadata();
+  const auto [first, other] = std::mismatch(mine.begin(), mine.end(), theirs.begin(), theirs.end());
+  if (first == mine.end() && other == theirs.end()) return true;
+  const bool same_key = first != mine.end() && other != theirs.end() && first->first == other->first;
+  if (same_key && first->first != weight_key) return false;  // the usual case needs no sorting
+  const auto sorted = [](const api::v1::InstanceDocument& document) {
+    auto entries = document.all_metadata();
+    std::erase_if(entries, [](const auto& entry) { return entry.first == weight_key; });
+    std::sort(entries.begin(), entries.end());
+    return entries;
+  };
+  return sorted(a) == sorted(b);
+}
+
+}  // namespace
+
+ChangeDetails ChangeReader::read(const core::Change& change) {
+  ChangeDetails out;
+  const core::Record& record = change.entry->record;
+  if (!record.registration) return out;
+  after_.open(*change.entry);
+  out.address = after_.payload().address;
+  out.host_name = after_.payload().host_name;
+  if (!change.new_status) return out;
+  if (change.old_status && change.old_status != change.new_status) out.changed.add(Aspect::status);
+  if (change.cause == core::Cause::drained ||
+      (change.earlier && !same_drain(drain_of(change.earlier->record), drain_of(record)))) {
+    out.changed.add(Aspect::drain);
+    out.drain = drain_of(record);
+  }
+  if (!change.earlier) return out;
+
+  before_.open(*change.earlier);
+  if (before_.metadata(weight_key) != after_.metadata(weight_key)) {
+    out.changed.add(Aspect::weight);
+    out.old_weight = before_.metadata(weight_key).value_or("");
+    out.new_weight = after_.metadata(weight_key).value_or("");
+  }
+  if (!same_metadata(before_, after_)) out.changed.add(Aspect::metadata);
+  if (!same_endpoint(before_.payload(), after_.payload())) out.changed.add(Aspect::endpoint);
+  if (change.earlier->record.registration->incarnation != record.registration->incarnation)
+    out.changed.add(Aspect::incarnation);
+  return out;
+}
+
+}  // namespace muster::app

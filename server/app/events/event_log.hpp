@@ -1,0 +1,61 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include "server/app/events/empty_services.hpp"
+#include "server/app/events/event_ring.hpp"
+#include "server/app/process/log.hpp"
+#include "server/core/node.hpp"
+
+namespace muster::app {
+
+inline constexpr std::size_t cause_count = 11;
+
+/// Logs the events of the registry, and keeps them for GET /v1/events. Logs each preservation at this node and each
+/// change of another node. Sums up evictions, crashes, other changes of status and id conflicts in one line each, at
+/// most once per second. Logs all other events at level debug. Call every member on the registry loop.
+class EventLog {
+ public:
+  /// Keeps the latest `events_max` events.
+  EventLog(boost::asio::io_context& loop, Log& log, std::size_t events_max);
+
+  void add(const core::Change& change);
+  void add(const core::PreservationChange& change, core::WallMs at_ms);
+  void add(const core::NodeChange& change);
+
+  /// Logs the pending summary, if any. Call it at the end of the program.
+  void flush();
+
+  /// Changes since the start, by core::Cause.
+  const std::array<std::uint64_t, cause_count>& counts() const { return counts_; }
+
+  const EventRing& events() const { return events_; }
+  const EmptyServices& empty_services() const { return empty_services_; }
+  EmptyServices& empty_services() { return empty_services_; }
+  void set_events_max(std::size_t events_max) { events_.resize(events_max); }
+
+ private:
+  /// Sets `example` for the next summary, unless there is one already.
+  void sum_up(std::string& example, std::string text);
+
+  Log& log_;
+  EventRing events_;
+  EmptyServices empty_services_;
+  boost::asio::steady_timer summary_;
+  std::array<std::uint64_t, cause_count> counts_{};
+  std::array<std::uint64_t, cause_count> logged_{};  ///< the part of counts_ that summaries have logged
+  // One example for each part of the next summary, so that an operator knows where to look. Empty if there is nothing
+  // to log.
+  std::string evicted_;
+  std::string conflict_;
+  std::string unreachable_;
+  std::string status_changed_;
+  std::uint64_t status_changes_ = 0;  ///< since the last summary, without crashes
+};
+
+}  // namespace muster::app

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "proto/v1/json_writer.hpp"
+#include "server/core/base/time.hpp"
+
+// What pages nobody, but explains an incident: a host that has died, or a deployment that has failed while old
+// instances still serve. Without these notes, the registry looks well as soon as the instances are gone.
+namespace muster::app {
+
+inline constexpr std::chrono::milliseconds loss_memory = std::chrono::hours(1);
+
+/// An instance that has left against its will.
+struct Loss {
+  std::string service;
+  std::string id;
+  std::string address;
+  std::string host_name;
+  std::string failure;  ///< the reason of its cancel; empty if it was evicted
+  core::WallMs at_ms = 0;
+};
+
+struct Starting {
+  std::string service;
+  std::string id;
+  core::WallMs since_ms = 0;
+};
+
+struct NoteFacts {
+  std::vector<Loss> losses;
+  std::vector<Starting> starting;
+};
+
+/// Writes the array `notes` of GET /v1/alerts.
+void write_notes(v1::JsonWriter& out, const NoteFacts& facts, core::WallMs now_ms);
+
+/// Joins the first names, and counts the others.
+std::string some_names(const std::vector<std::string>& names, std::size_t shown_max = 5);
+
+}  // namespace muster::app

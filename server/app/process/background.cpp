@@ -1,0 +1,77 @@
+#include "server/app/process/background.hpp"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <exception>
+#include <utility>
+
+#include <boost/asio/post.hpp>
+
+namespace muster::app {
+namespace {
+
+/// High enough that the loop comes first on a single core, low enough that encoding continues beside other programs.
+constexpr int niceness = 5;
+
+}  // namespace
+
+Background::Background(boost::asio::io_context& loop, Log& log, std::size_t jobs_max)
+    : loop_(loop), log_(log), jobs_max_(jobs_max), thread_([this] { work(); }) {}
+
+Background::~Background() {
+  stop();
+}
+
+bool Background::run(std::function<void()> job, std::function<void()> done) {
+  if (jobs() >= jobs_max_) return false;
+  jobs_.fetch_add(1, std::memory_order_relaxed);
+  {
+    const std::lock_guard lock(mutex_);
+    waiting_.push_back(Item{std::move(job), std::move(done)});
+  }
+  changed_.notify_one();
+  return true;
+}
+
+void Background::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_one();
+  if (thread_.joinable()) thread_.join();
+  const std::lock_guard lock(mutex_);
+  waiting_.clear();
+}
+
+void Background::work() {
+  // On Linux this affects the calling thread only. If it fails, all threads have the same priority.
+  ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), niceness);
+  for (;;) {
+    Item item;
+    {
+      std::unique_lock lock(mutex_);
+      changed_.wait(lock, [this] { return stopping_ || !waiting_.empty(); });
+      if (stopping_) return;
+      item = std::move(waiting_.front());
+      waiting_.pop_front();
+    }
+    execute(std::move(item));
+  }
+}
+
+void Background::execute(Item item) {
+  try {
+    item.job();
+  } catch (const std::exception& error) {
+    log_->error("background job failed reason=\"{}\"; please report this", error.what());
+  }
+  item.job = nullptr;  // frees its memory here instead of on the loop
+  boost::asio::post(loop_, [this, done = std::move(item.done)] {
+    jobs_.fetch_sub(1, std::memory_order_relaxed);
+    done();
+  });
+}
+
+}  // namespace muster::app

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <thread>
+
+#include <boost/asio/io_context.hpp>
+
+#include "server/api/common/background.hpp"
+#include "server/app/process/log.hpp"
+
+namespace muster::app {
+
+/// A worker thread that runs jobs in order. It has a lower priority, so that encoding does not delay heartbeats on a
+/// busy machine. Call run() on the loop only. `done` is called there too.
+class Background final : public api::Background {
+ public:
+  /// At most `jobs_max` jobs wait or run.
+  Background(boost::asio::io_context& loop, Log& log, std::size_t jobs_max);
+  ~Background() override;
+
+  bool run(std::function<void()> job, std::function<void()> done) override;
+  void set_jobs_max(std::size_t jobs_max) { jobs_max_ = jobs_max; }
+
+  /// Waits for the running job and drops the others. Their `done` is never called. No job runs afterwards.
+  void stop();
+
+  /// Jobs that wait or run.
+  std::size_t jobs() const { return jobs_.load(std::memory_order_relaxed); }
+
+ private:
+  struct Item {
+    std::function<void()> job;
+    std::function<void()> done;
+  };
+
+  void work();
+  void execute(Item item);
+
+  boost::asio::io_context& loop_;
+  Log& log_;
+  std::size_t jobs_max_;  // used on the loop
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::deque<Item> waiting_;  // guarded by mutex_
+  bool stopping_ = false;     // guarded by mutex_
+  std::atomic<std::size_t> jobs_{0};
+  std::thread thread_;
+};
+
+}  // namespace muster::app

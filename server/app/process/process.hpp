@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstddef>
+
+#include "server/core/base/time.hpp"
+
+// Limits and figures of this process. Linux only.
+namespace muster::app {
+
+/// Raises the limit of open files as far as allowed, and returns it.
+std::size_t raise_open_files();
+
+/// Grows the kernel's table of file descriptors. Call it before the first thread starts. With several threads, each
+/// doubling of the table blocks accept() for many milliseconds.
+void reserve_descriptors(std::size_t count);
+
+/// Limits the number of the allocator's arenas, because this process has few threads. By default there may be eight per
+/// core, which wastes memory. Call it before the first thread starts.
+void tune_allocator();
+
+struct ProcessFigures {
+  std::size_t resident_bytes = 0;
+  std::size_t open_files = 0;
+  std::size_t open_files_max = 0;
+  double processor_seconds = 0;
+};
+
+ProcessFigures process_figures();
+
+}  // namespace muster::app

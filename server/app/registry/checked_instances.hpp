@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "server/app/registry/checked_file.hpp"
+#include "server/app/registry/registry_loop.hpp"
+#include "server/net/checks/checker.hpp"
+#include "server/parts/interface/part.hpp"
+
+namespace muster::app {
+
+/// What checked instances need beside the core: their checks are run, their host names are resolved, and a write is
+/// acknowledged only when it is on disk. Without such instances it has no thread. Call every member on the registry
+/// loop.
+class CheckedInstances final : CheckHandler {
+ public:
+  /// The references must outlive this object. `data_directory` may be empty. See CheckedFile for the last two.
+  CheckedInstances(boost::asio::io_context& loop, Log& log, RegistryLoop& registry, const std::string& data_directory,
+                   const std::vector<core::Key>& restored, std::function<std::uint64_t()> snapshot_revision);
+  ~CheckedInstances() { registry_.set_check_handler(nullptr); }
+  CheckedInstances(const CheckedInstances&) = delete;
+  CheckedInstances& operator=(const CheckedInstances&) = delete;
+
+  void configure(const core::CheckSettings& settings);
+  /// Why checked instances cannot be saved. Empty if they can.
+  std::string file_problem() const { return file_ ? file_->problem().value_or("") : ""; }
+  std::vector<std::string> warnings() const;
+  std::vector<bridges::Metric> metrics() const;
+
+ private:
+  void run(std::vector<core::CheckRun> runs) override { checker().run(std::move(runs), allow_); }
+  void execute(CheckedWrite write) override;
+  bool holds(const core::Key& key) const override { return held_.contains(key); }
+  void register_at_one_of(CheckedWrite write, const std::vector<model::IpAddress>& addresses);
+  void await_room(CheckedWrite write);
+  void release(CheckedWrite write, std::optional<core::Outcome> refusal = {});
+  void execute_and_save(CheckedWrite write);
+  net::Checker& checker();
+
+  boost::asio::io_context& loop_;
+  Log& log_;
+  RegistryLoop& registry_;
+  net::Checker::Networks allow_;
+  bool has_warned_ = false;
+  /// For each registration that waits for its name or for the disk, the commands for that instance that came later.
+  std::map<core::Key, std::vector<CheckedWrite>> held_;
+  std::optional<CheckedFile> file_;
+  std::optional<net::Checker> checker_;
+};
+
+}  // namespace muster::app

@@ -1,0 +1,221 @@
+#include "server/app/registry/registry_loop.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include <boost/asio/post.hpp>
+
+#include "server/app/process/clock.hpp"
+#include "server/core/values/checked_record.hpp"
+#include "server/net/io/alarm.hpp"
+
+namespace muster::app {
+
+namespace {
+
+/// Heartbeats do not wait for a peer. They can change only the home node of a lease. If that change is lost, the next
+/// heartbeat repeats it.
+bool waits_for_a_peer(const core::Command& command) {
+  return !std::holds_alternative<core::Renew>(command) && !std::holds_alternative<core::RenewMany>(command);
+}
+
+bool is_for_check_handler(const core::Command& command, const core::Node& node, const CheckHandler& checks) {
+  const auto is_one = [&]<class Command>(const Command& each) {
+    if constexpr (requires { each.key; })
+      if (checks.holds(each.key)) return true;
+    if constexpr (std::is_same_v<Command, core::Register>) {
+      return model::has_check(*each.payload);
+    } else if constexpr (requires { each.key; } && !std::is_same_v<Command, core::ReadInstance>) {
+      const core::EntryPtr entry = node.instance(each.key).entry;
+      return entry && core::is_checked(entry->record);
+    } else {
+      return false;
+    }
+  };
+  return std::visit(is_one, command);
+}
+
+bool has_a_write(const std::vector<core::Outgoing>& messages) {
+  return std::any_of(messages.begin(), messages.end(), [](const core::Outgoing& outgoing) {
+    return std::holds_alternative<peer::Changes>(outgoing.message);
+  });
+}
+
+}  // namespace
+
+class RegistryLoop::Subscriber final : public api::Subscription {
+ public:
+  Subscriber(RegistryLoop& registry, api::Follower& of_changes, api::CommandFollower* of_commands)
+      : follower(of_changes), commands(of_commands), registry_(registry), alarm_(registry.loop_) {
+    registry_.subscribers_.push_back(this);
+    registry_.on_subscribers_changed();
+  }
+  ~Subscriber() override {
+    std::erase(registry_.subscribers_, this);
+    registry_.on_subscribers_changed();
+  }
+  Subscriber(const Subscriber&) = delete;
+  Subscriber& operator=(const Subscriber&) = delete;
+
+  void wake_at(core::Monotonic time) override {
+    alarm_.set(net::Alarm::Clock::time_point(time), [this] { follower.on_time(); });
+  }
+
+  api::Follower& follower;
+  api::CommandFollower* const commands;
+
+ private:
+  RegistryLoop& registry_;
+  net::Alarm alarm_;
+};
+
+RegistryLoop::RegistryLoop(boost::asio::io_context& loop, const core::Settings& settings, std::uint64_t seed,
+                           EventLog& events, const Restore& restore)
+    : loop_(loop), node_(settings, Clock::now(), seed), events_(events), timer_(loop) {
+  if (restore) restore(node_);
+  notify(core::Timer{});
+}
+
+void RegistryLoop::execute(core::CallerPtr caller, core::Command command, bool confirm,
+                           std::function<void(core::Outcome)> done) {
+  if (waits_for_a_peer(command) && checks_ != nullptr && is_for_check_handler(command, node_, *checks_))
+    return checks_->execute({std::move(caller), std::move(command), confirm, std::move(done)});
+  execute_now(std::move(caller), std::move(command), confirm, std::move(done));
+}
+
+void RegistryLoop::execute_now(core::CallerPtr&& caller, core::Command&& command, bool confirm, Done&& done) {
+  const core::RequestId id = ++last_id_;
+  const core::Now now = Clock::now();
+  if ((follows_commands_ || (audit_ && is_audited(command))) && caller)
+    done = with_reports(caller, command, now.wall_ms, std::move(done));
+  const bool waits = transport_ != nullptr && waits_for_a_peer(command);
+  core::Effects effects = node_.handle(core::Request{id, std::move(caller), std::move(command), confirm}, now);
+  const bool wrote = waits && has_a_write(effects.messages);
+  apply(effects, now.wall_ms);
+  if (effects.replies.size() != 1 || effects.replies.front().id != id) {
+    open_.emplace(id, std::move(done));
+    for (core::Reply& reply : effects.replies) complete(std::move(reply));
+  } else if (wrote) {
+    transport_->on_flushed([done = std::move(done), outcome = std::move(effects.replies.front().outcome)]() mutable {
+      done(std::move(outcome));
+    });
+  } else {
+    done(std::move(effects.replies.front().outcome));
+  }
+}
+
+RegistryLoop::Done RegistryLoop::with_reports(const core::CallerPtr& caller, const core::Command& command,
+                                              core::WallMs at_ms, Done done) {
+  return [this, caller, command, at_ms, next = std::move(done)](core::Outcome outcome) {
+    if (audit_ != nullptr && is_audited(command)) audit_->add(command, *caller, outcome.result, at_ms);
+    for (const Subscriber* subscriber : subscribers_)
+      if (subscriber->commands != nullptr) subscriber->commands->on_executed(*caller, command, outcome);
+    next(std::move(outcome));
+  };
+}
+
+std::unique_ptr<api::Subscription> RegistryLoop::subscribe(api::Follower& follower, api::CommandFollower* commands) {
+  return std::make_unique<Subscriber>(*this, follower, commands);
+}
+
+void RegistryLoop::on_subscribers_changed() {
+  follows_commands_ = std::ranges::any_of(subscribers_, [](const auto* each) { return each->commands != nullptr; });
+}
+
+void RegistryLoop::notify(core::Event event) {
+  const core::Now now = Clock::now();
+  core::Effects effects = node_.handle(std::move(event), now);
+  if (refill_changed_ && node_.refill().may_lack != may_lack_) refill_changed_(may_lack_ = !may_lack_);
+  apply(effects, now.wall_ms);
+  for (core::Reply& reply : effects.replies) complete(std::move(reply));
+}
+
+void RegistryLoop::on_refill(std::function<void(bool)> changed) {
+  refill_changed_ = std::move(changed);
+  refill_changed_(may_lack_ = node_.refill().may_lack);
+}
+
+/// This may be called while a request is executed. So the core is told later, and only if it needs to know: clients
+/// that open a connection for each request close thousands per second.
+void RegistryLoop::connection_closed(std::uint64_t connection, bool by_client) {
+  if (node_.follows(connection))
+    boost::asio::post(loop_, [this, connection, by_client] { notify(core::ConnectionClosed{connection, by_client}); });
+}
+
+void RegistryLoop::complete(core::Reply reply) {
+  const auto found = open_.find(reply.id);
+  if (found == open_.end()) return;
+  const auto done = std::move(found->second);
+  open_.erase(found);
+  done(std::move(reply.outcome));
+}
+
+void RegistryLoop::apply(core::Effects& effects, core::WallMs at_ms) {
+  for (const core::Change& change : effects.changes) {
+    events_.add(change);
+    if (audit_) audit_->add(change);
+  }
+  if (!effects.changes.empty())
+    for (const Subscriber* subscriber : subscribers_) subscriber->follower.on_changes(effects.changes);
+  for (const core::PreservationChange& preservation : effects.preservations) events_.add(preservation, at_ms);
+  for (const core::NodeChange& node : effects.nodes) events_.add(node);
+  if (transport_ && !effects.messages.empty()) transport_->send(std::move(effects.messages));
+  if (probe_)
+    for (const core::Probe& probe : effects.probes) probe_(probe);
+  if (!effects.checks.empty() && checks_ != nullptr) checks_->run(std::move(effects.checks));
+  if (const core::NodeState state = node_.state(); state != state_) {
+    state_ = state;
+    if (state_changed_) state_changed_(state);
+  }
+  wake_by(effects.wake_up);
+}
+
+/// Sets the timer only if it must fire earlier. Every heartbeat moves the time to a later one, and setting the timer
+/// each time would cost more than the heartbeat. So the timer may fire too early, and is then set again.
+void RegistryLoop::wake_by(core::Monotonic time) {
+  wanted_ = time;
+  if (time < armed_) arm(time);
+}
+
+void RegistryLoop::arm(core::Monotonic time) {
+  armed_ = time;
+  timer_.expires_at(std::chrono::steady_clock::time_point(time));
+  timer_.async_wait([this](const boost::system::error_code& error) {
+    if (!error) on_timer();
+  });
+}
+
+void RegistryLoop::on_timer() {
+  armed_ = core::Monotonic::max();
+  if (wanted_ > Clock::now().monotonic) {
+    arm(wanted_);
+    return;
+  }
+  // If this turn is late, the core notices it by the time, and evicts no instance before the waiting heartbeats are
+  // read.
+  notify(core::Timer{});
+}
+
+void RegistryLoop::reconfigure(const core::Settings& settings) {
+  node_.reconfigure(settings);
+  notify(core::Timer{});  // the new settings may need an earlier wake-up
+}
+
+core::Monotonic RegistryLoop::monotonic() const {
+  return Clock::now().monotonic;
+}
+
+core::WallMs RegistryLoop::wall_ms() const {
+  return Clock::wall_ms();
+}
+
+std::vector<core::PeerView> RegistryLoop::peers_now() const {
+  return node_.peers(Clock::now());
+}
+
+core::SelfPreservationView RegistryLoop::self_preservation() const {
+  return node_.self_preservation(Clock::now());
+}
+
+}  // namespace muster::app

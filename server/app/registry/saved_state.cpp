@@ -1,0 +1,243 @@
+#include "server/app/registry/saved_state.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "proto/peer/decode.hpp"
+#include "proto/peer/dialect.hpp"
+#include "proto/peer/encode.hpp"
+#include "server/app/settings/settings_map.hpp"
+#include "server/store/clock_mark.hpp"
+
+namespace muster::app {
+namespace {
+
+// The first byte of a chunk is its kind.
+constexpr char known_chunk = 'K';
+constexpr char floors_chunk = 'F';
+constexpr char records_chunk = 'R';
+constexpr char removed_by_chunk = 'B';   ///< who requested the removals in the records chunk before it
+constexpr char unreachable_chunk = 'U';  ///< which records in the records chunk before it are unreachable
+/// What release a966ca7 cannot read, and skips in this chunk: records with keys that it refuses, and extensions. The
+/// chunk is a peer::Repair message, so it refers to no other chunk, and can grow as messages do.
+constexpr char later_chunk = 'L';
+constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements; earlier releases skip it
+constexpr peer::Dialect records_dialect = peer::Dialect::unicode_services;
+constexpr std::size_t records_per_chunk = 256;
+
+class ChunkReader final : public store::SnapshotSink {
+ public:
+  explicit ChunkReader(SavedState& saved) : saved_(saved) {}
+
+  void begin() override {
+    saved_.records.clear();
+    saved_.retirements.clear();
+    saved_.known = saved_.floors = {};
+    known_ = floors_ = false;
+    last_run_ = 0;
+    unusable_ = {};
+  }
+
+  bool take(std::string_view chunk) override {
+    if (chunk.empty()) return false;
+    const std::string_view bytes = chunk.substr(1);
+    switch (chunk.front()) {
+      case known_chunk:
+        return known_ = vector_from(bytes, saved_.known);
+      case floors_chunk:
+        return floors_ = vector_from(bytes, saved_.floors);
+      case records_chunk:
+        add(peer::decode_records(bytes, widest_limits()));
+        return true;
+      case removed_by_chunk:
+        note(peer::decode_removed_by(bytes, std::span(saved_.records).subspan(last_run_)));
+        return true;
+      case unreachable_chunk:
+        note(peer::decode_unreachable(bytes, std::span(saved_.records).subspan(last_run_)));
+        return true;
+      case later_chunk:
+        add(join_last_run(later_records_from(bytes)));
+        return true;
+      case notices_chunk:
+        saved_.retirements = peer::decode_notices(bytes).value_or(peer::Notices{}).retirements;
+        return true;
+      default:
+        return true;  // written by a newer version
+    }
+  }
+
+  bool end() override {
+    std::erase_if(saved_.records, peer::is_unusable);
+    return known_ && floors_;
+  }
+
+  const peer::Unusable& unusable() const { return unusable_; }
+
+ private:
+  static bool vector_from(std::string_view bytes, model::VersionVector& out) {
+    auto read = peer::decode_vector(bytes);
+    if (auto* vector = std::get_if<model::VersionVector>(&read)) out = std::move(*vector);
+    return !std::holds_alternative<peer::Refused>(read);
+  }
+
+  static peer::DecodedRecords later_records_from(std::string_view bytes) {
+    peer::Decoded read = peer::decode(bytes, widest_limits());
+    if (const auto* refused = std::get_if<peer::Refused>(&read)) return {{}, {1, refused->problem, {}}};
+    auto* partly = std::get_if<peer::PartlyUsable>(&read);
+    auto* repair = std::get_if<peer::Repair>(partly ? &partly->message : std::get_if<peer::Message>(&read));
+    if (!repair) return {{}, {1, "a chunk has no records", {}}};
+    return {std::move(repair->records), partly ? partly->unusable : peer::Unusable{}};
+  }
+
+  /// Moves extensions to their records in the last run, so that an instance is never published without them. Both
+  /// chunks have the same order. Returns the other records.
+  peer::DecodedRecords join_last_run(peer::DecodedRecords later) {
+    auto next = saved_.records.begin() + static_cast<std::ptrdiff_t>(last_run_);
+    std::vector<peer::KeyedRecord> others;
+    for (peer::KeyedRecord& item : later.records) {
+      const auto found = std::find_if(next, saved_.records.end(), [&](const auto& one) { return one.key == item.key; });
+      if (found == saved_.records.end()) {
+        others.push_back(std::move(item));
+      } else {
+        found->record = core::merge(found->record, item.record);
+        next = found;
+      }
+    }
+    later.records = std::move(others);
+    return later;
+  }
+
+  void add(peer::DecodedRecords read) {
+    note(read.unusable);
+    last_run_ = saved_.records.size();
+    saved_.records.insert(saved_.records.end(), std::make_move_iterator(read.records.begin()),
+                          std::make_move_iterator(read.records.end()));
+  }
+
+  void note(const peer::Unusable& more) {
+    if (unusable_.count == 0)
+      unusable_ = more;
+    else
+      unusable_.count += more.count;
+  }
+
+  SavedState& saved_;
+  std::size_t last_run_ = 0;  ///< index of the first record of the last records chunk
+  bool known_ = false;
+  bool floors_ = false;
+  peer::Unusable unusable_;
+};
+
+/// Collects records and writes them in chunks.
+class ChunkWriter {
+ public:
+  explicit ChunkWriter(store::SnapshotWriter& file) : file_(file) {}
+
+  bool add(const core::EntryPtr& entry) {
+    if (!peer::reads_key(records_dialect, *entry->service, entry->id)) {
+      later_.push_back({entry->key(), entry->record});
+    } else {
+      records_.push_back({entry->key(), entry->record});
+      if (entry->record.extensions) {
+        later_.push_back({entry->key(), {}});
+        later_.back().record.extensions = entry->record.extensions;
+      }
+    }
+    bytes_ += core::bytes_of(entry->record);
+    const bool has_room = std::max(records_.size(), later_.size()) < records_per_chunk;
+    return (has_room && bytes_ < core::message_bytes_max) || flush();
+  }
+  bool add(char kind, const std::string& bytes) {
+    bytes_written_ += bytes.size() + 1;
+    return file_.add(kind + bytes);
+  }
+  bool flush() {
+    bytes_ = 0;
+    return flush_records() &&
+           (later_.empty() || add(later_chunk, peer::encode(peer::Repair{0, std::exchange(later_, {}), {}})));
+  }
+  std::uint64_t bytes_written() const { return bytes_written_; }
+
+ private:
+  bool flush_records() {
+    if (records_.empty()) return true;
+    const std::vector<peer::KeyedRecord> run = std::exchange(records_, {});
+    return add(records_chunk, peer::encode_records(run)) && add(removed_by_chunk, peer::encode_removed_by(run)) &&
+           add(unreachable_chunk, peer::encode_unreachable(run));
+  }
+
+  store::SnapshotWriter& file_;
+  std::vector<peer::KeyedRecord> records_;
+  std::vector<peer::KeyedRecord> later_;
+  std::size_t bytes_ = 0;
+  std::uint64_t bytes_written_ = 0;
+};
+
+/// Leaves out the writes that the snapshot knows: it has them, or they were deleted.
+std::vector<core::KeyedRecord> read_checked(const std::string& directory, const model::VersionVector& known, Log& log) {
+  SavedState checked;
+  ChunkReader reader(checked);
+  const store::SnapshotReading read = store::read_snapshot(checked_directory_of(directory), reader);
+  for (const std::string& refused : read.refused) log->warn("{}", refused);
+  if (read.problem) log->warn("{}", *read.problem);
+  std::vector<core::KeyedRecord> out;
+  if (!read.generation) return out;
+  for (const core::KeyedRecord& item : checked.records)
+    if (auto news = core::lacking(item.record, known)) out.push_back({item.key, std::move(*news)});
+  if (!out.empty()) log->info("restored file={} records={}", read.file, out.size());
+  return out;
+}
+
+}  // namespace
+
+SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log) {
+  SavedState saved;
+  const auto mark = store::ClockMark(directory).read();
+  if (mark.problem) log->warn("{}", *mark.problem);
+  saved.clock_mark = mark.value.value_or(0);
+  ChunkReader reader(saved);
+  const store::SnapshotReading read = store::read_snapshot(directory, reader);
+  for (const std::string& refused : read.refused) log->warn("{}", refused);
+  if (read.problem) log->warn("{}", *read.problem);
+  saved.found = read.generation.has_value();
+  if (!saved.found) {
+    saved.records.clear();
+    saved.retirements.clear();
+    saved.known = saved.floors = {};
+  }
+  if (const peer::Unusable& unusable = reader.unusable(); saved.found && unusable.count > 0) {
+    saved.unusable = unusable.count;
+    log->error("{}: {}. All other records are restored, and peers may have these; {}", read.file,
+               peer::to_string(unusable), store::keep_as_damaged(directory, *read.generation));
+  }
+  saved.checked = read_checked(directory, saved.known, log);
+  saved.served_before = !saved.found && (mark.value || mark.problem || !read.refused.empty());
+  if (saved.found) {
+    const core::WallMs ran_ms = std::max<core::WallMs>(read.written_wall_ms, mark.written_wall_ms);
+    saved.away = std::chrono::milliseconds(std::max<core::WallMs>(now_ms - ran_ms, 0));
+    for (peer::Retirement& one : saved.retirements)
+      one.age_ms += std::max<core::WallMs>(now_ms - read.written_wall_ms, 0);
+  }
+  if (saved.found)
+    log->info("restored file={} age_s={} records={} bytes={}", read.file,
+              std::max<core::WallMs>(now_ms - read.written_wall_ms, 0) / 1000, saved.records.size(), read.bytes);
+  else if (saved.served_before)
+    log->warn("this data directory has been used before but has no valid snapshot: starting with an empty registry");
+  return saved;
+}
+
+std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file,
+                                const std::vector<peer::Retirement>& retirements) {
+  ChunkWriter writer(file);
+  bool good = writer.add(known_chunk, peer::encode_vector(snapshot.known)) &&
+              writer.add(floors_chunk, peer::encode_vector(snapshot.floors));
+  if (!retirements.empty()) good = good && writer.add(notices_chunk, peer::encode_notices({{}, retirements}));
+  for (const core::SegmentPtr& segment : snapshot.state.live->segments)
+    for (const core::EntryPtr& entry : segment->entries) good = good && writer.add(entry);
+  for (const core::EntryPtr& entry : snapshot.state.dead) good = good && writer.add(entry);
+  if (good) writer.flush();
+  return writer.bytes_written();
+}
+
+}  // namespace muster::app

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "proto/peer/notices.hpp"
+#include "server/app/process/log.hpp"
+#include "server/core/node.hpp"
+#include "server/store/snapshot_file.hpp"
+
+// The chunks of a snapshot file: what a node writes into them, and reads at its next start.
+namespace muster::app {
+
+/// The state that was found on disk at the start.
+struct SavedState {
+  std::vector<core::KeyedRecord> records;
+  std::vector<core::KeyedRecord> checked;  ///< writes to checked instances that the snapshot lacks
+  std::vector<peer::Retirement> retirements;
+  model::VersionVector known;
+  model::VersionVector floors;
+  bool found = false;          ///< there was a valid snapshot
+  bool served_before = false;  ///< the directory was used before, but its snapshot is lost or damaged
+  std::uint64_t clock_mark = 0;
+  std::uint64_t unusable = 0;         ///< records that were left out
+  std::chrono::milliseconds away{0};  ///< time since the earlier boot was last known to run
+};
+
+/// The directory of the checked instances that have changed since the last snapshot. Its files are snapshots too.
+inline std::string checked_directory_of(const std::string& data_directory) {
+  return data_directory + "/checked";
+}
+
+/// Reads the newest valid snapshot, and logs which ones are damaged, and which records cannot be used. Blocks.
+SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log);
+
+/// Adds the chunks of the snapshot to the file. Returns their size in bytes. The file reports errors at its commit.
+std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file,
+                                const std::vector<peer::Retirement>& retirements = {});
+
+}  // namespace muster::app

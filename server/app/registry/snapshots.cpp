@@ -1,0 +1,129 @@
+#include "server/app/registry/snapshots.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/app/process/clock.hpp"
+#include "server/app/registry/saved_state.hpp"
+#include "server/core/base/hybrid_clock.hpp"
+#include "server/store/snapshot_file.hpp"
+
+namespace muster::app {
+namespace {
+
+/// How often to check whether the registry has grown by a quarter since the last snapshot. If it has, the next snapshot
+/// is written early. So most instances survive if all nodes crash while the services start for the first time.
+constexpr std::chrono::milliseconds growth_check_period{2'000};
+/// The clock mark is ahead by the time until it is written again, plus this. So no write has to wait for the mark.
+constexpr std::chrono::milliseconds mark_ahead{120'000};
+
+}  // namespace
+
+Snapshots::Snapshots(boost::asio::io_context& loop, std::string directory, std::chrono::milliseconds period,
+                     RegistryLoop& registry, const Retirements& retirements, Log& log)
+    : directory_(std::move(directory)),
+      period_(period),
+      registry_(registry),
+      retirements_(retirements),
+      log_(log),
+      mark_(directory_),
+      timer_(loop),
+      background_(loop, log, 4) {
+  if (const auto problem = mark_.reserve(mark_wanted())) log_->error("{}", *problem);
+  wait(std::min(period_, growth_check_period));
+}
+
+void Snapshots::wait(std::chrono::milliseconds span) {
+  timer_.expires_after(span);
+  timer_.async_wait([this](const boost::system::error_code& error) {
+    if (error) return;
+    const bool has_retired = retirements_.revision() != retirements_written_ && problem_.empty();
+    if (Clock::monotonic() >= next_ || has_grown() || has_retired) write();
+    wait(std::min(period_, growth_check_period));
+  });
+}
+
+/// Versions also follow the clocks of other nodes, which may be ahead of this one's. The result is lower than before
+/// if the clock was ahead and no version was made with it.
+std::uint64_t Snapshots::mark_wanted() const {
+  const std::uint64_t now = std::max(core::HybridClock::clock_at(registry_.core().trusted_ms()), registry_.clock());
+  return now + core::HybridClock::clock_at((period_ + mark_ahead).count());
+}
+
+bool Snapshots::changed_since(const core::Snapshot& snapshot) const {
+  return figures_.written == 0 || !(snapshot.known == known_written_) || registry_.content_root() != content_written_ ||
+         snapshot.state.dead.size() != dead_written_ || retirements_.revision() != retirements_written_;
+}
+
+/// Whether the registry has grown by a quarter since the last snapshot. Returns false while the node copies the
+/// registry of a peer, since the peer still has this data.
+bool Snapshots::has_grown() const {
+  return registry_.ready() && registry_.gauges().instances > instances_then_ + instances_then_ / 4;
+}
+
+void Snapshots::write() {
+  if (under_way_) return;  // the disk is slow: skip this turn
+  next_ = Clock::monotonic() + period_;
+  instances_then_ = registry_.gauges().instances;
+  auto snapshot = std::make_shared<const core::Snapshot>(registry_.snapshot());
+  // Only a write shows that a problem has ended.
+  const bool changed = changed_since(*snapshot) || !problem_.empty();
+  auto result = std::make_shared<Result>();
+  const std::uint64_t mark = mark_wanted();
+  under_way_ = true;
+  const auto job = [this, snapshot, result, mark, changed, retirements = retirements_.list(Clock::wall_ms())] {
+    if (changed) *result = write_file(*snapshot, retirements);
+    if (auto problem = mark_.set(mark); problem && !result->problem) result->problem = std::move(problem);
+  };
+  const auto done = [this, snapshot, result, changed, content = registry_.content_root(),
+                     revision = registry_.core().revision(), retirements = retirements_.revision()] {
+    under_way_ = false;
+    if (changed && !result->problem) {
+      known_written_ = snapshot->known;
+      content_written_ = content;
+      revision_written_ = revision;
+      retirements_written_ = retirements;
+      dead_written_ = snapshot->state.dead.size();
+    }
+    if (changed || result->problem) finished(*result);
+  };
+  if (!background_.run(job, done)) under_way_ = false;
+}
+
+Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot,
+                                        const std::vector<peer::Retirement>& retirements) {
+  Result result;
+  const auto began = Clock::monotonic();
+  store::SnapshotWriter file(directory_);
+  result.bytes = write_saved_state(snapshot, file, retirements);
+  result.problem = std::move(file).commit();
+  result.took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::monotonic() - began);
+  return result;
+}
+
+void Snapshots::finished(const Result& result) {
+  if (result.problem) {
+    ++figures_.failed;
+    // Log once until it works again: a disk may stay full for days.
+    if (std::exchange(problem_, *result.problem).empty()) log_->error("{}", *result.problem);
+    return;
+  }
+  if (!std::exchange(problem_, {}).empty()) log_->info("snapshots can be written again");
+  ++figures_.written;
+  figures_.bytes = result.bytes;
+  figures_.took = result.took;
+  figures_.written_ms = Clock::wall_ms();
+}
+
+bool Snapshots::write_last() {
+  timer_.cancel();
+  background_.stop();
+  const core::Snapshot snapshot = registry_.snapshot();
+  const std::uint64_t failed_before = figures_.failed;
+  if (changed_since(snapshot)) finished(write_file(snapshot, retirements_.list(Clock::wall_ms())));
+  const auto problem = mark_.set(mark_wanted());
+  if (problem) log_->error("{}", *problem);
+  return !problem && figures_.failed == failed_before;
+}
+
+}  // namespace muster::app

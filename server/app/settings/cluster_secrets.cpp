@@ -1,0 +1,77 @@
+#include "server/app/settings/cluster_secrets.hpp"
+
+#include <cstddef>
+#include <filesystem>
+#include <utility>
+
+#include "config/bounded_file.hpp"
+
+namespace muster::app {
+namespace {
+
+SecretFile read_secret_file(const std::string& setting, const std::string& path, bool may_be_empty) {
+  constexpr std::size_t bytes_max = std::size_t{64} * 1024;  // room for a long comment
+  const config::BoundedFile file = config::read_bounded_file(path, bytes_max);
+  const std::string name = setting + " " + path;
+  if (file.error != 0)
+    return {.problem = name + " cannot be read; check the path and the rights of the user that musterd runs as"};
+  if (may_be_empty && file.text.find_first_not_of(" \t\r\n") == std::string::npos) return {};
+  SecretFile out = parse_secret_file(file.text);
+  if (!out.problem.empty()) out.problem = name + ": " + out.problem;
+  if (!out.warning.empty()) out.warning = name + ": " + out.warning;
+  return out;
+}
+
+SecretFile read_own_secret(const config::Cluster& settings) {
+  if (settings.secret_file.empty()) return {.secret = settings.secret};
+  return read_secret_file("cluster.secret_file", settings.secret_file, /*may_be_empty=*/false);
+}
+
+SecretFile read_accepted_secret(const config::Cluster& settings) {
+  if (settings.accepted_secret_file.empty()) return {.secret = settings.accepted_secret};
+  return read_secret_file("cluster.accepted_secret_file", settings.accepted_secret_file, /*may_be_empty=*/true);
+}
+
+/// Reading a pipe would block the loop.
+bool may_read_again(const std::string& path) {
+  std::error_code ignored;
+  return !std::filesystem::is_other(path, ignored);
+}
+
+}  // namespace
+
+ClusterSecrets ClusterSecrets::read(const config::Cluster& settings) {
+  return {read_own_secret(settings), read_accepted_secret(settings)};
+}
+
+std::vector<std::string> ClusterSecrets::others() const {
+  std::vector<std::string> out;
+  for (const std::string& other : {accepted.secret, own.with_mark, accepted.with_mark})
+    if (!own.secret.empty() && !other.empty() && other != own.secret) out.push_back(other);
+  return out;
+}
+
+std::vector<std::string> ClusterSecrets::warnings() const {
+  std::vector<std::string> out{own.warning, accepted.warning};
+  std::erase(out, std::string());
+  return out;
+}
+
+ReloadedSecrets reload_secrets(const ClusterSecrets& running, const config::Cluster& settings) {
+  ReloadedSecrets out{running, {}};
+  const auto take = [&](SecretFile& into, SecretFile read) {
+    if (read.problem.empty())
+      into = std::move(read);
+    else
+      out.problems.push_back(std::move(read.problem));
+  };
+  ClusterSecrets& next = out.secrets;
+  if (may_read_again(settings.secret_file)) take(next.own, read_own_secret(settings));
+  if (may_read_again(settings.accepted_secret_file)) take(next.accepted, read_accepted_secret(settings));
+  out.needs_restart = next.own.secret != running.own.secret && next.own.secret != running.accepted.secret &&
+                      next.accepted.secret != running.own.secret;
+  if (out.needs_restart) next.own = running.own;
+  return out;
+}
+
+}  // namespace muster::app

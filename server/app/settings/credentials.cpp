@@ -1,0 +1,174 @@
+#include "server/app/settings/credentials.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "proto/v1/json_writer.hpp"
+
+namespace muster::app {
+namespace {
+
+constexpr std::chrono::milliseconds files_period{400};
+constexpr std::chrono::hours reminder_period{24};
+constexpr std::chrono::seconds expiry_notice_max = std::chrono::days(30);
+
+/// Returns whether the files were right.
+template <class Pointer, class Files>
+bool update_from(FromFiles<Pointer, Files>& out, const Files& files, std::variant<Pointer, std::string> made) {
+  out.files = files;
+  out.problem.clear();
+  if (auto* problem = std::get_if<std::string>(&made))
+    out.problem = std::move(*problem);
+  else
+    out.value = std::get<Pointer>(std::move(made));
+  return out.problem.empty();
+}
+
+net::TlsContext::Time wall_seconds() {
+  return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+}
+
+std::chrono::seconds time_left(const net::TlsContext& tls) {
+  return tls.not_after() - wall_seconds();
+}
+
+std::string date_text(net::TlsContext::Time time) {
+  return v1::rfc3339(std::chrono::milliseconds(time.time_since_epoch()).count());
+}
+
+std::string not_yet_valid(const net::TlsContext& tls) {
+  return "tls.certificate_file has a certificate that is not valid before " + date_text(tls.not_before()) +
+         ". Check the clock, or wait until then";
+}
+
+}  // namespace
+
+Credentials::State Credentials::read(const config::Settings& settings) {
+  const Found found{read_tokens_file(settings.access.tokens_file), read_tls_files(settings.tls)};
+  State out;
+  update_from(out.tokens, found.tokens, tokens_of(found.tokens));
+  update_from(out.tls, found.tls, tls_context_of(found.tls));
+  return out;
+}
+
+Credentials::Credentials(boost::asio::io_context& loop, Log& log, const config::Settings& settings, State state,
+                         std::function<void()> changed)
+    : log_(log),
+      tokens_file_(settings.access.tokens_file),
+      tls_files_(settings.tls),
+      state_(std::move(state)),
+      tls_in_use_(state_.tls.files),
+      changed_(std::move(changed)),
+      timer_(loop) {
+  if (!state_.tokens.value && !state_.tls.value) return;
+  reader_.emplace(loop, log, 1);
+  check_later();
+}
+
+Credentials::Found Credentials::read_files() const {
+  return {read_tokens_file(tokens_file_), read_tls_files(tls_files_)};
+}
+
+void Credentials::reload() {
+  last_found_ = read_files();
+  apply_tokens(last_found_.tokens);
+  apply_tls(last_found_.tls);
+  remind();
+}
+
+void Credentials::check_later() {
+  timer_.expires_after(files_period);
+  timer_.async_wait([this](const boost::system::error_code& error) {
+    if (error) return;
+    check_later();
+    const auto found = std::make_shared<std::optional<Found>>();
+    reader_->run([this, found] { *found = read_files(); },
+                 [this, found] {
+                   if (!*found) return;
+                   // Files count only if two reads in a row agree: somebody may be writing them.
+                   const Found before = std::exchange(last_found_, std::move(**found));
+                   if (before.tokens == last_found_.tokens) apply_tokens(before.tokens);
+                   if (before.tls == last_found_.tls) apply_tls(before.tls);
+                   remind();
+                 });
+  });
+}
+
+void Credentials::apply_tokens(const FileTexts& files) {
+  if (files == state_.tokens.files) return;
+  auto made = tokens_of(files);
+  // A full disk or a failed copy leaves an empty file.
+  if (files.problem.empty() && !files.texts.empty() && files.texts.front().empty() && state_.tokens.value->size() > 0)
+    made = "access.tokens_file " + tokens_file_ + " is empty. To revoke all tokens, leave a comment in it";
+  if (!update_from(state_.tokens, files, std::move(made))) return;
+  changed_();
+  log_->info("read access.tokens_file {} tokens={}", tokens_file_, state_.tokens.value->size());
+}
+
+void Credentials::apply_tls(const TlsFiles& files) {
+  const auto now = wall_seconds();
+  if (files == state_.tls.files && now < retry_tls_at_) return;
+  retry_tls_at_ = net::TlsContext::Time::max();
+  state_.tls.files = files;
+  state_.tls.problem.clear();
+  if (files.certificate != tls_in_use_.certificate) {
+    state_.tls.problem = switch_tls({files.certificate, tls_in_use_.authorities}, now);
+    if (state_.tls.problem.empty())
+      log_->info("read tls.certificate_file {} expires={}", tls_files_.certificate_file,
+                 date_text(state_.tls.value->not_after()));
+  }
+  if (files.authorities == tls_in_use_.authorities) return;
+  const std::string problem = switch_tls({tls_in_use_.certificate, files.authorities}, now);
+  if (problem.empty()) return log_->info("read tls.client_ca_file {}", tls_files_.client_ca_file);
+  state_.tls.problem += (state_.tls.problem.empty() ? "" : ". ") + problem;
+}
+
+/// Returns why the files in use stay, or an empty text.
+std::string Credentials::switch_tls(const TlsFiles& files, net::TlsContext::Time now) {
+  const auto made = tls_context_of(files);
+  if (const auto* problem = std::get_if<std::string>(&made)) return *problem;
+  const auto& tls = std::get<net::TlsContextPtr>(made);
+  if (std::string problem = tls->problem_after(*state_.tls.value, now); !problem.empty()) {
+    retry_tls_at_ = std::min({retry_tls_at_, tls->next_change(now), state_.tls.value->next_change(now)});
+    return problem;
+  }
+  if (files.certificate != tls_in_use_.certificate) state_.lost_names = tls->names_lost_after(*state_.tls.value);
+  state_.tls.value = tls;
+  tls_in_use_ = files;
+  changed_();
+  return {};
+}
+
+std::vector<std::string> Credentials::State::warnings() const {
+  std::vector<std::string> out;
+  if (!tokens.problem.empty())
+    out.push_back(tokens.problem +
+                  ". Until the file is corrected, the earlier tokens stay valid, including those that you removed");
+  if (!tls.problem.empty()) out.push_back(tls.problem + ". Meanwhile, the earlier files stay in use");
+  if (!lost_names.empty())
+    out.push_back("tls.certificate_file lacks names that the earlier certificate had: " + lost_names +
+                  ". Clients that use them cannot connect. This warning ends with the next certificate or a restart");
+  if (tokens.value && tokens.value->size() == 0)
+    out.push_back("access.tokens_file has no tokens. Add one with `musterd token new`");
+  if (tls.value)
+    for (std::string& flaw : tls.value->flaws(wall_seconds())) out.push_back(std::move(flaw));
+  if (tls.value && wall_seconds() < tls.value->not_before()) out.push_back(not_yet_valid(*tls.value));
+  // Tools renew a certificate after two thirds of its time. So a warning in the last fifth means that they failed.
+  if (tls.value &&
+      time_left(*tls.value) < std::min(expiry_notice_max, (tls.value->not_after() - tls.value->not_before()) / 5))
+    out.push_back(std::string("the certificate ") + (time_left(*tls.value).count() <= 0 ? "expired" : "expires") +
+                  " at " + date_text(tls.value->not_after()) + ". Replace tls.certificate_file");
+  return out;
+}
+
+/// Logs the warnings when they change, and once a day.
+void Credentials::remind() {
+  const auto now = std::chrono::steady_clock::now();
+  std::vector<std::string> present = state_.warnings();
+  if (present == logged_ && now < next_reminder_) return;
+  logged_ = std::move(present);
+  next_reminder_ = now + reminder_period;
+  for (const std::string& warning : logged_) log_->error("{}", warning);
+}
+
+}  // namespace muster::app

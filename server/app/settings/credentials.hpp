@@ -1,0 +1,75 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <boost/asio/steady_timer.hpp>
+
+#include "server/app/process/background.hpp"
+#include "server/app/process/log.hpp"
+#include "server/app/settings/credential_files.hpp"
+
+namespace muster::app {
+
+/// What a node has made of some files.
+template <class Pointer, class Files>
+struct FromFiles {
+  Pointer value;        ///< from the last files that were right; null if the settings name none
+  Files files;          ///< the last files that were tried
+  std::string problem;  ///< what was wrong with them
+};
+
+/// Keeps the tokens and the TLS context up to date with their files. A wrong file changes nothing, and keeps no other
+/// from being used. Call every member on the loop.
+class Credentials {
+ public:
+  struct State {
+    FromFiles<TokensPtr, FileTexts> tokens;
+    FromFiles<net::TlsContextPtr, TlsFiles> tls;
+    std::string lost_names;  ///< that the certificate lacks, although the one before it had them
+
+    /// What an operator must do: wrong files, no tokens, a certificate that expires.
+    std::vector<std::string> warnings() const;
+  };
+  /// Reads all files. May block on the disk.
+  static State read(const config::Settings& settings);
+
+  /// `state` is a result of read() without problems. `changed` is called after each change.
+  Credentials(boost::asio::io_context& loop, Log& log, const config::Settings& settings, State state,
+              std::function<void()> changed);
+
+  /// Reads the files at once. May block on the disk.
+  void reload();
+  const State& state() const { return state_; }
+
+ private:
+  struct Found {
+    FileTexts tokens;
+    TlsFiles tls;
+  };
+
+  Found read_files() const;
+  void check_later();
+  void apply_tokens(const FileTexts& files);
+  void apply_tls(const TlsFiles& files);
+  std::string switch_tls(const TlsFiles& files, net::TlsContext::Time now);
+  void remind();
+
+  Log& log_;
+  const std::string tokens_file_;
+  const config::Tls tls_files_;
+  State state_;
+  TlsFiles tls_in_use_;
+  net::TlsContext::Time retry_tls_at_ = net::TlsContext::Time::max();  ///< when refused files may become usable
+  std::function<void()> changed_;
+  Found last_found_;
+  std::vector<std::string> logged_;  ///< the last warnings
+  std::chrono::steady_clock::time_point next_reminder_;
+  boost::asio::steady_timer timer_;
+  std::optional<Background> reader_;  ///< reads on another thread, since a disk may hang; none without files
+};
+
+}  // namespace muster::app

@@ -1,0 +1,196 @@
+#include "server/app/status/alerts_document.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <string_view>
+
+#include "config/printable.hpp"
+#include "proto/model/service_name.hpp"
+#include "proto/model/sorting.hpp"
+#include "proto/v1/json_writer.hpp"
+#include "server/app/status/missing_nodes.hpp"
+
+namespace muster::app {
+namespace {
+
+struct AlertRule {
+  std::string_view name;
+  bool critical = false;
+  std::string_view section;  ///< of docs/troubleshooting.md
+  std::string_view advice;
+};
+
+constexpr std::string_view about_nodes = "why-is-a-node-not-ready-or-not-linked";
+
+/// In the order in which they are shown: causes come before their effects.
+constexpr std::array<AlertRule, 17> alert_rules{{
+    {"MusterUnavailable", true, about_nodes, "Start the other nodes, or wait until this one is ready."},
+    {"MusterNodeDown", false, about_nodes,
+     "Start it again, if need be with an empty disk. If it is gone for good, remove it from cluster.peers, send "
+     "SIGHUP, and run `muster retire --node NAME`."},
+    {"MusterNodeIsolated", true, about_nodes, "Start the other nodes, or repair the network."},
+    {"MusterNodesMissing", false, about_nodes, "Bring it back, or end this alert with `muster retire --node NAME`."},
+    {"MusterLinkMissing", false, about_nodes, "Check the network and the firewalls between the two."},
+    {"MusterCertificateExpires", false, "what-if-a-certificate-expires",
+     "Overwrite tls.certificate_file and tls.key_file; that needs no restart."},
+    {"MusterSnapshotsFail", false, "why-can-a-node-not-use-a-file",
+     "Check the free space and the rights of data_dir; the node tries again by itself."},
+    {"MusterFileUnusable", false, "why-can-a-node-not-use-a-file",
+     "Check the file, its rights and the free space; the node tries again by itself."},
+    {"MusterNodeOverloaded", false, "why-is-a-node-slow", "Give it more CPU, or spread its clients over the nodes."},
+    {"MusterNodeFull", false, "why-is-a-node-full", "Raise that limit, so that one node can take all clients."},
+    {"MusterServiceDown", true, "why-has-a-service-no-instance-up",
+     "`muster why NAME` has the cause. After a failed deployment, roll it back. If the service is gone for good, "
+     "run `muster retire NAME`."},
+    {"MusterInstancesPreserved", false, "why-is-a-dead-instance-still-listed",
+     "If they are dead, see `muster preservation list`, and release them."},
+    {"MusterSettingsDiffer", false, "why-do-nodes-differ", "Make them equal on all nodes, and send SIGHUP."},
+    {"MusterRegistriesDiffer", false, "why-do-nodes-differ", "`muster diff` names the records."},
+    {"MusterRequestsRefused", false, "why-are-requests-refused", "Its log names the clients; check their tokens."},
+    {"MusterClientsThrottled", false, "why-are-requests-refused",
+     "Its log names the clients; slow them down, or raise rate_limits."},
+    {"MusterJavaPeerBehind", false, "why-does-a-java-server-get-no-changes",
+     "If that server is switched off, remove it from eureka.peers, and send SIGHUP."},
+}};
+
+struct Alert {
+  std::string name;
+  std::string node;  ///< empty unless it is about one
+  std::string summary;
+  std::string detail = {};
+  core::WallMs since_ms = 0;
+  bool lacks_link = false;       ///< it is also why MusterLinkMissing fires
+  std::string subject = {};      ///< the one service or absent node that it is about
+  std::string_view advice = {};  ///< in place of that of its rule
+};
+
+/// Past the end for an alert of a later release.
+auto rule_of(const Alert& alert) {
+  return std::ranges::find(alert_rules, alert.name, &AlertRule::name);
+}
+
+Alert about_node(std::string name, const std::string& node, const std::string& what, std::string detail = {}) {
+  return {std::move(name), node, "Node " + node + " " + what, std::move(detail)};
+}
+
+Alert about_absent_node(const std::string& node, const std::string& what, std::string detail) {
+  Alert alert = about_node("MusterNodeDown", node, what, std::move(detail));
+  alert.subject = node;
+  return alert;
+}
+
+Alert about_unready_node(const std::string& node, std::string detail) {
+  Alert alert = about_node("MusterNodeDown", node, "is not ready", std::move(detail));
+  alert.advice = "If that lasts for more than a minute, read its log.";
+  return alert;
+}
+
+/// Puts the subject into the commands, so that they can be pasted. A name that would need quotes is left out.
+std::string advice_about(std::string advice, const std::string& subject) {
+  const auto is_plain = [](char letter) {
+    return std::isalnum(static_cast<unsigned char>(letter)) != 0 ||
+           std::string_view("._:/@-").find(letter) != std::string_view::npos;
+  };
+  if (subject.empty() || subject.starts_with('-') || !std::ranges::all_of(subject, is_plain)) return advice;
+  constexpr std::string_view placeholder = "NAME";
+  for (std::size_t at = 0; (at = advice.find(placeholder, at)) != std::string::npos; at += subject.size())
+    advice.replace(at, placeholder.size(), subject);
+  return advice;
+}
+
+void add_peer_alerts(const AlertFacts& facts, const core::PeerView& peer, std::vector<Alert>& out) {
+  const ClusterFacts& cluster = facts.cluster;
+  const bool left = peer.reach == core::Reach::left;
+  if (left || !peer.reachable) {
+    Alert alert = about_absent_node(peer.address, left ? "was shut down" : "is unreachable",
+                                    left ? "" : "it has died or hangs, or the network is split");
+    alert.since_ms = last_heard_ms(cluster, peer);
+    alert.lacks_link = cluster.links.links.size() < cluster.expected;
+    return out.push_back(std::move(alert));
+  }
+  if (peer.linked && !peer.ready) out.push_back(about_unready_node(peer.address, "its /readyz says why"));
+  if (const auto names = cluster.differing_settings.find(peer.origin);
+      names != cluster.differing_settings.end() && !names->second.empty())
+    out.push_back(about_node("MusterSettingsDiffer", peer.address, "has other settings",
+                             some_names(names->second, names->second.size())));
+  if (const auto faults = facts.of_peers.find(peer.origin); peer.linked && faults != facts.of_peers.end())
+    for (const peer::Fault& fault : faults->second)
+      out.push_back(about_node(fault.alert, peer.address, fault.summary, fault.detail));
+}
+
+void add_node_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
+  const ClusterFacts& cluster = facts.cluster;
+  if (!facts.not_ready.empty()) {
+    if (std::ranges::none_of(cluster.peers, &core::PeerView::ready))
+      out.push_back({"MusterUnavailable", "", "No node that this one reaches serves clients"});
+    out.push_back(about_unready_node(cluster.address, facts.not_ready));
+  }
+  for (const peer::Fault& fault : facts.own)
+    out.push_back(about_node(fault.alert, cluster.address, fault.summary, fault.detail));
+  for (const core::PeerView& peer : cluster.peers) add_peer_alerts(facts, peer, out);
+  for (const auto& [address, reason] : unmet_addresses(cluster)) {
+    out.push_back(about_absent_node(address, "is unreachable",
+                                    "it is configured, but has had no link since this node started: " + reason));
+    out.back().lacks_link = true;
+  }
+  if (facts.nodes_missing == 0) return;
+  out.push_back({"MusterNodesMissing", facts.missing_names.empty() ? "" : facts.missing_names.front(),
+                 "The cluster has " + std::to_string(facts.nodes_wanted - facts.nodes_missing) + " of the " +
+                     std::to_string(facts.nodes_wanted) + " nodes that it had in the last day",
+                 facts.missing_names.empty() ? "" : "missing: " + some_names(facts.missing_names)});
+  out.back().subject = out.back().node;
+}
+
+void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
+  std::vector<std::string> names;
+  for (const auto* services : {&facts.services_down, &facts.services_only_preserved, &facts.services_empty})
+    for (const std::string& service : *services) names.push_back(model::name_with_slashes(service));
+  if (!names.empty() && facts.not_ready.empty()) {
+    out.push_back(
+        {"MusterServiceDown", "",
+         (facts.services_only_preserved.empty() ? "No instance is UP in " : "No instance is UP and renews in ") +
+             some_names(names)});
+    if (names.size() == 1) out.back().subject = names.front();
+  }
+  if (facts.preserved > 0)
+    out.push_back({"MusterInstancesPreserved", "",
+                   std::to_string(facts.preserved) + (facts.preserved == 1 ? " instance is" : " instances are") +
+                       " still listed without renewals"});
+}
+
+void write_alert(v1::JsonWriter& out, const Alert& alert) {
+  const auto found = rule_of(alert);
+  const AlertRule rule = found == alert_rules.end() ? AlertRule{} : *found;
+  out.open_object().key("names").open_array().text(alert.name);
+  if (alert.lacks_link) out.text("MusterLinkMissing");
+  out.close_array().text("severity", rule.critical ? "critical" : "warning").text_or_null("node", alert.node);
+  out.text("summary", alert.summary).text_or_null("detail", alert.detail).time_or_null("since", alert.since_ms);
+  out.boolean("node_absent", !alert.node.empty() && alert.subject == alert.node);
+  out.text_or_null("advice",
+                   advice_about(std::string(alert.advice.empty() ? rule.advice : alert.advice), alert.subject));
+  out.text_or_null("section", rule.section).close_object();
+}
+
+}  // namespace
+
+std::string alerts_document(const AlertFacts& facts) {
+  std::vector<Alert> alerts;
+  add_node_alerts(facts, alerts);
+  add_service_alerts(facts, alerts);
+  model::stable_sort(alerts, {}, rule_of);
+  std::string text;
+  v1::JsonWriter out(text);
+  out.open_object().key("alerts").open_array();
+  for (const Alert& alert : alerts) write_alert(out, alert);
+  write_notes(out.close_array().key("notes"), facts.notes, facts.cluster.now_ms);
+  out.key("warnings").open_array();
+  for (const std::string& each : facts.warnings)
+    if (const std::string warning = config::without_passwords(each);
+        std::ranges::count(facts.own, warning, &peer::Fault::detail) == 0)
+      out.text(warning);
+  out.close_array().boolean("started_empty", facts.may_lack).close_object();
+  return text;
+}
+
+}  // namespace muster::app

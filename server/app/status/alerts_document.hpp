@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "proto/peer/notices.hpp"
+#include "server/app/events/notes.hpp"
+#include "server/app/status/peers_document.hpp"
+
+namespace muster::app {
+
+/// The data of GET /v1/alerts.
+struct AlertFacts {
+  ClusterFacts cluster;
+  std::string not_ready;  ///< why this node is not ready; empty if it is
+  std::vector<peer::Fault> own;
+  std::map<model::Origin, std::vector<peer::Fault>> of_peers;
+  std::size_t nodes_wanted = 1;
+  std::size_t nodes_missing = 0;
+  std::vector<std::string> missing_names;
+  std::vector<std::string> services_down;            ///< with instances, but none that is UP
+  std::vector<std::string> services_only_preserved;  ///< every instance that is UP is preserved
+  std::vector<std::string> services_empty;
+  std::size_t preserved = 0;
+  NoteFacts notes;
+  bool may_lack = false;              ///< see core::RefillView
+  std::vector<std::string> warnings;  ///< those of GET /v1/node
+};
+
+/// Returns the body of GET /v1/alerts: an entry for each reason for which a rule of deploy/monitoring/alerts.yml fires,
+/// with its cause and its cure. The command and the console show these, so that all three agree.
+std::string alerts_document(const AlertFacts& facts);
+
+}  // namespace muster::app

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "proto/peer/notices.hpp"
+#include "server/api/access/access.hpp"
+#include "server/app/status/peers_document.hpp"
+#include "server/core/base/time.hpp"
+#include "server/parts/interface/part.hpp"
+
+namespace muster::app {
+
+/// Counts the clients for which a node had no room.
+struct TurnedAway {
+  std::uint64_t connections = 0;  ///< closed or refused
+  std::uint64_t watchers = 0;
+  bool lacks_open_files = false;        ///< their limit is lower than http.connections needs
+  std::string_view watcher_limit = {};  ///< the setting that caused the last refusal
+};
+
+/// What a node knows about itself.
+struct OwnFacts {
+  core::Monotonic now{0};
+  std::chrono::microseconds loop_lag{0};
+  bool behind = false;
+  TurnedAway turned_away;
+  api::AccessCounts access;
+  std::uint64_t snapshots_failed = 0;
+  std::string snapshot_problem;                      ///< empty if the last one was written
+  std::map<std::string, std::string> file_problems;  ///< by the label of muster_file_error
+  core::WallMs certificate_expiry_ms = 0;            ///< 0 without TLS
+  std::vector<bridges::Metric> parts;
+  std::vector<std::string> warnings;  ///< those of GET /v1/node
+};
+
+/// Applies the rules of deploy/monitoring/alerts.yml that are about one node. It has their thresholds, but does not
+/// wait as they do: whoever looks wants to know now. The caller passes the time.
+class OwnFaults {
+ public:
+  /// Call it about once a second, since some rules compare with earlier facts.
+  std::vector<peer::Fault> update(const OwnFacts& own, const ClusterFacts& cluster);
+
+ private:
+  struct Sample {
+    core::Monotonic at{0};
+    api::AccessCounts access;
+    std::uint64_t snapshots_failed = 0;
+    TurnedAway turned_away;
+  };
+
+  /// The newest sample that is at least this old, or else the first.
+  const Sample& sample_before(core::Monotonic now, std::chrono::seconds age) const;
+  void add_requests(const OwnFacts& own, std::vector<peer::Fault>& out) const;
+  void add_turned_away(const OwnFacts& own, std::vector<peer::Fault>& out) const;
+  void add_peers(core::Monotonic now, const ClusterFacts& cluster, std::vector<peer::Fault>& out);
+
+  std::deque<Sample> samples_{Sample{}};
+  // By the address of the peer:
+  std::map<std::string, core::Monotonic> differing_since_;
+  std::map<std::string, core::Monotonic> relayed_since_;
+};
+
+}  // namespace muster::app

@@ -1,0 +1,355 @@
+#include "server/core/catalog/catalog.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+#include <cassert>
+
+#include "proto/model/service_name.hpp"
+#include "server/core/values/content_hash.hpp"
+#include "server/core/values/gateway.hpp"
+
+namespace muster::core {
+namespace {
+
+/// Calls `f` for each name of a VIP list. The list is split at commas, and the names are not trimmed, as in Eureka.
+template <class F>
+void for_each_vip(std::string_view list, F&& f) {
+  while (!list.empty()) {
+    const auto comma = list.find(',');
+    const std::string_view name = list.substr(0, comma);
+    if (!name.empty()) f(name);
+    list = comma == std::string_view::npos ? std::string_view{} : list.substr(comma + 1);
+  }
+}
+
+bool have_same_vips(const Entry& a, const Entry& b) {
+  const auto& payload_a = a.record.registration->payload;
+  const auto& payload_b = b.record.registration->payload;
+  if (payload_a == payload_b || model::begin_alike(*payload_a, *payload_b)) return true;
+  const model::Addresses view_a = model::addresses_in(*payload_a), view_b = model::addresses_in(*payload_b);
+  return view_a.vip_address == view_b.vip_address && view_a.secure_vip_address == view_b.secure_vip_address;
+}
+
+bool lists_vip(std::string_view list, std::string_view wanted) {
+  bool found = false;
+  for_each_vip(list, [&](std::string_view name) { found = found || name == wanted; });
+  return found;
+}
+
+ContentHash hash_of_name(const Service& service) {
+  const XXH128_hash_t hash = XXH3_128bits(service.name->data(), service.name->size());
+  return {hash.low64, hash.high64};
+}
+
+/// The hash that peers have of an instance which this node presumes dead.
+ContentHash hash_without_presumption(Entry entry) {
+  entry.visible = visible_status(entry.record);
+  return hash_of(entry);
+}
+
+}  // namespace
+
+bool Catalog::ByKey::operator()(const Slot* a, const Slot* b) const {
+  return a->service == b->service ? a->entry->id < b->entry->id : *a->service->name < *b->service->name;
+}
+
+bool Catalog::Equal::operator()(const Wanted& a, const Place& b) const {
+  return a.hash == b.hash && a.id == b.slot->entry->id && a.service == *b.slot->service->name;
+}
+
+Catalog::Catalog(std::uint64_t seed) : seed_(seed) {}
+
+Catalog::Wanted Catalog::wanted(std::string_view service, std::string_view id) const {
+  const auto of_service = XXH3_64bits_withSeed(service.data(), service.size(), seed_);
+  return {XXH3_64bits_withSeed(id.data(), id.size(), of_service), service, id};
+}
+
+Slot* Catalog::find(std::string_view service, std::string_view id) const {
+  const auto place = slots_.find(wanted(service, id));
+  return place == slots_.end() ? nullptr : place->slot.get();
+}
+
+const Service* Catalog::find_service(std::string_view name) const {
+  const auto place = services_.find(name);
+  return place == services_.end() ? nullptr : place->second.get();
+}
+
+Slot& Catalog::slot(const Key& key) {
+  if (Slot* found = find(key.service, key.id)) return *found;
+  auto& service = services_[key.service];
+  if (!service) {
+    service = std::make_unique<Service>();
+    service->name = std::make_shared<const std::string>(key.service);
+    service->group = XXH3_64bits(key.service.data(), key.service.size()) % groups_.size();
+    SummaryGroup& group = groups_[service->group];
+    service->place = group.services.size();
+    group.services.push_back(service.get());
+    own_summaries(group).push_back({service->name, 0, {}, 0, {}});
+  }
+  ++service->slots;
+  auto entry = std::make_shared<Entry>();
+  entry->service = service->name;
+  entry->id = key.id;
+  auto made = std::make_unique<Slot>();
+  made->service = service.get();
+  made->entry = std::move(entry);
+  return *slots_.insert(Place{wanted(key.service, key.id).hash, std::move(made)}).first->slot;
+}
+
+std::vector<Slot*> Catalog::slots_where(const std::function<bool(const Slot&)>& wanted) const {
+  std::vector<Slot*> out;
+  for (const Place& place : slots_)
+    if (wanted(*place.slot)) out.push_back(place.slot.get());
+  std::sort(out.begin(), out.end(), ByKey{});
+  return out;
+}
+
+void Catalog::forget(Slot& slot) {
+  assert(!slot.live && !slot.scopes.all);
+  Service& service = *slot.service;
+  --service.slots;
+  slots_.erase(slots_.find(wanted(*service.name, slot.entry->id)));
+  drop_if_unused(service);
+}
+
+void Catalog::drop_if_unused(Service& service) {
+  if (service.slots > 0 || !service.changes.empty()) return;
+  SummaryGroup& group = groups_[service.group];
+  group.services.back()->place = service.place;
+  std::swap(group.services[service.place], group.services.back());
+  group.services.pop_back();
+  auto& summaries = own_summaries(group);
+  std::swap(summaries[service.place], summaries.back());
+  summaries.pop_back();
+  if (summaries.size() < summaries.capacity() / 4) summaries.shrink_to_fit();
+  services_view_.reset();  // it would keep the names of removed services in memory
+  services_.erase(services_.find(*service.name));
+}
+
+void Catalog::count_in(Slot& slot) {
+  const Entry& entry = *slot.entry;
+  const ContentHash hash = slot.hash = hash_of(entry);
+  const auto status = static_cast<std::size_t>(entry.visible);
+  if (slot.service->size == 0) ++live_services_, names_hash_ += hash_of_name(*slot.service);
+  ++slot.service->size, ++slot.service->counts[status], slot.service->hash += hash;
+  ++live_, ++counts_[status], hash_ += hash;
+  if (entry.record.extensions) count_extensions(slot, true);
+  if (entry.presumed_dead()) ++presumed_dead_, ++slot.service->presumed_dead;
+  tree_.add(slot, entry.presumed_dead() ? hash_without_presumption(entry) : hash);
+}
+
+void Catalog::count_out(Slot& slot) {
+  const Entry& entry = *slot.entry;
+  const ContentHash hash = slot.hash;
+  const auto status = static_cast<std::size_t>(entry.visible);
+  --slot.service->size, --slot.service->counts[status], slot.service->hash -= hash;
+  if (slot.service->size == 0) --live_services_, names_hash_ -= hash_of_name(*slot.service);
+  --live_, --counts_[status], hash_ -= hash;
+  if (entry.record.extensions) count_extensions(slot, false);
+  if (entry.presumed_dead()) --presumed_dead_, --slot.service->presumed_dead;
+  tree_.subtract(slot);
+}
+
+void Catalog::count_extensions(Slot& slot, bool add) {
+  const Record& record = slot.entry->record;
+  if (noted_obstacle(record)) add ? ++noted_obstacles_ : --noted_obstacles_;
+  const std::string_view gateway = gateway_of(record);
+  if (gateway.empty()) return;
+  slot.via_gateway = add;
+  const auto place = by_gateway_.try_emplace(std::string(gateway)).first;
+  if (add)
+    place->second.insert(slot.key());
+  else
+    place->second.erase(slot.key());
+  if (place->second.empty()) by_gateway_.erase(place);
+}
+
+void Catalog::drop_views() {
+  for (Slot* slot : slots_where([](const Slot& each) { return each.live; })) replace(*slot, slot->entry, true);
+}
+
+void Catalog::index_vips(Service& service, const Entry& entry, bool add) {
+  const model::Addresses view = model::addresses_in(*entry.record.registration->payload);
+  const auto index = [&](std::string_view list, auto& counted) {
+    for_each_vip(list, [&](std::string_view name) {
+      const auto place = counted.try_emplace(std::string(name), 0).first;
+      place->second += add ? std::size_t{1} : std::size_t(-1);
+      if (add && place->second == 1) ++vips_[model::service_key(name)][*service.name];
+      if (place->second != 0) return;
+      const auto found = vips_.find(model::service_key(name));
+      if (--found->second[*service.name] == 0) found->second.erase(*service.name);
+      if (found->second.empty()) vips_.erase(found);
+      counted.erase(place);
+    });
+  };
+  index(view.vip_address, service.vips);
+  index(view.secure_vip_address, service.secure_vips);
+}
+
+void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
+  const bool same_vips = slot.live && live && have_same_vips(*slot.entry, *entry);
+  if (slot.live) {
+    count_out(slot);
+    if (!same_vips) index_vips(*slot.service, *slot.entry, false);
+    if (!live) {
+      set_lease_state(slot, LeaseState::ok);
+      leaves_.erase(slot);
+      tree_.erase(slot);
+    }
+  }
+  const bool was_live = slot.live;
+  if (slot.live || live) {
+    // Views contain the record itself, so they are outdated even if the content is equal.
+    slot.service->view.reset();
+    registry_.reset();
+    services_view_.reset();
+  }
+  slot.entry = std::move(entry);
+  slot.live = live;
+  if (!live) return;
+  if (!was_live) tree_.insert(slot);
+  count_in(slot);
+  if (!same_vips) index_vips(*slot.service, *slot.entry, true);
+  was_live ? leaves_.touch(slot) : leaves_.insert(slot);
+}
+
+void Catalog::changed(Service& service, std::uint64_t revision) {
+  service.revision = revision;
+  revision_ = revision;
+  summarise(service);
+}
+
+void Catalog::set_lease_state(Slot& slot, LeaseState state) {
+  if (slot.lease == state) return;
+  --by_lease_state_[static_cast<std::size_t>(slot.lease)];
+  ++by_lease_state_[static_cast<std::size_t>(state)];
+  if (state == LeaseState::ok) {
+    slot.service->lease_states.erase(slot.entry->id);
+    overdue_.erase(&slot);
+    slot.evidence.forget_results();
+  } else {
+    slot.service->lease_states[slot.entry->id] = state;
+    overdue_.insert(&slot);
+    if (state == LeaseState::preserved) slot.evidence.expired = true;
+  }
+  slot.lease = state;
+  if (slot.live) leaves_.touch_lease(slot);
+  ++slot.service->lease_states_revision;
+  slot.service->view.reset();
+}
+
+ServiceViewPtr Catalog::service_view(std::string_view name) const {
+  const auto place = services_.find(name);
+  if (place == services_.end() || place->second->size == 0) return nullptr;
+  Service& service = *place->second;
+  if (!service.view) {
+    auto view = std::make_shared<ServiceView>();
+    view->name = *service.name;
+    view->revision = service.revision;
+    view->lease_states_revision = service.lease_states_revision;
+    view->hash = service.hash;
+    view->slices = leaves_.slices(*service.name);
+    view->size = service.size;
+    view->counts = service.counts;
+    view->lease_states = service.lease_states;
+    service.view = std::move(view);
+  }
+  return service.view;
+}
+
+RegistryViewPtr Catalog::registry_view() const {
+  if (!registry_) {
+    auto view = std::make_shared<RegistryView>();
+    view->revision = revision_;
+    view->hash = hash_;
+    view->segments = leaves_.segments();
+    view->size = live_;
+    view->counts = counts_;
+    registry_ = std::move(view);
+  }
+  return registry_;
+}
+
+ServicesViewPtr Catalog::services_view() const {
+  if (!services_view_) {
+    auto view = std::make_shared<ServicesView>();
+    view->registry = registry_view();
+    view->size = live_services_;
+    view->names_hash = names_hash_;
+    for (SummaryGroup& group : groups_) {
+      if (group.services.empty()) continue;
+      group.in_view = true;
+      view->groups.push_back(group.summaries);
+    }
+    services_view_ = std::move(view);
+  }
+  return services_view_;
+}
+
+std::vector<ServiceSummary>& Catalog::own_summaries(SummaryGroup& group) {
+  if (std::exchange(group.in_view, false))
+    group.summaries = std::make_shared<std::vector<ServiceSummary>>(*group.summaries);
+  return *group.summaries;
+}
+
+void Catalog::summarise(const Service& service) {
+  ServiceSummary& summary = own_summaries(groups_[service.group])[service.place];
+  summary.revision = service.revision;
+  summary.hash = service.hash;
+  summary.size = service.size;
+  summary.counts = service.counts;
+}
+
+DeltaViewPtr Catalog::delta_view(std::vector<EntryPtr> changed) const {
+  auto view = std::make_shared<DeltaView>();
+  view->registry = registry_view();
+  view->entries = std::move(changed);
+  return view;
+}
+
+std::vector<ServiceViewPtr> Catalog::services_of_vip(std::string_view name, bool secure) const {
+  std::vector<ServiceViewPtr> out;
+  for (const std::string& service : services_of_vip_key(model::service_key(name))) {
+    const Service& found = *find_service(service);
+    if ((secure ? found.secure_vips : found.vips).contains(name)) out.push_back(service_view(service));
+  }
+  return out;
+}
+
+std::vector<std::string> Catalog::services_of_vip_key(std::string_view key) const {
+  std::vector<std::string> out;
+  if (const auto place = vips_.find(key); place != vips_.end())
+    for (const auto& [service, count] : place->second) out.emplace_back(service);
+  return out;
+}
+
+std::vector<std::string> vip_keys(const model::PayloadView& payload) {
+  std::vector<std::string> keys;
+  const auto add = [&](std::string_view name) { keys.push_back(model::service_key(name)); };
+  for_each_vip(payload.vip_address, add);
+  if (payload.secure_vip_address != payload.vip_address) for_each_vip(payload.secure_vip_address, add);
+  std::sort(keys.begin(), keys.end());
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  return keys;
+}
+
+ListView pick_vip(const std::vector<ServiceViewPtr>& services, std::string_view name, bool secure) {
+  ListView out;
+  for (const ServiceViewPtr& service : services) {
+    service->for_each([&](const EntryPtr& entry) {
+      const model::Addresses payload = model::addresses_in(*entry->record.registration->payload);
+      if (lists_vip(secure ? payload.secure_vip_address : payload.vip_address, name)) out.push_back(entry);
+    });
+  }
+  return out;
+}
+
+EntryPtr find_id(const RegistryView& registry, std::string_view id) {
+  for (const SegmentPtr& segment : registry.segments)
+    for (const EntryPtr& entry : segment->entries)
+      if (entry->id == id) return entry;
+  return nullptr;
+}
+
+}  // namespace muster::core

@@ -1,0 +1,145 @@
+#pragma once
+
+#include <array>
+#include <boost/unordered/unordered_flat_set.hpp>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "server/core/catalog/change_log.hpp"
+#include "server/core/catalog/content_tree.hpp"
+#include "server/core/catalog/ordered_leaves.hpp"
+#include "server/core/catalog/slot.hpp"
+
+namespace muster::core {
+
+/// All slots and services of the node, indexed for look-ups, and the views built from them. It knows nothing of leases
+/// and time. Only Records changes it. Runs on the registry loop.
+class Catalog {
+ public:
+  struct ByKey {
+    bool operator()(const Slot* a, const Slot* b) const;
+  };
+
+  /// `seed` is the key of the hash function, so that clients cannot choose ids that collide.
+  explicit Catalog(std::uint64_t seed);
+
+  Slot* find(std::string_view service, std::string_view id) const;
+  const Service* find_service(std::string_view name) const;
+  bool knows_service(std::string_view name) const { return find_service(name) != nullptr; }
+  /// Finds the slot, or creates an empty one.
+  Slot& slot(const Key& key);
+  /// Returns all slots that `wanted` accepts, live or not, ordered by key.
+  std::vector<Slot*> slots_where(const std::function<bool(const Slot&)>& wanted) const;
+  /// Removes a slot that is not live. Also removes its service if that has no other slot and no recent change.
+  void forget(Slot& slot);
+  void drop_if_unused(Service& service);
+
+  /// Replaces the entry of a slot and updates counters, hashes, order and views.
+  void replace(Slot& slot, EntryPtr entry, bool live);
+  /// Call it after replace() if content changed. Sets the revision of the service and of the registry.
+  void changed(Service& service, std::uint64_t revision);
+  void set_lease_state(Slot& slot, LeaseState state);
+
+  ServiceViewPtr service_view(std::string_view name) const;
+  RegistryViewPtr registry_view() const;
+  std::vector<LeasedSegment> leased_segments() const { return leaves_.leased_segments(); }
+  ServicesViewPtr services_view() const;
+  DeltaViewPtr delta_view(std::vector<EntryPtr> changed) const;
+  std::vector<ServiceViewPtr> services_of_vip(std::string_view name, bool secure) const;
+  std::vector<std::string> services_of_vip_key(std::string_view key) const;
+
+  const ContentTree& tree() const { return tree_; }
+  void track(Dialect dialect) { tree_.track(dialect); }  ///< see ContentTree::track()
+  std::size_t live() const { return live_; }
+  /// The number of services, with or without a live instance. limits.services applies to it.
+  std::size_t services() const { return services_.size(); }
+  std::size_t live_services() const { return live_services_; }
+  /// The number of live instances for which noted_obstacle() returns something.
+  std::size_t noted_obstacles() const { return noted_obstacles_; }
+  /// The live instances by gateway_of(), without those that have none.
+  const std::map<std::string, std::set<Key>, std::less<>>& by_gateway() const { return by_gateway_; }
+  /// Makes all views anew, without the bodies that readers have attached.
+  void drop_views();
+  /// The number of instances that are shown as UP, and of those that would be if they were not presumed dead.
+  std::size_t up() const { return counts_[static_cast<std::size_t>(Status::up)]; }
+  std::size_t presumed_dead() const { return presumed_dead_; }
+  /// The instances whose lease is late or preserved.
+  const std::set<Slot*, ByKey>& overdue() const { return overdue_; }
+  /// The number of late leases, whichever node is their home.
+  std::size_t late() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::late)]; }
+  std::size_t preserved() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::preserved)]; }
+
+ private:
+  /// The key of a look-up, with its hash.
+  struct Wanted {
+    std::size_t hash;
+    std::string_view service, id;
+  };
+  /// A slot with its hash. When the table grows, it finds the hashes here and need not read a million slots, so the
+  /// registry loop does not stop for long.
+  struct Place {
+    std::size_t hash;
+    std::unique_ptr<Slot> slot;
+  };
+  struct Hash {
+    using is_transparent = void;
+    using is_avalanching = void;
+    std::size_t operator()(const Place& place) const { return place.hash; }
+    std::size_t operator()(const Wanted& wanted) const { return wanted.hash; }
+  };
+  struct Equal {
+    using is_transparent = void;
+    bool operator()(const Place& a, const Place& b) const { return a.slot == b.slot; }
+    bool operator()(const Wanted& a, const Place& b) const;
+    bool operator()(const Place& a, const Wanted& b) const { return (*this)(b, a); }
+  };
+
+  /// Services and their summaries, at the same indexes. Summaries are changed in place, but copied first if a view
+  /// shares them.
+  struct SummaryGroup {
+    std::vector<Service*> services;
+    std::shared_ptr<std::vector<ServiceSummary>> summaries = std::make_shared<std::vector<ServiceSummary>>();
+    bool in_view = false;
+  };
+
+  Wanted wanted(std::string_view service, std::string_view id) const;
+  static std::vector<ServiceSummary>& own_summaries(SummaryGroup& group);
+  void summarise(const Service& service);
+  void count_in(Slot& slot);
+  void count_extensions(Slot& slot, bool add);
+  void count_out(Slot& slot);
+  void index_vips(Service& service, const Entry& entry, bool add);
+
+  std::uint64_t seed_;
+  boost::unordered_flat_set<Place, Hash, Equal> slots_;
+  std::map<std::string, std::unique_ptr<Service>, std::less<>> services_;
+  /// By model::service_key() of a VIP address: the services, each with the number of its `vips` and `secure_vips` that
+  /// have this key.
+  std::map<std::string, std::map<std::string_view, std::size_t>, std::less<>> vips_;
+  ContentTree tree_;
+  // Mutable, because views are built when a reader needs them.
+  mutable std::array<SummaryGroup, 512> groups_;  ///< with 100,000 services, about 200 in each
+  mutable OrderedLeaves leaves_;
+  mutable RegistryViewPtr registry_;       ///< null until a reader needs it
+  mutable ServicesViewPtr services_view_;  ///< null until a reader needs it
+  ContentHash hash_;
+  ContentHash names_hash_;  ///< of the services with live instances
+  StatusCounts counts_{};
+  std::uint64_t revision_ = 0;
+  std::size_t live_ = 0;
+  std::size_t live_services_ = 0;
+  std::size_t noted_obstacles_ = 0;
+  std::size_t presumed_dead_ = 0;
+  std::set<Slot*, ByKey> overdue_;
+  std::map<std::string, std::set<Key>, std::less<>> by_gateway_;
+  /// Number of instances by lease state; those that are ok are not counted.
+  std::array<std::size_t, 3> by_lease_state_{};
+};
+
+}  // namespace muster::core

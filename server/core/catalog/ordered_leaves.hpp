@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "server/core/catalog/slot.hpp"
+
+namespace muster::core {
+
+/// All live slots in the order (service, id), in leaves of at most Segment::instances_max. The immutable Segment of a
+/// leaf is built when a reader needs it, and kept until an instance of the leaf changes. So a full view costs
+/// O(leaves), and a change rebuilds one segment. Runs on the registry loop. Erase a slot here before it is destroyed.
+class OrderedLeaves {
+ public:
+  void insert(Slot& slot);
+  void erase(const Slot& slot);
+  /// Call it when the entry of a slot was replaced.
+  void touch(const Slot& slot);
+  /// Call it when the lease state of a slot has changed. Its segment stays.
+  void touch_lease(const Slot& slot);
+
+  std::vector<SegmentPtr> segments();
+  std::vector<LeasedSegment> leased_segments();
+  /// Returns the slices that contain one service.
+  std::vector<Slice> slices(std::string_view service);
+
+  std::size_t leaves() const { return leaves_.size(); }
+
+ private:
+  struct Leaf {
+    std::vector<Slot*> slots;
+    SegmentPtr segment;                                   ///< null until a reader needs it
+    std::shared_ptr<const std::vector<LeaseMark>> marks;  ///< of `segment`; null until a reader needs them
+  };
+  using Leaves = std::vector<std::unique_ptr<Leaf>>;
+
+  Leaves::iterator leaf_for(std::string_view service, std::string_view id);
+  void split(Leaves::iterator leaf);
+  void join_small(Leaves::iterator leaf);
+  static const SegmentPtr& segment(Leaf& leaf);
+
+  Leaves leaves_;  ///< no leaf is empty
+};
+
+}  // namespace muster::core

@@ -1,0 +1,205 @@
+#include "server/core/cluster/membership.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/core/base/rules.hpp"
+
+namespace muster::core {
+namespace {
+
+constexpr std::uint64_t beacons_per_notes = 4;
+
+}  // namespace
+
+Membership::Member& Membership::member(const model::Origin& origin, Monotonic now) {
+  Member& member = members_[origin.node];
+  if (member.origin.boot >= origin.boot && member.origin.node == origin.node) return member;
+  const bool lasting = member.lasting;
+  member = Member{};
+  member.origin = origin;
+  member.lasting = lasting;
+  member.last_beacon = now;
+  return member;
+}
+
+void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect) {
+  // An older link to the same node is from an earlier boot, which has ended.
+  std::erase_if(links_, [&peer](const auto& item) { return item.first.node == peer.node; });
+  links_[peer] = Link{};
+  Member& up = member(peer, now);
+  up.lasting = lasting;
+  if (!(up.origin == peer)) return;  // a newer boot of this node is already known
+  up.dialect = dialect;
+  up.linked = true;
+  up.left = up.closed_link = false;
+  up.known_complete = false;
+  up.last_message = now;
+}
+
+void Membership::down(const model::Origin& peer, bool left, Monotonic now) {
+  const auto link = links_.extract(peer);
+  const auto place = members_.find(peer.node);
+  if (place == members_.end() || !(place->second.origin == peer)) return;
+  if (!link) {  // an operator has removed a node that was away already
+    place->second.left = place->second.left || left;
+    return;
+  }
+  place->second.linked = false;
+  place->second.left = left;
+  place->second.closed_link = left || now <= link.mapped().last_message + silence_max;
+}
+
+Membership::Member* Membership::apply(const model::Origin& peer, const peer::Beacon& beacon, Monotonic now) {
+  const auto link = links_.find(peer);
+  if (link == links_.end()) return nullptr;
+  Member& from = member(peer, now);
+  if (beacon.repeat) link->second.send_all = true;
+  for (const auto& [origin, tick] : beacon.relayed) receive_relayed(origin, tick, now);
+  if (!(from.origin == peer)) return nullptr;            // the beacon is from a boot that has ended
+  if (beacon.tick <= link->second.tick) return nullptr;  // the beacon is late, or was received twice
+  link->second.tick = beacon.tick;
+  link->second.last_message = now;
+  from.tick = std::max(from.tick, beacon.tick);
+  from.last_message = from.last_beacon = now;
+  from.ready = beacon.ready;
+  from.refill = beacon.notes ? beacon.notes->refill : peer::RefillPhase::complete;
+  from.sends_notes = from.sends_notes || beacon.notes;
+  from.content = beacon.content;
+  from.leases = beacon.leases;
+  from.known_before = from.known;
+  if (beacon.full) from.known = beacon.known;
+  from.known.raise(beacon.known);
+  if (from.known.clocks().size() > 2 * boots_max) from.known = {};
+  from.known_complete = from.known.digest() == beacon.known_digest;
+  link->second.missed = !from.known_complete;
+  return &from;
+}
+
+/// Applies a tick of `origin` that another node received. It shows that `origin` is alive, even if nothing arrives from
+/// `origin` directly.
+void Membership::receive_relayed(const model::Origin& origin, std::uint64_t tick, Monotonic now) {
+  if (origin.node == self_.node || !applies(Rule::ticks_are_relayed)) return;
+  const auto known = members_.find(origin.node);
+  if (known != members_.end() && known->second.origin.boot > origin.boot) return;
+  if (known == members_.end() && members_.size() >= members_max) return;
+  Member& of = member(origin, now);
+  if (known == members_.end()) of.lasting = false;  // until the node itself reports that it has a data directory
+  if (tick <= of.tick) return;
+  of.tick = tick;
+  of.last_message = now;
+  if (now - of.last_beacon > 2 * silence_max) of.closed_link = false;  // it has outlived its link
+  const auto link = links_.find(of.origin);
+  const bool direct = link != links_.end() && now - link->second.last_message <= direct_silence_max;
+  // A relayed beacon renews leases if there is no link, or if the link is silent and its last beacon matched.
+  if (!of.linked || (!direct && of.lease_mismatches == 0)) of.confirmed = now;
+}
+
+peer::Beacon Membership::beacon(const model::Origin& to, Link& link, const OwnState& own, Monotonic now) const {
+  peer::Beacon out;
+  out.tick = tick_;
+  out.ready = own.ready;
+  out.full = std::exchange(link.send_all, false);
+  out.repeat = link.missed;
+  if (out.full || tick_ % beacons_per_notes == 0 || own.notes.refill != peer::RefillPhase::complete)
+    out.notes = own.notes;
+  out.known_digest = own.known.digest();
+  if (out.full) link.sent = {};
+  for (const auto& [origin, clock] : own.known.clocks()) {
+    if (link.sent.at(origin) == clock) continue;
+    if (out.known.clocks().size() >= model::vector_entries_per_message) break;
+    out.known.raise(origin, clock);
+  }
+  link.sent.raise(out.known);
+  const OwnState::Sums sums = own.sums(dialect(to));
+  out.content = sums.content;
+  out.leases = sums.leases;
+  for (const auto& [node, member] : members_)
+    if (node != to.node && member.tick != 0 && now - member.last_message <= silence_max)
+      out.relayed.emplace_back(member.origin, member.tick);
+  return out;
+}
+
+/// Sends as many beacons as the version vector needs. A peer that misses one of them asks for everything again.
+void Membership::send_beacon(const model::Origin& to, Link& link, const OwnState& own, Monotonic now) {
+  for (bool full = true; full;) {
+    peer::Beacon next = beacon(to, link, own, now);
+    full = next.known.clocks().size() >= model::vector_entries_per_message;
+    if (full) ++tick_;
+    outbox_.send(to, std::move(next));
+  }
+}
+
+void Membership::pass_time(const OwnState& own, std::size_t expected, Monotonic now, Monotonic awake) {
+  isolated_since_ = isolated(expected, now) ? std::optional(isolated_since_.value_or(now)) : std::nullopt;
+  announces_isolation_ = isolated_since_ && now - *isolated_since_ >= isolation_patience;
+  // The first counts after a start may include this node itself.
+  const bool cut_off = isolated_since_ && (announces_isolation_ || !members_.empty());
+  most_expected_ = cut_off ? std::max(most_expected_, expected) : expected;
+  if (awake < next_beacon_) return;
+  next_beacon_ = awake + beacon_period;
+  ++tick_;
+  for (auto& [peer, link] : links_) send_beacon(peer, link, own, now);
+  // If all expected nodes are linked, a silent member has probably returned with another id, as nodes without a data
+  // directory do. If it was only cut off and comes back, it gets the full state.
+  const bool complete = expected > 0 && links_.size() >= expected;
+  std::erase_if(members_, [&](const auto& item) {
+    const Member& each = item.second;
+    const Monotonic silent = now - each.last_message;
+    const bool replaced = (complete || retired(each, expected)) && silent > replaced_after;
+    return !each.linked && (replaced || silent > each.memory());
+  });
+}
+
+void Membership::send_first_beacon(const model::Origin& peer, const OwnState& own, Monotonic now) {
+  const auto link = links_.find(peer);
+  if (link == links_.end()) return;
+  link->second.send_all = true;
+  ++tick_;
+  send_beacon(peer, link->second, own, now);
+}
+
+const Membership::Member* Membership::find(const model::Origin& peer) const {
+  const auto place = members_.find(peer.node);
+  return place != members_.end() && place->second.origin == peer ? &place->second : nullptr;
+}
+
+peer::Dialect Membership::dialect(const model::Origin& peer) const {
+  const Member* member = find(peer);
+  return member ? member->dialect : peer::Dialect::extensible;
+}
+
+void Membership::confirm(const model::Origin& peer, Monotonic since) {
+  const auto place = members_.find(peer.node);
+  if (place == members_.end() || !(place->second.origin == peer)) return;
+  place->second.confirmed = std::max(place->second.confirmed, since);
+  place->second.lease_mismatches = 0;
+}
+
+Monotonic Membership::confirmed(const model::Origin& home) const {
+  const Member* member = find(home);
+  return member ? member->confirmed : Monotonic{0};
+}
+
+bool Membership::is_reachable(std::uint64_t node, Monotonic now) const {
+  const auto place = members_.find(node);
+  return place != members_.end() && (now - place->second.last_message <= silence_max);
+}
+
+bool Membership::all_have_ended() const {
+  return !members_.empty() && std::ranges::all_of(members_, [](const auto& item) { return item.second.closed_link; });
+}
+
+bool Membership::isolated(std::size_t expected, Monotonic now) const {
+  std::size_t reachable = 0, present = 0;
+  for (const auto& [node, member] : members_) {
+    const Monotonic silent = now - member.last_message;
+    const bool now_reachable = silent <= silence_max;
+    const bool lately_reachable = member.lasting && silent <= presence_memory && !retired(member, expected);
+    reachable += now_reachable ? 1 : 0;
+    present += now_reachable || lately_reachable ? 1 : 0;
+  }
+  return 2 * reachable < std::max(expected, present);
+}
+
+}  // namespace muster::core

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+
+#include "proto/peer/message.hpp"
+#include "server/core/base/time.hpp"
+
+namespace muster::core {
+
+using peer::RefillPhase;
+
+/// Tells a new cluster from one that has lost its data. Both start empty, but only the second has clients that remember
+/// instances. Its lists are incomplete until every instance has sent a heartbeat and registered again.
+///
+/// * A node that starts is complete once it has the data of a snapshot, of an import, or of a peer that is complete.
+/// * Otherwise it watches for a sign of an earlier life, until one span after its first instance has appeared.
+/// * From the first sign at any node, all nodes are refilling for one span.
+///
+/// A span is four thirds of a renewal interval: of the default one, or of the longest among the instances that have
+/// returned. Times are running time, so a span waits for a node that is too slow to accept the registrations.
+class Refill {
+ public:
+  static constexpr Monotonic span_max{std::chrono::minutes(5)};
+  static constexpr std::size_t awaited_max = 10'000;
+
+  Refill(std::uint32_t default_interval_s, Monotonic now) : span_(span_of(default_interval_s)), began_(now) {}
+
+  void pass_time(bool empty, Monotonic now);
+  void complete();
+  /// A reader has got a list with instances, so a reader with a list is no sign any more.
+  void gave_list();
+  void sign(Monotonic now);
+  /// An instance that was never known has sent a heartbeat. That is a sign.
+  void unknown_heartbeat(const model::Key& key, Monotonic now);
+  void registered(const model::Key& key, std::uint32_t interval_s);
+  void hear(const peer::BeaconNotes& notes, Monotonic now);
+
+  RefillPhase phase() const { return phase_; }
+  std::uint64_t seconds_left(Monotonic now) const;
+  /// Whether to warn readers that lists may be incomplete. Without a sign, that ends after `span_max`.
+  bool may_lack(Monotonic now) const;
+
+ private:
+  static Monotonic span_of(std::uint64_t interval_s);
+
+  RefillPhase phase_ = RefillPhase::unread;
+  Monotonic span_;
+  Monotonic began_;
+  std::optional<Monotonic> since_;  ///< the first sign; without one, the first instance
+  std::set<model::Key> awaited_;    ///< instances that were told to register again
+};
+
+}  // namespace muster::core

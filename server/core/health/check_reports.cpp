@@ -1,0 +1,198 @@
+#include <xxhash.h>
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <utility>
+
+#include "server/core/health/checks.hpp"
+
+// Checks with a TTL, whose results the instance reports, and the removal of instances that have failed for long.
+namespace muster::core {
+namespace {
+
+using model::CheckKind;
+using model::CheckState;
+
+constexpr Monotonic report_review_period{200'000};
+/// A peer has passed on a report after this time.
+constexpr Monotonic report_delay{200'000};
+/// It usually takes a beacon to learn that no peer has a report. Only a longer doubt makes the nodes try the port.
+constexpr Monotonic doubt_to_try_port{1'000'000};
+
+std::uint64_t hash_of_id(std::string_view id) {
+  return XXH3_64bits(id.data(), id.size());
+}
+
+}  // namespace
+
+void Checks::follow_stored_states(State& state, const Record& record) {
+  const std::vector<model::Check> checks = checks_of(record);
+  const auto is_failing_run = [](const model::Check& one) { return one.is_run() && one.state == CheckState::failing; };
+  const bool runs_fail = is_unreachable(record) && !awaits_first_check(record);
+  const bool all_runs_fail = runs_fail && std::ranges::none_of(checks, is_failing_run);
+  const std::vector<Ttl> before = std::exchange(state.ttls, {});
+  const Incarnation incarnation = record.registration->incarnation;
+  const bool has_restarted = std::exchange(state.incarnation, incarnation) != incarnation;
+  std::optional<Monotonic> remove_after;
+  for (const model::Check& check : checks) {
+    const bool fails = check.is_run() ? all_runs_fail || (runs_fail && is_failing_run(check)) : check.fails();
+    if (const Monotonic span = std::chrono::seconds(check.remove_after_s); fails && span.count() > 0)
+      remove_after = std::min(span, remove_after.value_or(span));
+    if (check.kind != CheckKind::ttl) continue;
+    Ttl ttl{hash_of_id(check.id), std::chrono::seconds(check.interval_s), check.state, time_.running()};
+    if (const auto known = std::ranges::find(before, ttl.id, &Ttl::id); known != before.end()) {
+      ttl.reported_to = known->reported_to;
+      const bool goes_on = check.state == CheckState::expired || (known->state == ttl.state && known->span == ttl.span);
+      if (goes_on && !has_restarted) ttl.reported_at = known->reported_at;
+    }
+    state.ttls.push_back(ttl);
+  }
+  if (!state.remove_after || has_restarted) state.failing_since = time_.running();
+  state.remove_after = remove_after;
+  if (state.ttls.empty()) state.in_doubt = false;
+  if (!state.ttls.empty() || remove_after) with_timers_.try_emplace(state.slot->key(), &state);
+}
+
+Result Checks::report(Slot& slot, const CheckReport& report) {
+  const auto place = states_.find(slot.key());
+  if (place == states_.end()) return Result::unknown_instance;
+  auto& [key, state] = *place;
+  const std::uint64_t id = hash_of_id(report.id);
+  const Ttl* const ttl = note_report(key, state, id, settings_.origin.node);
+  if (ttl == nullptr) return Result::unknown_instance;
+  if (membership_.any_linked()) reports_to_tell_.emplace(key, id);
+  if (ttl->state == report.state && !(state.target.stands_in && is_unreachable(slot.entry->record)))
+    return Result::unchanged;
+  record_report(state, id, report.state, report.note);
+  return Result::ok;
+}
+
+/// Returns null if the instance has no such check.
+const Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node) {
+  const auto ttl = std::ranges::find(state.ttls, id, &Ttl::id);
+  if (ttl == state.ttls.end()) return nullptr;
+  ttl->reported_at = time_.running();
+  ttl->reported_to = node;
+  state.slot->renewed_ms = time_.wall_ms();
+  set_in_doubt(key, state, false);
+  if (state.target.stands_in) set_silent(state, std::nullopt);
+  return &*ttl;
+}
+
+void Checks::record_report(State& state, std::uint64_t id, CheckState new_state, const std::string& note) {
+  Record changed = state.slot->entry->record;
+  std::vector<model::Check> checks = checks_of(changed);
+  for (model::Check& check : checks) {
+    if (check.kind != CheckKind::ttl || hash_of_id(check.id) != id) continue;
+    check.state = new_state;
+    check.note = note;
+  }
+  const Version version = records_.next_version(changed);
+  set_checks(changed, checks, version);
+  changed.registration->reported = model::reported_by(checks);
+  // This also voids a removal by a node that did not know of the report.
+  if (state.target.stands_in || !is_unreachable(changed)) set_check_passed(changed, version);
+  record(state, std::move(changed), Cause::changed);
+}
+
+/// Whether a report may have gone to another node, or have failed because of one.
+bool Checks::may_have_missed(const Ttl& ttl) const {
+  const Monotonic now = time_.running(), end = ttl.reported_at + ttl.span;
+  const Monotonic limit = settings_.self_preservation.enabled
+                              ? Monotonic(settings_.self_preservation.preserve_max_infrastructure)
+                              : doubt_to_try_port;
+  const bool came_here = ttl.reported_to == settings_.origin.node;
+  if (settings_.self_preservation.enabled && is_isolated() && !membership_.all_have_ended() && !came_here) return true;
+  if (now > end + limit && ttl.state != CheckState::expired) return false;
+  if (now < link_came_up_ + ttl.span) return true;
+  return std::ranges::any_of(membership_.members(), [&](const auto& item) {
+    const auto& [node, member] = item;
+    const Monotonic silence = now - member.last_message;
+    if (silence > limit || membership_.retired(member, settings_.peers)) return false;
+    if (member.linked) return member.last_message < end + report_delay || silence > Membership::silence_max;
+    // A node that has ended takes no reports. But its clients may know no other.
+    const bool has_ended = member.closed_link || member.left;
+    return !has_ended || silence < ttl.span || ttl.reported_to == node || ttl.reported_to == 0;
+  });
+}
+
+void Checks::set_in_doubt(const Key& key, State& state, bool in_doubt) {
+  if (std::exchange(state.in_doubt, in_doubt) == in_doubt || !state.target.stands_in) return;
+  state.failures = state.passes = 0;
+  schedule(key, state, is_run(state) ? std::optional(time_.awake()) : std::nullopt);
+}
+
+/// Every node has its own doubts, since it may become the owner.
+void Checks::review_ttls(const Key& key, State& state, const std::vector<model::Origin>& peers) {
+  bool in_doubt = false;
+  for (const Ttl& ttl : state.ttls) {
+    const Monotonic overdue = time_.running() - ttl.reported_at - ttl.span;
+    if (overdue.count() <= 0 || ttl.state == CheckState::expired) continue;
+    if (may_have_missed(ttl)) {
+      in_doubt = in_doubt || overdue > doubt_to_try_port;
+    } else if (owner_among(peers, *state.slot) == settings_.origin.node) {
+      return record_report(state, ttl.id, CheckState::expired, {});
+    }
+  }
+  set_in_doubt(key, state, in_doubt);
+}
+
+bool Checks::is_due_for_removal(const State& state, bool most_fail) const {
+  const SelfPreservationSettings& rules = settings_.self_preservation;
+  const Monotonic longer = most_fail && rules.enabled ? Monotonic(rules.preserve_max_infrastructure) : Monotonic{0};
+  const Record& record = state.slot->entry->record;
+  if (time_.running() < state.failing_since + *state.remove_after + longer || override_value(record)) return false;
+  if (is_isolated() && !membership_.all_have_ended()) return false;
+  if (is_unreachable(record) && !state.target.stands_in &&
+      (!state.last.result.was_tried() || state.last.result.passed()))
+    return false;
+  return std::ranges::none_of(
+      state.ttls, [this](const Ttl& ttl) { return ttl.state == CheckState::expired && may_have_missed(ttl); });
+}
+
+bool Checks::most_are_down() const {
+  const auto down = static_cast<std::size_t>(std::ranges::count_if(
+      states_, [](const auto& item) { return item.second.slot->entry->visible == Status::down; }));
+  return down >= settings_.self_preservation.failing_min && 2 * down > states_.size();
+}
+
+std::vector<Slot*> Checks::review(bool ready) {
+  if (!ready) link_came_up_ = time_.running();
+  if (!ready || time_.running() < next_review_ || with_timers_.empty()) return {};
+  next_review_ = time_.running() + report_review_period;
+  const std::vector<model::Origin> peers = candidates();
+  std::vector<const State*> due;
+  for (auto place = with_timers_.begin(); place != with_timers_.end();) {
+    State& state = *place->second;
+    if (!state.ttls.empty()) review_ttls(place->first, state, peers);
+    if (state.remove_after && is_due_for_removal(state, /*most_fail=*/false) &&
+        owner_among(peers, *state.slot) == settings_.origin.node)
+      due.push_back(&state);
+    place = state.ttls.empty() && !state.remove_after ? with_timers_.erase(place) : std::next(place);
+  }
+  const bool most_fail = !due.empty() && most_are_down();
+  std::vector<Slot*> to_remove;
+  for (const State* state : due)
+    if (is_due_for_removal(*state, most_fail)) to_remove.push_back(state->slot);
+  return to_remove;
+}
+
+void Checks::tell_reports() {
+  std::vector<std::pair<Key, peer::CheckNote>> notes;
+  for (const auto& [key, id] : std::exchange(reports_to_tell_, {}))
+    notes.emplace_back(key, peer::CheckNote{.step = peer::CheckStep::report, .target = id});
+  for (auto& part : in_parts(notes)) outbox_.send_all(peer::CheckNotes{std::move(part)});
+}
+
+std::optional<Evidence> Checks::evidence_of_reports(const Slot& slot) const {
+  const State& state = state_of(slot);
+  if (std::ranges::any_of(state.ttls, [](const Ttl& ttl) { return ttl.state >= CheckState::failing; }))
+    return Evidence::check_failed;
+  if (state.ttls.empty() || !state.target.stands_in || is_unreachable(slot.entry->record) ||
+      slot.lease != LeaseState::ok)
+    return std::nullopt;
+  return state.in_doubt ? Evidence::check_late : Evidence::check_passed;
+}
+
+}  // namespace muster::core

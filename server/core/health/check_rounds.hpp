@@ -1,0 +1,87 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "server/core/base/outbox.hpp"
+#include "server/core/base/running_time.hpp"
+#include "server/core/base/settings.hpp"
+#include "server/core/cluster/membership.hpp"
+#include "server/core/values/check_run.hpp"
+
+namespace muster::core {
+
+/// Whether the nodes have something to do for it. With the kind `none`, that is only to resolve the host name.
+inline bool can_be_run(const CheckTarget& target) {
+  return target.check.is_run() || (target.check.resolve && !target.stands_in);
+}
+
+/// What the nodes have seen in one round of a check.
+struct RoundResults {
+  model::Key key;
+  std::uint64_t target_hash = 0;
+  std::vector<std::pair<std::uint64_t, model::CheckResult>> by_node;  ///< this node first; `untried` for a silent one
+};
+
+/// Runs checks at this node, for itself and for its peers. In a *round*, this node runs the check. Unless that passes,
+/// it asks the witnesses to run it too. The round ends with the first pass, or when all have answered.
+class CheckRounds {
+ public:
+  /// Each needs a file descriptor. Rounds leave half of them to the requests of peers.
+  static constexpr std::size_t in_flight_max = 2'000;
+
+  /// The references must outlive this object. `settings` may change.
+  CheckRounds(const Settings& settings, const RunningTime& time, const Membership& membership, Outbox& outbox)
+      : settings_(settings), time_(time), membership_(membership), outbox_(outbox) {}
+
+  bool may_begin() const { return running_.size() < in_flight_max / 2; }
+  void begin(const model::Key& key, const CheckTarget& target, std::vector<model::Origin> witnesses);
+  /// A peer asks for a check. `target` is null if this node does not know that check.
+  void witness(const model::Origin& peer, const model::Key& key, const peer::CheckNote& note,
+               const CheckTarget* target);
+  /// A witness answers.
+  void receive(const model::Origin& peer, const peer::CheckNote& note);
+  void receive(Checked checked);
+  void pass_time();
+
+  /// Return what has begun and ended since the last call.
+  std::vector<CheckRun> take_runs() { return std::exchange(begun_, {}); }
+  std::vector<RoundResults> take_ended() { return std::exchange(ended_, {}); }
+  std::uint64_t total() const { return total_; }
+
+ private:
+  /// A check that runs here.
+  struct Run {
+    model::Origin asked_by;
+    model::Key key;
+    std::uint64_t round = 0;  ///< of that node
+  };
+  struct Round {
+    RoundResults results;
+    std::vector<model::Origin> awaited;
+    Monotonic patience{0};  ///< for the witnesses
+  };
+  using Rounds = std::map<std::uint64_t, Round>;
+
+  void run(Run run, const CheckTarget& target);
+  void finish(const Run& run, model::CheckResult result);
+  void end(Rounds::iterator round);
+
+  const Settings& settings_;
+  const RunningTime& time_;
+  const Membership& membership_;
+  Outbox& outbox_;
+  std::map<std::uint64_t, Run> running_;
+  Rounds rounds_;
+  std::multimap<Monotonic, std::uint64_t> deadlines_;  ///< of rounds that have asked witnesses, in awake time
+  std::map<model::Origin, std::vector<std::pair<model::Key, peer::CheckNote>>> to_send_;
+  std::vector<CheckRun> begun_;
+  std::vector<RoundResults> ended_;
+  std::uint64_t last_round_ = 0;
+  std::uint64_t total_ = 0;
+};
+
+}  // namespace muster::core

@@ -1,0 +1,180 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "server/core/cluster/node_names.hpp"
+#include "server/core/health/check_rounds.hpp"
+#include "server/core/records/overrides.hpp"
+#include "server/core/records/records.hpp"
+#include "server/core/values/checked_record.hpp"
+#include "server/core/values/command.hpp"
+#include "server/core/values/evidence.hpp"
+
+namespace muster::core {
+
+/// Decides the status of instances that have a check in place of a lease.
+///
+/// Of the nodes that are linked and ready, the one with the highest hash of node and instance *owns* the check. It
+/// begins a round once per interval (see CheckRounds), and tells its peers the result. Only a change of the status is
+/// written to the record. A node that has no direct link to the owner runs the check for itself.
+///
+/// * A round passes if any node passes. Two failed rounds in a row make a failure, and two passed ones end it.
+/// * A refusal or a bad response is recorded: the instance is DOWN.
+/// * Silence makes the lease late at every node, so that Liveness and its floor apply. It is recorded only after
+///   `preserve_max_infrastructure`. Until then, a node that starts is told of it by its peers.
+/// * A failure counts only if a second node confirms it, or if none could. An isolated node blames itself: it takes a
+///   refusal for silence, and records nothing. But it believes the instance's own answer. And it decides alone if its
+///   peers have ended, or if the check has passed since it lost them.
+///
+/// The result of a check with a TTL is *reported* by the instance, to any node, which tells its peers.
+///
+/// * A report that fails, and a TTL that runs out, make the instance DOWN until a report passes.
+/// * No TTL runs out while a report may have been lost with another node, for `preserve_max_infrastructure` at most.
+///   The nodes check the port of the instance instead.
+///
+/// An instance is removed only if a failing check asks for that. It stays while it is drained, and while this node is
+/// isolated. It stays longer if most checked instances are DOWN.
+class Checks {
+ public:
+  /// The references must outlive this object. `settings` may change.
+  Checks(const Settings& settings, const RunningTime& time, const Membership& membership, const NodeNames& names,
+         Outbox& outbox, Records& records, Overrides& overrides)
+      : settings_(settings),
+        time_(time),
+        membership_(membership),
+        names_(names),
+        outbox_(outbox),
+        records_(records),
+        overrides_(overrides),
+        rounds_(settings, time, membership, outbox) {}
+
+  /// Returns why a registration with a check is refused, if it is. `slot` may be null.
+  std::optional<Outcome> refusal(const Register& command, const Slot* slot) const;
+  /// Call it after a live record that has or had a check was written, and before Leases learns of it.
+  void written(Slot& slot);
+  /// Call it before a checked instance ends.
+  void end(Slot& slot);
+
+  /// Precondition: the instance is live.
+  Result report(Slot& slot, const CheckReport& report);
+  /// Lets TTLs run out, and returns the instances to remove. Call it only while leases may expire.
+  std::vector<Slot*> review(bool ready);
+
+  void up(const model::Origin& peer, bool runs_checks);
+  void down(const model::Origin& peer) { without_checks_.erase(peer), starting_.erase(peer); }
+  void receive(const model::Origin& peer, const peer::CheckNotes& message);
+  void receive(Checked checked);
+  /// `ready` is false while the node starts.
+  void pass_time(bool ready);
+  std::vector<CheckRun> take_runs() { return rounds_.take_runs(); }
+
+  // Precondition of the following: the instance is live and checked.
+
+  /// For Liveness: closes the port in Slot::evidence once the instance has been silent for long enough.
+  void watch(Slot& slot) const;
+  Monotonic interval(const Slot& slot) const;
+  const LastCheck& last(const Slot& slot) const { return state_of(slot).last; }
+  bool is_run(const Slot& slot) const { return is_run(state_of(slot)); }
+  /// Nothing if the checks that the nodes run decide.
+  std::optional<Evidence> evidence_of_reports(const Slot& slot) const;
+  /// The node that owns the check, as far as this node knows.
+  std::uint64_t owner(const Slot& slot) const { return owner_among(candidates(), slot); }
+
+  std::size_t size() const { return states_.size(); }
+  std::uint64_t total() const { return rounds_.total(); }
+
+ private:
+  struct Ttl {
+    std::uint64_t id = 0;  ///< a hash
+    Monotonic span{0};
+    model::CheckState state = model::CheckState::passing;
+    Monotonic reported_at{0};       ///< in running time; or when this node learned of the state
+    std::uint64_t reported_to = 0;  ///< a node; 0 if it is unknown
+  };
+  struct State {
+    Slot* slot = nullptr;
+    CheckTarget target;
+    std::uint64_t target_hash = 0;
+    Version status_version;        ///< of the write that last decided the status
+    std::optional<Monotonic> due;  ///< in awake time; empty while a round runs
+    std::optional<Monotonic> silent_since;
+    bool silence_confirmed = false;  ///< otherwise this node may be blind, and tells no peer of it
+    LastCheck last;
+    unsigned failures = 0;  ///< rounds in a row, at this node
+    unsigned passes = 0;
+    unsigned rounds = 0;
+    bool began_in_isolation = false;  ///< the last round did
+    bool passed_in_isolation = false;
+    std::vector<Ttl> ttls;
+    Incarnation incarnation = 0;            ///< a new one starts the TTLs and the time until a removal anew
+    bool in_doubt = false;                  ///< a TTL is over, but a report may have been lost
+    std::optional<Monotonic> remove_after;  ///< set while a check fails that asks for it
+    Monotonic failing_since{0};             ///< since then, as far as this node knows
+  };
+  enum class Confirmation : std::uint8_t { missing, only_for_silence, given };
+
+  static bool is_run(const State& state) {
+    return can_be_run(state.target) && (!state.target.stands_in || state.in_doubt);
+  }
+  static Version status_version_of(const Record& record) {
+    return is_unreachable(record) ? record.unreachable->version : record.home.version;
+  }
+  const State& state_of(const Slot& slot) const { return *by_slot_.at(&slot); }
+  std::vector<model::Origin> candidates() const;
+  std::vector<model::Origin> heard_through_others() const;
+  std::uint64_t owner_among(const std::vector<model::Origin>& peers, const Slot& slot) const;
+  bool is_isolated() const { return membership_.isolated(settings_.peers, time_.running()); }
+  void schedule(const Key& key, State& state, std::optional<Monotonic> due);
+  Monotonic next_turn(const State& state) const;
+  void begin_round(const Key& key, State& state, std::vector<model::Origin> witnesses);
+  peer::CheckNote verdict_of(const State& state) const;
+  void tell_peers();
+  void tell_of_silence(const model::Origin& peer);
+  void conclude_rounds();
+  void conclude(State& state, const RoundResults& round);
+  void on_pass(State& state);
+  void on_failure(State& state, Confirmation confirmation, bool silence);
+  bool mark_failed_checks(const State& state, Record& record);
+  void set_last(State& state, LastCheck last);
+  void set_silent(State& state, std::optional<Monotonic> since);
+  void record(State& state, Record record, Cause cause);
+
+  void follow_stored_states(State& state, const Record& record);
+  const Ttl* note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node);
+  void record_report(State& state, std::uint64_t id, model::CheckState new_state, const std::string& note);
+  bool may_have_missed(const Ttl& ttl) const;
+  void set_in_doubt(const Key& key, State& state, bool in_doubt);
+  void review_ttls(const Key& key, State& state, const std::vector<model::Origin>& peers);
+  bool is_due_for_removal(const State& state, bool most_fail) const;
+  bool most_are_down() const;
+  void tell_reports();
+
+  const Settings& settings_;
+  const RunningTime& time_;
+  const Membership& membership_;
+  const NodeNames& names_;
+  Outbox& outbox_;
+  Records& records_;
+  Overrides& overrides_;
+  CheckRounds rounds_;
+  std::map<Key, State> states_;
+  std::unordered_map<const Slot*, State*> by_slot_;
+  std::map<Key, State*> with_timers_;  ///< at least those that have a TTL, or await their removal
+  std::set<std::pair<Monotonic, Key>> due_;
+  std::set<model::Origin> without_checks_;  ///< linked peers of earlier releases
+  std::set<model::Origin> starting_;        ///< linked peers that are not ready yet
+  std::map<Key, peer::CheckNote> to_tell_;
+  std::set<std::pair<Key, std::uint64_t>> reports_to_tell_;  ///< with Ttl::id
+  Monotonic link_came_up_{0};                                ///< the last time, or when this node became ready
+  Monotonic next_review_{0};
+};
+
+}  // namespace muster::core

@@ -1,0 +1,378 @@
+#include "server/core/health/crash_detector.hpp"
+
+#include <algorithm>
+
+#include "server/core/base/rules.hpp"
+#include "server/core/values/checked_record.hpp"
+#include "server/core/values/status_rules.hpp"
+
+namespace muster::core {
+namespace {
+
+/// Attempts of each node before an instance is unreachable. A process that restarts quickly is back by then.
+constexpr unsigned attempts_to_decide = 3;
+/// If more instances renew over one connection, it is that of a proxy, and its end says nothing about them.
+constexpr std::size_t keys_per_connection = 64;
+/// A kept connection belongs to one process, however many instances that has.
+constexpr std::size_t keys_per_kept_connection = 20'000;
+/// Longer than the attempts take at a node that responds.
+constexpr Monotonic results_max{3'000'000};
+constexpr Monotonic until_allowance{100'000};
+constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
+
+}  // namespace
+
+CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership,
+                             const NodeNames& names, Outbox& outbox, Records& records, Leases& leases,
+                             Overrides& overrides, Probes& probes, PortWatch& ports)
+    : settings_(settings),
+      time_(time),
+      membership_(membership),
+      names_(names),
+      outbox_(outbox),
+      records_(records),
+      leases_(leases),
+      overrides_(overrides),
+      probes_(probes),
+      ports_(ports),
+      successors_(time, records) {}
+
+// --- signals
+
+void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
+  PortState& port = slot.port;
+  if (registered) {
+    PortState fresh;  // some clients register instead of renewing, which must not hide since when an obstacle lasts
+    fresh.obstacle = port.obstacle;
+    fresh.obstacle_since_s = port.obstacle_since_s;
+    fresh.postponements = port.postponements;
+    fresh.queued = port.queued;
+    port = fresh;
+  }
+  if (!caller || !settings_.crash_detection.enabled || is_checked(slot.entry->record)) return;
+  if (port.check != 0) end_waiting(slot);
+  const bool again = caller->connection != 0 && port.connection == caller->connection;
+  port.connection = caller->connection;
+  port.keeps_connections = port.keeps_connections || again || caller->keeps_connection;
+  port.followed = port.followed && again;
+  if (!leases_.is_home(slot)) {
+    if (!again || !has_moved_here(slot, *caller)) return;
+    leases_.become_home(slot);
+  }
+  if (port.note_due) note_for_peers(slot);
+  if (port.open_in != round_) learn_port(slot, caller);
+  if (port.open_in != round_ && port.check == 0 && !port.queued && !caller->keeps_connection) return;
+  if (!port.followed && port.keeps_connections && caller->connection != 0) follow(slot, *caller);
+}
+
+void CrashDetector::follow(Slot& slot, const Caller& caller) {
+  auto& keys = followed_[caller.connection];
+  slot.port.followed = keys.size() < (caller.keeps_connection ? keys_per_kept_connection : keys_per_connection);
+  if (slot.port.followed) keys.insert(slot.key_hash);
+}
+
+/// Drops the check of this instance if it is waiting for its next probe. An instance has only one check at a time, so
+/// the old one would hide a new crash for up to 30 seconds.
+void CrashDetector::end_waiting(const Slot& slot) {
+  const auto place = checks_.find(slot.port.check);
+  if (place != checks_.end() && place->second.step == Step::waiting) drop(place);
+}
+
+void CrashDetector::became_home(Slot& slot, const Caller* caller) {
+  if (caller && settings_.crash_detection.enabled && slot.port.open_in != round_) learn_port(slot, caller);
+}
+
+void CrashDetector::status_set(Slot& slot, const Caller* caller) {
+  // Only the address of the instance itself tells whether this node may connect to it.
+  if (leases_.is_home(slot) && slot.caller == hash_of_caller(caller)) became_home(slot, caller);
+}
+
+/// Whether the instance itself has sent its last two renewals to this node. A balancer calls from another address, and
+/// may choose another node each time.
+bool CrashDetector::has_moved_here(const Slot& slot, const Caller& caller) const {
+  const Registration& registration = *slot.entry->record.registration;
+  const Monotonic interval = std::chrono::seconds(registration.lease.interval_s);
+  if (time_.monotonic() > slot.renewed_here + interval * 3 / 2) return false;
+  const auto target = target_of(*registration.payload);
+  return target && calls_from(caller, *target);
+}
+
+std::vector<Slot*> CrashDetector::live_slots(std::span<const std::uint64_t> hashes) const {
+  std::vector<Slot*> out;
+  for (const std::uint64_t hash : hashes)
+    for (Slot* slot : records_.catalog().tree().leaf(ContentTree::leaf_of(hash)))
+      if (slot->key_hash == hash) out.push_back(slot);
+  return out;
+}
+
+void CrashDetector::connection_closed(std::uint64_t connection, bool by_client) {
+  const auto end = kept_.has(connection) ? std::optional(kept_.remove(connection, time_.running())) : std::nullopt;
+  const auto place = followed_.find(connection);
+  if (place == followed_.end()) return;
+  const KeyHashes keys = std::move(place->second);
+  followed_.erase(place);
+  if (!by_client) return;
+  for (Slot* slot : live_slots(keys.sequence()))
+    if (slot->port.connection == connection) {
+      slot->port.connection = 0;
+      slot->port.closed_ms = static_cast<std::uint32_t>(time_.wall_ms());
+      successors_.watch(*slot);
+      end ? departed(*slot, *end) : suspect(*slot);
+    }
+}
+
+void CrashDetector::port_refuses(Slot& slot) {
+  slot.port.open_in = 0;
+  slot.port.failures = failures_max - 1;
+}
+
+void CrashDetector::late(Slot& slot) {
+  if (const auto place = begin_check(slot); place != checks_.end()) check_late(place, slot);
+}
+
+/// Instances behind a balancer share its address and port. So a successor counts only if the connection of this
+/// instance was closed.
+void CrashDetector::check_late(Checks::iterator place, Slot& slot) {
+  const ProbeTarget& target = place->second.target;
+  const bool closed = slot.port.keeps_connections && slot.port.connection == 0;
+  const std::string successor = closed && can_accuse(slot) ? successors_.of(slot, target) : std::string();
+  if (successor.empty()) return probe(place, Step::suspected, 1, false);
+  report_unreachable(slot, successor + " has registered with the same address and port, " + target.text());
+}
+
+void CrashDetector::suspect(Slot& slot) {
+  if (const auto place = begin_check(slot); place != checks_.end()) probe(place, Step::suspected, 1, false);
+}
+
+/// Whether refusals mean anything: this node and the witness have connected to the port before.
+bool CrashDetector::can_accuse(const Slot& slot) const {
+  return can_decide() && (slot.port.open_in == round_ || !applies(Rule::refusal_after_success));
+}
+
+/// Whether the settings allow connections to this target of the instance. They may have changed since the first one.
+bool CrashDetector::may_connect(const Slot& slot, const ProbeTarget& target) const {
+  const Caller caller{slot.port.own_address ? target.address : std::string()};
+  return settings_.crash_detection.enabled && may_probe(target, caller, settings_.crash_detection);
+}
+
+// --- checks
+
+/// Returns the end if the instance must not be suspected.
+CrashDetector::Checks::iterator CrashDetector::begin_check(Slot& slot) {
+  const Record& record = slot.entry->record;
+  if (!slot.live || !leases_.is_home(slot) || !can_accuse(slot) || slot.port.check != 0 || is_unreachable(record) ||
+      !should_listen(record) || checks_.size() >= checks_max)
+    return checks_.end();
+  const auto target = target_of(*record.registration->payload, slot.port.second_port);
+  return target && may_connect(slot, *target) ? check_of(slot, *target) : checks_.end();
+}
+
+CrashDetector::Checks::iterator CrashDetector::check_of(Slot& slot, ProbeTarget target) {
+  slot.port.check = probes_.next_id();
+  Check check;
+  check.key = slot.key();
+  check.since = time_.running();
+  check.target = std::move(target);
+  return checks_.emplace(slot.port.check, std::move(check)).first;
+}
+
+/// Returns null if the check is obsolete, because the instance has ended, moved or registered again, or because the
+/// settings have changed.
+Slot* CrashDetector::slot_of(const Checks::value_type& item) const {
+  Slot* slot = records_.find(item.second.key);
+  const bool current = slot && slot->live && slot->port.check == item.first && leases_.is_home(*slot);
+  return current && may_connect(*slot, item.second.target) ? slot : nullptr;
+}
+
+void CrashDetector::drop(Checks::iterator place) {
+  if (Slot* slot = records_.find(place->second.key); slot && slot->port.check == place->first) slot->port.check = 0;
+  checks_.erase(place);
+}
+
+/// Begins the next step of a check. It gets a new id, so that delayed results of earlier steps are ignored.
+void CrashDetector::probe(Checks::iterator place, Step step, unsigned attempts, bool ask_witness) {
+  Slot& slot = *records_.find(place->second.key);
+  auto node = checks_.extract(place);
+  const std::uint64_t id = node.key() = slot.port.check = probes_.next_id();
+  Check& check = node.mapped();
+  check.here.reset();
+  check.there.reset();
+  // Once a suspicion has had its first probe, it is decided. Otherwise many of them could prevent every decision.
+  if (step == Step::suspected && !probes_.may_begin(Probes::Urgency::suspected_crash)) {
+    check.step = Step::queued;
+    check.due = time_.running() + until_allowance;
+  } else {
+    check.step = step;
+    check.due = time_.running() + results_max;
+    probes_.begin({id, check.target, attempts});
+    if (!ask_witness || !witness_ || !applies(Rule::refused_twice))
+      check.there = ProbeResult::refused;  // nobody else is asked, so this node decides
+    else
+      outbox_.send(*witness_,
+                   peer::ProbeRequest{id, check.key, static_cast<std::uint8_t>(attempts), slot.port.second_port});
+  }
+  checks_.insert(std::move(node));
+}
+
+/// After a departure, the port may be open for the first time.
+void CrashDetector::note_result(const Check& check, Slot& slot, ProbeResult result) {
+  if (check.departure && result == ProbeResult::connected)
+    PortWatch::connected(slot, {.second_port = slot.port.second_port, .own_address = slot.port.own_address});
+  ports_.note(slot, result);
+}
+
+void CrashDetector::receive(const Probed& probed) {
+  if (const auto asked = for_peers_.find(probed.id); asked != for_peers_.end()) {
+    const auto& [peer, request, target] = asked->second;
+    if (membership_.linked(peer)) outbox_.send(peer, peer::ProbeResponse{request.id, probed.result});
+    Slot* slot = probed.result == ProbeResult::connected ? records_.find(request.key) : nullptr;
+    if (slot && slot->live && target_of(*slot->entry->record.registration->payload, request.second_port) == target)
+      PortWatch::connected(*slot, {.second_port = request.second_port, .own_address = true});
+    for_peers_.erase(asked);
+  } else if (const auto place = checks_.find(probed.id); place != checks_.end()) {
+    place->second.here = probed.result;
+    if (Slot* slot = slot_of(*place); slot && probed.tried && place->second.step != Step::opening)
+      note_result(place->second, *slot, probed.result);
+    evaluate(place);
+  }
+}
+
+void CrashDetector::receive(const model::Origin& peer, const peer::ProbeResponse& response) {
+  const auto place = checks_.find(response.id);
+  if (place == checks_.end() || peer != witness_) return;
+  place->second.there = response.result;
+  evaluate(place);
+}
+
+/// The home node has checked that the instance calls from this address. So only the rule for loopback is left.
+void CrashDetector::receive(const model::Origin& peer, const peer::ProbeRequest& request) {
+  const Slot* slot = records_.find(request.key);
+  const auto target =
+      slot && slot->live ? target_of(*slot->entry->record.registration->payload, request.second_port) : std::nullopt;
+  const CrashDetectionSettings& rules = settings_.crash_detection;
+  const bool opening = request.attempts < attempts_to_decide;
+  // The peer waits, so it comes before the first contacts of this node. They would otherwise leave it nothing.
+  const bool allowed = probes_.may_begin(opening ? Probes::Urgency::overdue_lease : Probes::Urgency::suspected_crash);
+  if (!target || !rules.enabled || !allowed || for_peers_.size() >= checks_max ||
+      !may_probe(*target, Caller{target->address}, rules))
+    return outbox_.send(peer, peer::ProbeResponse{request.id, ProbeResult::unknown});
+  const std::uint64_t id = probes_.next_id();
+  for_peers_[id] = {peer, request, *target};
+  probes_.begin({id, *target, std::min<unsigned>(request.attempts, attempts_to_decide)});
+}
+
+// --- decisions
+
+void CrashDetector::evaluate(Checks::iterator place) {
+  Slot* slot = slot_of(*place);
+  if (!slot) return drop(place);
+  Check& check = place->second;
+  const bool complete = check.here && check.there;
+  const bool connected = check.here == ProbeResult::connected;
+  switch (check.step) {
+    case Step::opening:
+      if (complete) evaluate_opening(place, *slot);
+      return;
+    case Step::suspected:
+      if (connected) return wait_until_late(place, *slot);
+      leases_.suspect(*slot);
+      return probe(place, Step::deciding, attempts_to_decide, true);
+    case Step::deciding:
+      if (complete && check.here == ProbeResult::refused && check.there == ProbeResult::refused)
+        return decide(place, *slot);
+      if (complete || connected) wait_until_late(place, *slot);
+      return;
+    case Step::queued:
+    case Step::waiting:
+      return;
+  }
+}
+
+void CrashDetector::decide(Checks::iterator place, Slot& slot) {
+  if (slot.renewed > place->second.since) return drop(place);  // it runs, whatever its port does
+  if (!can_accuse(place->second, slot)) return drop(place);    // the witness has changed meanwhile
+  const bool many = leases_.self_preservation().would_preserve(slot) && applies(Rule::many_refusals_wait);
+  if (many && time_.running() < leases_.late_at(slot)) return wait_until_late(place, slot);
+  std::string reason = place->second.target.text() + " refuses connections from ";
+  reason += names_.name(settings_.origin.node);
+  if (witness_) reason += " and " + names_.name(witness_->node);
+  report_unreachable(slot, std::move(reason));
+}
+
+/// The suspicion is not confirmed. It counts again while the next renewal is late.
+void CrashDetector::wait_until_late(Checks::iterator place, Slot& slot) {
+  if (slot.lease == LeaseState::ok) return drop(place);
+  Check& check = place->second;
+  check.step = Step::waiting;
+  const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
+  check.pause = std::max(probe_pause_min, std::min({check.pause * 2, interval, probe_pause_max}));
+  if (slot.evidence.failed && !slot.evidence.closed()) check.pause = probe_pause_min;  // one failure proves nothing
+  check.due = time_.running() + check.pause;
+  if (!check.departure) check.due = std::max(check.due, leases_.late_at(slot));
+}
+
+void CrashDetector::report_unreachable(Slot& slot, std::string reason) {
+  Record record = slot.entry->record;
+  record.unreachable = std::make_shared<const Unreachable>(
+      Unreachable{records_.next_version(record), record.home.version, std::move(reason)});
+  if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
+  records_.modify(slot, std::move(record), Cause::unreachable);
+  overrides_.update(slot);
+  leases_.suspect(slot);
+  ++found_unreachable_;
+  port_refuses(slot);
+  if (const auto place = checks_.find(slot.port.check); place != checks_.end()) drop(place);
+}
+
+// --- time
+
+void CrashDetector::pass_time() {
+  const Monotonic now = time_.running();
+  if (!witness_ || !membership_.linked(*witness_)) choose_witness();
+  learn_ports_again();
+  open_queued();
+  make_room();
+  successors_.pass_time();
+  judge_departures();
+  std::vector<std::uint64_t> due;
+  for (const auto& [id, check] : checks_)
+    if (check.due <= now) due.push_back(id);
+  for (const std::uint64_t id : due)
+    if (const auto place = checks_.find(id); place != checks_.end()) resume(place);
+}
+
+/// Instances may be late for a day. If they are many, their checks end, so that new crashes are found.
+void CrashDetector::make_room() {
+  for (auto place = checks_.begin(); place != checks_.end() && checks_.size() > checks_max / 2;)
+    if (const auto oldest = place++; oldest->second.step == Step::waiting) drop(oldest);
+}
+
+/// Continues a check that has waited until now, or that got no results in time.
+void CrashDetector::resume(Checks::iterator place) {
+  Slot* slot = slot_of(*place);
+  if (!slot) return drop(place);
+  const Check& check = place->second;
+  if (check.step == Step::queued) return probe(place, Step::suspected, 1, false);
+  if (check.step == Step::waiting)
+    return slot->lease != LeaseState::ok && can_accuse(check, *slot) ? check_late(place, *slot) : drop(place);
+  if (!check.there) choose_witness();
+  drop(place);
+}
+
+/// Chooses the next linked node. It must connect to all ports before its refusals count.
+void CrashDetector::choose_witness() {
+  std::optional<model::Origin> first, next;
+  for (const auto& [node, member] : membership_.members()) {
+    if (!member.linked) continue;
+    if (!first) first = member.origin;
+    if (!next && witness_ && node > witness_->node) next = member.origin;
+  }
+  if (!next) next = first;
+  if (next == witness_) return;
+  witness_ = next;
+  ++round_;
+  to_learn_.clear();
+  for (const auto& [connection, keys] : followed_) to_learn_.push_back(connection);
+}
+
+}  // namespace muster::core

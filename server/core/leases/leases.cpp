@@ -1,0 +1,351 @@
+#include "server/core/leases/leases.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/core/values/checked_record.hpp"
+
+namespace muster::core {
+namespace {
+
+/// A renewal that reached another node in time arrives here up to this much later.
+constexpr Monotonic forwarding_delay{150'000};
+/// An eviction is not undone if the lease would end within this time anyway.
+constexpr Monotonic doubt{1'000'000};
+/// After this many renewals in a row through the same other node, the client has moved there. A load balancer that
+/// picks one of three nodes at random does this once in 30,000 times.
+constexpr std::uint8_t forwards_max = 10;
+constexpr Monotonic home_check_period{1'000'000};
+
+Monotonic seconds(std::uint64_t s) {
+  return std::chrono::seconds(s);
+}
+
+/// Whether muster-sync has copied the instance from another registry.
+bool is_copy(const model::PayloadView& view) {
+  return std::any_of(view.metadata.begin(), view.metadata.end(),
+                     [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
+}
+
+}  // namespace
+
+Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wheel, const Membership& membership,
+               Outbox& outbox, Records& records)
+    : settings_(settings),
+      time_(time),
+      wheel_(wheel),
+      membership_(membership),
+      outbox_(outbox),
+      records_(records),
+      self_preservation_(settings.self_preservation, wheel),
+      states_(time, membership, outbox, records, self_preservation_) {}
+
+// --- leases of which this node is the home
+
+bool Leases::may_leave_isolated_node(const Slot& slot) const {
+  const NodeChoice choice = slot.scopes.node_choice;
+  if (choice == NodeChoice::avoids_isolated) return true;
+  return self_preservation_.isolated() && (!membership_.all_have_ended() || slot.evidence.port == Port::open ||
+                                           (choice == NodeChoice::any && slot.roams));
+}
+
+void Leases::renew(Slot& slot) {
+  if (is_checked(slot.entry->record)) return;
+  const bool at_home = is_home(slot);
+  if (!at_home || slot.lease != LeaseState::ok) slot.roams = true;
+  const bool sent_away = membership_.announces_isolation() && may_leave_isolated_node(slot);
+  slot.renewed_here = time_.monotonic();
+  slot.forwarded_by = 0;
+  if (!at_home) {
+    if (!is_unreachable(slot.entry->record) && forward(slot)) return;  // do not wait for the home to end the finding
+    // The client goes on to the other nodes. If it dies there, a new home would void their eviction when the links are
+    // back. If it stays, Node::Impl::defend() undoes their eviction.
+    if (sent_away && self_preservation_.isolated() && !membership_.any_linked() && !is_unreachable(slot.entry->record))
+      return follow_home(slot);
+    set_home(slot, settings_.origin);
+  } else if (is_unreachable(slot.entry->record)) {
+    set_home(slot, settings_.origin);  // this ends the finding
+  } else if (slot.lease != LeaseState::ok && membership_.linked() < settings_.peers) {
+    // Meanwhile the client may have renewed at a node that is cut off. When that node is back, its eviction of this
+    // instance must be older than the return of the client.
+    set_home(slot, settings_.origin);
+  }
+  begin_term(slot);
+  slot.sent_away = sent_away;
+  schedule(slot);
+}
+
+/// Restarts the lease at its home node, as if it had been renewed now.
+void Leases::begin_term(Slot& slot) {
+  self_preservation_.set_home(slot, home_name(slot));
+  slot.renewed = time_.running();
+  slot.renewed_ms = time_.wall_ms();
+  slot.extended = Monotonic{0};
+  slot.sent_away = false;
+  if (slot.lease == LeaseState::ok) return;
+  self_preservation_.set_failing(slot, false);
+  states_.set(slot, LeaseState::ok);
+}
+
+Monotonic Leases::end_of(const Slot& slot) const {
+  const Monotonic duration = seconds(slot.entry->record.registration->lease.duration_s);
+  const bool twice = settings_.lease.doubled && slot.renewed_once;
+  return slot.renewed + (twice ? duration * 2 : duration) + slot.extended;
+}
+
+Monotonic Leases::late_at(const Slot& slot) const {
+  return slot.renewed + seconds(slot.entry->record.registration->lease.interval_s) * 3 / 2;
+}
+
+void Leases::schedule(Slot& slot) {
+  const Monotonic end = end_of(slot);
+  wheel_.set(slot, slot.lease == LeaseState::ok ? std::min(late_at(slot), end) : end);
+}
+
+void Leases::suspect(Slot& slot) {
+  if (slot.lease != LeaseState::ok) return;
+  self_preservation_.set_failing(slot, true);
+  states_.set(slot, LeaseState::late);
+  schedule(slot);
+}
+
+bool Leases::has_expired(Slot& slot) {
+  if (!is_home(slot)) return has_expired_at_other_home(slot);
+  suspect(slot);
+  if (self_preservation_.isolated() && may_leave_isolated_node(slot)) slot.sent_away = true;
+  const Monotonic end = end_of(slot);
+  if (time_.running() < end) {
+    schedule(slot);
+  } else if (membership_.any_linked() && time_.running() < end + forwarding_delay) {
+    wheel_.set(slot, end + forwarding_delay);
+  } else if (slot.sent_away && settings_.self_preservation.enabled && !is_unreachable(slot.entry->record)) {
+    keep_sent_away(slot);
+  } else {
+    if (may_back_off_after_pause(slot)) self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
+    if (!self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) return true;
+    states_.set(slot, LeaseState::preserved);
+  }
+  return false;
+}
+
+/// Whether a pause of this node may have made the client renew less often. A renewal right after the pause does not
+/// speak against that: it may have waited here, while its client gave up.
+bool Leases::may_back_off_after_pause(const Slot& slot) const {
+  const RunningTime::Pause pause = time_.last_long_pause();
+  const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
+  return pause.length >= interval && slot.renewed < pause.end + interval && may_wait_for_home(slot);
+}
+
+/// Keeps an expired lease whose client was sent away. If the isolation has just ended, the further term lets the writes
+/// of the other nodes arrive.
+void Leases::keep_sent_away(Slot& slot) {
+  if (self_preservation_.isolated()) {
+    self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
+    if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms()))
+      return states_.set(slot, LeaseState::preserved);
+  }
+  slot.sent_away = false;
+  slot.extended += seconds(slot.entry->record.registration->lease.duration_s);
+  schedule(slot);
+}
+
+bool Leases::renewed_in_time(const Slot& slot) const {
+  const Monotonic duration = seconds(slot.entry->record.registration->lease.duration_s);
+  return time_.monotonic() < slot.renewed_here + duration - doubt;
+}
+
+// --- leases of other home nodes
+
+std::string Leases::home_name(const Slot& slot) const {
+  return is_home(slot) ? std::string{} : model::node_name(slot.entry->record.home.node.node);
+}
+
+void Leases::follow_home(Slot& slot) {
+  if (is_checked(slot.entry->record)) return;
+  begin_term(slot);
+  if (is_home(slot))
+    schedule(slot);
+  else
+    has_expired_at_other_home(slot);  // the lease has not expired: its term has just begun
+}
+
+bool Leases::has_expired_at_other_home(Slot& slot) {
+  const model::LeaseTerms& lease = slot.entry->record.registration->lease;
+  const Monotonic now = time_.running();
+  if (const Monotonic confirmed = membership_.confirmed(slot.entry->record.home.node); confirmed > slot.renewed) {
+    slot.renewed = confirmed;
+    slot.extended = Monotonic{0};
+  }
+  const Monotonic late = slot.renewed + seconds(lease.interval_s) * 3 / 2;
+  // One beacon renews all leases of a node. Without a spread, a million leases would be checked at the same moment.
+  const Monotonic spread = seconds(lease.interval_s) * static_cast<int>(slot.key_hash % 1024) / 4096;
+  const Monotonic end =
+      slot.renewed + slot.extended + seconds(lease.duration_s + std::uint64_t{2} * lease.interval_s) + spread;
+  if (now <= late) {
+    if (!states_.reported(slot)) states_.set_of_other_home(slot, LeaseState::ok);
+    wheel_.set(slot, late + spread);
+    return false;
+  }
+  if (slot.lease == LeaseState::ok) states_.set_of_other_home(slot, LeaseState::late, /*home_silent=*/true);
+  if (now < end) {
+    wheel_.set(slot, std::min(end, now + seconds(lease.interval_s) / 4));
+  } else if (self_preservation_.preserve(slot, now, time_.wall_ms())) {
+    states_.set_of_other_home(slot, LeaseState::preserved);
+  } else {
+    return true;
+  }
+  return false;
+}
+
+/// Renews the overdue leases of home nodes that send beacons again.
+void Leases::check_other_homes(std::vector<SelfPreservation::Eviction>& expired) {
+  if (time_.running() < next_home_check_) return;
+  next_home_check_ = time_.running() + home_check_period;
+  const auto& overdue = records_.catalog().overdue();
+  for (Slot* slot : std::vector<Slot*>(overdue.begin(), overdue.end())) {
+    if (is_checked(slot->entry->record)) continue;
+    if (is_home(*slot) || membership_.confirmed(slot->entry->record.home.node) <= slot->renewed) continue;
+    self_preservation_.stop_preserving(*slot);
+    if (has_expired_at_other_home(*slot)) expired.push_back({slot, Cause::expired, {}});
+  }
+}
+
+/// Forwards a renewal to the home node. Returns false if the home node is silent, or was an earlier boot.
+bool Leases::forward(Slot& slot) {
+  const model::Origin& home = slot.entry->record.home.node;
+  const Monotonic now = time_.running();
+  if (!membership_.linked(home) || now - membership_.confirmed(home) > Membership::silence_max) return false;
+  to_forward_[home].emplace_back(slot.key(), now);
+  slot.renewed = now;
+  slot.renewed_ms = time_.wall_ms();
+  return true;
+}
+
+void Leases::notify_home(const Slot& slot) {
+  const model::Origin& home = slot.entry->record.home.node;
+  if (!is_home(slot) && renewed_in_time(slot) && membership_.linked(home))
+    to_forward_[home].emplace_back(slot.key(), time_.running_at(slot.renewed_here));
+}
+
+void Leases::send() {
+  for (auto& [home, renewed] : to_forward_) {
+    for (auto& [key, at] : renewed) at = time_.running() - at;
+    if (!membership_.linked(home)) continue;
+    for (auto& part : in_parts(renewed)) outbox_.send(home, Renewals{std::move(part)});
+  }
+  to_forward_.clear();
+}
+
+void Leases::receive(const model::Origin& peer, const Renewals& message) {
+  for (const auto& [key, age] : message.renewed) {
+    Slot* slot = records_.find(key);
+    if (!slot || !slot->live || !is_home(*slot) || is_checked(slot->entry->record)) continue;
+    const Monotonic at = time_.running() - age;
+    if (at <= slot->renewed) continue;
+    const unsigned forwards = slot->forwarded_by == peer.node ? slot->forwards + 1 : 1;
+    slot->renewed_once = true;
+    renew(*slot);
+    slot->renewed = at;
+    slot->renewed_here = time_.monotonic() - age;
+    slot->forwarded_by = peer.node;
+    slot->forwards = forwards;
+    slot->roams = true;
+    if (forwards < forwards_max || !membership_.linked(peer)) {
+      schedule(*slot);
+    } else {
+      // The client has moved there. Only the home node can notice this, since the others see only some renewals.
+      set_home(*slot, peer);
+      follow_home(*slot);
+    }
+  }
+}
+
+void Leases::set_home(Slot& slot, const model::Origin& home) {
+  Record record = slot.entry->record;
+  const bool was_unreachable = is_unreachable(record);
+  core::set_home(record, {records_.next_version(record), home});
+  if (was_unreachable)
+    records_.modify(slot, std::move(record), Cause::reachable_again);
+  else
+    records_.replace_quietly(slot, std::move(record));
+}
+
+// --- self-preservation
+
+void Leases::update_scopes(Slot& slot, const Record* before) {
+  const Record& record = slot.entry->record;
+  if (is_checked(record)) return;
+  if (before && before->registration->payload == record.registration->payload &&
+      before->metadata_overrides == record.metadata_overrides)
+    return;
+  thread_local model::PayloadView view;  // reuses its memory, because this runs at every new payload
+  model::unpack(*record.registration->payload, view);
+  const std::string_view zone = zone_of(record, view);
+  const bool copy = is_copy(view);
+  if (before && slot.scopes.all && slot.scopes.node_choice == view.node_choice &&
+      copy == (slot.scopes.service == nullptr) &&
+      zone == (slot.scopes.zone ? std::string_view(slot.scopes.zone->name) : std::string_view()) &&
+      (model::begin_alike(*before->registration->payload, *record.registration->payload) ||
+       model::addresses_in(*before->registration->payload).address == view.address))
+    return;
+  const bool home_silent = slot.scopes.failing && slot.scopes.home_silent;
+  if (slot.scopes.all) self_preservation_.leave(slot);
+  if (copy)
+    self_preservation_.join_as_copy(slot, view.node_choice);
+  else
+    self_preservation_.join(slot, view.address, zone, view.node_choice);
+  self_preservation_.set_home(slot, home_name(slot));
+  if (slot.lease != LeaseState::ok) self_preservation_.set_failing(slot, true, home_silent);
+}
+
+SelfPreservation::Progress Leases::pass_time() {
+  std::vector<SelfPreservation::Eviction> expired;
+  self_preservation_.set_isolated(membership_.announces_isolation() && membership_.most_expected() > 1);
+  self_preservation_.set_alone(membership_.announces_isolation());
+  check_other_homes(expired);
+  auto progress = self_preservation_.advance(time_.running(), time_.wall_ms());
+  for (Slot* slot : std::exchange(progress.recovered, {})) {
+    // The other leases of a recovering scope may be about to renew as well, so each gets one more lease.
+    slot->extended = time_.running() - slot->renewed;
+    if (is_home(*slot)) {
+      slot->sent_away = false;
+      self_preservation_.set_home(*slot, {});
+      states_.set(*slot, LeaseState::late);
+      schedule(*slot);
+    } else {
+      states_.set_of_other_home(*slot, LeaseState::late);
+      has_expired_at_other_home(*slot);  // the lease has not expired: its term has just begun
+    }
+  }
+  progress.evict.insert(progress.evict.begin(), expired.begin(), expired.end());
+  return progress;
+}
+
+void Leases::release(Slot& slot) {
+  states_.drop(slot);
+  forget(slot);
+  slot.unlink();
+  records_.set_lease_state(slot, LeaseState::ok);
+  slot.renewed = time_.running();
+  slot.renewed_ms = time_.wall_ms();
+  slot.renewed_here = never;
+  slot.port = {};
+  slot.evidence = {};
+}
+
+Monotonic Leases::end(Slot& slot, Cause cause) {
+  if (cause == Cause::expired && self_preservation_.isolated()) slot.roams = true;  // if its client returns
+  self_preservation_.stop_preserving(slot);
+  states_.drop(slot);
+  if (cause == Cause::expired && slot.scopes.failing) return seconds(slot.entry->record.registration->lease.duration_s);
+  self_preservation_.leave(slot);
+  return Monotonic{0};
+}
+
+bool Leases::forget(Slot& slot) {
+  if (!slot.scopes.all) return false;
+  self_preservation_.leave(slot);
+  return true;
+}
+
+}  // namespace muster::core

@@ -1,0 +1,114 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/core/base/outbox.hpp"
+#include "server/core/base/running_time.hpp"
+#include "server/core/base/settings.hpp"
+#include "server/core/base/timer_wheel.hpp"
+#include "server/core/cluster/membership.hpp"
+#include "server/core/leases/lease_states.hpp"
+#include "server/core/leases/self_preservation.hpp"
+#include "server/core/records/records.hpp"
+#include "server/core/values/command.hpp"
+
+namespace muster::core {
+
+/// Renews the leases of live instances, and decides when they have expired. It never evicts: it returns what has
+/// expired, and the caller ends the record.
+///
+/// Each lease has one home node, the node at which the instance renews.
+///
+/// * If this node is the home, the lease lasts for its duration after the last renewal.
+/// * If another node is the home, its beacons renew the lease. If they stop, the instance has one lease and two
+///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node.
+/// * After a pause of this node, Eureka clients may renew late. Their leases are preserved while their ports are open.
+/// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
+///   If it expects at most one peer, it may be the only survivor. Only clients with NodeChoice::avoids_isolated leave
+///   it then, and their leases get one further term.
+/// * If all its peers have ended, it sends nobody else away either. It then preserves only those leases, those with an
+///   open port, and those of roaming clients with NodeChoice::any.
+///
+/// While an instance is live, its slot has a timer or is preserved. Terms are counted in running time.
+class Leases {
+ public:
+  /// The references must outlive this object. `settings` may change.
+  Leases(const Settings& settings, const RunningTime& time, TimerWheel& wheel, const Membership& membership,
+         Outbox& outbox, Records& records);
+
+  /// Call it when the client has renewed the lease at this node.
+  void renew(Slot& slot);
+  /// Makes the lease late before its time, because the instance may have crashed. Precondition: this node is the home.
+  void suspect(Slot& slot);
+  /// Writes that this node is the home. This also ends the finding that the instance is unreachable. If another node
+  /// was the home, call renew() afterwards.
+  void become_home(Slot& slot) { set_home(slot, settings_.origin); }
+  /// Returns the time at which the next renewal is late. Precondition: the instance is live.
+  Monotonic late_at(const Slot& slot) const;
+  /// Returns the time at which the lease ends unless it is renewed. Precondition: the instance is live.
+  Monotonic end_of(const Slot& slot) const;
+  /// Call it when the timer of a live instance has fired. Returns whether the lease has expired.
+  bool has_expired(Slot& slot);
+
+  /// Call it when the payload or metadata of a live instance may have changed: the address and the zone decide with
+  /// which other leases it may fail. `before` is null if the instance was not live.
+  void update_scopes(Slot& slot, const Record* before);
+  /// Begins a term under the home node of the record. Call it when another node has changed the home node.
+  void follow_home(Slot& slot);
+  /// Call it when an instance has got a check. While it has one, nothing here concerns it.
+  void release(Slot& slot);
+  /// Call it before a live instance ends. An expired lease counts as failing for one more lease duration. Returns this
+  /// duration, or zero if the lease does not count.
+  Monotonic end(Slot& slot, Cause cause);
+  /// Stops counting an expired lease as failing. Returns false if it did not count.
+  bool forget(Slot& slot);
+
+  bool is_home(const Slot& slot) const { return slot.entry->record.home.node == settings_.origin; }
+  /// Whether the client has renewed at this node, so that an eviction by another node was wrong.
+  bool renewed_in_time(const Slot& slot) const;
+
+  /// Ends preservations whose time is up. In the result, `recovered` is empty, because these leases were extended.
+  /// `evict` has all leases that ended.
+  SelfPreservation::Progress pass_time();
+  /// Call it when a node that was silent renews its leases again.
+  void home_is_back() { next_home_check_ = Monotonic{0}; }
+  /// Sends what has changed to the other nodes.
+  void send();
+  /// Call it when another node forwards renewals.
+  void receive(const model::Origin& peer, const Renewals& message);
+  /// Tells the new home node about the last renewal, which arrived here. Call it after another node became the home.
+  void notify_home(const Slot& slot);
+
+  LeaseStates& states() { return states_; }
+  SelfPreservation& self_preservation() { return self_preservation_; }
+
+ private:
+  void begin_term(Slot& slot);
+  void schedule(Slot& slot);
+  bool may_leave_isolated_node(const Slot& slot) const;
+  bool may_back_off_after_pause(const Slot& slot) const;
+  void keep_sent_away(Slot& slot);
+  bool has_expired_at_other_home(Slot& slot);
+  void check_other_homes(std::vector<SelfPreservation::Eviction>& expired);
+  bool forward(Slot& slot);
+  void set_home(Slot& slot, const model::Origin& home);
+  std::string home_name(const Slot& slot) const;
+
+  const Settings& settings_;
+  const RunningTime& time_;
+  TimerWheel& wheel_;
+  const Membership& membership_;
+  Outbox& outbox_;
+  Records& records_;
+  SelfPreservation self_preservation_;
+  LeaseStates states_;
+  Monotonic next_home_check_{0};
+  /// Renewals to forward, by home node, with the running time of each.
+  std::map<model::Origin, std::vector<std::pair<Key, Monotonic>>> to_forward_;
+};
+
+}  // namespace muster::core

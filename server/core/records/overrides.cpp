@@ -1,0 +1,150 @@
+#include "server/core/records/overrides.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace muster::core {
+namespace {
+
+/// How often a node checks whether the node that accepted an override has ended it.
+constexpr Monotonic end_check_period{1'000'000};
+/// How long a node waits for a silent node, which may only be restarting.
+constexpr Monotonic home_silence_max{60'000'000};
+/// How long it waits for a reachable node that does not end its override.
+constexpr std::chrono::hours overdue{24};
+constexpr std::chrono::hours orphaned_memory{24};  ///< an override outlives its instance by this time at most
+/// A machine that was suspended learns within this time which of its drains others have ended. Writing these again
+/// would bring them back.
+constexpr Monotonic correction_delay{5'000'000};
+
+bool same(const Override& a, const Override& b) {
+  return a.value == b.value && a.until_ms == b.until_ms && a.reason == b.reason && a.by == b.by &&
+         a.ends_with_cancel == b.ends_with_cancel;
+}
+
+}  // namespace
+
+bool Overrides::put(Slot& slot, std::shared_ptr<Override> override_) {
+  Record record = slot.entry->record;
+  const bool set = override_->value.has_value();
+  if (slot.live && set && override_->until_ms == 0 && record.override_ && same(*record.override_, *override_))
+    return false;
+  override_->version = records_.next_version(record);
+  if (slot.live && !set && !override_value(record)) {
+    // Another node may have an override that has not arrived here yet. This write will end it.
+    record.override_ = std::move(override_);
+    records_.replace_quietly(slot, std::move(record));
+    return false;
+  }
+  if (slot.live) {
+    record.override_ = std::move(override_);
+    records_.modify(slot, std::move(record), set ? Cause::drained : Cause::undrained);
+  } else if (set) {
+    record.override_ = std::move(override_);
+    records_.replace_quietly(slot, std::move(record));  // readers do not see orphaned overrides
+  } else {
+    return end(slot), true;
+  }
+  update(slot);
+  return true;
+}
+
+void Overrides::end(Slot& slot) {
+  Record record = slot.entry->record;
+  clear_override(record, records_.next_version(record));
+  slot.live ? records_.modify(slot, std::move(record), Cause::undrained)
+            : records_.replace_quietly(slot, std::move(record));
+  update(slot);
+}
+
+void Overrides::update(Slot& slot) {
+  const Record& record = slot.entry->record;
+  if (!override_value(record)) {
+    const auto found = ends_.find(&slot);
+    if (found == ends_.end()) return;
+    set_due(slot, found->second, none);
+    orphaned_.erase(slot.key());
+    ends_.erase(found);
+    return;
+  }
+  End& end = ends_[&slot];
+  if (end.version != record.override_->version) end = {record.override_->version, until(*record.override_), end.due};
+  if (slot.live)
+    orphaned_.erase(slot.key());
+  else
+    orphaned_[slot.key()] = &slot;
+  set_due(slot, end, until(slot, end));
+}
+
+/// Returns the end that the operator set, in awake time.
+Monotonic Overrides::until(const Override& override_) const {
+  if (override_.until_ms == 0) return none;
+  const WallMs now = is_own(override_) ? time_.wall_ms() : time_.trusted().ms();
+  const WallMs latest = now + std::chrono::milliseconds(model::override_ttl_max).count();
+  return time_.awake() + std::chrono::milliseconds(std::clamp(override_.until_ms, now, latest) - now);
+}
+
+/// Returns the time at which the override of the slot ends.
+Monotonic Overrides::until(const Slot& slot, const End& end) const {
+  return slot.live ? end.until : std::min<Monotonic>(end.until, time_.awake_at(slot.ended()) + orphaned_memory);
+}
+
+std::vector<Slot*> Overrides::with_end() const {
+  std::vector<Slot*> out;
+  for (const auto& [due, slot] : dues_)
+    if (slot->entry->record.override_->until_ms != 0) out.push_back(slot);
+  return out;
+}
+
+void Overrides::follow_clock() {
+  if (const std::uint64_t corrections = time_.trusted().corrections(); corrections != corrections_) {
+    corrections_ = corrections;
+    correct_at_ = time_.awake() + correction_delay;
+    for (Slot* slot : with_end()) {
+      const Override& override_ = *slot->entry->record.override_;
+      if (is_own(override_)) continue;
+      End& end = ends_.at(slot);
+      end.until = until(override_);
+      set_due(*slot, end, until(*slot, end));
+    }
+  }
+  if (time_.awake() < correct_at_ || time_.trusted().in_doubt()) return;
+  correct_at_ = none;
+  for (Slot* slot : with_end()) correct_end(*slot);
+}
+
+/// Only this node knows how long its drain has left. Others, and its own next boot, go by the end in the record.
+void Overrides::correct_end(Slot& slot) {
+  const Override& before = *slot.entry->record.override_;
+  const WallMs left_ms = (ends_.at(&slot).until - time_.awake()).count() / 1000;
+  const WallMs until_ms = time_.wall_ms() + left_ms;
+  if (!is_own(before) || before.ends_with_cancel || left_ms <= 0) return;
+  if (std::abs(until_ms - before.until_ms) <= TrustedClock::step_max_ms) return;
+  auto corrected = std::make_shared<Override>(before);
+  corrected->until_ms = until_ms;
+  put(slot, std::move(corrected));
+}
+
+void Overrides::set_due(Slot& slot, End& end, Monotonic due) {
+  if (end.due == due) return;
+  if (end.due != none) dues_.erase({end.due, slot.key()});
+  end.due = due;
+  if (due != none) dues_.emplace(std::pair(due, slot.key()), &slot);
+}
+
+Slot* Overrides::next_due() {
+  const Monotonic now = time_.awake();
+  while (!dues_.empty() && dues_.begin()->first.first <= now) {
+    Slot& slot = *dues_.begin()->second;
+    End& end = ends_.at(&slot);
+    const auto home = membership_.members().find(end.version.origin.node);
+    const bool others_end_it = home != membership_.members().end() &&
+                               time_.running() - home->second.last_message <= home_silence_max &&
+                               until(slot, end) >= now - overdue;
+    if (!others_end_it) return &slot;
+    set_due(slot, end, now + end_check_period);
+  }
+  return nullptr;
+}
+
+}  // namespace muster::core

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include "server/core/base/running_time.hpp"
+#include "server/core/cluster/membership.hpp"
+#include "server/core/records/records.hpp"
+
+namespace muster::core {
+
+/// The status overrides that are set: when each of them ends, and which are orphaned. An orphaned override has no live
+/// instance. It waits for the instance to return, for a day at most.
+///
+/// * An override is known here exactly as long as its record has it.
+/// * An override that has an end or is orphaned has exactly one due time. The others have none.
+///
+/// Times are awake time. The end in the record is wall-clock time, so nodes whose clocks differ get different ends.
+/// Therefore the node that accepted an override ends it. Others do so only if that node stays silent.
+class Overrides {
+ public:
+  /// The references must outlive this object.
+  Overrides(const RunningTime& time, const Membership& membership, Records& records)
+      : time_(time), membership_(membership), records_(records) {}
+
+  /// Sets an override, or clears it if `override_` has no value. Returns false if readers see no change.
+  bool put(Slot& slot, std::shared_ptr<Override> override_);
+  /// Returns a slot whose override must end now, or null if there is none. Pass it to end().
+  Slot* next_due();
+  /// Ends the override of a slot, but no later override that another node may have set.
+  void end(Slot& slot);
+  /// Call it after every other change that may set or clear the override of a slot, or start or end its instance.
+  void update(Slot& slot);
+
+  /// Call it as time passes. After a correction of the clock it computes the ends of others' overrides again, and
+  /// corrects the wall-clock ends of the drains that this node has accepted.
+  void follow_clock();
+
+  const std::map<Key, Slot*>& orphaned() const { return orphaned_; }
+
+ private:
+  static constexpr Monotonic none = Monotonic::max();
+  struct End {
+    Version version;         ///< the version of the override
+    Monotonic until = none;  ///< the end that the operator set
+    Monotonic due = none;    ///< when to check whether it ends; its key in dues_
+  };
+
+  Monotonic until(const Override& override_) const;
+  Monotonic until(const Slot& slot, const End& end) const;
+  bool is_own(const Override& override_) const { return override_.version.origin == records_.self(); }
+  std::vector<Slot*> with_end() const;
+  void correct_end(Slot& slot);
+  void set_due(Slot& slot, End& end, Monotonic due);
+
+  const RunningTime& time_;
+  const Membership& membership_;
+  Records& records_;
+  boost::unordered_flat_map<const Slot*, End> ends_;  ///< the ends of all overrides that are set
+  std::map<std::pair<Monotonic, Key>, Slot*> dues_;
+  std::map<Key, Slot*> orphaned_;
+  std::uint64_t corrections_ = 0;  ///< those of the clock that have been followed
+  Monotonic correct_at_ = none;    ///< when to correct the ends of own drains
+};
+
+}  // namespace muster::core

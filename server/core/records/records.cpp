@@ -1,0 +1,197 @@
+#include "server/core/records/records.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/core/base/rules.hpp"
+#include "server/core/values/write_times.hpp"
+
+namespace muster::core {
+
+Records::Records(model::Origin self, std::uint64_t clock_mark, std::uint64_t seed, const RunningTime& time,
+                 Replication& replication)
+    : self_(self), time_(time), replication_(replication), catalog_(seed), clock_(self) {
+  if (applies(Rule::clock_mark)) clock_.observe({clock_mark, self});
+  clock_.own(clock_mark);
+  clock_.own(HybridClock::clock_at(time.wall_ms()));
+}
+
+void Records::commit(Slot& slot, Record record, Times times, Cause cause, Action action) {
+  date_own_writes(slot, record);
+  times.updated_ms = times.registered_ms == 0 ? time_of_content(record, time_.wall_ms()) : time_.wall_ms();
+  settle_times(record, times);
+  const bool stays_presumed_dead = slot.live && slot.entry->presumed_dead() && visible_status(record) == Status::up &&
+                                   record.home.version == slot.entry->record.home.version;
+  publish(slot, std::move(record), times, cause, action, stays_presumed_dead ? slot.entry->presumed_dead_s : 0);
+  replication_.written(*slot.entry, by_);
+}
+
+void Records::end(Slot& slot, Record record, Cause cause) {
+  date_own_writes(slot, record);
+  Times times = slot.entry->times;
+  times.evicted_ms = times.updated_ms = time_.wall_ms();
+  times.renewed_ms = slot.renewed_ms;
+  // Readers are shown the last content, even if the record does not keep it.
+  const Record& before = slot.entry->record;
+  const bool override_ends = override_value(before) && !override_value(record);
+  Record shown = record.registration ? record : before;
+  if (override_ends) shown.override_ = before.override_;
+  publish(slot, std::move(shown), times, cause, Action::deleted, 0);
+  if (!record.registration || override_ends) store(slot, std::move(record), false);
+  replication_.written(*slot.entry, by_);
+}
+
+void Records::end_in_past(Slot& slot, Record record) {
+  const Cause cause = record.tombstone->cause();
+  publish(slot, std::move(record), slot.entry->times, cause, Action::deleted, 0, /*past=*/true);
+  replication_.written(*slot.entry, by_);
+}
+
+void Records::replace_quietly(Slot& slot, Record record) {
+  if (slot.live) date_own_writes(slot, record);
+  store(slot, std::move(record), slot.live);
+  replication_.written(*slot.entry, by_);
+}
+
+void Records::set_lease_state(Slot& slot, LeaseState state) {
+  if (slot.lease != state) slot.lease_since_s = static_cast<std::uint32_t>(time_.wall_ms() / 1000);
+  catalog_.set_lease_state(slot, state);
+  if (state == LeaseState::ok) presume_dead(slot, false);
+}
+
+void Records::presume_dead(Slot& slot, bool dead) {
+  if (!slot.live || slot.entry->presumed_dead() == dead) return;
+  const auto now_s = static_cast<std::uint32_t>(std::max<WallMs>(time_.wall_ms() / 1000, 1));
+  publish(slot, slot.entry->record, slot.entry->times, dead ? Cause::unreachable : Cause::reachable_again,
+          Action::modified, dead ? now_s : 0);
+  Change& change = changes_.back();
+  change.node = self_.node;
+  change.boot = 0;
+  change.at_ms = time_.wall_ms();
+}
+
+void Records::publish(Slot& slot, Record record, Times times, Cause cause, Action action, std::uint32_t presumed_dead_s,
+                      bool past) {
+  auto entry = std::make_shared<Entry>();
+  entry->service = slot.service->name;
+  entry->id = slot.entry->id;
+  entry->record = std::move(record);
+  entry->times = times;
+  entry->action = action;
+  entry->presumed_dead_s = presumed_dead_s;
+  entry->visible = entry->presumed_dead() ? Status::down : visible_status(entry->record);
+  const bool live = action != Action::deleted;
+
+  EntryPtr earlier = slot.live ? slot.entry : nullptr;
+  const std::size_t services = catalog_.live_services();
+  const auto old_status = slot.live ? std::optional(slot.entry->visible) : std::nullopt;
+  catalog_.replace(slot, entry, live);
+  catalog_.changed(*slot.service, ++revision_);
+  if (slot.service->presumed_dead > 0 && slot.service->up() == 0) emptied_ = true;
+  log_.append(slot, cause, entry, {time_.awake(), time_.running()}, revision_);
+  delta_view_.reset();
+  Change& change = report(slot, cause, by_, std::move(earlier));
+  change.revision = revision_;
+  change.past = past;
+  change.alters_service_names = services != catalog_.live_services();
+  if (!past) change.old_status = old_status;
+}
+
+/// Reports what has just happened to the instance. If it is not live, the old status is the last one of its record.
+Change& Records::report(const Slot& slot, Cause cause, const std::string& by, EntryPtr earlier) {
+  Change& change = changes_.emplace_back(describe(cause, slot.entry, std::move(earlier), by, time_.wall_ms()));
+  if (slot.live)
+    change.new_status = slot.entry->visible;
+  else if (slot.entry->record.registration)
+    change.old_status = visible_status(slot.entry->record);
+  change.service_empty = slot.service->size == 0;
+  return change;
+}
+
+void Records::store(Slot& slot, Record record, bool live) {
+  auto entry = std::make_shared<Entry>(*slot.entry);
+  if (live) settle_times(record, entry->times);
+  entry->record = std::move(record);
+  catalog_.replace(slot, std::move(entry), live);
+}
+
+/// Whether this node is writing this version now.
+bool Records::is_own_write(const Version& version) const {
+  return version.origin == self_ && version.clock > replication_.written_until();
+}
+
+void Records::date_own_writes(const Slot& slot, Record& record) const {
+  if (is_own_write(newest(record)))
+    date_writes(record, slot.entry->record, replication_.written_until(), time_.wall_ms());
+}
+
+/// Makes the times of a live instance and its record agree. After a write of this node, `times` wins.
+void Records::settle_times(Record& record, Times& times) const {
+  const Version last = newest(record);
+  if (times.registered_ms == 0 || !is_own_write(last)) return read_times(record, times);
+  if (times.up_since_ms == 0 && visible_status(record) == Status::up)
+    times.up_since_ms = time_of_own_write(last, time_.wall_ms());
+  write_times(record, times, last);
+}
+
+void Records::report_past(const Slot& slot, Cause cause) {
+  Change& change = report(slot, cause, by_);
+  change.past = true;
+  if (cause != Cause::drained) return;
+  Record before = slot.entry->record;
+  before.override_.reset();
+  change.old_status = visible_status(before);
+}
+
+void Records::report_conflict(const Slot& slot, const std::string& place) {
+  Change& change = report(slot, Cause::conflict, place);
+  change.node = self_.node;
+  change.old_status = change.new_status;
+}
+
+void Records::forget(Slot& slot) {
+  replication_.forgot(slot.entry->record);
+  Record rest;
+  if (override_value(slot.entry->record)) rest.override_ = slot.entry->record.override_;
+  store(slot, std::move(rest), false);
+  drop_if_empty(slot);
+}
+
+void Records::drop_if_empty(Slot& slot) {
+  if (slot.live || newest(slot.entry->record)) return;  // the rest of the record will be forgotten later
+  // The slot refers to its last change in the log. If it were dropped earlier, a delta could list a new instance with
+  // the same key twice.
+  if (!log_.has(slot.change)) catalog_.forget(slot);
+}
+
+void Records::trim_log(Monotonic retention, std::size_t length_max) {
+  // Readers that gave up during a long pause return late. They may not notice that they have missed changes.
+  const RunningTime::Pause pause = time_.last_long_pause();
+  if (pause.length > retention && time_.running() < pause.end + 2 * retention) retention *= 2;
+  const ChangeLog::Moment now{time_.awake(), time_.running()};
+  log_.trim(now, retention, length_max, [this](Service& service, const EntryPtr& entry) {
+    delta_view_.reset();
+    if (Slot* slot = entry ? catalog_.find(*service.name, entry->id) : nullptr)
+      drop_if_empty(*slot);
+    else
+      catalog_.drop_if_unused(service);
+  });
+}
+
+DeltaViewPtr Records::delta_view() {
+  if (!delta_view_ || delta_view_->registry != catalog_.registry_view())
+    delta_view_ = catalog_.delta_view(log_.latest());
+  return delta_view_;
+}
+
+DeltaViewPtr Records::delta_view_of_all(std::vector<EntryPtr> ended) const {
+  for (const SegmentPtr& segment : catalog_.registry_view()->segments)
+    ended.insert(ended.end(), segment->entries.begin(), segment->entries.end());
+  return catalog_.delta_view(std::move(ended));
+}
+
+void Records::corrupt(Slot& slot) {
+  store(slot, {}, false);
+}
+
+}  // namespace muster::core

@@ -1,0 +1,122 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/core/base/hybrid_clock.hpp"
+#include "server/core/base/running_time.hpp"
+#include "server/core/catalog/catalog.hpp"
+#include "server/core/catalog/change_log.hpp"
+#include "server/core/cluster/replication.hpp"
+#include "server/core/values/change.hpp"
+
+namespace muster::core {
+
+/// All records of the node, and the only way to change them.
+///
+/// * Each change of content gets the next revision, one entry in the change log, and one report (`Change`).
+/// * Each change of a record is given to replication once, also if readers do not see it.
+/// * A new version is later than all versions that this node has created or received.
+///
+/// It knows when an instance changed, but not why: leases, overrides and tombstones decide that.
+class Records {
+ public:
+  /// Versions start above `clock_mark`. The references must outlive this object.
+  Records(model::Origin self, std::uint64_t clock_mark, std::uint64_t seed, const RunningTime& time,
+          Replication& replication);
+
+  /// Sets the caller that asks for the changes from now on. Empty if no caller asks for them. This runs at every
+  /// heartbeat, so it copies into the memory that `by_` has already.
+  void set_by(std::string_view by) { by_ = by; }
+  const std::string& by() const { return by_; }
+
+  /// Returns the slot of this instance. Creates an empty one if there is none.
+  Slot& slot(const Key& key) { return catalog_.slot(key); }
+  Slot* find(const Key& key) const { return catalog_.find(key.service, key.id); }
+  const Catalog& catalog() const { return catalog_; }
+  void track(Dialect dialect) { catalog_.track(dialect); }  ///< see ContentTree::track()
+  void drop_views() { catalog_.drop_views(); }
+  const ChangeLog& log() const { return log_; }
+  /// The revision of the last change of content.
+  std::uint64_t revision() const { return revision_; }
+  const model::Origin& self() const { return self_; }
+  HybridClock& clock() { return clock_; }
+  const HybridClock& clock() const { return clock_; }
+  /// Returns a version for a new write to this record.
+  Version next_version(const Record& record) { return clock_.next(time_.trusted().ms(), newest(record)); }
+
+  /// Changes the record of an instance that is live after the change. Readers see new content. If the change is a write
+  /// of this node, the record gets the two times that all nodes share. `times.registered_ms` is 0 if this node learns
+  /// of the instance from a peer or a snapshot.
+  void commit(Slot& slot, Record record, Times times, Cause cause, Action action);
+  /// Does the same for a change, other than a registration, of an instance that was live before.
+  void modify(Slot& slot, Record record, Cause cause) {
+    commit(slot, std::move(record), slot.entry->times, cause, Action::modified);
+  }
+  /// Ends a live instance. Precondition: `record` is not live.
+  void end(Slot& slot, Record record, Cause cause);
+  /// Installs a record that ended before this node knew the instance. Readers of deltas are told, since they may know
+  /// the instance from another node. Precondition: `record` has a registration and a tombstone.
+  void end_in_past(Slot& slot, Record record);
+  /// Replaces a record without a change that readers see.
+  void replace_quietly(Slot& slot, Record record);
+  /// A lease that is ok again ends the presumption that its instance is dead.
+  void set_lease_state(Slot& slot, LeaseState state);
+  /// Shows an instance that is UP as DOWN, or ends that. The record stays as it is. Precondition: its lease is overdue.
+  void presume_dead(Slot& slot, bool dead);
+  /// Whether a service has lost its last instance that is UP while others are presumed dead, since the last call.
+  bool take_emptied() { return std::exchange(emptied_, false); }
+
+  /// Reports something that happened to the instance before this node knew it.
+  void report_past(const Slot& slot, Cause cause);
+  /// Reports that another host at `place` uses the same id.
+  void report_conflict(const Slot& slot, const std::string& place);
+  /// Returns the reports since the last call, in order.
+  std::vector<Change> take_changes() { return std::exchange(changes_, {}); }
+  /// Call it after the start: restored records did not change now. What happened in the past is still reported.
+  void drop_reports() {
+    std::erase_if(changes_, [](const Change& change) { return !change.past; });
+  }
+
+  /// Forgets the whole record, except an override that is still set. This node then no longer knows that the instance
+  /// was deleted. May destroy the slot. Precondition: the instance is not live, and self-preservation does not count
+  /// it.
+  void forget(Slot& slot);
+  /// Drops old changes from the log, and slots that nothing needs any more.
+  void trim_log(Monotonic retention, std::size_t length_max);
+
+  /// Returns what changed lately. Precondition: the log is complete.
+  DeltaViewPtr delta_view();
+  /// Returns a delta view if the log has dropped changes early. It lists all live instances after `ended`.
+  DeltaViewPtr delta_view_of_all(std::vector<EntryPtr> ended) const;
+
+  /// Loses the record, as a fault would.
+  void corrupt(Slot& slot);
+
+ private:
+  void publish(Slot& slot, Record record, Times times, Cause cause, Action action, std::uint32_t presumed_dead_s,
+               bool past = false);
+  Change& report(const Slot& slot, Cause cause, const std::string& by, EntryPtr earlier = nullptr);
+  void store(Slot& slot, Record record, bool live);
+  bool is_own_write(const Version& version) const;
+  void date_own_writes(const Slot& slot, Record& record) const;
+  void settle_times(Record& record, Times& times) const;
+  void drop_if_empty(Slot& slot);
+
+  model::Origin self_;
+  const RunningTime& time_;
+  Replication& replication_;
+  Catalog catalog_;
+  ChangeLog log_;
+  HybridClock clock_;
+  std::uint64_t revision_ = 0;
+  bool emptied_ = false;
+  std::string by_;
+  std::vector<Change> changes_;
+  DeltaViewPtr delta_view_;  ///< null if the change log has changed since it was built
+};
+
+}  // namespace muster::core

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "server/core/base/running_time.hpp"
+#include "server/core/base/timer_wheel.hpp"
+#include "server/core/catalog/slot.hpp"
+#include "server/core/cluster/replication.hpp"
+
+namespace muster::core {
+
+/// The records that have ended, ordered by their end. The node remembers them, so that a late message of another node
+/// cannot bring back an instance. They are forgotten once every peer knows of the delete.
+///
+/// No slot in here is live, and `Slot::ended()` is when its record ended. Times are running time.
+class Tombstones {
+ public:
+  /// The references must outlive this object.
+  Tombstones(const RunningTime& time, TimerWheel& wheel, const Replication& replication)
+      : time_(time), wheel_(wheel), replication_(replication) {}
+
+  /// Call it when the record of the slot has ended, or has changed after its end. The timer of the slot fires after
+  /// `span`.
+  void keep(Slot& slot, Monotonic span);
+  /// Sets the timer again, to `span` after the end of the record.
+  void schedule(Slot& slot, Monotonic span) { wheel_.set(slot, slot.ended_ + span); }
+  /// Call it when the instance is live again, or when its record is forgotten.
+  void drop(const Slot& slot);
+  /// Call it when the timer of the slot has fired. Returns whether to forget the record. If some of the `peers` other
+  /// nodes may not know of the delete, returns false and sets the timer again.
+  bool may_forget(Slot& slot, std::size_t peers);
+
+  bool has(const Slot& slot) const { return slots_.contains(place_of(slot)); }
+  /// Precondition: there is a tombstone.
+  Slot& oldest() const { return *slots_.begin()->second; }
+  std::size_t size() const { return slots_.size(); }
+  /// Calls `f` with the records of a service, or of all services if the name is empty.
+  template <class F>
+  void for_each(const std::string& service, F&& f) const {
+    const auto end = service.empty() ? by_key_.end() : by_key_.upper_bound(service);
+    for (auto place = by_key_.lower_bound(service); place != end; ++place) f((*place)->entry);
+  }
+  /// All records that have ended, the oldest first.
+  std::vector<EntryPtr> entries() const;
+
+ private:
+  struct ByKey {
+    using is_transparent = void;
+    bool operator()(const Slot* a, const Slot* b) const {
+      return std::tie(*a->entry->service, a->entry->id) < std::tie(*b->entry->service, b->entry->id);
+    }
+    bool operator()(const Slot* slot, const std::string& service) const { return *slot->entry->service < service; }
+    bool operator()(const std::string& service, const Slot* slot) const { return service < *slot->entry->service; }
+  };
+  using Place = std::pair<Monotonic, Key>;
+  static Place place_of(const Slot& slot) { return {slot.ended_, slot.key()}; }
+
+  const RunningTime& time_;
+  TimerWheel& wheel_;
+  const Replication& replication_;
+  std::map<Place, Slot*> slots_;
+  std::set<const Slot*, ByKey> by_key_;  ///< the same slots
+};
+
+}  // namespace muster::core

@@ -1,0 +1,85 @@
+#include "server/core/values/change.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/core/values/write_times.hpp"
+
+namespace muster::core {
+namespace {
+
+/// The write that made a change and, if the record names it, the caller that asked for the write.
+struct Source {
+  Version version;
+  std::string by;
+};
+
+Version last_content(const Record& record) {
+  Version out = record.registration ? record.registration->version : Version{};
+  if (record.metadata_overrides)
+    for (const auto& [key, entry] : *record.metadata_overrides) out = std::max(out, entry.version);
+  return out;
+}
+
+/// Returns the latest write that readers see and `earlier` lacks. Without one, it is that of the content.
+Version last_difference(const Record& record, const Record& earlier) {
+  Version out;
+  const auto compare = [&](const Version& now, const Version& before) {
+    if (now != before) out = std::max(out, now);
+  };
+  compare(record.registration->version, earlier.registration->version);
+  compare(last_content(record), last_content(earlier));
+  if (record.override_) compare(record.override_->version, earlier.override_ ? earlier.override_->version : Version{});
+  if (record.unreachable)
+    compare(record.unreachable->version, earlier.unreachable ? earlier.unreachable->version : Version{});
+  return out ? out : last_content(record);
+}
+
+Source source_of(Cause cause, const Record& record, const Entry* earlier) {
+  switch (cause) {
+    case Cause::registered:
+    case Cause::changed:
+      return {earlier ? last_difference(record, earlier->record) : last_content(record), {}};
+    case Cause::drained:
+    case Cause::undrained:
+      if (!record.override_) return {};
+      return {record.override_->version, record.override_->ends ? std::string() : record.override_->by};
+    case Cause::cancelled:
+    case Cause::expired:
+    case Cause::preservation_expired:
+    case Cause::preservation_released:
+      if (!record.tombstone) return {};
+      return {record.tombstone->version(), record.tombstone->by()};
+    case Cause::unreachable:
+      return {record.unreachable ? record.unreachable->version : Version{}, {}};
+    case Cause::reachable_again:
+      return {record.home.version, {}};
+    case Cause::conflict:  // a conflict causes no write
+      return {};
+  }
+  return {};
+}
+
+}  // namespace
+
+std::string_view why_unreachable(const Change& change) {
+  if (change.cause != Cause::unreachable) return {};
+  if (change.entry->presumed_dead()) return reason_of_presumption(change.entry->record);
+  const auto& unreachable = change.entry->record.unreachable;
+  return unreachable ? std::string_view(unreachable->reason) : std::string_view();
+}
+
+Change describe(Cause cause, EntryPtr entry, EntryPtr earlier, const std::string& caller, WallMs now_ms) {
+  Source source = source_of(cause, entry->record, earlier.get());
+  Change out;
+  out.cause = cause;
+  out.entry = std::move(entry);
+  out.earlier = std::move(earlier);
+  out.by = source.by.empty() ? caller : std::move(source.by);
+  out.node = source.version.origin.node;
+  out.boot = source.version.origin.boot;
+  out.at_ms = source.version ? std::min(time_of_write(out.entry->record, source.version), now_ms) : now_ms;
+  return out;
+}
+
+}  // namespace muster::core

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/core/values/view.hpp"
+
+namespace muster::core {
+
+/// A change of content, for watchers of a service.
+struct ContentChange {
+  std::uint64_t revision = 0;  ///< grows with each change of content on this node, over all services
+  Cause cause = Cause::registered;
+  EntryPtr entry;  ///< the instance after the change; after a removal, its last content
+};
+
+/// Something that happened to an instance. The node reports each change once, in order. The log, the metrics and the
+/// list of events are made from these reports. A change of content has a revision.
+struct Change : ContentChange {  ///< `revision` is 0 if content did not change
+  std::string by;                ///< address or identity of the caller; empty if no caller asked for the change
+  std::uint64_t node = 0;        ///< the node that wrote the change; 0 if it is unknown
+  WallMs at_ms = 0;              ///< when the change was written
+  /// It happened before this node knew the instance, so it is not counted and not logged.
+  bool past = false;
+  std::uint64_t boot = 0;  ///< of `node` when it wrote the change; 0 if nothing was written
+  /// What a change of content replaced or ended; null if the instance was not live.
+  EntryPtr earlier = {};
+  bool alters_service_names = false;  ///< the service got its first live instance, or lost its last
+  /// The visible status before and after. None if the instance was not listed then. For the past, they are read from
+  /// the record.
+  std::optional<Status> old_status = {}, new_status = {};
+  bool service_empty = false;  ///< the service has no live instance after the change
+};
+
+/// Returns why an instance has become unreachable. Empty if that is not the cause of the change.
+std::string_view why_unreachable(const Change& change);
+
+/// Describes what happened to an instance. The description comes from the record, so that all nodes report the same.
+/// `caller` is used if the record does not name the caller that asked for the write. The time is never later than
+/// `now_ms`, even if the clock of another node is ahead.
+Change describe(Cause cause, EntryPtr entry, EntryPtr earlier, const std::string& caller, WallMs now_ms);
+
+}  // namespace muster::core

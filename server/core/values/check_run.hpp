@@ -1,0 +1,52 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "proto/model/check.hpp"
+#include "server/core/base/time.hpp"
+
+namespace muster::core {
+
+/// What a check connects to.
+struct CheckTarget {
+  model::Check check;
+  std::string address;
+  std::string host_name;
+  std::uint16_t port = 0;
+  bool tls = false;
+  std::vector<CheckTarget> further = {};  ///< run one after the other; the first has the shortest interval of all
+  /// The instance has only checks with a TTL. This one, of its port, is run while their reports may get lost.
+  bool stands_in = false;
+
+  /// How long a run takes at most.
+  std::chrono::seconds timeout() const {
+    std::chrono::seconds out(check.timeout_s);
+    for (const CheckTarget& next : further) out += next.timeout();
+    return out;
+  }
+  bool operator==(const CheckTarget&) const = default;
+};
+
+/// Asks the caller of Node::handle() to run a check once. It then sends `Checked` with the same id, in every case.
+struct CheckRun {
+  std::uint64_t id = 0;
+  CheckTarget target;
+};
+
+struct Checked {
+  std::uint64_t id = 0;
+  model::CheckResult result;
+};
+
+/// The last result of the check of an instance, whichever node ran it.
+struct LastCheck {
+  model::CheckResult result;
+  WallMs at_ms = 0;           ///< 0 if this node knows none
+  std::uint64_t node = 0;     ///< the node that saw it
+  std::uint64_t witness = 0;  ///< the node that confirmed a failure; 0 if none did
+};
+
+}  // namespace muster::core

@@ -1,0 +1,98 @@
+#include "server/core/values/checked_record.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace muster::core {
+
+namespace {
+
+constexpr std::uint32_t stand_in_interval_s = 5;
+
+CheckTarget target_of_one(const model::Check& check, const model::PayloadView& view) {
+  CheckTarget out{{check.kind, check.interval_s, check.timeout_s, check.port, check.resolve, check.path, check.host,
+                   check.method, check.headers},
+                  std::string(view.address),
+                  std::string(view.host_name)};
+  out.port = model::port_of(check, view.port, view.secure_port);
+  const bool is_secure = check.tls || view.secure_port == model::Port{out.port, true};
+  out.tls = check.kind == model::CheckKind::https || (check.kind == model::CheckKind::grpc && is_secure);
+  return out;
+}
+
+}  // namespace
+
+CheckTarget check_target_of(std::string_view payload) {
+  model::PayloadView view;
+  model::unpack(payload, view);
+  const std::vector<model::Check> checks = model::read_stored_checks(view.check);
+  CheckTarget out = target_of_one({.resolve = !checks.empty() && checks.front().resolve}, view);
+  if (out.check.resolve && checks.front().kind == model::CheckKind::none)
+    out.check.interval_s = checks.front().interval_s;
+  for (const model::Check& check : checks) {
+    if (!check.is_run()) continue;
+    if (out.check.is_run())
+      out.further.push_back(target_of_one(check, view));
+    else
+      out = target_of_one(check, view);
+    out.check.interval_s = std::min(out.check.interval_s, check.interval_s);
+  }
+  out.stands_in = !out.check.is_run() && std::ranges::count(checks, model::CheckKind::ttl, &model::Check::kind) > 0;
+  if (out.stands_in && out.port != 0) {
+    out.check.kind = model::CheckKind::tcp;
+    out.check.interval_s = stand_in_interval_s;
+  }
+  return out;
+}
+
+std::vector<model::Check> checks_of(const Record& record) {
+  model::PayloadView view;
+  model::unpack(*record.registration->payload, view);
+  return model::read_stored_checks(view.check);
+}
+
+void set_checks(Record& record, const std::vector<model::Check>& checks, const Version& version) {
+  record.registration->version = version;
+  record.registration->payload = model::with_check(*record.registration->payload, model::stored_checks(checks));
+}
+
+std::uint64_t hash_of(const CheckTarget& target) {
+  std::string text = model::stored_check(target.check) + " " + target.address;
+  for (const CheckTarget& next : target.further) text.append(" ").append(std::to_string(hash_of(next)));
+  return XXH3_64bits_withSeed(text.data(), text.size(), target.port);
+}
+
+void begin_check(Record& record, const Record* before) {
+  const Version version = record.registration->version;
+  const CheckTarget target = check_target_of(*record.registration->payload);
+  set_check_passed(record, version);
+  if (!target.check.is_run() || target.stands_in) return;
+  if (before != nullptr) {
+    const CheckTarget earlier = check_target_of(*before->registration->payload);
+    if (earlier.address == target.address && earlier.port == target.port) {
+      if (is_checked(*before)) {
+        record.home = before->home;
+        record.unreachable = before->unreachable;
+        return;
+      }
+      if (!is_unreachable(*before)) return;
+    }
+  }
+  const auto waits = [](const model::Check& check) { return check.is_run() && !check.starts_passed; };
+  if (std::ranges::any_of(checks_of(record), waits))
+    set_check_failed(record, version, "its check has had no result yet");
+}
+
+void set_check_passed(Record& record, const Version& version) {
+  set_home(record, {version, {}});
+}
+
+void set_check_failed(Record& record, const Version& version, std::string reason) {
+  record.unreachable =
+      std::make_shared<const Unreachable>(Unreachable{version, record.home.version, std::move(reason)});
+}
+
+}  // namespace muster::core

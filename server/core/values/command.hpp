@@ -1,0 +1,213 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "proto/model/check.hpp"
+#include "server/core/values/record.hpp"
+#include "server/core/values/view.hpp"
+
+namespace muster::core {
+
+// Clients of different APIs have different habits. An API states them as rules in each command, so the core never asks
+// which API it serves. The one rule that is needed later, and at every node, is stored: see model::NodeChoice.
+
+struct RegistrationRules {
+  /// A number that the lease request lacks is the default, if that fits. Without this rule it follows from the other.
+  bool prefers_default_terms = false;
+  /// A registration without `dirty_ms` counts as dated now. Without this rule it continues the live incarnation.
+  bool always_dated = false;
+  /// A stopping client registers once more right after its cancel, as DOWN. That is ignored.
+  bool registers_after_cancel = false;
+  /// The client also changes its metadata by registering. So a changed value replaces what was patched.
+  bool replaces_patches = false;
+};
+
+struct RenewalRules {
+  /// The lease is not renewed while the visible status is UNKNOWN.
+  bool needs_known_status = false;
+};
+
+enum class OverrideKind : std::uint8_t {
+  drain,   ///< outlives its instance, and can be changed while that is gone
+  status,  ///< ends with its instance, and may replace the reported status: see status_rules.hpp
+};
+
+/// The client that sent a request. Requests of one connection may share it, or have different ones: a proxy forwards
+/// requests of several clients.
+struct Caller {
+  std::string address = {};      ///< IP address without port
+  std::string identity = {};     ///< proven by authentication; empty if there is none
+  bool behind_proxy = false;     ///< the address is that of a proxy, and the client behind it is unknown
+  std::uint64_t connection = 0;  ///< number of its connection; 0 if nothing reports when it is closed
+  /// The name of the server that passes on this request of one of its clients, or empty. See gateway.hpp.
+  std::string gateway = {};
+  /// The client keeps its connection while it runs. So the end of the connection is a signal for crash detection at
+  /// once, and not only after two renewals.
+  bool keeps_connection = false;
+
+  /// The name that people see in events and in `override.by`: the identity, or the address if there is none.
+  const std::string& name() const { return identity.empty() ? address : identity; }
+};
+using CallerPtr = std::shared_ptr<const Caller>;
+
+/// Registers an instance, or registers it again. Names and fields have been checked against model::InstanceLimits.
+/// If the payload has a check, the instance gets no lease.
+struct Register {
+  Key key = {};
+  model::Payload payload = {};
+  Status reported = Status::up;
+  model::LeaseRequest lease = {};
+  std::optional<Incarnation> incarnation = {};  ///< chosen by the client
+  std::optional<std::int64_t> dirty_ms = {};    ///< when the client last changed its data; becomes the incarnation
+  std::optional<Status> override_ = {};         ///< of the kind `status`; ignored if an override is set
+  RegistrationRules rules = {};
+  bool only_if_unknown = false;  ///< from a gateway: ignored if the instance is live, or has ended lately
+  /// Gives the instance an incarnation above all known ones, even if nothing else has changed. Renewals and cancels
+  /// that name an earlier one are then ignored. No effect if `incarnation` is set.
+  bool new_incarnation = false;
+};
+
+/// What an instance reports for one of its checks with a TTL.
+struct CheckReport {
+  std::string id;
+  model::CheckState state = model::CheckState::passing;
+  std::string note = {};
+};
+
+/// A heartbeat.
+struct Renew {
+  Key key = {};
+  /// The client's dirty timestamp, which is compared with the stored one. If the stored one is newer and arrived more
+  /// than a minute ago, the clock of the client was set back. Then the result is unknown_instance, so that the client
+  /// registers again.
+  std::optional<std::int64_t> dirty_ms = {};
+  RenewalRules rules = {};
+  bool from_server = false;  ///< forwarded by another server
+  /// Renews only this incarnation. If the node only knows an earlier one, the result is unknown_instance.
+  std::optional<Incarnation> incarnation = {};
+  /// Renews this check in place of a lease. If the instance does not have it, the result is unknown_instance.
+  std::shared_ptr<const CheckReport> report = {};
+};
+
+/// Many heartbeats. Outcome::items has one result for each, in order.
+struct RenewMany {
+  std::vector<Key> keys = {};
+};
+
+struct Cancel {
+  Key key = {};
+  std::optional<Incarnation> incarnation = {};  ///< cancels only this incarnation or an older one
+  std::string reason = {};                      ///< people see it after the name of the caller
+};
+
+/// Sets the status that the instance itself reports. Does not renew the lease, since any client may send this command.
+/// Only registrations and heartbeats renew it.
+struct SetStatus {
+  Key key = {};
+  Status status = Status::up;
+  std::optional<Incarnation> incarnation = {};
+};
+
+/// Sets the status by an operator's decision. Draining sets OUT_OF_SERVICE.
+struct SetOverride {
+  Key key = {};
+  Status value = Status::out_of_service;
+  std::string reason = {};
+  std::string by = {};
+  std::optional<std::chrono::seconds> ttl = {};
+  std::optional<std::int64_t> dirty_ms = {};  ///< raises the stored dirty timestamp
+  OverrideKind kind = OverrideKind::drain;
+};
+
+/// Removes the override, of whichever kind it is.
+struct ClearOverride {
+  Key key = {};
+  std::optional<std::int64_t> dirty_ms = {};
+  OverrideKind kind = OverrideKind::drain;  ///< the kind that the caller means to remove
+  std::optional<Status> status = {};        ///< the status afterwards, if the override was of the kind `status`
+};
+
+/// Sets metadata keys, or removes those without a value.
+struct PatchMetadata {
+  Key key = {};
+  std::map<std::string, std::optional<std::string>> changes = {};
+};
+
+/// Brings back the registered values of metadata keys that were patched. See metadata_undo.hpp.
+struct UndoMetadata {
+  Key key = {};
+  std::set<std::string> keys = {};  ///< empty for all
+};
+
+/// Reads one instance with its current lease.
+struct ReadInstance {
+  Key key = {};
+};
+
+/// Ends a preservation early, at every node that preserves the scope. The preserved leases are evicted in batches.
+struct ReleasePreservation {
+  ScopeKind kind = ScopeKind::all;
+  std::string name = {};
+};
+
+using Command = std::variant<Register, Renew, RenewMany, Cancel, SetStatus, SetOverride, ClearOverride, PatchMetadata,
+                             ReadInstance, ReleasePreservation, UndoMetadata>;
+
+enum class Result : std::uint8_t {
+  ok,
+  created,           ///< registered; the instance was not live before
+  unchanged,         ///< executed, but the content did not change, as after an equal registration or a renewal
+  ignored_as_late,   ///< its dirty timestamp or incarnation shows a late retransmission
+  unknown_instance,  ///< the instance has no live record
+  unknown_status,    ///< not renewed: see RenewalRules::needs_known_status
+  client_is_newer,   ///< renewed, but the client has a newer dirty timestamp and must register again
+  client_is_older,   ///< renewed; the client has an older dirty timestamp
+  cancelled,         ///< this incarnation was cancelled
+  replaced,  ///< another host has registered this id, and the heartbeat seems to come from the earlier one; not renewed
+  limit_reached,  ///< Outcome::limit names the setting
+  unknown_preservation,
+  not_ready,      ///< not found, but this node has not received the state of its peers yet
+  check_refused,  ///< a registration with a check: see Outcome::check_refusal
+};
+
+/// The comments say what Outcome::limit has.
+enum class CheckRefusal : std::uint8_t {
+  not_allowed,      ///< the address, which is not in `checks.allow`
+  earlier_release,  ///< the node that runs one
+  unknown_name,     ///< the host name; not a result of the core
+  not_saved,        ///< why the disk has not taken it; not a result of the core
+};
+
+/// Whether the registry is now as the command asked.
+inline bool executed(Result result) {
+  return result == Result::ok || result == Result::created || result == Result::unchanged;
+}
+
+struct Outcome {
+  Result result = Result::ok;
+  CheckRefusal check_refusal = CheckRefusal::not_allowed;
+  InstanceState state = {};        ///< the state after the command; the entry is null if there is no live record
+  std::string limit = {};          ///< the setting that was reached
+  std::string other_host = {};     ///< address and port of another host that uses the same id
+  bool only_in_memory = false;     ///< the instance is checked, and the node has no disk; not a result of the core
+  bool lease_raised = false;       ///< the requested duration was shorter than two intervals, and was raised to that
+  std::vector<Result> items = {};  ///< the result for each key of RenewMany
+  unsigned nodes = 1;              ///< how many nodes are known to have the write: 2 after a peer confirmed it
+  bool asked_a_peer = false;       ///< whether a peer was asked to confirm the write
+  std::vector<std::string> unanswered =
+      {};  ///< ReleasePreservation: addresses of nodes that preserve the scope and did not confirm the release
+};
+
+inline Outcome refused_check(CheckRefusal refusal, std::string subject) {
+  return {.result = Result::check_refused, .check_refusal = refusal, .limit = std::move(subject)};
+}
+
+}  // namespace muster::core

@@ -1,0 +1,53 @@
+#include "server/core/values/evidence.hpp"
+
+#include <array>
+#include <cstddef>
+
+#include "server/core/values/checked_record.hpp"
+
+namespace muster::core {
+namespace {
+
+struct EvidenceWords {
+  std::string_view name, reason;
+};
+
+constexpr std::array<EvidenceWords, 14> evidence_words{{
+    {"crashed", "crash detection found that its process has ended"},
+    {"renewed", "it renews its lease"},
+    {"late", "its renewal is late, but its lease still runs"},
+    {"port_open", "its lease has expired, but its port is open"},
+    {"port_closed", "it does not renew its lease, and its port no longer accepts connections from this node"},
+    {"service_short",
+     "it does not renew its lease, and its port no longer accepts connections from this node; but too few other "
+     "instances are left, so it keeps its status (self_preservation.floor_percent)"},
+    {"not_probed",
+     "its lease has expired, and this node has no result of a probe, so it keeps its status; behind a proxy or NAT, "
+     "probes need crash_detection.allow"},
+    {"check_pending", "its check has had no result yet"},
+    {"check_passed", "its check has passed, and no failure has been confirmed since"},
+    {"check_failed", "its check has failed"},
+    {"check_late", "its check gets no response, but not for long enough to hide it"},
+    {"check_silent", "its check gets no response"},
+    {"service_short",
+     "its check gets no response; but too few other instances are left, so it keeps its status for "
+     "self_preservation.preserve_max_infrastructure_s"},
+    {"not_checked", "it has neither a lease nor a check, so it keeps its status until it is cancelled"},
+}};
+static_assert(evidence_words.size() == static_cast<std::size_t>(Evidence::not_checked) + 1);
+
+}  // namespace
+
+std::string_view to_string(Evidence evidence) {
+  return evidence_words[static_cast<std::size_t>(evidence)].name;
+}
+
+std::string_view reason_of(Evidence evidence) {
+  return evidence_words[static_cast<std::size_t>(evidence)].reason;
+}
+
+std::string_view reason_of_presumption(const Record& record) {
+  return reason_of(is_checked(record) ? Evidence::check_silent : Evidence::port_closed);
+}
+
+}  // namespace muster::core

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "server/core/values/record.hpp"
+
+// Undoes metadata overrides. An entry cannot leave a record, since every copy would bring it back. So an undone
+// override takes the registered value, which nodes of earlier versions show too. An extension marks it, and a marked
+// override is written again whenever the registered value changes. Any other write of the override voids the mark.
+namespace muster::core {
+
+std::optional<std::string_view> registered_value(const model::PayloadView& payload, std::string_view key);
+
+/// Whether this metadata override of the record only stands for the registered value.
+bool is_undone(const Record& record, std::string_view key, const MetadataOverride& entry);
+
+/// Whether the zone differs only by an undo: the registration has one zone in its metadata, and another that beats it.
+/// No other mark changes what readers see. Precondition: there is a registration.
+bool is_zone_restored(const Record& record);
+
+/// Undoes the overrides of these keys, or all if no key is given, with a write of this version. Returns false if there
+/// is none to undo. Precondition: there is a registration.
+bool undo_metadata(Record& record, const std::set<std::string>& keys, const Version& version);
+
+/// Whether an undone override has another value than the registration. Precondition: there is a registration.
+bool has_outdated_undo(const Record& record);
+
+/// Gives those overrides the registered value, with a write of this version.
+void update_undone(Record& record, const Version& version);
+
+}  // namespace muster::core

@@ -1,0 +1,73 @@
+#include "server/core/values/status_rules.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace muster::core {
+namespace {
+
+/// The version of the write that first set the override. One that was restored names it in `ends`.
+Version first_set(const Override& override_) {
+  return override_.ends ? override_.ends : override_.version;
+}
+
+/// Whether the instance has ended after this version, and then registered again.
+bool returned_since(const Record& record, const Version& version) {
+  const auto& ends = record.superseded;
+  return ends && version < std::max(ends->cancel.cancelled, ends->eviction.evicted);
+}
+
+}  // namespace
+
+bool has_status_override(const Record& record) {
+  return override_value(record) && record.override_->ends_with_cancel;
+}
+
+bool can_be_overridden(Status reported) {
+  return reported == Status::up || reported == Status::out_of_service;
+}
+
+Status status_if_reachable(const Record& record) {
+  const Status reported = record.registration->reported;
+  return can_be_overridden(reported) ? override_value(record).value_or(reported) : reported;
+}
+
+bool is_reported_status_replaced(const Record& record) {
+  return record.override_ && record.override_->ends_with_cancel && record.registration &&
+         record.override_->version == record.registration->version;
+}
+
+void set_status_override(Record& record, Override override_, std::optional<Status> reported, const Version& version) {
+  override_.version = version;
+  override_.ends_with_cancel = true;
+  record.override_ = std::make_shared<const Override>(std::move(override_));
+  if (!reported) return;
+  record.registration->version = version;
+  record.registration->reported = *reported;
+}
+
+bool hides_crash(const Record& record) {
+  return override_value(record) == Status::up && is_unreachable(record);
+}
+
+void uncover_crash(Record& record, const Version& version) {
+  clear_override(record, version);
+  if (record.registration->reported != Status::out_of_service) return;
+  record.registration->version = version;
+  record.registration->reported = Status::up;
+}
+
+bool has_override_of_earlier_life(const Record& record) {
+  return has_status_override(record) && returned_since(record, first_set(*record.override_));
+}
+
+bool lost_override_to_void_eviction(const Record& before, const Record& after) {
+  if (!has_status_override(before) || !after.override_ || after.override_->value || !after.tombstone) return false;
+  const Override& lost = *before.override_;
+  const Override& end = *after.override_;
+  return end.version == after.tombstone->evicted && (end.ends == lost.version || end.ends == first_set(lost)) &&
+         !returned_since(after, first_set(lost));
+}
+
+}  // namespace muster::core

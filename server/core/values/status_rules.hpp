@@ -1,0 +1,43 @@
+#pragma once
+
+#include <optional>
+
+#include "server/core/values/record.hpp"
+
+// The rules for OverrideKind::status, as Eureka's `PUT status` sets it. Programs report their own health that way, and
+// operators take instances out of service.
+//
+// Such a status is stored as an override and, where that would not show, as the reported status too. No rule changes
+// how a record is read: each one is a write. So nodes of earlier versions show the same, and have the same hashes.
+namespace muster::core {
+
+/// Whether an override of this kind is set.
+bool has_status_override(const Record& record);
+
+/// Whether an override shows instead of this reported status.
+bool can_be_overridden(Status reported);
+
+/// Returns the status that readers see unless the instance is unreachable. Precondition: there is a registration.
+Status status_if_reachable(const Record& record);
+
+/// Whether the reported status was set with such an override, so that the one of the instance itself is lost. Both the
+/// registration and the override then have the version of that write.
+bool is_reported_status_replaced(const Record& record);
+
+/// Sets the override with a write of this version. With `reported`, the same write replaces the reported status.
+void set_status_override(Record& record, Override override_, std::optional<Status> reported, const Version& version);
+
+/// Whether an override to UP shows although the instance is unreachable.
+bool hides_crash(const Record& record);
+
+/// Ends that override with a write of this version. The instance is UP when it is reachable again.
+void uncover_crash(Record& record, const Version& version);
+
+/// Whether the status override was set before the instance last ended and registered again.
+bool has_override_of_earlier_life(const Record& record);
+
+/// Whether the status override of `before` has ended in `after` with an eviction that did not end the instance, since
+/// it renewed at another node. Precondition: `after` is live.
+bool lost_override_to_void_eviction(const Record& before, const Record& after);
+
+}  // namespace muster::core

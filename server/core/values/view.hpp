@@ -1,0 +1,217 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "proto/model/payload.hpp"
+#include "proto/model/preservation.hpp"
+#include "server/core/base/time.hpp"
+#include "server/core/values/evidence.hpp"
+#include "server/core/values/probe_obstacle.hpp"
+#include "server/core/values/record.hpp"
+
+// What readers get. All views are immutable, shared, and safe on any thread. The first reader that encodes a view
+// attaches the encoded body to it, and later readers use that.
+namespace muster::core {
+
+/// Eureka's actionType: the kind of the last change.
+enum class Action : std::uint8_t { added, modified, deleted };
+
+/// Times of an instance. `registered_ms` and `up_since_ms` are read from the record: see write_times.hpp. The others
+/// are by the clock of this node.
+struct Times {
+  WallMs registered_ms = 0;  ///< start of the present lease
+  WallMs renewed_ms = 0;     ///< last renewal when the entry was made; InstanceState has the current one
+  WallMs up_since_ms = 0;    ///< when it was first UP; 0 if it never was
+  WallMs updated_ms = 0;     ///< last change of content
+  WallMs evicted_ms = 0;     ///< when it was removed; 0 while it is live
+};
+
+/// One instance at one moment.
+struct Entry {
+  std::shared_ptr<const std::string> service;  ///< canonical name, shared by all its instances
+  std::string id;
+  Record record;
+  Times times;
+  Status visible = Status::up;
+  Action action = Action::added;
+  /// Since when this node shows it as DOWN although the record says UP, by the wall clock; or 0. See liveness.hpp.
+  std::uint32_t presumed_dead_s = 0;
+
+  bool presumed_dead() const { return presumed_dead_s != 0; }
+  Key key() const { return {*service, id}; }
+};
+using EntryPtr = std::shared_ptr<const Entry>;
+
+/// A hash of 128 bits over all live instances: their keys, incarnations, payloads, metadata overrides, visible statuses
+/// and overrides. Equal content gives equal hashes on all nodes that presume the same instances dead. It is a sum over
+/// the instances, so a change costs O(1).
+struct ContentHash {
+  std::uint64_t low = 0;
+  std::uint64_t high = 0;
+
+  bool operator==(const ContentHash&) const = default;
+  ContentHash& operator+=(const ContentHash& other);
+  ContentHash& operator-=(const ContentHash& other);
+  std::string hex() const;  ///< 32 hexadecimal digits
+};
+
+/// The number of live instances by visible status, indexed by the Status enum.
+using StatusCounts = std::array<std::size_t, model::status_count>;
+
+/// Encoded bodies attached to an immutable view. Any thread may fill a slot, and the first value stays. The core does
+/// not know the meaning of the slots: `server/api` numbers them. Only a slot that is used takes memory.
+class Bodies {
+ public:
+  using Value = std::shared_ptr<const void>;
+
+  Value find(std::size_t slot) const;
+  /// Puts a value into a slot that is empty. Returns the value of the slot, which may be an earlier one.
+  Value put(std::size_t slot, Value value) const;
+
+ private:
+  mutable std::mutex mutex_;
+  mutable std::map<std::size_t, Value> values_;
+};
+
+/// Up to `instances_max` neighbouring instances in the order (service, id). Segments are encoded one by one, and
+/// unchanged ones are shared between views. A segment may begin and end inside a service.
+struct Segment {
+  static constexpr std::size_t instances_max = 256;
+
+  std::vector<EntryPtr> entries;  ///< never empty
+  Bodies bodies;
+};
+using SegmentPtr = std::shared_ptr<const Segment>;
+
+struct LeaseMark {
+  LeaseState state = LeaseState::ok;
+  std::uint32_t since_s = 0;  ///< when this node learned of the state, by its wall clock
+};
+
+/// A segment with the lease states of its instances at one moment.
+struct LeasedSegment {
+  SegmentPtr segment;
+  std::shared_ptr<const std::vector<LeaseMark>> marks;  ///< one for each entry, or none if all leases are ok
+
+  LeaseMark mark(std::size_t row) const { return marks->empty() ? LeaseMark{} : (*marks)[row]; }
+};
+
+/// Part of a segment.
+struct Slice {
+  SegmentPtr segment;
+  std::size_t begin = 0;
+  std::size_t end = 0;
+};
+
+/// One service. `revision` grows with every change of content on this node. `hash` is the same on every node.
+struct ServiceView {
+  std::string name;
+  std::uint64_t revision = 0;
+  std::uint64_t lease_states_revision = 0;  ///< grows with every change of a lease state
+  ContentHash hash;
+  std::vector<Slice> slices;
+  std::size_t size = 0;
+  StatusCounts counts{};
+  /// Lease states by instance id. Instances that are not listed are ok.
+  std::map<std::string, LeaseState, std::less<>> lease_states;
+  Bodies bodies;
+
+  template <class F>
+  void for_each(F&& f) const {
+    for (const Slice& slice : slices)
+      for (std::size_t i = slice.begin; i < slice.end; ++i) f(slice.segment->entries[i]);
+  }
+};
+using ServiceViewPtr = std::shared_ptr<const ServiceView>;
+
+struct ServiceSummary {
+  std::shared_ptr<const std::string> name;
+  std::uint64_t revision = 0;
+  ContentHash hash;
+  std::size_t size = 0;
+  StatusCounts counts{};
+};
+
+/// All live instances. `revision` grows with every change of content.
+struct RegistryView {
+  std::uint64_t revision = 0;
+  ContentHash hash;
+  std::vector<SegmentPtr> segments;  ///< in order; together they have all live instances
+  std::size_t size = 0;
+  StatusCounts counts{};
+};
+using RegistryViewPtr = std::shared_ptr<const RegistryView>;
+
+/// The services with live instances, and some that have none left. Views share groups of summaries until these change,
+/// so building a view costs O(groups) and not O(services).
+struct ServicesView {
+  using Group = std::shared_ptr<const std::vector<ServiceSummary>>;
+
+  RegistryViewPtr registry;  ///< the registry at the same moment
+  std::vector<Group> groups;
+  std::size_t size = 0;    ///< number of services with live instances
+  ContentHash names_hash;  ///< of their names alone
+};
+using ServicesViewPtr = std::shared_ptr<const ServicesView>;
+
+/// Returns the summaries of services with live instances, ordered by name. Any thread; O(n log n).
+std::vector<ServiceSummary> in_order(const ServicesView& view);
+
+/// What changed within the retention: one entry for each instance, with its current content and last action, oldest
+/// change first. `registry` is the state at the same moment; the Eureka hash is made of its counts.
+struct DeltaView {
+  RegistryViewPtr registry;
+  std::vector<EntryPtr> entries;
+};
+using DeltaViewPtr = std::shared_ptr<const DeltaView>;
+
+/// Instances of any services, for example those with the same VIP address.
+using ListView = std::vector<EntryPtr>;
+
+/// Returns the instances of `services` whose VIP list has this name. The list is split at commas and not trimmed, as in
+/// Eureka. Any thread; O(instances).
+ListView pick_vip(const std::vector<ServiceViewPtr>& services, std::string_view name, bool secure);
+/// The names in both VIP lists of an instance, as model::service_key() returns them: ordered, and each once.
+std::vector<std::string> vip_keys(const model::PayloadView& payload);
+/// Returns the first instance with this id, ordered by service, or null if there is none. Any thread; O(instances).
+EntryPtr find_id(const RegistryView& registry, std::string_view id);
+
+/// One instance, with values that may change without a change of content.
+struct InstanceState {
+  EntryPtr entry;  ///< null if there is no such instance
+  LeaseState lease = LeaseState::ok;
+  WallMs renewed_ms = 0;                  ///< last renewal
+  WallMs expires_ms = 0;                  ///< when the lease ends unless it is renewed, by the wall clock of this node
+  std::int64_t dirty_ms = 0;              ///< the newest dirty timestamp received
+  NotProbed not_probed = {};              ///< only in the outcome of ReadInstance
+  std::optional<Evidence> evidence = {};  ///< only there, too
+};
+
+using model::scope_kinds;
+using model::ScopeKind;
+using model::to_string;
+using Preservation = model::Preservation;
+
+struct SelfPreservationView {
+  bool enabled = true;
+  std::vector<Preservation> preservations;  ///< the preservations of all nodes, those of this node first
+  std::vector<std::string> missing;         ///< addresses of nodes whose preservations are unknown here
+  std::size_t presumed_dead = 0;            ///< instances with overdue leases that this node shows as DOWN
+};
+
+/// An override without a live instance, for operators.
+struct OrphanedOverride {
+  Key key;
+  std::shared_ptr<const Override> override_;
+};
+
+}  // namespace muster::core

@@ -1,0 +1,6 @@
+target_sources(muster_app PRIVATE parts.cpp)
+add_subdirectory(nacos)
+add_subdirectory(consul)
+add_subdirectory(dns)
+add_subdirectory(prometheus)
+add_subdirectory(eureka_peers)

@@ -1,0 +1,39 @@
+#include "server/parts/prometheus/part.hpp"
+
+#include "config/key_table.hpp"
+#include "server/api/prometheus/prometheus_api.hpp"
+
+namespace muster::app::http_sd {
+namespace {
+
+struct Settings {
+  bool enabled = false;
+};
+
+constexpr config::Key keys[] = {config::key<&Settings::enabled>("prometheus.http_sd", config::Reload::no, {})};
+
+class PrometheusPart final : public bridges::Part {
+ public:
+  explicit PrometheusPart(const bridges::Surroundings& surroundings)
+      : api_(surroundings.registry, surroundings.background, surroundings.apis.access()) {
+    surroundings.apis.mount("prometheus", "prometheus", api_);
+  }
+
+  void configure(const config::Settings&) override {}
+  std::vector<bridges::Metric> metrics() const override { return {}; }
+
+ private:
+  api::prometheus::PrometheusApi api_;
+};
+
+}  // namespace
+
+bridges::PartKind part_kind() {
+  return {.keys = keys,
+          .is_configured = [](const config::Settings& settings) { return settings.parts.get<Settings>().enabled; },
+          .make = [](const bridges::Surroundings& surroundings) -> std::unique_ptr<bridges::Part> {
+            return std::make_unique<PrometheusPart>(surroundings);
+          }};
+}
+
+}  // namespace muster::app::http_sd

@@ -1,0 +1,126 @@
+// Goal: nodes name the cluster-wide settings that differ between them, and warn only if that lasts. Method: two
+// comparisons exchange their encoded digests, and the test sets the time.
+#include "server/app/cluster/settings_comparison.hpp"
+
+#include <catch2/catch.hpp>
+
+#include "server/net/peers/handshake.hpp"
+#include "server/parts/interface/all_keys.hpp"
+
+namespace muster {
+namespace {
+
+void use_tokens(app::SettingsComparison& node, const std::string& text, const config::Settings& settings = {}) {
+  const auto tokens = std::get<api::Tokens>(api::Tokens::parse(text));
+  node.set_own(settings, text.empty() ? nullptr : &tokens);
+}
+
+struct ComparingNodes {
+  ComparingNodes() {
+    for (app::SettingsComparison* node : {&here, &there}) {
+      use_tokens(*node, "a cert:a read register:x register:y\nb cert:b read\n");
+      node->link_up(other, "10.0.0.2:8761", peer::Code{});
+    }
+  }
+  std::vector<std::string> differing() {
+    for (const auto& [to, digests] : there.take_unsent())
+      here.receive(other, peer::read_setting_digests(peer::write_greeting(digests)).value());
+    return here.differences().at(other);
+  }
+
+  const model::Origin other{2, 1};
+  app::SettingsComparison here, there;
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(ComparingNodes, "a node with Java peers warns of a release that cannot have them") {
+  GENERATE(true, false) ? here.link_up_without_digests(other, "10.0.0.2:8761") : here.receive(other, {});
+  CHECK(here.take_new_warnings({}).empty());
+  config::Settings bridged;
+  config::find_key("eureka.peers", app::all_keys())->write(bridged, config::Texts{"http://10.0.0.5/"});
+  here.set_own(bridged, nullptr);
+  const std::vector<std::string> warnings = here.take_new_warnings({});
+  REQUIRE(warnings.size() == 1);
+  CHECK_THAT(warnings[0], Catch::Contains("node=10.0.0.2:8761 runs a release without eureka.peers"));
+  CHECK(here.warnings() == warnings);
+}
+
+TEST_CASE_METHOD(ComparingNodes, "only what changes the results of clients counts as a difference") {
+  CHECK(here.differences().empty());
+  config::Settings settings;
+  settings.listen = "10.0.0.2:1";
+  settings.http.connections = 5;
+  CHECK(differing().empty());
+  use_tokens(there, "# mine\r\nb  cert:b read # too\r\n\r\na cert:a register:y register:x read", settings);
+  CHECK(there.take_unsent().empty());
+  settings.lease.doubled_leases = true;
+  use_tokens(
+      there,
+      GENERATE("", "a cert:a read register:x\nb cert:b read", "a cert:a read register:x register:y\nb cert:b operate"),
+      settings);
+  CHECK(differing() == std::vector<std::string>{"access.tokens_file", "lease.doubled_leases"});
+  here.receive(other, {{{"of.a_later_version", 1}}});
+  CHECK(differing().empty());
+}
+
+TEST_CASE_METHOD(ComparingNodes, "all that a tokens file says counts, under one name") {
+  const std::string first = "a cert:Shop read\n", second = "b cert:shop register:x\n";
+  use_tokens(here, first + second);
+  use_tokens(there, first + "b cert:shop REGISTER:X,register:x");
+  CHECK(differing().empty());
+  for (const std::string& text :
+       {first + "c cert:shop register:x", first + "b cert:shoP register:x", first + "b cert:shop register:y",
+        first + "b cert:shop register:x read", first + "b cert:shop register:x operate",
+        first + "b cert:shop register:x replicate", first + second + "c " + api::token_hash("c") + " replicate",
+        second + first}) {  // the first of the two gets the name SHOP
+    INFO(text);
+    use_tokens(there, text);
+    CHECK(differing() == std::vector<std::string>{"access.tokens_file"});
+  }
+}
+
+TEST_CASE_METHOD(ComparingNodes, "release 0.2.0 gets the fingerprint that it makes itself, and sends no matching") {
+  const std::string text =
+      std::string("a cert:a register:y operate read register:x") + GENERATE(as<std::string>{}, "", " replicate");
+  const std::string key(peer::Code{}.size(), '\0');
+  const peer::Code code =
+      net::keyed_digest(key, "access.tokens_file=" + api::token_hash("cert:a\na read operate register:x register:y\n"));
+  std::uint64_t digest = 0;
+  for (std::size_t i = 0; i < sizeof digest; ++i) digest = digest << 8 | code[i];
+  config::Settings settings;
+  settings.access.pattern_matching = GENERATE(as<std::string>{}, "whole", "by_parts");
+  use_tokens(here, text, settings);
+  CHECK(here.take_unsent().at(other).digests.at("access.tokens_file") == digest);
+  here.receive(other, {{{"access.tokens_file", digest}}});
+  CHECK(here.differences().at(other).empty());
+  use_tokens(here, text + " register:z", settings);
+  CHECK(here.differences().at(other) == std::vector<std::string>{"access.tokens_file"});
+}
+
+TEST_CASE_METHOD(ComparingNodes, "a difference gets one warning, once it has lasted") {
+  const auto at = [](int seconds) { return app::SettingsComparison::Time(std::chrono::seconds(seconds)); };
+  use_tokens(there, "c cert:c read");
+  REQUIRE(differing().size() == 1);
+  CHECK(here.take_new_warnings(at(0)).empty());
+  use_tokens(here, "c cert:c read");
+  CHECK(here.take_new_warnings(at(20)).empty());
+  use_tokens(here, "d cert:d read");
+  CHECK(here.take_new_warnings(at(40)).empty());
+  CHECK(here.take_new_warnings(at(69)).empty());
+  CHECK(here.warnings().empty());
+  CHECK(here.take_new_warnings(at(70)).at(0).starts_with(
+      "settings differ node=10.0.0.2:8761 settings=access.tokens_file:"));
+  CHECK(here.take_new_warnings(at(200)).empty());
+  CHECK(here.warnings().size() == 1);
+  use_tokens(here, "c cert:c read");
+  CHECK(here.take_new_warnings(at(201)).empty());
+  CHECK(here.warnings().empty());
+}
+
+TEST_CASE_METHOD(ComparingNodes, "the digests of the same settings differ from link to link") {
+  there.link_up(other, "", peer::Code{1});
+  CHECK(differing().size() + 1 == here.take_unsent().at(other).digests.size());  // the tokens have two digests
+}
+
+}  // namespace muster

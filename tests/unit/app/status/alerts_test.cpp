@@ -1,0 +1,155 @@
+// Goal: alerts that depend on time begin and end when they should, and retirements spread between nodes and settle.
+// Method: the test makes up the facts, and sets the time.
+#include <catch2/catch.hpp>
+
+#include "server/app/status/alerts_document.hpp"
+#include "server/app/status/missing_nodes.hpp"
+#include "server/app/status/own_faults.hpp"
+
+namespace muster::app {
+namespace {
+
+using namespace std::chrono_literals;
+using peer::RetiredKind;
+
+constexpr core::WallMs alerts_day_ms = 86'400'000;
+
+ClusterFacts linked_with(const std::vector<std::string>& addresses, core::WallMs now_ms) {
+  ClusterFacts facts;
+  facts.address = "self:1";
+  facts.now_ms = now_ms;
+  facts.expected = addresses.size();
+  for (const std::string& address : addresses) {
+    core::PeerView& view = facts.peers.emplace_back();
+    view.address = address;
+    view.reach = core::Reach::linked;
+    view.linked = view.reachable = view.ready = true;
+  }
+  return facts;
+}
+
+TEST_CASE("registries that stay different get an alert, and writes under way get none") {
+  AlertFacts facts;
+  facts.cluster = linked_with({"b:1"}, 0);
+  core::PeerView& other = facts.cluster.peers.front();
+  other.comparison.emplace().differing = 3;
+  OwnFaults faults;
+  OwnFacts own;
+  const auto document_at = [&](std::chrono::seconds now) {
+    own.now = now;
+    facts.own = faults.update(own, facts.cluster);
+    return alerts_document(facts);
+  };
+  CHECK_THAT(document_at(0s), Catch::Contains(R"("alerts":[])"));
+  other.equal = true;
+  document_at(30s);
+  other.equal = false;
+  CHECK_THAT(document_at(70s), Catch::Contains(R"("alerts":[])"));
+  CHECK_THAT(document_at(130s), Catch::Contains("MusterRegistriesDiffer") && Catch::Contains("muster diff"));
+}
+
+TEST_CASE("a link counts as missing only after the time in which a dead node still seems reachable") {
+  ClusterFacts cluster = linked_with({"b:1"}, 0);
+  cluster.peers.front().reach = core::Reach::relayed;
+  OwnFaults faults;
+  OwnFacts own;
+  for (own.now = 0s; own.now <= 2s; own.now += 1s) CHECK(faults.update(own, cluster).empty());
+  CHECK(faults.update(own, cluster).at(0).alert == "MusterLinkMissing");
+}
+
+TEST_CASE("alerts about counters end when their window has passed") {
+  OwnFaults faults;
+  OwnFacts own;
+  own.access.refused[0] = 400;
+  own.access.throttled[0] = 1;
+  own.snapshots_failed = 1;
+  own.turned_away = {.connections = 1, .watchers = 1};
+  std::map<std::string, std::chrono::seconds> last;
+  for (auto now = 1s; now < 1000s; ++now) {
+    own.now = now;
+    for (const peer::Fault& fault : faults.update(own, {})) last[fault.alert] = now;
+  }
+  CHECK(last == decltype(last){{"MusterRequestsRefused", 309s},
+                               {"MusterClientsThrottled", 309s},
+                               {"MusterNodeFull", 309s},
+                               {"MusterSnapshotsFail", 609s}});
+}
+
+TEST_CASE("a start gets a note after five minutes, and notes name the largest losses") {
+  AlertFacts facts;
+  facts.notes.starting = {{"dev@@shop@@orders", "o1", 1000}, {"mail", "m1", 1001}};
+  facts.cluster.now_ms = 301'000;
+  CHECK_THAT(alerts_document(facts), Catch::Contains("1 instance of dev/shop/orders began to start") &&
+                                         Catch::Contains("still STARTING: o1") && !Catch::Contains("mail"));
+  for (const char* host : {"1", "2", "3", "4", "5", "1"})
+    facts.notes.losses.push_back({"a", "i", std::string("10.0.0.") + host, "", "", host[0]});
+  CHECK_THAT(alerts_document(facts), Catch::Matches(".*10.0.0.1 has lost 2.*10.0.0.5 has lost 1.*10.0.0.4 has lost 1.*"
+                                                    "further such hosts: 2.*") &&
+                                         !Catch::Contains("10.0.0.3"));
+}
+
+TEST_CASE("what a peer remembers about empty services is added in order, and replaces nothing") {
+  EmptyServices empty;
+  empty.update("own", true, 2000);
+  empty.adopt({"own", 3000, true});
+  empty.adopt({"older", 1000, true});
+  const auto services = empty.services(3000);
+  REQUIRE(services.size() == 2);
+  CHECK((services[0].name == "own" && services[0].since_ms == 2000 && !services[0].cancelled));
+  CHECK((services[1].name == "older" && services[1].cancelled));
+}
+
+TEST_CASE("a missing node is remembered for a day, or until it is retired") {
+  MissingNodes nodes;
+  Retirements retirements;
+  nodes.update(linked_with({"b:1", "c:1"}, 1000), retirements, true);
+  nodes.update(linked_with({"b:1", "d:1"}, 2000), retirements, true);
+  CHECK(nodes.missing() == 0);
+  nodes.update(linked_with({"b:1"}, 3000), retirements, true);
+  CHECK(nodes.names() == std::vector<std::string>{"d:1"});
+  SECTION("a day") {
+    nodes.update(linked_with({"b:1"}, alerts_day_ms + 2000), retirements, true);
+    CHECK(nodes.missing() == 0);
+  }
+  SECTION("a retirement, which does not cover the next loss") {
+    retirements.add(RetiredKind::node, "d:1", 4000);
+    nodes.update(linked_with({"b:1"}, 4000), retirements, true);
+    CHECK(nodes.wanted() == 2);
+    nodes.update(linked_with({"b:1", "d:1"}, 5000), retirements, true);
+    nodes.update(linked_with({"b:1"}, 6000), retirements, true);
+    CHECK(nodes.missing() == 1);
+  }
+}
+
+TEST_CASE("retirements reach a node with another clock, and full lists settle") {
+  Retirements one, other;
+  const auto pass = [](const Retirements& from, core::WallMs from_ms, Retirements& to, core::WallMs to_ms) {
+    const auto notices = peer::decode_notices(peer::encode_notices({{}, from.list(from_ms)}));
+    REQUIRE(notices);
+    return to.merge(notices->retirements, to_ms);
+  };
+  one.add(RetiredKind::service, "old", 5000);
+  CHECK(pass(one, 6000, other, 106'000));
+  CHECK(other.covers(RetiredKind::service, "old", 105'000));
+  CHECK_FALSE(other.covers(RetiredKind::service, "old", 105'001));
+  CHECK_FALSE(other.has(RetiredKind::node));
+  CHECK_FALSE(pass(other, 107'000, one, 7000));
+  for (core::WallMs at = 0; at < core::WallMs{peer::retirements_max}; ++at)
+    other.add(RetiredKind::service, std::to_string(at), 108'000 + at);
+  CHECK_FALSE(pass(one, 10'000, other, 110'000));
+  CHECK(pass(other, 110'000, one, 10'000));
+  CHECK_FALSE(pass(one, 10'000, other, 110'000));
+  one.forget_old(alerts_day_ms + 10'000);
+  CHECK_FALSE(one.has(RetiredKind::service));
+}
+
+TEST_CASE("notices that are cut short are not decoded") {
+  const peer::Notices notices{
+      {{"MusterSnapshotsFail", "cannot", "full"}}, {{RetiredKind::node, "c:1", 7, 8}}, {{"old", 9, true}}};
+  const std::string bytes = peer::encode_notices(notices);
+  CHECK(peer::decode_notices(bytes) == notices);
+  for (std::size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(peer::decode_notices(bytes.substr(0, size)));
+}
+
+}  // namespace
+}  // namespace muster::app
