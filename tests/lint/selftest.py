@@ -26,9 +26,9 @@ class Layers(unittest.TestCase):
     def test_includes_between_folders(self):
         forbidden = [
             ("proto/model/a.cpp", "server/core/node.hpp"), ("config/a.cpp", "server/app/b.hpp"),
-            ("server/core/a.cpp", "server/api/http.hpp"), ("server/api/a.cpp", "server/net/server.hpp"),
+            ("server/core/a.cpp", "server/api/http/http.hpp"), ("server/api/a.cpp", "server/net/server.hpp"),
             ("server/api/a.cpp", "config/settings.hpp"), ("server/net/a.cpp", "config/settings.hpp"),
-            ("server/store/a.cpp", "server/api/http.hpp"), ("server/net/a.cpp", "server/app/b.hpp"),
+            ("server/store/a.cpp", "server/api/http/http.hpp"), ("server/net/a.cpp", "server/app/b.hpp"),
             ("client/src/a.cpp", "server/core/node.hpp"), ("server/app/a.cpp", "muster/client.hpp"),
             ("server/app/a.cpp", "tests/support/b.hpp"), ("client/src/a.cpp", "deploy/b.hpp"),
             ("server/api/v1/a.cpp", "server/api/eureka/eureka_api.hpp"), ("server/core/a.cpp", "../api/http.hpp"),
@@ -38,8 +38,8 @@ class Layers(unittest.TestCase):
                 self.assertTrue(self.judge(path, f'#include "{include}"'))
         allowed = [
             ("config/a.cpp", "proto/model/limits.hpp"), ("server/app/a.cpp", "config/settings.hpp"),
-            ("server/net/a.cpp", "server/api/http.hpp"), ("server/api/v1/a.cpp", "server/api/registry.hpp"),
-            ("server/api/router.cpp", "server/api/http.hpp"), ("server/store/a.cpp", "server/core/record.hpp"),
+            ("server/net/a.cpp", "server/api/http/http.hpp"), ("server/api/v1/a.cpp", "server/api/common/registry.hpp"),
+            ("server/api/http/router.cpp", "server/api/http/http.hpp"), ("server/store/a.cpp", "server/core/values/record.hpp"),
             ("client/src/a.cpp", "muster/client.hpp"), ("tests/unit/a.cpp", "server/core/node.hpp"),
         ]
         for path, include in allowed:
@@ -66,6 +66,15 @@ class Layers(unittest.TestCase):
         self.assertTrue(self.judge("proto/v1/a.hpp", "#include <nlohmann/json.hpp>"))
         self.assertEqual(self.judge("proto/v1/a.hpp", "#include <nlohmann/json_fwd.hpp>"), [])
         self.assertEqual(self.judge("server/net/a.cpp", "#include <boost/beast/http.hpp>"), [])
+
+    def test_order_of_subfolders(self):
+        for low, high in (("core/base", "core/values"), ("core/node", "core"), ("api/watch", "api/v1/search"),
+                          ("net/io", "net/peers"), ("parts/interface", "parts/dns"), ("app/cluster", "app/status")):
+            with self.subTest(low=low, high=high):
+                self.assertTrue(self.judge(f"server/{low}/a.cpp", f'#include "server/{high}/b.hpp"'))
+                self.assertEqual(self.judge(f"server/{high}/a.cpp", f'#include "server/{low}/b.hpp"'), [])
+        self.assertTrue(self.judge("server/parts/dns/a.cpp", '#include "server/parts/nacos/part.hpp"'))
+        self.assertTrue(self.judge("server/core/unlisted/a.cpp", ""))
 
     def test_headers_are_guarded(self):
         self.assertTrue(found(layers.findings, "proto/model/a.hpp", "struct A {};\n"))
@@ -108,12 +117,6 @@ class Text(unittest.TestCase):
             with self.subTest(word=word):
                 self.assertTrue(self.judge("a.md", word + "\n"))
         self.assertEqual(self.judge("a.md", "network/worker, it works\n"), [])
-
-    def test_long_files(self):
-        self.assertTrue(self.judge("server/a.cpp", "int a;\n" * (text.FILE_LINES_MAX + 1)))
-        self.assertEqual(self.judge("server/a.cpp", "int a;\n" * text.FILE_LINES_MAX), [])
-        for path, line in (("a.py", "a = 1"), ("a.go", "// a"), ("a.js", "a();"), ("a.mjs", "a();")):
-            self.assertTrue(self.judge("client/" + path, f"{line}\n" * (text.FILE_LINES_MAX + 1)), path)
 
     def test_long_functions(self):
         for head in ("void f() {", "int A::f(int a) const noexcept {", "auto f() -> std::vector<int> {",

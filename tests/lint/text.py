@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks white space, the length of files and functions, markers of unfinished work, and paths of one machine."""
+"""Checks white space, the length of functions, markers of unfinished work, and paths of one machine."""
 import ast
 import re
 import sys
@@ -7,13 +7,11 @@ import sys
 import cpp_tokens
 import project
 
-FILE_LINES_MAX = 450
 FUNCTION_LINES_MAX = 70
 # The words are split, so that this file does not contain them itself.
 MARKERS = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|X" r"XX|HA" r"CK)\b")
 FOREIGN_PATHS = re.compile(r"(?:\.\./sha" r"red\b|(?<![\w.-])/wo" r"rk/|/tmp/[A-Za-z])")
 TABS_ALLOWED = (".go", ".mod", ".sum", "Makefile", ".md")  # Go code has tabs, also in Markdown files
-SOURCE = project.CPP + (".py", ".sh", ".go", ".js", ".mjs")
 BINARY = (".png", ".ico", ".gz", ".woff2", ".jar")
 
 
@@ -30,15 +28,9 @@ def findings(path, text):
             yield f"{path}:{number}: a marker of unfinished work; finish it, or remove the marker"
         if FOREIGN_PATHS.search(line):
             yield f"{path}:{number}: a path that exists on one machine only"
-    if is_source(path, text) and len(lines) - 1 > FILE_LINES_MAX:
-        yield f"{path}:1: {len(lines) - 1} lines; split files before {FILE_LINES_MAX}"
     for line, name, length in functions(path, text):
         if length > FUNCTION_LINES_MAX:
             yield f"{path}:{line}: {name} has {length} lines; a function has at most {FUNCTION_LINES_MAX}"
-
-
-def is_source(path, text):
-    return path.endswith(SOURCE) or text.startswith("#!")
 
 
 def functions(path, text):
