@@ -20,6 +20,7 @@ sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional")]
 
 import edge_names
 import eureka
+import killed
 import musterd
 import nacos_port
 import since_0_2
@@ -69,7 +70,8 @@ def write_ordinary(daemon):
 def write_edges(daemon):
     """Offers every name and text to the release, which keeps those that its rules allow."""
     for number, key in enumerate([*edge_names.ALL, ("s" * 300, "i" * 600)]):
-        expect((register, register_eureka)[number % 2](daemon, *key), 201, 204, 400)
+        through_eureka = number % 2 and key[0] == key[0].strip()  # since 0.3.0, that API removes such blanks
+        expect((register_eureka if through_eureka else register)(daemon, *key), 201, 204, 400)
     for field in TEXT_FIELDS:
         expect(register(daemon, "texts", field, **{field: "a\uffffb\ufffe"}), 201, 400)
     expect(register(daemon, "texts", "data-center", data_center={"name": "a\uffff"}), 201, 400)
@@ -100,7 +102,8 @@ def write_crashed(daemon):
             with listener.accept()[0] as probe:
                 probe.recv(1)  # until the node closes it
         listener.settimeout(1)
-        musterd.eventually(30, probed, "a probe")
+        for _ in range(2):  # a refusal counts only if the port has accepted both nodes
+            musterd.eventually(30, probed, "a probe")
         for _ in range(200):
             expect(connection.exchange("PUT", path + "/renew"), 204)
         listener.close()
@@ -175,6 +178,7 @@ def main():
         sys.exit(f"{os.path.relpath(target)} is recorded already.")
     with tempfile.TemporaryDirectory() as folder:
         record(Path(folder))
+        killed.record(Path(folder, "killed"))
         shutil.copytree(folder, target)
 
 

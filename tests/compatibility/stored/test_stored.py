@@ -4,9 +4,11 @@ Method: start the daemon on a copy of each directory in releases/, and compare w
 showed. The age of the files does not matter: leases and tombstones begin again at a start, and no drain has an end."""
 import itertools
 import json
+import os
 import shutil
 import sys
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -15,11 +17,14 @@ sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional")]
 
 import edge_names
 import eureka
+import killed
 import musterd
 import nacos_port
 import since_0_2
 import snapshot_file
 import strict
+from check_targets import HttpTarget
+from consul_calls import Consul, consul_port
 from edge_names import eureka_path, native_instances, native_path, quoted
 from event_stream import Watcher
 
@@ -225,6 +230,8 @@ class SecondRelease(SinceSecondRelease, unittest.TestCase):
 
 class Release020(SinceSecondRelease, unittest.TestCase):
     release = "caf41c28"
+    # The weight outlasts the instance, as in Nacos. That release disabled with an override, which a cancel ends.
+    weights_after_a_cancel = ((4, 1), (5, 0.5))
 
     def test_extensions_and_the_names_of_nacos_show_as_before_also_after_the_next_snapshot(self):
         recorded, = self.folder.glob("data/snapshot-*")
@@ -261,9 +268,13 @@ class Release020(SinceSecondRelease, unittest.TestCase):
             hosts = [one for one in since_0_2.shown(daemon)["nacos"] if one["port"] in (4, 5)]
             return {one["port"]: one["weight"] for one in hosts}
         self.assertEqual(after("POST"), {5: 0.5})
-        # The weight outlasts the instance, as in Nacos. That release disabled with an override, which a cancel ends.
-        self.assertEqual(after("DELETE", "POST"), {4: 1, 5: 0.5})
+        self.assertEqual(after("DELETE", "POST"), dict(self.weights_after_a_cancel))
         self.assertEqual(after("PUT"), {4: 1, 5: 1})
+
+
+class Release030(Release020):
+    release = "b2b2a185"
+    weights_after_a_cancel = ((5, 0.5),)  # the whole mark outlasts the instance, so the disabled one stays unlisted
 
 
 class FirstReleaseWithLowestLimits(Stored, unittest.TestCase):
@@ -278,10 +289,95 @@ class Release020WithLowestLimits(Stored, unittest.TestCase):
     release, limits = "caf41c28", LOWEST_LIMITS
 
 
+class Release030WithLowestLimits(Stored, unittest.TestCase):
+    release, limits = "b2b2a185", LOWEST_LIMITS
+
+
+class Killed:
+    """The tests of a directory that SIGKILL has left."""
+
+    release = None
+    maxDiff = None
+
+    def setUp(self):
+        recorded = RELEASES / self.release / "killed"
+        self.data = Path(self.enterContext(tempfile.TemporaryDirectory()), "data")
+        # The copy gets today's date, since a retirement ends a day after its file was written.
+        shutil.copytree(recorded / "data", self.data, copy_function=shutil.copy)
+        self.shown = json.loads((recorded / "shown.json").read_text(encoding="ascii"))
+
+    def start(self, config="", **environment):
+        config = NO_PROBES + killed.CONFIG + config
+        return self.enterContext(musterd.Daemon(config=config, data_dir=str(self.data), environment=environment))
+
+    def assert_whole(self, daemon):
+        for name, found in killed.shown(daemon).items():
+            self.assertEqual(within(found, self.shown[name]), self.shown[name], name)
+        self.assertEqual(list(self.data.rglob("*.damaged")), [])
+
+    def test_all_is_there_also_after_another_kill_and_after_a_stop(self):
+        for end in (musterd.Daemon.kill, musterd.Daemon.stop):
+            daemon = self.start()
+            self.assert_whole(daemon)
+            # These writes replace the files in checked/.
+            killed.register(daemon, "new")
+            self.assertEqual(daemon.delete(native_path("db", "new")).status, 204)
+            end(daemon)
+        self.assert_whole(self.start())
+
+    def test_all_is_there_with_the_lowest_limits(self):
+        # The Nacos API also limits the name that a reader asks for.
+        limits = LOWEST_LIMITS.replace("service_name_bytes = 1", "service_name_bytes = 5")
+        self.assert_whole(self.start(limits.replace("[limits]\n", "[limits]\nchecked_instances = 1\n")))
+
+    def test_the_snapshot_alone_lacks_the_last_changes(self):
+        shutil.rmtree(self.data / "checked")
+        found = native_instances(self.start())
+        self.assertNotIn(("db", "none-late"), found)
+        self.assertEqual([found["db", name]["status"] for name in ("cancelled", "drained")], ["UP", "UP"])
+
+    def test_retirements_hold_also_after_the_next_snapshot(self):
+        # A node misses a service only for a day, so its clock goes back to a minute after the kill.
+        clock = {"LD_PRELOAD": str(min(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))),
+                 "FAKETIME": f"{self.shown['killed_at_s'] + 60 - int(time.time()):+d}", "DONT_FAKE_MONOTONIC": "1",
+                 "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        for _ in range(2):
+            daemon = self.start(**clock)
+            self.assertEqual(killed.retirements(daemon), self.shown["retirements"])
+            daemon.stop()
+
+    def test_clients_of_consul_go_on_with_their_ids(self):
+        consul = Consul(consul_port(self.start()))
+        self.assertEqual(consul.addresses("Cart"), [])
+        for suffix in ("early", "late"):
+            consul.put(f"agent/check/pass/alive-{suffix}")
+            consul.put(f"agent/service/maintenance/maintained-{suffix}?enable=false")
+            consul.put(f"agent/service/deregister/critical-{suffix}")
+        self.assertEqual(consul.addresses("Cart"), ["127.0.0.1"] * 2 + [since_0_2.ELSEWHERE] * 2)
+        self.assertEqual(set(consul.states("Cart").values()), {"passing"})
+
+    def test_a_check_resumes_with_its_request(self):
+        recorded, = (one for one in self.shown["instances"] if one["service"] == "resumed")
+        self.assertEqual(recorded["status"], "DOWN")
+        target = self.enterContext(HttpTarget(address=killed.RESUMED_ADDRESS))
+        # The recorded port may now belong to another program. Both ports have five digits.
+        snapshot_file.replace(max(self.data.glob("snapshot-*")), b"%d" % recorded["check"]["port"], b"%d" % target.port)
+        daemon = self.start(f'[checks]\nallow = ["{target.address}/32"]\n')
+        path = native_path("resumed", recorded["id"])
+        musterd.eventually(30, lambda: self.assertEqual(daemon.get(path).json()["status"], "UP"), "a pass")
+        self.assertRegex(target.requests[0], rb"(?s)^HEAD /health\?a=b .*\r\nX-Check: a b\r\n")
+
+
+class Release030Killed(Killed, unittest.TestCase):
+    release = "b2b2a185"
+
+
 class Recordings(unittest.TestCase):
     def test_each_is_tested(self):
         self.assertEqual({path.name for path in RELEASES.iterdir()},
                          {one.release for one in Stored.__subclasses__() if one.release})
+        self.assertEqual({path.parent.name for path in RELEASES.glob("*/killed")},
+                         {one.release for one in Killed.__subclasses__()})
 
 
 if __name__ == "__main__":
