@@ -10,6 +10,7 @@ import subprocess
 
 import guarded
 import musterd
+import nacos_port
 from guarded import ELSEWHERE
 from json_facts import json_facts
 from muster_command import SECONDS, Running, binary, closed_url, register, url
@@ -160,6 +161,15 @@ def add_registration(command):
         command.add_objects(line, [one for one in running.objects() if one["event"] != "warning"])
 
 
+def add_commands_since_0_3(command):
+    host = {"serviceName": "Door", "ip": ELSEWHERE, "port": 1, "enabled": "false", "accessToken": command.daemon.admin,
+            "metadata": "preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000"}
+    nacos_port.request(command.daemon, "POST", nacos_port.INSTANCE, host)
+    for line in ("enable door --dry-run", "enable door", "why door", "retire door", "retire watched",
+                 f"retire --node {ELSEWHERE}:8761"):
+        command.add_result(line)
+
+
 def fill(daemon):
     """Registers `orders`, and a service whose instances all stop renewing."""
     for name in "ab":
@@ -174,7 +184,7 @@ def fill(daemon):
 
 
 def command_facts():
-    with guarded.daemon(None) as daemon:
+    with guarded.daemon(nacos_port.CONFIG) as daemon:
         command = Command(daemon)
         command.add_help()
         fill(daemon)
@@ -185,4 +195,5 @@ def command_facts():
         command.facts.add(("muster status (no token)", f"exit={command.run('status', MUSTER_TOKEN='').returncode}"))
         add_watches(command)
         add_registration(command)
+        add_commands_since_0_3(command)
     return command.facts

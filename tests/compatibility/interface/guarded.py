@@ -7,6 +7,7 @@ from credentials import Credentials
 
 # The daemon probes only the address that a request came from, so it never connects to this one.
 ELSEWHERE = "192.0.2.1"
+CHECKS = '[checks]\nallow = ["127.0.0.1/32"]\n'
 
 
 class Guarded(musterd.Daemon):

@@ -15,11 +15,15 @@ ROOT = HERE.parents[2]
 sys.path += [str(HERE.parent), str(ROOT / "tests" / "functional"), str(ROOT / "tests" / "support")]
 
 import cluster
+import discovery_facts
 import musterd
 import nacos_port
+from apply_facts import apply_facts
 from command_facts import command_facts
+from consul_facts import consul_facts
 from credentials import Credentials
 from java_server import JavaServer
+from later_nacos_facts import later_nacos_facts
 from nacos_facts import nacos_facts
 from openapi_facts import openapi_facts
 from source_facts import chart_facts, starter_facts
@@ -63,12 +67,14 @@ def metric_facts(text):
 
 
 def served_documents():
-    """Returns the OpenAPI document and the metrics of a node that has an instance, peers, TLS and the Nacos API."""
+    """Returns the OpenAPI document and the metrics of a node that has an instance, peers, TLS and all APIs."""
     with tempfile.TemporaryDirectory() as folder, JavaServer() as java:
-        config = '[cluster]\nsecret = "the secret of this test"\n' + nacos_port.CONFIG
+        config = '[cluster]\nsecret = "the secret of this test"\n' + nacos_port.CONFIG + discovery_facts.CONFIG
         with cluster.Cluster(2, config, ("--eureka-peer", java.url()), credentials=Credentials(Path(folder))) as nodes:
             if nodes[0].put("/v1/services/orders/instances/a", {}).status != 201:
                 raise AssertionError("the node refuses an instance")
+            # Some metrics appear only with a retirement.
+            nodes[0].put("/v1/retired/nodes/retired.example:8761")
             return nodes[0].get("/openapi.json").json(), nodes[0].get("/metrics").text
 
 
@@ -76,9 +82,11 @@ def offered_facts(openapi, metrics, checkout=ROOT):
     """The facts by the name of their fixture. `checkout` has the sources of the program."""
     with ThreadPoolExecutor() as pool:  # both mostly wait
         nacos, command = pool.submit(nacos_facts), pool.submit(command_facts)
+        since_0_3 = {"consul.txt": consul_facts(), "apply.txt": apply_facts(), "later_nacos.txt": later_nacos_facts(),
+                     **discovery_facts.discovery_facts()}
     return {"flags.txt": flag_facts(), "openapi.txt": openapi_facts(openapi), "metrics.txt": metric_facts(metrics),
             "nacos.txt": nacos.result(), "command.txt": command.result(), "chart.txt": chart_facts(checkout),
-            "starter.txt": starter_facts(checkout)}
+            "starter.txt": starter_facts(checkout), **since_0_3}
 
 
 def write_facts(path, facts):

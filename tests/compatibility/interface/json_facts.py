@@ -3,6 +3,7 @@ import json
 
 TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "integer", float: "number",
          type(None): "null"}
+REGISTERED = ("address", "host_name", "port", "secure_port", "vip_address", "zone", "metadata", "check")
 
 
 def json_facts(place, document, is_fixed):
@@ -18,6 +19,15 @@ def json_facts(place, document, is_fixed):
             count = f"({len(value)})" if is_fixed(name) and isinstance(value, list) else ""
             yield place, f"{name}={TYPES[type(value)]}{count}"
             yield from json_facts(f"{place}.{name}", value, is_fixed)
+
+
+def registration_facts(daemon, service, port=None):
+    """How the native API shows what the checked instances of a service have registered. `port` differs in each run."""
+    for one in daemon.get(f"/v1/services/{service}").json().get("instances", []):
+        one["check"].pop("last", None)
+        for fact in json_facts(f"instance {service}/{one['id']}", {name: one[name] for name in REGISTERED},
+                               lambda _: True):
+            yield tuple(text.replace(str(port), "PORT") if port else text for text in fact)
 
 
 def word(value):
