@@ -7,6 +7,7 @@ import json
 import sys
 
 import scenario
+import since_0_3
 
 # isort: split
 import interface
@@ -18,9 +19,23 @@ def record(registries, folder):
     held, facts = registries.held(), scenario.facts(syncs["endpoints"])
     folder.mkdir(parents=True)
     interface.write_facts(folder / "interface.txt", facts)
+    write_held(folder / "held.json", held)
+
+
+def record_notes(registries, folder):
+    def noted():
+        held = registries.held()
+        assert all(any(key.startswith(since_0_3.NOTES) for key in held[side]) for side in ("etcd", "zookeeper")), held
+    registries.fill(since_0_3.originals(), registries.zookeeper.client)
+    registries.start_links(since_0_3.LINKS)
+    registries.wait(noted)
+    write_held(folder / "noted.json", registries.held())
+
+
+def write_held(path, held):
     lines = {side: [f"{json.dumps(key)}: {json.dumps(one)}" for key, one in held[side].items()] for side in held}
     parts = [f'"{side}": {{\n' + ",\n".join(lines[side]) + "}" for side in held]
-    (folder / "held.json").write_text("{" + ",\n".join(parts) + "}\n", encoding="ascii")
+    path.write_text("{" + ",\n".join(parts) + "}\n", encoding="ascii")
 
 
 def main():
@@ -29,12 +44,13 @@ def main():
     folder = scenario.RELEASES / sys.argv[1]
     if folder.exists():
         sys.exit(f"{folder} is recorded already.")
-    registries = scenario.Registries()
-    try:
-        registries.setUp()
-        record(registries, folder)
-    finally:
-        registries.doCleanups()
+    for step in (record, record_notes):
+        registries = scenario.Registries()
+        try:
+            registries.setUp()
+            step(registries, folder)
+        finally:
+            registries.doCleanups()
 
 
 if __name__ == "__main__":

@@ -43,12 +43,12 @@ class Registries(SyncTest):
         self.zookeeper = self.enterContext(ZooKeeper())
         return Etcd()
 
-    def start_links(self):
+    def start_links(self, links=LINKS):
         """Returns when each has made its first copy."""
         syncs = {}
-        for layout, (scheme, path, *options) in LINKS.items():
+        for layout, (scheme, path, *options) in links.items():
             url = f"{scheme}://127.0.0.1:{(self.other if scheme == 'etcd' else self.zookeeper).ports[0]}{path}"
-            arguments = ["both", url, "--layout", layout, "--link", layout, *options]
+            arguments = ["both", url, "--layout", layout, "--link", layout.replace(".", "-"), *options]
             syncs[layout] = sync = Sync(self.folder / layout, self.muster.port, arguments)
             self.syncs.append(sync)
             self.addCleanup(self.end, sync)

@@ -8,6 +8,7 @@ import posixpath
 from collections import Counter
 
 import scenario
+import since_0_3
 from scenario import RELEASES, is_copy
 
 # isort: split
@@ -26,7 +27,7 @@ class Upgrade(scenario.Registries):
 
     def test_each_release(self):
         folders = sorted(RELEASES.iterdir())
-        self.assertIn("caf41c28", [folder.name for folder in folders])
+        self.assertLessEqual({"caf41c28", "b2b2a185"}, {folder.name for folder in folders})
         for number, folder in enumerate(folders):
             if number:
                 self.doCleanups()
@@ -38,6 +39,21 @@ class Upgrade(scenario.Registries):
                 self.assertEqual(sorted(interface.read_facts(folder / "interface.txt") - offered), [])
                 self.check_new_copies_share_the_leases(held)
                 self.check_copies_end_with_their_originals(held)
+
+    def test_notes_give_new_copies_the_form_of_originals_that_are_gone(self):
+        files = sorted(RELEASES.glob("*/noted.json"))
+        self.assertTrue(files)
+        for number, file in enumerate(files):
+            if number:
+                self.doCleanups()
+                self.setUp()
+            held = json.loads(file.read_text(encoding="ascii"))
+            self.fill({side: {key: one for key, one in entries.items() if not is_copy(key) and "/Cart/" not in key}
+                       for side, entries in held.items()}, self.zookeeper.client)
+            self.start_links(since_0_3.LINKS)
+            # The imports of `cart` are gone with their originals.
+            held["muster"] = {key: one for key, one in held["muster"].items() if not key.startswith("cart/")}
+            self.wait(lambda held=held: self.assertEqual(copies(self.held()), copies(held)))
 
     def versions(self):
         """Changes with each write to muster or etcd."""
