@@ -13,6 +13,7 @@ sys.path.append(str(ROOT / "tests/functional"))
 
 import musterd
 from secured import Credentials
+from servers import free_port
 
 
 class Health(unittest.TestCase):
@@ -38,6 +39,26 @@ class Health(unittest.TestCase):
         for listen in ("127.0.0.1:0", "127.1.2.3:0", "[::1]:0"):
             with self.subTest(listen):
                 self.becomes_healthy(self.start(listen=listen))
+
+    def test_it_asks_the_http_port_among_those_of_other_apis(self):
+        credentials = Credentials(self.enterContext(tempfile.TemporaryDirectory()))
+        others = "".join(f'[{api}]\nlisten = "127.0.0.1:0"\n' for api in ("dns", "nacos", "consul"))
+        # The kernel lists the ports in any order, but those of IPv6 come last.
+        ways = {
+            "any port": {"listen": "[::1]:0"},
+            "flag": {"listen": f"127.1.2.3:{free_port()}"},
+            "variable": {"listen": None, "environment": {"MUSTER_LISTEN": f"[::1]:{free_port()}"}},
+            "file": {"listen": None, "config": f'listen = "[::1]:{free_port()}"\n{others}'},
+            "TLS": {"listen": "[::1]:0", "credentials": credentials},
+        }
+        for way, settings in ways.items():
+            with self.subTest(way):
+                daemon = self.start(**{"config": others, **settings})
+                for api in ("dns", "nacos", "consul"):
+                    daemon.wait_for_log(f"(?i){api}.*port=")
+                self.becomes_healthy(daemon)
+                daemon.write_config("not TOML")
+                self.becomes_healthy(daemon)
 
     def test_it_needs_no_token_or_certificate_and_sends_no_plain_request(self):
         credentials = Credentials(self.enterContext(tempfile.TemporaryDirectory()))
