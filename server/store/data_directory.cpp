@@ -18,6 +18,8 @@
 #include <string_view>
 #include <utility>
 
+#include "server/store/snapshot_directory.hpp"
+
 namespace muster::store {
 namespace {
 
@@ -94,6 +96,35 @@ std::uint64_t random_id() {
   return id;
 }
 
+/// The directories and files that a start may have to read. Some may not exist.
+std::vector<std::string> needed_paths(const std::string& path) {
+  std::vector<std::string> needed;
+  for (const std::string& directory : {path, checked_directory_of(path)}) {
+    needed.push_back(directory + "/.");  // The dot also needs the right to enter the directory.
+    const SnapshotListing listing = list_snapshots(directory);
+    for (const std::uint64_t generation : listing.generations) needed.push_back(generation_path(directory, generation));
+  }
+  std::error_code ignored;
+  for (const char* name : {"/lock", "/node-id", "/boot", "/clock"})
+    if (!std::filesystem::is_directory(path + name, ignored)) needed.push_back(path + name);
+  return needed;
+}
+
+/// Names the first file that the node needs and may not read. Without it, the node would serve a part of its data as
+/// if that were all.
+Problem forbidden_read(const std::string& path) {
+  for (std::string& needed : needed_paths(path)) {
+    const FileDescriptor file(::open(needed.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    const int error = file.is_open() ? 0 : errno;
+    if (error != EACCES && error != EPERM) continue;
+    if (needed.ends_with("/.")) needed.resize(needed.size() - 2);
+    std::string problem = "data_dir: " + failure(needed, "read", error);
+    problem.append(", for example with `chown -R ").append(std::to_string(::geteuid())).append(" ").append(path);
+    return problem.append("` and `chmod -R u+rwX ").append(path).append("`");
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 model::Origin passing_identity(core::WallMs wall_ms) {
@@ -115,9 +146,9 @@ std::string DataDirectory::problem_of(const std::string& path) {
   if (struct statfs system{}; ::statfs(existing.c_str(), &system) == 0)
     if (system.f_type == PROC_SUPER_MAGIC || system.f_type == SYSFS_MAGIC) error = EROFS;
   if (!is_new) {
+    if (const Problem problem = forbidden_read(path)) return *problem;
     const int lock = refused(existing / "lock", R_OK);
     if (lock == 0 && refused(existing / "boot", W_OK) == 0) error = 0;  // see write_in_place()
-    if (lock == EACCES && !fs::is_directory(existing / "lock", ignored)) error = lock;
   }
   if (error == 0) return {};
   return "data_dir: " + path + ": cannot be " + (is_new ? "created: " : "written: ") + std::strerror(error) +
@@ -131,6 +162,7 @@ DataDirectory::DataDirectory(std::string path) : path_(std::move(path)), lock_(o
   std::error_code error;
   // A rename replaces this file later, and would fail if it were a directory.
   if (std::filesystem::is_directory(path_ + "/clock", error)) set_aside("clock", "it is a directory");
+  if (const SmallFile clock = read_small(path_ + "/clock"); !clock.problem.empty()) set_aside("clock", clock.problem);
 }
 
 /// Creates the directory if necessary, and opens its lock file.

@@ -20,7 +20,7 @@ namespace muster::store {
 class DataDirectory {
  public:
   /// Returns why a node cannot use the directory, or an empty text. Writes nothing, and ignores the lock, so it can run
-  /// beside the node.
+  /// beside the node. Call it before the constructor, which takes a file that it may not read for a damaged one.
   static std::string problem_of(const std::string& path);
 
   /// Creates the directory if necessary. Throws std::runtime_error with a sentence that explains what to do.

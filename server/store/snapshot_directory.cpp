@@ -1,5 +1,6 @@
 #include "server/store/snapshot_directory.hpp"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +17,7 @@ namespace {
 
 constexpr std::string_view prefix = "snapshot-";
 constexpr std::string_view damaged_suffix = ".damaged";
+constexpr std::string_view unreadable_suffix = ".unreadable";
 constexpr std::size_t generation_digits = 12;  // as many as generation_max has
 
 std::optional<std::uint64_t> parse_generation(std::string_view text) {
@@ -28,10 +30,12 @@ std::optional<std::uint64_t> parse_generation(std::string_view text) {
 void add_name(SnapshotListing& listing, std::string_view name) {
   if (!name.starts_with(prefix)) return;
   name.remove_prefix(prefix.size());
-  const bool damaged = name.ends_with(damaged_suffix);
-  if (damaged) name.remove_suffix(damaged_suffix.size());
-  if (const auto generation = parse_generation(name))
-    (damaged ? listing.damaged : listing.generations).push_back(*generation);
+  const auto generation = parse_generation(name.substr(0, generation_digits));
+  if (!generation) return;
+  const std::string_view suffix = name.substr(generation_digits);
+  if (suffix.empty()) listing.generations.push_back(*generation);
+  if (suffix == damaged_suffix) listing.damaged.push_back(*generation);
+  if (suffix == unreadable_suffix) listing.unreadable.push_back(*generation);
 }
 
 }  // namespace
@@ -63,6 +67,18 @@ std::string generation_path(const std::string& directory, std::uint64_t generati
 
 std::string damaged_path(const std::string& directory, std::uint64_t generation) {
   return generation_path(directory, generation) + std::string(damaged_suffix);
+}
+
+std::string unreadable_path(const std::string& directory, std::uint64_t generation) {
+  return generation_path(directory, generation) + std::string(unreadable_suffix);
+}
+
+std::string checked_directory_of(const std::string& data_directory) {
+  return data_directory + "/checked";
+}
+
+Problem remove_if_readable(const std::string& path) {
+  return ::faccessat(AT_FDCWD, path.c_str(), R_OK, AT_EACCESS) == 0 ? remove_file(path) : std::nullopt;
 }
 
 Problem remove_file(const std::string& path) {

@@ -27,6 +27,8 @@ class Pass {
   /// Verifies the file and delivers its chunks to `sink`. If `sink` is null, only verifies.
   Problem run(SnapshotSink* sink);
   std::uint64_t chunks() const { return count_; }
+  /// Whether the problem is an error of the system, which says nothing about the content.
+  bool read_failed() const { return read_failed_; }
 
  private:
   Problem read(std::size_t size);
@@ -40,11 +42,13 @@ class Pass {
   std::string bytes_;  // the result of the last read()
   RunningChecksum checksum_;
   std::uint64_t count_ = 0;
+  bool read_failed_ = false;
 };
 
 Problem Pass::run(SnapshotSink* sink) {
   if (left_ < snapshot_header_size + snapshot_trailer_size) return "is cut off";
-  if (::lseek(file_.get(), 0, SEEK_SET) != 0) return "cannot be read: " + std::generic_category().message(errno);
+  read_failed_ = ::lseek(file_.get(), 0, SEEK_SET) != 0;
+  if (read_failed_) return "cannot be read: " + std::generic_category().message(errno);
   if (Problem problem = read(snapshot_header_size)) return problem;
   if (Problem problem = header_problem(bytes_)) return problem;
   checksum_.add(bytes_);
@@ -79,7 +83,8 @@ Problem Pass::read(std::size_t size) {
     bytes_.append(ahead_, 0, ahead_used_);
     missing -= ahead_used_;
   }
-  if (count < 0) return "cannot be read: " + std::generic_category().message(errno) + "; check the disk";
+  read_failed_ = count < 0;
+  if (read_failed_) return "cannot be read: " + std::generic_category().message(errno) + "; check the disk";
   if (missing > 0) return "became shorter while it was read";
   left_ -= size;
   return std::nullopt;
@@ -123,9 +128,18 @@ std::string put_aside(const std::string& directory, std::uint64_t generation) {
   return "it is kept as " + aside;
 }
 
+/// Gives a file a name under which it is never removed. Returns what became of it.
+std::string keep_unreadable(const std::string& directory, std::uint64_t generation) {
+  const std::string path = generation_path(directory, generation);
+  const std::string aside = unreadable_path(directory, generation);
+  if (::rename(path.c_str(), aside.c_str()) != 0) return failure("it", "renamed", errno);
+  return "it is kept as " + aside;
+}
+
 void keep_newest_damaged(const std::string& directory) {
   const SnapshotListing listing = list_snapshots(directory);
-  for (std::size_t i = 1; i < listing.damaged.size(); ++i) remove_file(damaged_path(directory, listing.damaged[i]));
+  for (std::size_t i = 1; i < listing.damaged.size(); ++i)
+    remove_if_readable(damaged_path(directory, listing.damaged[i]));
 }
 
 /// Returns true if this generation was delivered. If it was refused, returns false and adds the reason to `reading`.
@@ -135,15 +149,20 @@ bool try_generation(const std::string& directory, std::uint64_t generation, Snap
   const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   struct stat status {};
   if (!file.is_open() || ::fstat(file.get(), &status) != 0) {
-    reading.refused.push_back(failure(path, "read", errno));
+    const int error = errno;
+    reading.refused.push_back(failure(path, "read", error));
+    if (error != EACCES && error != EPERM) reading.refused.back() += "; " + keep_unreadable(directory, generation);
     return false;
   }
   const auto size = static_cast<std::uint64_t>(status.st_size);
-  Problem problem = Pass(file, size).run(nullptr);
+  Pass check(file, size);
+  Problem problem = check.run(nullptr);
   Pass delivery(file, size);
   if (!problem) problem = delivery.run(&sink);
   if (problem) {
-    reading.refused.push_back(path + ": " + *problem + "; " + put_aside(directory, generation));
+    const bool unread = check.read_failed() || delivery.read_failed();
+    const std::string fate = unread ? keep_unreadable(directory, generation) : put_aside(directory, generation);
+    reading.refused.push_back(path + ": " + *problem + "; " + fate);
     return false;
   }
   reading.generation = generation;

@@ -17,6 +17,7 @@ std::uint64_t newest_number(const SnapshotListing& listing) {
   std::uint64_t newest = 0;
   if (!listing.generations.empty()) newest = listing.generations.front();
   if (!listing.damaged.empty()) newest = std::max(newest, listing.damaged.front());
+  for (const std::uint64_t generation : listing.unreadable) newest = std::max(newest, generation);
   return newest;
 }
 
@@ -24,7 +25,7 @@ std::uint64_t newest_number(const SnapshotListing& listing) {
 Problem prune(const std::string& directory, const SnapshotListing& listing) {
   Problem first;
   const auto remove = [&](const std::string& path) {
-    Problem problem = remove_file(path);
+    Problem problem = remove_if_readable(path);
     if (problem && !first) first = "the snapshot is written, but " + *problem;
   };
   for (std::size_t i = generations_kept - 1; i < listing.generations.size(); ++i)

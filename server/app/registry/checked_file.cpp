@@ -24,7 +24,7 @@ bool is_checked_entry(const core::EntryPtr& entry) {
 }
 
 store::Problem write_checked(const std::string& data_directory, const core::Snapshot& instances) {
-  const std::string directory = checked_directory_of(data_directory);
+  const std::string directory = store::checked_directory_of(data_directory);
   if (store::Problem problem = store::create_directory(directory, data_directory)) return problem;
   store::SnapshotWriter file(directory);
   write_saved_state(instances, file);
@@ -33,7 +33,7 @@ store::Problem write_checked(const std::string& data_directory, const core::Snap
 
 /// Writes a file of this size, and removes it without a sync.
 store::Problem try_room(const std::string& data_directory, std::size_t bytes) {
-  const std::string directory = checked_directory_of(data_directory), path = directory + "/room";
+  const std::string directory = store::checked_directory_of(data_directory), path = directory + "/room";
   if (store::Problem problem = store::create_directory(directory, data_directory)) return problem;
   const store::FileDescriptor file = store::create_file(path);
   const int error = file.is_open() ? store::write_all(file, std::string(bytes, ' ')) : errno;
@@ -87,7 +87,7 @@ void CheckedFile::find_room(std::size_t bytes, Saved found) {
 
 void CheckedFile::on_time() {
   if (!writing_) return write();
-  set_problem(checked_directory_of(data_directory_) + ": the disk has not finished a write for " +
+  set_problem(store::checked_directory_of(data_directory_) + ": the disk has not finished a write for " +
               std::to_string(write_time_max.count()) + " s");
   answer_saved(changed_revision_, problem_);
   answer_room(wanting_room_.size());

@@ -9,6 +9,7 @@
 #include "proto/peer/encode.hpp"
 #include "server/app/settings/settings_map.hpp"
 #include "server/store/clock_mark.hpp"
+#include "server/store/snapshot_directory.hpp"
 
 namespace muster::app {
 namespace {
@@ -178,7 +179,7 @@ class ChunkWriter {
 std::vector<core::KeyedRecord> read_checked(const std::string& directory, const model::VersionVector& known, Log& log) {
   SavedState checked;
   ChunkReader reader(checked);
-  const store::SnapshotReading read = store::read_snapshot(checked_directory_of(directory), reader);
+  const store::SnapshotReading read = store::read_snapshot(store::checked_directory_of(directory), reader);
   for (const std::string& refused : read.refused) log->warn("{}", refused);
   if (read.problem) log->warn("{}", *read.problem);
   std::vector<core::KeyedRecord> out;

@@ -27,11 +27,6 @@ struct SavedState {
   std::chrono::milliseconds away{0};  ///< time since the earlier boot was last known to run
 };
 
-/// The directory of the checked instances that have changed since the last snapshot. Its files are snapshots too.
-inline std::string checked_directory_of(const std::string& data_directory) {
-  return data_directory + "/checked";
-}
-
 /// Reads the newest valid snapshot, and logs which ones are damaged, and which records cannot be used. Blocks.
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log);
 

@@ -193,9 +193,23 @@ TEST_CASE("a file that cannot be opened is skipped and stays; a file that cannot
     }
     CHECK(sink.begun == 1);
     CHECK_THAT(reading.refused.at(0), Contains("cannot be read: Input/output error; check the disk; it is kept as"));
-    CHECK(two.directory.names() == Names{"snapshot-000000000001", "snapshot-000000000002.damaged"});
+    CHECK(two.directory.names() == Names{"snapshot-000000000001", "snapshot-000000000002.unreadable"});
   }
   CHECK(reading.generation == 1);
+}
+
+TEST_CASE("a snapshot that met an error of the disk outlasts all later ones") {
+  const TwoGenerations two;
+  const std::string call = GENERATE("open", "read");
+  for (int start = 0; start < 2; ++start) {
+    Collected sink;
+    Faults faults;
+    faults.fail(call, 1, EIO);
+    read_snapshot(two.directory.path, sink);
+  }
+  for (int count = 0; count < 3; ++count) REQUIRE_FALSE(SnapshotWriter(two.directory.path).commit());
+  CHECK(two.directory.names() == Names{"snapshot-000000000001.unreadable", "snapshot-000000000002.unreadable",
+                                       "snapshot-000000000004", "snapshot-000000000005"});
 }
 
 TEST_CASE("if the disk fails while chunks are delivered, the sink starts over") {
