@@ -8,6 +8,7 @@ target_sources(muster_api PRIVATE
   access/rate_limiter.cpp
   access/request_filter.cpp
   access/tokens.cpp
+  common/client_kind.cpp
   common/conflict.cpp
   common/cut_off.cpp
   http/browser_check.cpp

@@ -11,9 +11,6 @@ namespace muster::api {
 inline constexpr std::string_view cut_off_reason =
     "this node is cut off from its peers, so use another node; if you have none, try again";
 
-/// Whether the request is from a browser or a common tool for scripts. Those would not go to another node.
-bool is_from_script(const Request& request);
-
 /// Whether to fail this request for a list. `list` names it. For `has_list`, see core::SendAway::fails_read().
 bool fails_list_read(core::SendAway& rule, const Request& request, std::string_view list, bool has_list,
                      core::Monotonic now);

@@ -1,17 +1,11 @@
 #include "server/api/eureka/earlier_readers.hpp"
 
-#include "proto/model/ip_address.hpp"
+#include "server/api/http/client_address.hpp"
 
 namespace muster::api::eureka {
 namespace {
 
 using peer::RefillPhase;
-
-/// Scripts and tests on the node's own host ask for a delta without having a list.
-bool is_on_own_host(const core::Caller& caller) {
-  const auto address = model::parse_ip_address(caller.address);
-  return !address || model::is_loopback(*address);
-}
 
 }  // namespace
 
@@ -32,6 +26,7 @@ void EarlierReaders::gets_list(const core::CallerPtr& caller) {
 bool EarlierReaders::must_wait(const core::Caller& caller) {
   const core::RefillView refill = registry_.core().refill();
   if (refill.phase == RefillPhase::complete) return addresses_.clear(), false;
+  // Scripts and tests on the node's own host ask for a delta without having a list.
   if (refill.single && is_on_own_host(caller)) return false;
   const auto found = addresses_.find(caller.address);
   if (refill.phase != RefillPhase::refilling) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "proto/model/service_name.hpp"
+#include "server/api/common/client_kind.hpp"
 #include "server/api/common/cut_off.hpp"
 #include "server/api/eureka/batches.hpp"
 #include "server/api/eureka/errors.hpp"
@@ -16,7 +17,6 @@
 #include "server/api/eureka/path_names.hpp"
 #include "server/api/eureka/reads.hpp"
 #include "server/api/eureka/writes.hpp"
-#include "server/api/http/content.hpp"
 
 namespace muster::api::eureka {
 namespace {
@@ -55,14 +55,10 @@ Traffic traffic_of(const EurekaRoute& route) {
   return route.handler == RouteHandler(&Reads::registry) ? Traffic::full_read : Traffic::read;
 }
 
-bool is_from_py_eureka_client(const Request& request) {
-  return !request.has_header("User-Agent") && !request.has_header("Accept") && accepts_gzip(request);
-}
-
 /// Whether the client keeps what it reads here, and so loses nothing if the read fails. py-eureka-client 0.13.3 can
 /// deadlock after a failed delta: it tries the next server, and if it then needs the full list, its heartbeats stop.
 bool survives_failure(ReadHandler read, const Request& request) {
-  if (read == &Reads::delta) return !is_from_py_eureka_client(request);
+  if (read == &Reads::delta) return !client_kind(request).py_eureka_client;
   return read == &Reads::registry || read == &Reads::vip || read == &Reads::secure_vip;
 }
 

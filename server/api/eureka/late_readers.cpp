@@ -4,18 +4,16 @@
 #include <utility>
 
 #include "proto/model/ascii.hpp"
-#include "server/api/common/cut_off.hpp"
-#include "server/api/http/content.hpp"
+#include "server/api/common/client_kind.hpp"
 #include "server/core/base/running_time.hpp"
 
 namespace muster::api::eureka {
 namespace {
 
-/// Scripts keep no list, and ask for the delta to see the recent changes. Eureka's clients name themselves, or else
-/// accept gzip.
+/// Scripts keep no list, and ask for the delta to see the recent changes.
 bool keeps_list(const Request& request) {
-  return request.caller && request.method == Method::get && !is_from_script(request) &&
-         (!request.header("User-Agent").empty() || accepts_gzip(request));
+  const ClientKind kind = client_kind(request);
+  return request.caller && request.method == Method::get && !kind.script && !kind.bare;
 }
 
 }  // namespace

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "proto/model/status.hpp"
+#include "server/api/common/client_kind.hpp"
 #include "server/api/common/conflict.hpp"
-#include "server/api/common/cut_off.hpp"
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/reads.hpp"
@@ -109,7 +109,7 @@ void Writes::renew(Exchange& exchange) {
   const DirtyTimestamp dirty = dirty_timestamp(exchange.target);
   if (!dirty.readable) return refuse(exchange, bad_timestamp);
   core::Renew renew{std::move(exchange.key), dirty.ms, renewal_rules, is_replicated(exchange.request)};
-  if (send_away_.active() && !renew.from_server && !is_from_script(exchange.request))
+  if (send_away_.active() && !renew.from_server && !client_kind(exchange.request).script)
     return renew_and_send_away(exchange, std::move(renew));
   if (!renew.from_server)
     return registry_.execute(std::move(exchange.request.caller), std::move(renew), /*confirm=*/false,

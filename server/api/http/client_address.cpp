@@ -81,6 +81,11 @@ std::optional<IpAddress> client_by(std::string_view name, const Request& request
 
 }  // namespace
 
+bool is_on_own_host(const core::Caller& caller) {
+  const auto address = model::parse_ip_address(caller.address);
+  return !address || model::is_loopback(*address);
+}
+
 bool is_from_silent_proxy(const Request& request, std::span<const model::IpNetwork> trusted_proxies) {
   if (request.has_header(forwarded) || request.has_header(forwarded_for)) return false;
   const auto address = model::parse_ip_address(request.caller->address);

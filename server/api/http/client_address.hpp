@@ -12,6 +12,9 @@ namespace muster::api {
 /// Whether the request comes from the address of a trusted proxy, and has no header that names a client.
 bool is_from_silent_proxy(const Request& request, std::span<const model::IpNetwork> trusted_proxies);
 
+/// Whether the caller has a loopback address, or no IP address at all.
+bool is_on_own_host(const core::Caller& caller);
+
 /// Finds the clients behind proxies. Runs on the loop of the sessions.
 class ClientAddresses {
  public:

@@ -5,6 +5,7 @@
 #include <set>
 #include <string_view>
 
+#include "server/api/common/client_kind.hpp"
 #include "server/api/common/registry.hpp"
 
 namespace muster::api::nacos {
@@ -32,17 +33,17 @@ class EarlierReaders {
   /// Call it when a client is refused because the node is starting. Its first seconds are still to come.
   void note_starting() { began_ = registry_.monotonic(); }
 
-  /// What to subtract from the time of a list. `client` is what it has called itself in its setup.
-  std::int64_t backdating_ms(std::string_view client) const;
+  /// What to subtract from the time of a list.
+  std::int64_t backdating_ms(ClientKind client) const;
   /// Whether the first push of a subscription that began at `since` must wait.
-  bool holds_first_push(const core::Caller& caller, std::string_view client, core::Monotonic since, bool empty) const;
-  /// `client` is its `User-Agent`. Only a subscriber has a `push_port`.
-  bool refuses_poll(const core::Caller& caller, std::string_view client, std::string_view push_port, bool empty);
+  bool holds_first_push(const core::Caller& caller, ClientKind client, core::Monotonic since, bool empty) const;
+  /// Only a subscriber has a `push_port`.
+  bool refuses_poll(const core::Caller& caller, ClientKind client, std::string_view push_port, bool empty);
 
  private:
   bool is_on_host_of_single_node(const core::Caller& caller) const;
   bool is_early(core::Monotonic time) const;
-  bool waits_without_a_sign(const core::Caller& caller, std::string_view client) const;
+  bool waits_without_a_sign(const core::Caller& caller, ClientKind client) const;
 
   Registry& registry_;
   core::Monotonic began_;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/api/common/client_kind.hpp"
 #include "server/api/common/cut_off.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
@@ -131,7 +132,7 @@ bool HttpCall::sends_reader_away(const ListQuery& query, std::string_view push_p
   core::SendAway& rule = naming.send_away;
   const core::Monotonic now = naming.registry.monotonic();
   if (push_port.empty()) return fails_list_read(rule, request, query.service.key, false, now);
-  if (!rule.active() || is_from_script(request)) return false;
+  if (!rule.active() || client_kind(request).script) return false;
   const auto client = core::SendAway::client({request.caller->address, push_port, query.service.key, query.clusters});
   return rule.fails_roamer(client, std::chrono::milliseconds(wire::poll_period_ms),
                            std::hash<std::string_view>{}(hosts), now);
@@ -145,8 +146,8 @@ void HttpCall::list_instances() {
   const auto hosts = naming.lists.hosts(*query);
   const std::string_view push_port = parameters.text("udpPort") == "0" ? "" : parameters.text("udpPort");
   if (sends_reader_away(*query, push_port, hosts->json)) return respond(cut_off_response());
-  if (naming.earlier_readers.refuses_poll(*request.caller, request.header("User-Agent"), push_port, hosts->empty()) &&
-      !is_from_script(request))
+  if (naming.earlier_readers.refuses_poll(*request.caller, client_kind(request), push_port, hosts->empty()) &&
+      !client_kind(request).script)
     return fail(refilling_failure());
   naming.on_poll(request, query->service.key);
   Response response = json_response(edition == Edition::v1 ? "" : std::string(wire::result_head));

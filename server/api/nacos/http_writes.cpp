@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "proto/nacos/read.hpp"
+#include "server/api/common/client_kind.hpp"
 #include "server/api/common/cut_off.hpp"
 #include "server/api/nacos/http_call.hpp"
 #include "server/core/values/checked_record.hpp"
@@ -177,7 +178,7 @@ void HttpCall::renew(wire::Host host, bool describes) {
   if (known && !of_other_service && core::is_checked(known->record))
     return respond(beat_response(edition, true, known));
   std::optional<core::SendAway::Client> client;
-  if (naming.send_away.active() && known && !is_from_script(request))
+  if (naming.send_away.active() && known && !client_kind(request).script)
     client = core::SendAway::client({request.caller->address, key.service, key.id});
   auto done = [&shared = naming, &to = *responder, as = edition, known, client](const core::Outcome& outcome) {
     if (const auto failure = write_failure(outcome)) return to.respond(failure_response(shared, as, *failure));

@@ -55,12 +55,10 @@ void Subscriber::unsubscribe(const ListQuery& query) {
 
 /// Java's client polls what it has subscribed to before version 2.1.2, and takes the result like a push.
 bool Subscriber::must_wait_for(const ListQuery& query) const {
-  if (!client_version_.starts_with("Nacos-Java-Client:v2.0.") &&
-      !client_version_.starts_with("Nacos-Java-Client:v2.1."))
-    return false;
+  if (!client_kind_.nacos_java_2_0_or_2_1) return false;
   const auto place = all_.find({query.service.spelled, query.clusters});
   return place != all_.end() && place->second->hash == 0 &&
-         naming_.earlier_readers.holds_first_push(*place->second->caller, client_version_, place->second->since,
+         naming_.earlier_readers.holds_first_push(*place->second->caller, client_kind_, place->second->since,
                                                   /*empty=*/false);
 }
 
@@ -76,6 +74,7 @@ void Subscriber::add_stream(grpc::CallId stream, const wire::Body& setup) {
   if (std::exchange(for_configuration_, setup.for_configuration)) streams_.clear();
   if (std::ranges::find(streams_, stream) == streams_.end()) streams_.push_back(stream);
   client_version_ = setup.client_version.substr(0, peer::watcher_text_bytes_max);
+  client_kind_ = client_kind(client_version_);
   on_writable();
 }
 
@@ -93,7 +92,7 @@ void Subscriber::send_request(grpc::CallId stream, std::string_view type, std::s
 }
 
 std::int64_t Subscriber::next_time() {
-  const std::int64_t backdating_ms = naming_.earlier_readers.backdating_ms(client_version_);
+  const std::int64_t backdating_ms = naming_.earlier_readers.backdating_ms(client_kind_);
   has_backdated_ = has_backdated_ || backdating_ms != 0;
   return naming_.lists.next_time() - backdating_ms;
 }
@@ -117,7 +116,7 @@ void Subscriber::push(ListSubscription& subscription) {
   const ListQuery& query = subscription.query;
   const auto hosts = naming_.lists.hosts(query);
   if (!subscription.forced && hosts->hash == subscription.hash) return;
-  if (subscription.hash == 0 && naming_.earlier_readers.holds_first_push(*subscription.caller, client_version_,
+  if (subscription.hash == 0 && naming_.earlier_readers.holds_first_push(*subscription.caller, client_kind_,
                                                                          subscription.since, hosts->empty())) {
     subscription.repeat_later();
     return;

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/api/common/client_kind.hpp"
 #include "server/api/http/grpc.hpp"
 #include "server/api/nacos/naming.hpp"
 #include "server/api/nacos/push_schedule.hpp"
@@ -69,6 +70,7 @@ class Subscriber {
   std::vector<grpc::CallId> streams_;
   bool for_configuration_ = false;  ///< all of `streams_`
   std::string client_version_;
+  ClientKind client_kind_;
   bool has_backdated_ = false;  ///< a list was dated back
   bool blocked_ = false;        ///< a stream has refused a push
   std::uint64_t last_request_ = 0;

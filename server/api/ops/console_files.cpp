@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "server/api/common/client_kind.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/document.hpp"
 #include "server/api/http/problem.hpp"
@@ -20,9 +21,8 @@ constexpr std::string_view console_policy =
 }  // namespace
 
 bool prefers_console(const Request& request) {
-  // Java's HttpURLConnection asks for HTML unless the program says otherwise. Its name follows the property http.agent.
-  const std::string_view agent = request.header("User-Agent");
-  if (agent.starts_with("Java/") || agent.find(" Java/") != std::string_view::npos) return false;
+  // Java's HttpURLConnection asks for HTML unless the program says otherwise.
+  if (client_kind(request).java_url_connection) return false;
   const std::string accept = joined_header(request, "Accept");
   return accept_quality(accept, "text/html") > accept_quality(accept, "text/plain");
 }

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "server/api/common/client_kind.hpp"
 #include "server/api/v1/parameters.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/watcher_list.hpp"
@@ -22,8 +23,7 @@ constexpr core::Monotonic check_period{50'000};
 }  // namespace
 
 void ask_to_return(const Exchange& exchange, const Problem& problem) {
-  if (exchange.request.header("Accept") != "text/event-stream" ||
-      !exchange.request.header("User-Agent").starts_with("Mozilla/"))
+  if (exchange.request.header("Accept") != "text/event-stream" || !client_kind(exchange.request).browser)
     return exchange.respond(problem_response(problem));
   Response response;
   response.content_type = "text/event-stream";
