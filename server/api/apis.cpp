@@ -1,5 +1,6 @@
 #include "server/api/apis.hpp"
 
+#include "server/api/eureka/python_refusals.hpp"
 #include "server/api/v1/watcher_list.hpp"
 
 namespace muster::api {
@@ -21,7 +22,7 @@ Apis::Apis(Registry& registry, Background& background, Access& access, Settings 
       filter_settings_(std::move(settings.filter)),
       router_(mount("ops", {}, operations_api_)),
       native_(mount("v1", "v1", native_api_)) {
-  mount("eureka", "eureka", eureka_api_);
+  mount("eureka", "eureka", eureka_api_).set_refusal_adapter(eureka::adapt_refusal_to_python);
 }
 
 CountedApi& Apis::mount(std::string_view name, std::string_view prefix, Handler& api) {

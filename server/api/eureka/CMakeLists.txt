@@ -11,6 +11,7 @@ target_sources(muster_api PRIVATE
   native_defaults.cpp
   negotiate.cpp
   path_names.cpp
+  python_refusals.cpp
   reads.cpp
   registration.cpp
   resting.cpp

@@ -55,11 +55,11 @@ Traffic traffic_of(const EurekaRoute& route) {
   return route.handler == RouteHandler(&Reads::registry) ? Traffic::full_read : Traffic::read;
 }
 
-/// Whether the client keeps what it reads here, and so loses nothing if the read fails. py-eureka-client 0.13.3 can
-/// deadlock after a failed delta: it tries the next server, and if it then needs the full list, its heartbeats stop.
+/// Whether the client keeps what it reads here, and so loses nothing if the read fails. py-eureka-client would
+/// stay at this node all the same: see adapt_refusal_to_python().
 bool survives_failure(ReadHandler read, const Request& request) {
-  if (read == &Reads::delta) return !client_kind(request).py_eureka_client;
-  return read == &Reads::registry || read == &Reads::vip || read == &Reads::secure_vip;
+  if (read == &Reads::delta || read == &Reads::registry) return !client_kind(request).py_eureka_client;
+  return read == &Reads::vip || read == &Reads::secure_vip;
 }
 
 /// Whether `segment` is `word`. Ignores the matrix parameters (`;name=value`) that may follow each segment.

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "server/api/http/http.hpp"
@@ -22,12 +23,17 @@ class LateReaders {
 
   /// Call it for each full list or delta that is served. Returns whether a delta would be too short for its reader.
   bool note_read(const Request& request, const core::DeltaReach& reach, core::Monotonic now);
+  /// For a delta of py-eureka-client, call this with the result of note_read(). Returns whether to send all instances
+  /// now. A late reader has usually met a failure, and that client hangs if its next delta has the wrong hash. So the
+  /// readers at its address first get plain deltas for a quarter of the retention.
+  bool postpone(const Request& request, bool late, const core::DeltaReach& reach, core::Monotonic now);
 
  private:
   struct Address {
     core::Monotonic last_read{0};
     std::weak_ptr<const core::Caller> last_caller;       ///< expires with its connection at the latest
     core::Monotonic gap_ended = core::Monotonic::min();  ///< the last read after a gap of the retention
+    std::optional<core::Monotonic> postponed_until;
   };
 
   std::map<std::string, Address> by_address_;

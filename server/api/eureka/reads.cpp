@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <new>
 #include <random>
 
 #include "proto/model/service_name.hpp"
+#include "server/api/common/client_kind.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/negotiate.hpp"
 #include "server/api/http/content.hpp"
@@ -68,6 +70,17 @@ void respond_refilling(const Exchange& exchange) {
 std::uint64_t random_delta_version() {
   std::random_device random;
   return std::uniform_int_distribution<std::uint64_t>(2, 1'000'000'000)(random);
+}
+
+/// That client gets all instances after a delta of the same revision, so they need another version.
+constexpr std::uint64_t python_version_offset = 1'000'000;
+
+DocumentPtr encode_or_null(const std::function<DocumentPtr()>& encode) {
+  try {
+    return encode();
+  } catch (const std::bad_alloc&) {
+    return nullptr;
+  }
 }
 
 LiveDocument::Done document_callback(const ExchangePtr& exchange) {
@@ -139,7 +152,7 @@ Reads::Reads(Registry& registry, Background& background, const Settings& setting
     for (const Shape shape : {Shape::full, Shape::compact}) {
       for (const bool gzip : {false, true}) {
         const Form form{format, shape, gzip};
-        for (Live* live : {&full_, &full_as_delta_})
+        for (Live* live : {&full_, &full_as_delta_, &full_as_python_delta_})
           (*live)[form.index()] =
               std::make_unique<LiveDocument>(LiveDocument::Kind::registry, form, background_, costs_, clock_);
         delta_[form.index()] =
@@ -191,7 +204,7 @@ bool Reads::respond_with_last(const Live& live, const Exchange& exchange) {
 bool Reads::drop_idle() {
   const auto now = clock_();
   bool dropped = false;
-  for (const Live* live : {&full_, &delta_, &full_as_delta_})
+  for (const Live* live : {&full_, &delta_, &full_as_delta_, &full_as_python_delta_})
     for (const auto& document : *live) dropped |= document->drop_if_idle(now);
   return dropped;
 }
@@ -201,16 +214,23 @@ bool Reads::note_list_read(const Exchange& exchange) {
   return late_readers_.note_read(exchange.request, registry_.core().delta_reach(), registry_.monotonic());
 }
 
+bool Reads::needs_all_instances(const Exchange& exchange, bool python) {
+  const bool late = note_list_read(exchange);
+  return python ? late_readers_.postpone(exchange.request, late, registry_.core().delta_reach(), registry_.monotonic())
+                : late;
+}
+
 void Reads::registry(const ExchangePtr& exchange) {
   note_list_read(*exchange);
   if (const core::CallerPtr& caller = exchange->request.caller) earlier_readers_.gets_list(caller);
-  read_full(exchange, /*as_delta=*/false);
+  read_full(exchange, full_, client_kind(exchange->request).py_eureka_client);
 }
 
-void Reads::read_full(const ExchangePtr& exchange, bool as_delta) {
-  Live& live = as_delta ? full_as_delta_ : full_;
+void Reads::read_full(const ExchangePtr& exchange, Live& live, bool python) {
   if (respond_with_last(live, *exchange)) return;
-  const Presentation presentation = presentation_now();
+  const bool as_delta = &live != &full_;
+  Presentation presentation = presentation_now();
+  if (as_delta && python) presentation.first_delta_version += python_version_offset;
   const core::RegistryViewPtr view = registry_.registry();
   const Form form = list_form(exchange->request);
   LiveDocument::Source source;
@@ -219,15 +239,23 @@ void Reads::read_full(const ExchangePtr& exchange, bool as_delta) {
   source.encode = [view, form, presentation, tag = source.tag, as_delta] {
     return encode_registry(*view, form, presentation, tag, as_delta);
   };
-  read_live(live, exchange, form, std::move(source));
+  if (as_delta || !python) return read_live(live, exchange, form, std::move(source));
+  // A refusal would cost py-eureka-client its list. So if the background is busy, the loop encodes what has changed.
+  LiveDocument::Done done = [exchange, encode = source.encode](const DocumentPtr& read, std::chrono::milliseconds age) {
+    respond_document(*exchange, read ? read : encode_or_null(encode), age);
+  };
+  live[form.index()]->read(std::move(source), std::move(done));
 }
 
 void Reads::delta(const ExchangePtr& exchange) {
   const core::CallerPtr& caller = exchange->request.caller;
   if (caller && earlier_readers_.must_wait(*caller)) return respond_refilling(*exchange);
-  if (!settings_.delta)
+  // Unlike Netflix's client, py-eureka-client does not fetch the full list when deltas are disabled.
+  const bool python = client_kind(exchange->request).py_eureka_client;
+  if (!settings_.delta && !python)
     return respond_error(*exchange, 403, "apps/delta is disabled on this node (eureka.delta); use apps");
-  if (note_list_read(*exchange)) return read_full(exchange, /*as_delta=*/true);
+  if (!settings_.delta || needs_all_instances(*exchange, python))
+    return read_full(exchange, python ? full_as_python_delta_ : full_as_delta_, python);
   if (respond_with_last(delta_, *exchange)) return;
   const Form form = list_form(exchange->request);
   std::chrono::milliseconds age{0};

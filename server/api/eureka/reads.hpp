@@ -46,7 +46,8 @@ class Reads {
   std::string tag(char kind, std::uint64_t revision, std::uint64_t more, Form form) const;
   static bool respond_with_last(const Live& live, const Exchange& exchange);
   bool note_list_read(const Exchange& exchange);
-  void read_full(const ExchangePtr& exchange, bool as_delta);
+  bool needs_all_instances(const Exchange& exchange, bool python);
+  void read_full(const ExchangePtr& exchange, Live& live, bool python);
   void read_live(Live& live, const ExchangePtr& exchange, Form form, LiveDocument::Source source);
   void encode_exactly(const ExchangePtr& exchange, Form form, std::size_t work, std::function<DocumentPtr()> encode);
   void read_instance(const ExchangePtr& exchange, core::Key key);
@@ -67,7 +68,8 @@ class Reads {
   Resting resting_{registry_};
   Live full_;
   Live delta_;
-  Live full_as_delta_;  ///< see LateReaders
+  Live full_as_delta_;         ///< see LateReaders
+  Live full_as_python_delta_;  ///< the same with another version
   std::shared_ptr<bool> alive_;
 };
 

@@ -29,6 +29,7 @@ class CountedApi::Counter final : public Responder, public LongRequest {
 
   /// Begins the next request. Returns its number, for waits_for().
   std::uint64_t begin(const Request& request, Responder& session) {
+    request_ = &request;
     request_headers_ = request.headers;
     session_ = &session;
     return ++use_;
@@ -61,7 +62,10 @@ class CountedApi::Counter final : public Responder, public LongRequest {
   /// Counts the response. Returns the session, which sends it.
   Responder& end(Response& response) {
     owner_.count(response.status);
-    if (response.status == 401) adapt_challenge_to_scripts(request_headers_, response);
+    if (response.status >= 400) {
+      if (response.status == 401) adapt_challenge_to_scripts(request_headers_, response);
+      if (owner_.adapt_refusal_ != nullptr) owner_.adapt_refusal_(*request_, response);
+    }
     response.header_lines += owner_.extra_headers_;
     return end();
   }
@@ -73,6 +77,7 @@ class CountedApi::Counter final : public Responder, public LongRequest {
 
   CountedApi& owner_;
   Responder* session_ = nullptr;
+  const Request* request_ = nullptr;  ///< see set_refusal_adapter()
   std::span<const Header> request_headers_;
   LongRequest* waiting_ = nullptr;  ///< the API's object, valid while the request waits
   std::uint64_t use_ = 0;

@@ -69,12 +69,28 @@ TEST_CASE_METHOD(SettledEurekaServer,
 }
 
 TEST_CASE_METHOD(SettledEurekaServer, "all instances in place of a delta have the version of the delta") {
-  const Headers python = {{"Accept-Encoding", "gzip, deflate"}, {"Connection", "close"}};
-  get("/eureka/apps", python);
+  const Headers client = {{"Accept-Encoding", "gzip"}, {"Connection", "close"}};
+  get("/eureka/apps", client);
   registry.advance(seconds(200));
-  const std::string body = gunzip(get("/eureka/apps/delta", python).body);
+  const std::string body = gunzip(get("/eureka/apps/delta", client).body);
   CHECK_THAT(body, Catch::Contains(Body{}.id));
   CHECK(version_in(body) == version_in(get("/eureka/apps/delta", {{"User-Agent", "curl/8.5.0"}}).body));
+}
+
+TEST_CASE_METHOD(SettledEurekaServer, "a late py-eureka-client gets a plain delta before it gets all instances") {
+  const auto delta_after = [&](int pause_s) {
+    registry.advance(seconds(pause_s));
+    const Answer answer = get("/eureka/apps/delta", {{"Accept-Encoding", "gzip, deflate"}, {"Connection", "close"}});
+    return answer.body.starts_with('<') ? answer.body : gunzip(answer.body);
+  };
+  delta_after(0);
+  const std::string plain = delta_after(200);
+  CHECK_THAT(plain, !Catch::Contains(Body{}.id));
+  const std::string all = delta_after(45);
+  CHECK_THAT(all, Catch::Contains(Body{}.id));
+  CHECK(version_in(all) != version_in(plain));
+  CHECK_THAT(delta_after(45), Catch::Contains(Body{}.id));
+  CHECK_THAT(delta_after(30), !Catch::Contains(Body{}.id));
 }
 
 TEST_CASE("the deltas of two nodes have different versions at the same revision") {

@@ -171,6 +171,25 @@ TEST_CASE("unchanged lists are encoded once") {
   }
 }
 
+TEST_CASE("py-eureka-client gets the full list even if the background is busy") {
+  struct Busy final : api::Background {
+    bool run(std::function<void()>, std::function<void()>) override { return false; }
+  } background;
+  test::EurekaServer server;
+  test::Body body;
+  for (int index = 0; index < 6000; ++index) {
+    body.id = "i" + std::to_string(index);
+    server.post(body);
+  }
+  api::eureka::EurekaApi busy(server.registry, background, server.access, server.send_away, {},
+                              [] { return api::eureka::Replicas{}; });
+  const auto read = [&](const char* encodings) {
+    return test::send(busy, {"GET", "/eureka/apps/", "", {{"Accept-Encoding", encodings}}, "10.1.0.1"});
+  };
+  CHECK(read("gzip").status == 503);
+  CHECK(test::gunzip(read("gzip, deflate").body).find("i5999") != std::string::npos);
+}
+
 TEST_CASE("a large list is encoded in the background, and its reader waits") {
   struct ManualBackground final : api::Background {
     std::deque<std::pair<std::function<void()>, std::function<void()>>> jobs;
