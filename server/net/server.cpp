@@ -64,7 +64,7 @@ void Server::Impl::accepted(const Port& port, std::unique_ptr<ByteStream> stream
   ++(full ? refused_open_ : stats.open);
   if (!ticking_) start_ticking();
   auto caller = std::make_shared<core::Caller>();
-  if (!full) caller->address = plain(peer.address()).to_string();
+  caller->address = plain(peer.address()).to_string();
   if (!full) caller->connection = stats.accepted;
   const SessionPtr session(
       new Session(*this, port, std::move(stream), std::move(caller), network_of(peer.address()), !full));

@@ -4,6 +4,8 @@
 #include <exception>
 #include <utility>
 
+#include "server/api/common/client_kind.hpp"
+
 namespace muster::net {
 namespace {
 
@@ -12,6 +14,8 @@ constexpr unsigned reads_per_turn = 16;
 constexpr std::chrono::microseconds requests_turn{200};
 // How long a connection stays open after its last response, so that a client that is still sending can read it.
 constexpr std::chrono::milliseconds linger_time{2'000};
+/// How long a full server waits for the request of a connection that it refuses.
+constexpr std::chrono::milliseconds refused_request_time{500};
 
 /// Whether a request is worth executing although its client has left: a cancel, or a heartbeat of any API. These change
 /// what others see, and cost little.
@@ -45,6 +49,10 @@ void Session::serve(bool reserved) {
 void Session::refuse() {
   if (port_->service) return close();  // clients of gRPC would not understand the response
   if (server_->tls) return close();    // a handshake would cost too much now
+  enter(Phase::idle);
+}
+
+void Session::refuse_as_full() {
   failed_ = true;
   send(port_->refuse(503, {}, {}), false);
 }
@@ -178,6 +186,7 @@ void Session::process() {
       case RequestReader::Progress::complete:
         break;
     }
+    if (!counted_ && !api::client_kind(reader_.request()).py_eureka_client) return refuse_as_full();
     if (server_->tls && !connection().secure) ++server_->stats.plain_requests;
     if (lacks_tls()) return refuse_plain();
     if (reader_.request().target == server_->upgrade_path && port_->for_peers) return upgrade();
@@ -302,6 +311,7 @@ void Session::check_deadline() {
   if (server_->clock.wall_time() >= certificate_expiry_) return close();
   if (grpc_) return check_grpc();
   if (phase_ == Phase::idle) reader_.release_buffer();  // Idle connections need no buffers.
+  if (!counted_ && wants_input() && server_->clock.now() - accepted_at_ > refused_request_time) return refuse_as_full();
   if (deadline_ >= server_->clock.now()) return;
   switch (phase_) {
     case Phase::header:

@@ -121,7 +121,7 @@ class Session final : public api::Responder,
   bool start_polling();
   /// `reserved` is the result of ReservedCallers::admit().
   void serve(bool reserved);
-  /// Responds 503 and closes, without waiting for a request.
+  /// Responds 503 and closes. Only py-eureka-client gets its one request served, since a 503 can hang it for good.
   void refuse();
 
   // api::Responder
@@ -226,6 +226,7 @@ class Session final : public api::Responder,
   void write_stream();
   void resume_stream();
   void check_stream();
+  void refuse_as_full();
   void send(api::Response response, bool keep_alive);
   void start_response(api::Response&& response, bool keep_alive, bool streamed);
   void write_response();

@@ -32,7 +32,7 @@ void Session::respond(api::Response&& response, bool streamed) {
   const SessionPtr self = take_back();
   if (phase_ == Phase::closed) return;
   if (is_abandoned()) return close();
-  start_response(std::move(response), reader_.keep_alive(), streamed);
+  start_response(std::move(response), reader_.keep_alive() && counted_, streamed);
   if (std::exchange(connection().throttled, false) && !server_->draining) {
     enter(Phase::throttled);
     keep_unsent();

@@ -174,6 +174,22 @@ TEST_CASE("a new connection gets a 503 if all allowed connections are busy", "[n
   CHECK(Client(server.port()).get("/echo").status == 200);
 }
 
+TEST_CASE("a full server serves one request of py-eureka-client, and refuses a silent client", "[net]") {
+  net::Limits limits;
+  limits.connections = 1;
+  ToyServer server(limits);
+  Client busy(server.port());
+  busy.send(request("GET", "/later"));
+  server.await_kept(1);
+  Client python(server.port());
+  python.send(request("GET", "/eureka/apps/delta", "Accept-Encoding: gzip, deflate\r\n"));
+  CHECK(python.reply().status == 200);
+  CHECK(python.is_closed());
+  CHECK(Client(server.port()).reply().status == 503);
+  server.answer_kept("answer");
+  CHECK(busy.reply().body == "answer");
+}
+
 TEST_CASE("an idle connection makes room for a new one", "[net]") {
   net::Limits limits;
   limits.connections = 3;
