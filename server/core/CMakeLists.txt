@@ -35,6 +35,15 @@ add_library(muster_core STATIC
   leases/lease_terms.cpp
   leases/leases.cpp
   leases/self_preservation.cpp
+  node/beacons.cpp
+  node/change_feed.cpp
+  node/commands.cpp
+  node/lifecycle.cpp
+  node/peer_report.cpp
+  node/readiness.cpp
+  node/registrations.cpp
+  node/replica.cpp
+  node/status_writes.cpp
   records/overrides.cpp
   records/records.cpp
   records/tombstones.cpp
@@ -51,16 +60,6 @@ add_library(muster_core STATIC
   values/view.cpp
   values/write_times.cpp
   node.cpp
-  node_commands.cpp
-  node_endings.cpp
-  node_events.cpp
-  node_gateway.cpp
-  node_notes.cpp
-  node_registration.cpp
-  node_status.cpp
-  node_store.cpp
-  node_updates.cpp
-  node_views.cpp
 )
 target_link_libraries(muster_core PUBLIC muster_proto PRIVATE PkgConfig::xxhash)
 muster_batches(muster_core BATCH base/rules.cpp)  # base/rules.cpp must be alone: see base/rules.hpp

@@ -1,47 +1,111 @@
 #include "server/core/node.hpp"
 
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
 #include <utility>
 
-#include "server/core/node_impl.hpp"
+#include "server/core/base/rules.hpp"
+#include "server/core/base/timer_wheel.hpp"
+#include "server/core/cluster/confirmations.hpp"
+#include "server/core/node/beacons.hpp"
+#include "server/core/node/change_feed.hpp"
+#include "server/core/node/commands.hpp"
+#include "server/core/node/peer_report.hpp"
+#include "server/core/node/readiness.hpp"
+#include "server/core/node/replica.hpp"
 
 namespace muster::core {
-namespace {
 
-struct KeyOfCommand {
-  template <class Any>
-  Key operator()(const Any& command) const {
-    if constexpr (std::is_same_v<Any, RenewMany> || std::is_same_v<Any, ReleasePreservation>)
-      return {};
-    else
-      return command.key;
-  }
+/// Owns the parts of a node, and passes each event to those that it concerns. Each part keeps its own invariants, and
+/// knows only parts that are declared before it.
+class Node::Impl {
+ public:
+  Impl(Settings initial, Now now, std::uint64_t seed);
+
+  Effects handle(Event&& event, Now now);
+  void reconfigure(const Settings& changed);
+  std::uint64_t clock_limit() const;
+  Gauges gauges() const;
+  std::vector<OrphanedOverride> orphaned_overrides(std::size_t limit) const;
+  SelfPreservationView self_preservation_view(Now now) const;
+
+  Settings settings;
+  RunningTime time;
+  TimerWheel wheel;
+  Outbox outbox;
+  Membership membership;
+  Replication replication;
+  Records records;
+  Leases leases;
+  Overrides overrides;
+  Tombstones tombstones;
+  Confirmations confirmations;
+  AntiEntropy anti_entropy;
+  Startup startup;
+  Refill refill{settings.lease.defaults.interval_s, time.running()};
+  NodeNames names;
+  Probes probes;
+  PortWatch ports;
+  CrashDetector crashes;
+  Checks checks;
+  Liveness liveness;
+  Effects effects;  ///< the effects of the event that is being handled
+  ClusterPreservation cluster_preservation;
+  Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, crashes, checks};
+  StatusWrites status_writes{settings, records, overrides, crashes, lifecycle};
+  Registrations registrations{settings,  time,    membership, records,   leases,
+                              overrides, crashes, checks,     lifecycle, status_writes};
+  Commands commands{settings, time,     membership,           records,   leases,        overrides,    startup, crashes,
+                    checks,   liveness, cluster_preservation, lifecycle, status_writes, registrations};
+  Replica replica{settings,  time,       outbox,  membership, replication, records,  leases,
+                  overrides, tombstones, startup, names,      checks,      lifecycle};
+  ChangeFeed change_feed{settings, replication, records, tombstones, replica};
+  PeerReport peer_report{settings, time, membership, replication, records, overrides, anti_entropy, names};
+  Beacons beacons{settings, time, membership, replication, records, leases, anti_entropy, startup, refill};
+  Readiness readiness{settings, time, membership, replication, records, startup, refill, beacons};
+
+ private:
+  // One for each kind of Event.
+  void on(Request&& request);
+  void on(Timer);
+  void on(PeerUp up);
+  void on(PeerDown down);
+  void on(PeerMessage received);
+  void on(ConnectionClosed closed) { crashes.connection_closed(closed.connection, closed.by_client); }
+  void on(Backlog backlog) { time.set_behind(backlog.behind, settings.self_preservation.preserve_max_infrastructure); }
+  void on(const Probed& probed);
+  void on(Checked checked) { checks.receive(std::move(checked)); }
+  void on(Reader reader) { readiness.notice(reader); }
+
+  void follow_clock();
+  void expire();
+  void on_timer(Slot& slot);
+  void reply(std::vector<Reply> replies);
 };
-
-}  // namespace
-
-// --- the parts of a node
 
 Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
     : settings(std::move(initial)),
       time(now),
       wheel(now.monotonic),
       membership(settings.origin, outbox),
-      replication(settings.origin, *this, outbox, membership, now.monotonic),
+      replication(settings.origin, outbox, membership, now.monotonic),
       records(settings.origin, settings.clock_mark, seed, time, replication),
       leases(settings, time, wheel, membership, outbox, records),
       overrides(time, membership, records),
       tombstones(time, wheel, replication),
       confirmations(settings.origin, time, membership, replication, outbox),
-      anti_entropy(*this, outbox, membership),
+      anti_entropy(outbox, membership),
       startup(settings.served_before, now.monotonic),
       probes(settings.crash_detection, time),
       ports(settings, time, membership, outbox, records, probes),
       crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports),
       checks(settings, time, membership, names, outbox, records, overrides),
       liveness(settings, time, membership, records, leases, ports, checks),
-      cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects),
-      began(now.monotonic) {
-  update_startup();
+      cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects) {
+  replication.connect(replica);
+  anti_entropy.connect(replica);
+  readiness.update_startup();
 }
 
 void Node::Impl::reconfigure(const Settings& changed) {
@@ -58,7 +122,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
   std::visit([this](auto& each) { on(std::move(each)); }, event);
   if (records.take_emptied()) liveness.review();
   // This is done at the end, because commands still use their slots.
-  while (tombstones.size() > settings.limits.tombstones) forget(tombstones.oldest());
+  while (tombstones.size() > settings.limits.tombstones) lifecycle.forget(tombstones.oldest());
   records.trim_log(settings.change_retention, settings.limits.changes);
   return {.replies = std::move(effects.replies),
           .changes = records.take_changes(),
@@ -71,26 +135,191 @@ Effects Node::Impl::handle(Event&& event, Now now) {
 }
 
 void Node::Impl::on(Request&& request) {
-  caller = request.caller.get();
-  if (caller) records.set_by(caller->name());
-  if (const auto* cancel = std::get_if<Cancel>(&request.command); caller && cancel && !cancel->reason.empty())
-    records.set_by(caller->name() + " (" + cancel->reason + ")");
-  if (caller && caller->keeps_connection) crashes.heard_over_kept_connection(*caller);
-  via_gateway = caller && !caller->gateway.empty();
-  Reply done{request.id, via_gateway
-                             ? execute_from_gateway(request.command, std::visit(KeyOfCommand{}, request.command))
-                             : dispatch(request.command)};
+  const Caller* caller = request.caller.get();
+  Reply done{request.id, commands.run(request.command, caller)};
   Outcome& outcome = done.outcome;
-  if (refill.phase() != RefillPhase::complete) watch_for_earlier_life(request.command, outcome);
-  caller = nullptr;
-  via_gateway = false;
-  records.set_by({});
+  if (refill.phase() != RefillPhase::complete)
+    readiness.watch_for_earlier_life(request.command, outcome, is_gateway(caller));
   if (!outcome.unanswered.empty())
     cluster_preservation.await(request.id, std::move(outcome));
   else if (request.confirm && executed(outcome.result) && membership.any_linked())
-    confirmations.await(request.id, std::move(outcome), std::visit(KeyOfCommand{}, request.command));
+    confirmations.await(request.id, std::move(outcome), key_of_command(request.command));
   else
     effects.replies.push_back(std::move(done));
+}
+
+void Node::Impl::on(Timer) {
+  follow_clock();
+  if (time.leases_may_expire()) expire();
+  leases.send();
+  reply(confirmations.pass_time());
+  readiness.update_startup();
+  replication.pass_time(settings.peers, time.running());
+  leases.self_preservation().update_homes([this](const std::string& home) { return peer_report.state_of_home(home); },
+                                          time.running());
+  probes.pass_time();
+  crashes.pass_time();
+  checks.pass_time(startup.ready());
+  liveness.pass_time();
+  ports.pass_time();
+  leases.states().pass_time();
+  anti_entropy.pass_time(time.running());
+  membership.pass_time(beacons.own_state(), settings.peers, time.running(), time.awake());
+  cluster_preservation.pass_time(time.now());
+  peer_report.watch_nodes(effects.nodes);
+  time.sleep();
+}
+
+void Node::Impl::follow_clock() {
+  records.clock().pass_time(time.trusted().ms(), time.monotonic());
+  if (!beacons.has_member_without_notes()) records.clock().keep_lead();
+  overrides.follow_clock();
+}
+
+void Node::Impl::expire() {
+  wheel.advance(time.read_until(), [this](TimerHook& hook) { on_timer(static_cast<Slot&>(hook)); });
+  const auto progress = leases.pass_time();
+  const std::uint64_t self = settings.origin.node;
+  for (const Preservation& preservation : progress.began)
+    effects.preservations.push_back({cluster_preservation.for_display(preservation, self), true, self});
+  for (const auto& [slot, cause, by] : progress.evict) {
+    records.set_by(by);
+    lifecycle.evict(*slot, cause);
+  }
+  records.set_by({});
+  for (const Preservation& preservation : progress.ended)
+    effects.preservations.push_back({cluster_preservation.for_display(preservation, self), false, self});
+  for (Slot* slot : checks.review(startup.ready())) lifecycle.evict(*slot, Cause::expired);
+  if (!startup.has_waited()) return;  // its peers may yet tell it that its clock is ahead
+  while (Slot* slot = overrides.next_due()) {
+    overrides.end(*slot);
+    lifecycle.keep_end_of_override(*slot);
+  }
+}
+
+/// The timer of a slot is for its lease while the instance is live, and then for its tombstone.
+void Node::Impl::on_timer(Slot& slot) {
+  if (slot.live) {
+    const bool was_ok = slot.lease == LeaseState::ok;
+    if (leases.has_expired(slot))
+      lifecycle.evict(slot, Cause::expired);
+    else if (was_ok && slot.lease != LeaseState::ok && leases.is_home(slot))
+      crashes.late(slot);
+  } else if (leases.forget(slot)) {  // it expired, and has now counted as failing for one more lease duration
+    tombstones.schedule(slot, settings.tombstone_retention);
+  } else if (tombstones.may_forget(slot, settings.peers)) {
+    lifecycle.forget(slot);
+  }
+}
+
+void Node::Impl::reply(std::vector<Reply> replies) {
+  std::move(replies.begin(), replies.end(), std::back_inserter(effects.replies));
+}
+
+void Node::Impl::on(PeerUp up) {
+  records.track(up.dialect);
+  membership.up(up.peer, up.lasting, time.running(), up.dialect);
+  names.set_address(up.peer.node, up.address);
+  membership.send_first_beacon(up.peer, beacons.own_state(), time.running());
+  replication.up(up.peer, time.running());
+  leases.states().send_all(up.peer);
+  ports.up(up.peer, replication.known());
+  checks.up(up.peer, up.runs_checks);
+  cluster_preservation.send_first_report(up.peer, time.now());
+}
+
+void Node::Impl::on(PeerDown down) {
+  const model::Origin& peer = down.peer;
+  membership.down(peer, down.left, time.running());
+  replication.down(peer);
+  anti_entropy.down(peer);
+  leases.states().down(peer);
+  checks.down(peer);
+}
+
+void Node::Impl::on(const Probed& probed) {
+  probes.ended();
+  crashes.receive(probed);
+  ports.receive(probed);
+}
+
+void Node::Impl::on(PeerMessage received) {
+  const auto apply = [&](auto& message) {
+    using Message = std::decay_t<decltype(message)>;
+    const model::Origin& peer = received.peer;
+    if constexpr (std::is_same_v<Message, peer::Beacon>)
+      beacons.apply_beacon(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::Applied>)
+      reply(confirmations.receive(peer, message));
+    else if constexpr (std::is_same_v<Message, peer::ProbeRequest> || std::is_same_v<Message, peer::ProbeResponse>)
+      crashes.receive(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::OpenPorts>)
+      ports.receive(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::CheckNotes>)
+      checks.receive(peer, message);
+    else if constexpr (std::is_same_v<Message, Renewals>)
+      leases.receive(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::LeaseStates>)
+      leases.states().receive(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::Report>)
+      names.add(message.addresses), cluster_preservation.receive(peer, std::move(message));
+    else if constexpr (std::is_same_v<Message, peer::Release>)
+      cluster_preservation.receive(message, time.now());
+    else if constexpr (std::is_same_v<Message, Pull> || std::is_same_v<Message, ChunkApplied>)
+      replication.receive(peer, message, time.running());
+    else if constexpr (std::is_same_v<Message, Changes> || std::is_same_v<Message, StateChunk>)
+      replication.receive(peer, std::move(message), time.running());
+    else if constexpr (std::is_same_v<Message, peer::DigestAsk> || std::is_same_v<Message, peer::Repair>)
+      anti_entropy.receive(peer, message);
+    else
+      anti_entropy.receive(peer, message, time.running());
+  };
+  std::visit(apply, received.message);
+  readiness.update_startup();
+}
+
+std::uint64_t Node::Impl::clock_limit() const {
+  if (!applies(Rule::plausible_clocks)) return model::clock_max;
+  // A step that is in doubt raises the limit only while it lasts. Earlier releases follow a step at once.
+  HybridClock clock = records.clock();
+  clock.own(HybridClock::clock_at(time.wall_ms()));
+  return beacons.has_member_without_notes() ? clock.limit() : clock.far_limit();
+}
+
+Gauges Node::Impl::gauges() const {
+  Gauges out;
+  out.instances = records.catalog().live();
+  out.services = records.catalog().live_services();
+  out.preserved = records.catalog().preserved();
+  out.presumed_dead = records.catalog().presumed_dead();
+  out.checked_instances = checks.size();
+  out.late = records.catalog().late();
+  out.tombstones = tombstones.size();
+  out.orphaned_overrides = overrides.orphaned().size();
+  out.changes = records.log().size();
+  out.isolated = membership.isolated(settings.peers, time.running());
+  out.announces_isolation = membership.announces_isolation();
+  out.behind = time.behind();
+  out.waiting_changes = replication.waiting();
+  out.unconfirmed = confirmations.size();
+  return out;
+}
+
+std::vector<OrphanedOverride> Node::Impl::orphaned_overrides(std::size_t limit) const {
+  std::vector<OrphanedOverride> out;
+  for (const auto& [key, slot] : overrides.orphaned()) {
+    if (out.size() == limit) break;
+    out.push_back({key, slot->entry->record.override_});
+  }
+  return out;
+}
+
+SelfPreservationView Node::Impl::self_preservation_view(Now now) const {
+  auto out =
+      cluster_preservation.view(settings.self_preservation.enabled, {time.running_at(now.monotonic), now.wall_ms});
+  out.presumed_dead = records.catalog().presumed_dead();
+  for (const auto& gone : peer_report.gone_before()) out.missing.push_back(gone.address);
+  return out;
 }
 
 // --- the interface
@@ -143,11 +372,10 @@ bool Node::may_import() const {
   return impl_->startup.has_waited();
 }
 DeltaReach Node::delta_reach() const {
-  const Monotonic now = impl_->time.running();
-  return {impl_->settings.change_retention, now >= impl_->late_readers_from && now < impl_->late_readers_until};
+  return {impl_->settings.change_retention, impl_->peer_report.readers_may_arrive_late()};
 }
 DeltaViewPtr Node::delta() {
-  return impl_->delta_view();
+  return impl_->change_feed.delta();
 }
 std::vector<LeasedSegment> Node::leased_segments() const {
   return impl_->records.catalog().leased_segments();
@@ -171,7 +399,7 @@ const VersionVector& Node::known() const {
   return impl_->replication.known();
 }
 Snapshot Node::snapshot() {
-  return {impl_->cut(), impl_->replication.known(), impl_->replication.floors()};
+  return {impl_->replica.cut(), impl_->replication.known(), impl_->replication.floors()};
 }
 std::uint64_t Node::clock() const {
   return impl_->records.clock().last();
@@ -180,19 +408,20 @@ std::uint64_t Node::clock_limit() const {
   return impl_->clock_limit();
 }
 void Node::restore(const KeyedRecord& item) {
-  impl_->restore(item);
+  impl_->replica.restore(item);
 }
 void Node::restored(const VersionVector& known, const VersionVector& floors) {
-  impl_->restored(known, floors);
+  impl_->replica.restored(known, floors);
+  impl_->readiness.restored();
 }
 void Node::corrupt(const Key& key) {
-  impl_->corrupt(key);
+  impl_->replica.corrupt(key);
 }
 NodeState Node::state() const {
   return impl_->startup.state();
 }
 std::vector<PeerView> Node::peers(Now now) const {
-  return impl_->peers(now);
+  return impl_->peer_report.peers(now);
 }
 bool Node::follows(std::uint64_t connection) const {
   return impl_->crashes.follows(connection);
@@ -207,7 +436,12 @@ const NodeNames& Node::names() const {
   return impl_->names;
 }
 Counters Node::counters() const {
-  Counters out = impl_->counters;
+  Counters out;
+  out.registrations = impl_->registrations.accepted();
+  out.renewals = impl_->commands.counts().renewals;
+  out.renewals_unknown = impl_->commands.counts().renewals_unknown;
+  out.cancels = impl_->commands.counts().cancels;
+  out.defended = impl_->replica.defended();
   out.repaired = impl_->anti_entropy.repaired();
   out.crashes = impl_->crashes.counters();
   out.checks = impl_->checks.total();
@@ -227,26 +461,35 @@ SelfPreservationView Node::self_preservation(Now now) const {
 }
 
 std::optional<std::vector<ContentChange>> Node::changes(std::string_view service, std::uint64_t revision) const {
-  return impl_->changes(service, revision);
+  return impl_->change_feed.changes(service, revision);
 }
 
 std::uint64_t Node::revision() const {
   return impl_->records.revision();
 }
 Update Node::everything(const FollowedServices& services) const {
-  return impl_->everything(services);
+  return impl_->change_feed.everything(services);
 }
 Update Node::update(const FollowedServices& services, std::uint64_t revision) const {
-  return impl_->update(services, revision);
+  return impl_->change_feed.update(services, revision);
 }
 Update Node::update(const FollowedServices& services, const Position& position) const {
-  return impl_->update(services, position);
+  return impl_->change_feed.update(services, position);
 }
 bool Node::shows_more_than_known() const {
   return impl_->records.catalog().presumed_dead() > 0 || impl_->replication.has_unnamed_writes();
 }
 bool Node::is_behind(const VersionVector& known) const {
-  return impl_->is_behind(known);
+  return impl_->change_feed.is_behind(known);
+}
+
+RefillView Node::refill() const {
+  return {impl_->refill.phase(), impl_->refill.may_lack(impl_->time.running()), impl_->records.catalog().live() == 0,
+          impl_->settings.peers == 0 && !impl_->membership.any_linked()};
+}
+
+WallMs Node::trusted_ms() const {
+  return impl_->time.trusted().ms();
 }
 
 }  // namespace muster::core

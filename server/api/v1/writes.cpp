@@ -16,6 +16,7 @@
 #include "server/api/v1/preconditions.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/registration.hpp"
+#include "server/core/values/author.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::api::v1 {
@@ -271,7 +272,7 @@ void Writes::drain(const ExchangePtr& exchange) {
   if (command.by.empty())
     command.by = caller.name();
   else if (!caller.identity.empty())  // a client must not hide behind a name of its choice
-    command.by = caller.identity + " (" + command.by + ")";
+    command.by = core::author_with_remark(caller.identity, command.by);
   if (drain->ttl_s) command.ttl = std::chrono::seconds(*drain->ttl_s);
   run(exchange, std::move(command), options);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "proto/model/ascii.hpp"
+#include "server/core/values/author.hpp"
 
 namespace muster::app {
 namespace {
@@ -23,12 +24,6 @@ std::string shortened_for_event(std::string_view text, std::size_t bytes_max) {
 
 bool is_nameless(std::string_view host_name) {
   return host_name.empty() || model::parse_ip_address(host_name);
-}
-
-/// It follows the name of the caller in brackets.
-std::string_view reason_of_cancel(std::string_view by) {
-  const std::size_t begin = by.find(" (");
-  return begin != std::string_view::npos && by.ends_with(')') ? by.substr(begin + 2, by.size() - begin - 3) : "";
 }
 
 }  // namespace
@@ -132,9 +127,7 @@ bool EventRing::passes(const Event& event, const api::v1::EventQuery& query, con
   if (!query.causes.empty() && !query.causes.has(event.cause)) return false;
   if ((query.since_ms && event.at_ms < *query.since_ms) || (query.until_ms && event.at_ms >= *query.until_ms))
     return false;
-  // A name or a reason that the caller gave follows in brackets.
-  if (query.by && event.text(Text::by) != *query.by && !event.text(Text::by).starts_with(*query.by + " ("))
-    return false;
+  if (query.by && !core::is_author_named(event.text(Text::by), *query.by)) return false;
   if (query.service && event.text(Text::name) != *query.service) return false;
   if (!event.is_change()) {
     // A filter by service includes the preservations of that service, but no wider ones.
@@ -160,7 +153,7 @@ std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
     if (!event.is_change() || event.at_ms < since_ms) continue;
     const auto cause = static_cast<core::Cause>(event.cause);
     const bool evicted = cause == core::Cause::expired || cause == core::Cause::preservation_expired;
-    if (evicted || (cause == core::Cause::cancelled && !reason_of_cancel(event.text(Text::by)).empty())) {
+    if (evicted || (cause == core::Cause::cancelled && !core::remark_of_author(event.text(Text::by)).empty())) {
       if (room > 0 && lost[event.text(Text::name)].insert_or_assign(event.text(Text::id), &event).second) --room;
     } else if (event.new_status == core::Status::up && event.old_status != core::Status::up) {
       const auto of_service = lost.find(event.text(Text::name));
@@ -176,7 +169,7 @@ std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
       const bool cancelled = event->cause == static_cast<std::uint8_t>(core::Cause::cancelled);
       out.push_back({std::string(service), std::string(id), event->address ? model::to_string(*event->address) : "",
                      std::string(event->text(Text::host_name)),
-                     std::string(cancelled ? reason_of_cancel(event->text(Text::by)) : ""), event->at_ms});
+                     std::string(cancelled ? core::remark_of_author(event->text(Text::by)) : ""), event->at_ms});
     }
   }
   return out;

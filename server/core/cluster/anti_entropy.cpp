@@ -22,7 +22,7 @@ void AntiEntropy::pass_time(Monotonic now) {
   if (run_ && (now - run_->progress > patience || now - run_->began > run_max)) run_.reset();
   if (run_ || !applies(Rule::anti_entropy_repairs)) return;
   for (const model::Origin& peer : std::exchange(wanted_, {})) {
-    if (!store_.comparable(peer)) continue;
+    if (!store_->comparable(peer)) continue;
     if (run_)
       wanted_.insert(peer);
     else
@@ -31,7 +31,7 @@ void AntiEntropy::pass_time(Monotonic now) {
   if (run_ || now < next_) return;
   std::vector<model::Origin> peers;
   for (const auto& [node, member] : membership_.members())
-    if (member.linked && store_.comparable(member.origin)) peers.push_back(member.origin);
+    if (member.linked && store_->comparable(member.origin)) peers.push_back(member.origin);
   if (peers.empty()) return;
   const auto after = std::upper_bound(peers.begin(), peers.end(), previous_);
   begin(after == peers.end() ? peers.front() : *after, now);
@@ -57,7 +57,7 @@ void AntiEntropy::continue_run(Monotonic now) {
   if (run.open.empty()) {
     flush();
     run.found.at = now;
-    store_.compared(run.peer, run.began);
+    store_->compared(run.peer, run.began);
     last_[run.peer] = std::move(run.found);
     run_.reset();
     return;
@@ -76,7 +76,7 @@ void AntiEntropy::receive(const model::Origin& peer, const peer::DigestAsk& mess
   if (message.level > ContentTree::levels || message.places.size() > places_per_ask ||
       !std::all_of(message.places.begin(), message.places.end(), valid))
     return;
-  const ContentTree& tree = store_.tree();
+  const ContentTree& tree = store_->tree();
   const Dialect dialect = membership_.dialect(peer);
   if (message.level == ContentTree::levels) {
     peer::LeafDigests answer{message.run, message.places, {}};
@@ -103,7 +103,7 @@ void AntiEntropy::receive(const model::Origin& peer, const peer::Digests& messag
     return;
   const auto below = static_cast<std::uint8_t>(message.level + 1);
   for (std::size_t i = 0; i < message.places.size(); ++i) {
-    const auto ours = store_.tree().sums(message.level, message.places[i], membership_.dialect(peer));
+    const auto ours = store_->tree().sums(message.level, message.places[i], membership_.dialect(peer));
     for (std::size_t part = 0; part < ContentTree::parts; ++part)
       if (ours[part] != message.sums[i * ContentTree::parts + part])
         run_->open.push_front({below, static_cast<std::uint32_t>(message.places[i] * ContentTree::parts + part)});
@@ -115,7 +115,7 @@ void AntiEntropy::receive(const model::Origin& peer, const peer::LeafDigests& me
   if (!is_answer(peer, {message.run, ContentTree::levels, message.places})) return;
   const std::map<std::uint64_t, std::uint64_t> theirs(message.records.begin(), message.records.end());
   for (const std::uint32_t place : message.places) compare_leaf(place, theirs);
-  const ContentTree& tree = store_.tree();
+  const ContentTree& tree = store_->tree();
   for (const auto& [hash, digest] : theirs) {
     const auto& slots = tree.leaf(ContentTree::leaf_of(hash));
     if (std::any_of(slots.begin(), slots.end(), [hash = hash](const Slot* slot) { return slot->key_hash == hash; }))
@@ -130,13 +130,13 @@ void AntiEntropy::receive(const model::Origin& peer, const peer::LeafDigests& me
 /// Sends the records of a leaf that the peer lacks or has in another version.
 void AntiEntropy::compare_leaf(std::uint32_t place, const std::map<std::uint64_t, std::uint64_t>& theirs) {
   const Membership::Member* peer = membership_.find(run_->peer);
-  for (const Slot* slot : store_.tree().leaf(place)) {
+  for (const Slot* slot : store_->tree().leaf(place)) {
     const auto same = theirs.find(slot->key_hash);
-    const auto digest = store_.tree().digest(*slot, membership_.dialect(run_->peer));
+    const auto digest = store_->tree().digest(*slot, membership_.dialect(run_->peer));
     if (!digest || (same != theirs.end() && same->second == *digest)) continue;
     // A write that the peer lacks is on its way, unless this node has restored it without its predecessors.
     const auto unknown = peer ? lacking(slot->entry->record, peer->known) : std::nullopt;
-    if (unknown && !lacking(*unknown, store_.replicated())) continue;
+    if (unknown && !lacking(*unknown, store_->replicated())) continue;
     found(*slot);
     run_->repair.records.push_back({{*slot->service->name, slot->entry->id}, slot->entry->record});
     run_->repair_bytes += bytes_of(slot->entry->record);
@@ -157,7 +157,7 @@ void AntiEntropy::flush() {
 }
 
 void AntiEntropy::receive(const model::Origin& peer, const peer::Repair& message) {
-  if (!store_.comparable(peer)) return;
+  if (!store_->comparable(peer)) return;
   peer::Repair answer{message.run, {}, {}};
   std::size_t bytes = 0;
   const auto add = [&](peer::KeyedRecord item) {
@@ -168,12 +168,12 @@ void AntiEntropy::receive(const model::Origin& peer, const peer::Repair& message
     bytes = 0;
   };
   for (const peer::KeyedRecord& item : message.records) {
-    Store::Repaired repaired = store_.repair(item);
+    Store::Repaired repaired = store_->repair(item);
     repaired_ += repaired.here ? 1 : 0;
     if (repaired.more) add(std::move(*repaired.more));
   }
   for (const std::uint64_t hash : message.wanted)
-    for (const Slot* slot : store_.tree().leaf(ContentTree::leaf_of(hash)))
+    for (const Slot* slot : store_->tree().leaf(ContentTree::leaf_of(hash)))
       if (slot->key_hash == hash) add({{*slot->service->name, slot->entry->id}, slot->entry->record});
   if (!answer.records.empty()) outbox_.send(peer, std::move(answer));
 }

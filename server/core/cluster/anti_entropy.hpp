@@ -49,8 +49,9 @@ class AntiEntropy {
     ~Store() = default;
   };
 
-  AntiEntropy(Store& store, Outbox& outbox, const Membership& membership)
-      : store_(store), outbox_(outbox), membership_(membership) {}
+  AntiEntropy(Outbox& outbox, const Membership& membership) : outbox_(outbox), membership_(membership) {}
+  /// Call it before any other member. The store must outlive all further calls.
+  void connect(Store& store) { store_ = &store; }
 
   /// Compares with this peer as soon as possible.
   void compare_soon(const model::Origin& peer) { wanted_.insert(peer); }
@@ -92,7 +93,7 @@ class AntiEntropy {
   void found(const Slot& slot);
   void flush();
 
-  Store& store_;
+  Store* store_ = nullptr;
   Outbox& outbox_;
   const Membership& membership_;
   std::optional<Run> run_;

@@ -187,7 +187,7 @@ bool Replication::apply_in_order(const Changes& changes) {
   const std::uint64_t known = this->known().at(changes.origin);
   if (changes.from > known && applies(Rule::no_gaps)) return false;
   if (changes.to > known) {
-    for (const KeyedRecord& item : changes.records) store_.apply(item, changes.by);
+    for (const KeyedRecord& item : changes.records) store_->apply(item, changes.by);
     knowledge_.raise(changes.origin, changes.to);
   }
   if (changes.confirm) outbox_.send(changes.origin, peer::Applied{changes.origin, changes.to});
@@ -257,7 +257,7 @@ void Replication::receive(const model::Origin& peer, const Pull& message, Monoto
   if (member && theirs.clocks().size() >= model::vector_entries_per_message) theirs.raise(member->known);
   const bool full = !theirs.covers(floors()) && applies(Rule::floors);
   transfer.heads = heads_of(known(), floors(), full);
-  if (full || !theirs.covers(known()) || has_unnamed_writes()) transfer.cut = store_.cut();
+  if (full || !theirs.covers(known()) || has_unnamed_writes()) transfer.cut = store_->cut();
   if (!full) transfer.asked = std::move(theirs);
   transfers_[peer] = std::move(transfer);
   for (std::uint64_t i = 0; i < chunks_under_way && transfers_.contains(peer); ++i) send_chunk(peer);
@@ -327,7 +327,7 @@ void Replication::receive_chunk(const model::Origin& peer, const StateChunk& chu
   asked_->head_ended = asked_->head_ended || !chunk.records.empty();
   const StateChunk::Head& head = asked_->head;
   for (const KeyedRecord& item : chunk.records) {
-    head.full ? store_.apply_full_state(item, head.cover) : store_.apply(item, {});
+    head.full ? store_->apply_full_state(item, head.cover) : store_->apply(item, {});
     note_transferred(item.record);
   }
   if (!chunk.last) {
@@ -336,7 +336,7 @@ void Replication::receive_chunk(const model::Origin& peer, const StateChunk& chu
     outbox_.send(peer, ChunkApplied{chunk.pull, chunk.index});
     return;
   }
-  if (head.full) store_.end_full_state(head.cover);
+  if (head.full) store_->end_full_state(head.cover);
   knowledge_.merged(peer, head.cover);
   if (applies(Rule::floors_are_sent)) knowledge_.forgot(head.floors);
   asked_.reset();
@@ -362,7 +362,7 @@ void Replication::apply_head(const model::Origin& peer, const StateChunk::Head& 
   head.cover.raise(part.cover);
   head.floors.raise(part.floors);
   head.full = part.full && (!asked_->known.covers(head.floors) || !applies(Rule::absence_explained));
-  if (head.full) store_.begin_full_state(peer, head.floors);
+  if (head.full) store_->begin_full_state(peer, head.floors);
 }
 
 Monotonic Replication::patience_with(const model::Origin& peer) const {

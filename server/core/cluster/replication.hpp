@@ -82,14 +82,15 @@ class Replication {
     ~Store() = default;
   };
   /// The references must outlive this object.
-  Replication(model::Origin self, Store& store, Outbox& outbox, const Membership& membership, Monotonic now)
+  Replication(model::Origin self, Outbox& outbox, const Membership& membership, Monotonic now)
       : self_(self),
-        store_(store),
         outbox_(outbox),
         membership_(membership),
         knowledge_(self, membership, now),
         began_(now),
         progressed_(now) {}
+  /// Call it before any other member. The store must outlive all further calls.
+  void connect(Store& store) { store_ = &store; }
 
   /// Call it after Membership::up().
   void up(const model::Origin& peer, Monotonic now);
@@ -167,7 +168,7 @@ class Replication {
   std::size_t waiting_bytes() const;
 
   model::Origin self_;
-  Store& store_;
+  Store* store_ = nullptr;
   Outbox& outbox_;
   const Membership& membership_;
   Knowledge knowledge_;

@@ -210,4 +210,20 @@ inline Outcome refused_check(CheckRefusal refusal, std::string subject) {
   return {.result = Result::check_refused, .check_refusal = refusal, .limit = std::move(subject)};
 }
 
+/// Whether the caller is another registry, which passes on the commands of its clients. See gateway.hpp.
+inline bool is_gateway(const Caller* caller) {
+  return caller != nullptr && !caller->gateway.empty();
+}
+
+/// Empty if the command is not about one instance.
+inline Key key_of_command(const Command& command) {
+  const auto key_of = [](const auto& each) -> Key {
+    if constexpr (requires { each.key; })
+      return each.key;
+    else
+      return {};
+  };
+  return std::visit(key_of, command);
+}
+
 }  // namespace muster::core

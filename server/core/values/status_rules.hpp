@@ -40,4 +40,9 @@ bool has_override_of_earlier_life(const Record& record);
 /// it renewed at another node. Precondition: `after` is live.
 bool lost_override_to_void_eviction(const Record& before, const Record& after);
 
+/// The reported status that another write of the override must repeat, so that it still counts as replaced.
+inline std::optional<Status> replaced_status(const Record& record) {
+  return is_reported_status_replaced(record) ? std::optional(record.registration->reported) : std::nullopt;
+}
+
 }  // namespace muster::core

@@ -32,8 +32,10 @@ struct RecordsWorld {
   Outbox outbox;
   Membership membership{here, outbox};
   NoStore store;
-  Replication replication{here, store, outbox, membership, now.monotonic};
+  Replication replication{here, outbox, membership, now.monotonic};
   Records records{here, 0, 7, time, replication};
+
+  RecordsWorld() { replication.connect(store); }
 
   /// Moves the time in steps, so that the node does not seem to have been stopped.
   void pass(Monotonic span) {

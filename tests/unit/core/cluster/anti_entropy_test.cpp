@@ -51,7 +51,8 @@ TEST_CASE("records that were collected for a peer are dropped when the peer dies
   Store store;
   Outbox outbox;
   Membership membership(a, outbox);
-  AntiEntropy anti_entropy(store, outbox, membership);
+  AntiEntropy anti_entropy(outbox, membership);
+  anti_entropy.connect(store);
   for (int i = 0; i < 200; ++i) put(store.catalog, std::to_string(i));  // more leaves than one request can name
   membership.up(b, true, 1s);
   anti_entropy.compare_soon(b);
@@ -89,7 +90,8 @@ TEST_CASE("only a response to the last request counts, so that a comparison ends
   Store store;
   Outbox outbox;
   Membership membership(a, outbox);
-  AntiEntropy anti_entropy(store, outbox, membership);
+  AntiEntropy anti_entropy(outbox, membership);
+  anti_entropy.connect(store);
   put(store.catalog, "one");
   membership.up(b, true, 1s);
   anti_entropy.compare_soon(b);

@@ -45,7 +45,7 @@ struct Store final : Replication::Store {
 };
 
 struct Side {
-  explicit Side(model::Origin self) : origin(self) {}
+  explicit Side(model::Origin self) : origin(self) { replication.connect(store); }
 
   void write(const std::string& id) {
     Record& record = store.records[id];
@@ -65,7 +65,7 @@ struct Side {
   Outbox outbox;
   Membership membership{origin, outbox};
   Store store;
-  Replication replication{origin, store, outbox, membership, now};
+  Replication replication{origin, outbox, membership, now};
 };
 
 /// Delivers the messages that `from` has sent.

@@ -1,12 +1,18 @@
-#include <algorithm>
-#include <memory>
-#include <utility>
+#include "server/core/node/commands.hpp"
 
-#include "server/core/node_impl.hpp"
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "server/core/values/author.hpp"
+#include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/status_rules.hpp"
 
-// Executes all commands except registrations.
 namespace muster::core {
 namespace {
 
@@ -44,33 +50,81 @@ MetadataOverrides counted_overrides(const Record& record, const MetadataOverride
   return out;
 }
 
+Version version_of_override(const Slot* slot) {
+  return slot != nullptr && slot->entry->record.override_ ? slot->entry->record.override_->version : Version{};
+}
+
+bool is_late_copy(const Register& command, const Slot& slot) {
+  const Record& record = slot.entry->record;
+  if (slot.live && is_checked(record)) return true;  // the server has only a copy of it, with a lease
+  if (slot.live) return command.only_if_unknown || (command.dirty_ms && *command.dirty_ms < slot.dirty_ms);
+  if (!record.tombstone) return false;
+  if (command.only_if_unknown) return true;
+  if (!is_cancelled(record) || slot.answered_unknown) return false;
+  const std::int64_t cancelled_ms = record.registration ? std::max(slot.dirty_ms, record.registration->dirty_ms)
+                                                        : static_cast<std::int64_t>(fenced(record));
+  return command.dirty_ms.value_or(0) <= cancelled_ms;
+}
+
 }  // namespace
 
-Outcome Node::Impl::answer(Result result, const Slot& slot) const {
-  Outcome out;
-  out.result = result;
-  if (!slot.live) return out;
-  out.state.entry = slot.entry;
-  out.state.lease = slot.lease;
-  out.state.renewed_ms = slot.renewed_ms;
-  out.state.dirty_ms = slot.dirty_ms;
-  if (slot.other_hosts) out.other_host = slot.other_hosts->alive;
-  out.state.expires_ms = time.wall_ms() + (leases.end_of(slot) - time.running()).count() / 1000;
-  return out;
+Outcome Commands::run(const Command& command, const Caller* caller) {
+  caller_ = caller;
+  if (caller) records_.set_by(caller->name());
+  if (const auto* cancel = std::get_if<Cancel>(&command); caller && cancel && !cancel->reason.empty())
+    records_.set_by(author_with_remark(caller->name(), cancel->reason));
+  if (caller && caller->keeps_connection) crashes_.heard_over_kept_connection(*caller);
+  Outcome outcome = is_gateway(caller) ? execute_from_gateway(command, key_of_command(command)) : dispatch(command);
+  caller_ = nullptr;
+  records_.set_by({});
+  return outcome;
+}
+
+Outcome Commands::dispatch(const Command& command) {
+  return std::visit([this](const auto& each) { return execute(each); }, command);
+}
+
+/// Applies the rules of gateway.hpp to the command.
+Outcome Commands::execute_from_gateway(Command command, const Key& key) {
+  records_.set_by(author_via(caller_->name()));
+  Slot* slot = records_.find(key);
+  if (auto* const registration = std::get_if<Register>(&command)) {
+    if (slot != nullptr && is_late_copy(*registration, *slot)) return answer(Result::ignored_as_late, *slot);
+    // A repeated registration must not bring back an override that has ended since.
+    if (slot != nullptr && slot->live && slot->entry->record.override_ && registration->dirty_ms == slot->dirty_ms)
+      registration->override_.reset();
+  } else if (auto* const renewal = std::get_if<Renew>(&command)) {
+    renewal->from_server = true;
+  } else if (auto* const set = std::get_if<SetOverride>(&command)) {
+    // If the timestamp were raised without its registration, no heartbeat would show that one is missing.
+    set->dirty_ms.reset();
+    set->by.clear();
+  } else if (auto* const clear = std::get_if<ClearOverride>(&command)) {
+    clear->dirty_ms.reset();
+  }
+  const Version before = version_of_override(slot);
+  Outcome outcome = dispatch(command);
+  slot = records_.find(key);
+  if (slot != nullptr && slot->live && version_of_override(slot) != before) {
+    Record record = slot->entry->record;
+    mark_gateway_override(record, records_.next_version(record));
+    records_.replace_quietly(*slot, std::move(record));
+  }
+  return outcome;
 }
 
 /// Returns the result for an instance that is not found. A node that does not have the state of its peers yet cannot
 /// tell whether the instance exists. A warming node has that state and found nothing, so clients should register again.
-Result Node::Impl::unknown() const {
-  const NodeState state = startup.state();
+Result Commands::unknown() const {
+  const NodeState state = startup_.state();
   return state == NodeState::cold || state == NodeState::syncing ? Result::not_ready : Result::unknown_instance;
 }
 
-Outcome Node::Impl::gone_or_unknown(const Slot* slot) const {
+Outcome Commands::gone_or_unknown(const Slot* slot) const {
   Outcome out;
   // "Cancelled" is final for a client, so it is answered only while all peers are linked. A missing peer may have
   // accepted a newer incarnation.
-  if (slot && !slot->live && is_cancelled(slot->entry->record) && membership.linked() >= settings.peers &&
+  if (slot && !slot->live && is_cancelled(slot->entry->record) && membership_.linked() >= settings_.peers &&
       !is_cancelled_by_gateway(slot->entry->record))
     out.result = Result::cancelled;
   else
@@ -78,15 +132,15 @@ Outcome Node::Impl::gone_or_unknown(const Slot* slot) const {
   return out;
 }
 
-Result Node::Impl::renew(const Renew& command) {
+Result Commands::renew(const Renew& command) {
   const auto& [key, dirty_ms, rules, from_server, incarnation, report] = command;
-  Slot* slot = records.find(key);
+  Slot* slot = records_.find(key);
   if (report) [[unlikely]]
-    return slot && slot->live ? checks.report(*slot, *report) : unknown();
+    return slot && slot->live ? checks_.report(*slot, *report) : unknown();
   const bool later_incarnation =
       slot && incarnation && *incarnation > std::max(slot->incarnation, fenced(slot->entry->record));
   if (!slot || !slot->live || later_incarnation) {
-    ++counters.renewals_unknown;
+    ++counts_.renewals_unknown;
     if (slot) slot->answered_unknown = true;
     return later_incarnation ? unknown() : gone_or_unknown(slot).result;
   }
@@ -96,79 +150,84 @@ Result Node::Impl::renew(const Renew& command) {
     if (rules.needs_known_status) return Result::unknown_status;
     if (is_reported_status_replaced(slot->entry->record)) return unknown();  // a registration tells its own status
   }
-  if (const OtherHosts::Host* other = slot->other_hosts ? sender_of(*slot, command, hash_of_caller(caller)) : nullptr) {
-    report_conflict(*slot, other->place);
+  if (const OtherHosts::Host* other =
+          slot->other_hosts ? sender_of(*slot, command, hash_of_caller(caller_)) : nullptr) {
+    registrations_.report_conflict(*slot, other->place);
     return slot->lease == LeaseState::ok ? Result::replaced : unknown();
   }
-  ++counters.renewals;
+  ++counts_.renewals;
   slot->renewed_once = true;
-  if (via_gateway || slot->via_gateway) note_gateway(*slot);
-  crashes.renewed(*slot, caller, /*registered=*/false);
-  const bool was_home = leases.is_home(*slot);
-  leases.renew(*slot);
-  if (!was_home && leases.is_home(*slot)) crashes.became_home(*slot, caller);
+  if (is_gateway(caller_) || slot->via_gateway) registrations_.note_gateway(*slot, caller_);
+  crashes_.renewed(*slot, caller_, /*registered=*/false);
+  const bool was_home = leases_.is_home(*slot);
+  leases_.renew(*slot);
+  if (!was_home && leases_.is_home(*slot)) crashes_.became_home(*slot, caller_);
   if (!dirty_ms || *dirty_ms == slot->dirty_ms) return Result::unchanged;
   if (*dirty_ms > slot->dirty_ms) return Result::client_is_newer;
-  const bool stepped_back = !from_server && time.running() - slot->dirty_received >= retransmission;
+  const bool stepped_back = !from_server && time_.running() - slot->dirty_received >= retransmission;
   return stepped_back ? unknown() : Result::client_is_older;
 }
 
-Outcome Node::Impl::execute(const Renew& command) {
+Outcome Commands::execute(const Register& command) {
+  return registrations_.execute(command, caller_);
+}
+
+Outcome Commands::execute(const Renew& command) {
   Outcome out;
   out.result = renew(command);
   if (out.result == Result::client_is_older || out.result == Result::client_is_newer || out.result == Result::replaced)
-    return answer(out.result, *records.find(command.key));
+    return answer(out.result, *records_.find(command.key));
   return out;
 }
 
-Outcome Node::Impl::execute(const RenewMany& command) {
+Outcome Commands::execute(const RenewMany& command) {
   Outcome out;
   out.items.reserve(command.keys.size());
   for (const Key& key : command.keys) out.items.push_back(renew(Renew{.key = key}));
   return out;
 }
 
-Outcome Node::Impl::execute(const Cancel& command) {
-  Slot* slot = records.find(command.key);
+Outcome Commands::execute(const Cancel& command) {
+  Slot* slot = records_.find(command.key);
   Outcome out;
   if (!slot || !slot->live) {
     out.result = unknown();
     return out;
   }
   if (command.incarnation && *command.incarnation < slot->incarnation) return answer(Result::ignored_as_late, *slot);
-  ++counters.cancels;
+  ++counts_.cancels;
   Tombstone tombstone;
   tombstone.fenced = std::max({slot->incarnation, slot->entry->record.registration->incarnation, Incarnation{1}});
   out.state.entry = slot->entry;
-  slot->fenced_at = time.running();
+  slot->fenced_at = time_.running();
   slot->answered_unknown = false;
-  tombstone.cancelled = records.next_version(slot->entry->record);
-  remove(*slot, tombstone);
+  tombstone.cancelled = records_.next_version(slot->entry->record);
+  lifecycle_.remove(*slot, tombstone, is_gateway(caller_));
   return out;
 }
 
-Outcome Node::Impl::execute(const SetStatus& command) {
-  Slot* slot = records.find(command.key);
+Outcome Commands::execute(const SetStatus& command) {
+  Slot* slot = records_.find(command.key);
   if (!slot || !slot->live) return gone_or_unknown(slot);
   if (command.incarnation && *command.incarnation < slot->incarnation) return answer(Result::ignored_as_late, *slot);
   const bool same = slot->entry->record.registration->reported == command.status;
   if (same) {
-    confirm_reported_status(*slot);
+    status_writes_.confirm_reported_status(*slot);
   } else {
     Record record = slot->entry->record;
-    record.registration->version = records.next_version(record);
+    record.registration->version = records_.next_version(record);
     record.registration->reported = command.status;
-    records.modify(*slot, std::move(record), Cause::changed);
-    crashes.status_set(*slot, caller);
+    records_.modify(*slot, std::move(record), Cause::changed);
+    crashes_.status_set(*slot, caller_);
   }
   return answer(same ? Result::unchanged : Result::ok, *slot);
 }
 
-Outcome Node::Impl::execute(const PatchMetadata& command) {
-  Slot* slot = records.find(command.key);
+Outcome Commands::execute(const PatchMetadata& command) {
+  Slot* slot = records_.find(command.key);
   if (!slot || !slot->live) return gone_or_unknown(slot);
   Record record = slot->entry->record;
-  const Version version = records.next_version(record);
+  const Version version = records_.next_version(record);
   auto metadata_overrides = record.metadata_overrides ? std::make_shared<MetadataOverrides>(*record.metadata_overrides)
                                                       : std::make_shared<MetadataOverrides>();
   bool same = true;
@@ -183,11 +242,11 @@ Outcome Node::Impl::execute(const PatchMetadata& command) {
   const MetadataOverrides before = counted_overrides(record, record.metadata_overrides.get());
   const MetadataOverrides after = counted_overrides(record, metadata_overrides.get());
   const auto exceeds = [&](const MetadataOverrides& entries) {
-    return too_many(entries, *record.registration->payload, settings.limits.metadata_override_entries);
+    return too_many(entries, *record.registration->payload, settings_.limits.metadata_override_entries);
   };
   const bool entries_full = exceeds(after) && (after.size() > before.size() || !exceeds(before));
   const std::size_t bytes = text_bytes_of(record, after);
-  if (entries_full || (bytes > settings.limits.metadata_override_bytes && bytes > text_bytes_of(record, before))) {
+  if (entries_full || (bytes > settings_.limits.metadata_override_bytes && bytes > text_bytes_of(record, before))) {
     Outcome out;
     out.result = Result::limit_reached;
     out.limit = entries_full ? "limits.metadata_override_entries" : "limits.metadata_override_bytes";
@@ -200,70 +259,71 @@ Outcome Node::Impl::execute(const PatchMetadata& command) {
   return answer(same ? Result::unchanged : Result::ok, *slot);
 }
 
-Outcome Node::Impl::execute(const UndoMetadata& command) {
-  Slot* slot = records.find(command.key);
+Outcome Commands::execute(const UndoMetadata& command) {
+  Slot* slot = records_.find(command.key);
   if (!slot || !slot->live) return gone_or_unknown(slot);
   Record record = slot->entry->record;
-  const Version version = records.next_version(record);
+  const Version version = records_.next_version(record);
   if (!undo_metadata(record, command.keys, version)) return answer(Result::unchanged, *slot);
   write_metadata(*slot, std::move(record));
   return answer(Result::ok, *slot);
 }
 
-/// An override that repeats the registered value mostly looks the same whether it is undone or not.
-void Node::Impl::write_metadata(Slot& slot, Record record) {
-  const EntryPtr replaced = slot.entry;
-  if (same_content(replaced->record, record))
-    records.replace_quietly(slot, std::move(record));
-  else
-    records.modify(slot, std::move(record), Cause::changed);
-  leases.update_scopes(slot, &replaced->record);
-}
-
-Outcome Node::Impl::execute(const SetOverride& command) {
-  Slot* slot = records.find(command.key);
+Outcome Commands::execute(const SetOverride& command) {
+  Slot* slot = records_.find(command.key);
   const bool orphaned = slot && !slot->live && override_value(slot->entry->record);
   if (!slot || (!slot->live && (!orphaned || command.kind == OverrideKind::status))) return gone_or_unknown(slot);
   auto override_ = std::make_shared<Override>();
   override_->value = command.value;
   override_->reason = command.reason;
-  override_->by = command.by.empty() ? records.by() : command.by;
+  override_->by = command.by.empty() ? records_.by() : command.by;
   if (command.ttl)
     override_->until_ms =
-        time.wall_ms() + std::chrono::milliseconds(std::min(*command.ttl, model::override_ttl_max)).count();
-  if (command.kind == OverrideKind::status) return answer(override_status(*slot, command, *override_), *slot);
-  prepare_drain(*slot);
-  return answer(overrides.put(*slot, std::move(override_)) ? Result::ok : Result::unchanged, *slot);
+        time_.wall_ms() + std::chrono::milliseconds(std::min(*command.ttl, model::override_ttl_max)).count();
+  if (command.kind == OverrideKind::status)
+    return answer(status_writes_.override_status(*slot, command, *override_, caller_), *slot);
+  status_writes_.prepare_drain(*slot);
+  return answer(overrides_.put(*slot, std::move(override_)) ? Result::ok : Result::unchanged, *slot);
 }
 
-Outcome Node::Impl::execute(const ClearOverride& command) {
-  Slot* slot = records.find(command.key);
+Outcome Commands::execute(const ClearOverride& command) {
+  Slot* slot = records_.find(command.key);
   if (!slot || (!slot->live && (!override_value(slot->entry->record) || command.kind == OverrideKind::status)))
     return gone_or_unknown(slot);
-  if (override_value(slot->entry->record)) raise_dirty(*slot, command.dirty_ms);
+  if (override_value(slot->entry->record)) lifecycle_.raise_dirty(*slot, command.dirty_ms);
   if (slot->live && has_status_override(slot->entry->record)) {
-    clear_status_override(*slot, command);
+    status_writes_.clear_status_override(*slot, command);
     return answer(Result::ok, *slot);
   }
-  if (!override_value(slot->entry->record) && settings.peers == 0) return answer(Result::unchanged, *slot);
+  if (!override_value(slot->entry->record) && settings_.peers == 0) return answer(Result::unchanged, *slot);
   auto cleared = std::make_shared<Override>();
-  cleared->by = records.by();
-  const bool changed = overrides.put(*slot, std::move(cleared));
-  keep_end_of_override(*slot);
+  cleared->by = records_.by();
+  const bool changed = overrides_.put(*slot, std::move(cleared));
+  lifecycle_.keep_end_of_override(*slot);
   return answer(changed ? Result::ok : Result::unchanged, *slot);
 }
 
-Outcome Node::Impl::execute(const ReadInstance& command) {
-  Slot* slot = records.find(command.key);
+Outcome Commands::execute(const ReadInstance& command) {
+  Slot* slot = records_.find(command.key);
   if (!slot || !slot->live) return gone_or_unknown(slot);
   Outcome out = answer(Result::ok, *slot);
-  if (!is_checked(slot->entry->record)) out.state.not_probed = crashes.not_probed(*slot);
-  out.state.evidence = liveness.evidence_for(*slot);
+  if (!is_checked(slot->entry->record)) out.state.not_probed = crashes_.not_probed(*slot);
+  out.state.evidence = liveness_.evidence_for(*slot);
   return out;
 }
 
-Outcome Node::Impl::execute(const ReleasePreservation& command) {
-  return cluster_preservation.release(command, records.by(), time.now());
+Outcome Commands::execute(const ReleasePreservation& command) {
+  return cluster_preservation_.release(command, records_.by(), time_.now());
+}
+
+/// An override that repeats the registered value mostly looks the same whether it is undone or not.
+void Commands::write_metadata(Slot& slot, Record record) {
+  const EntryPtr replaced = slot.entry;
+  if (same_content(replaced->record, record))
+    records_.replace_quietly(slot, std::move(record));
+  else
+    records_.modify(slot, std::move(record), Cause::changed);
+  leases_.update_scopes(slot, &replaced->record);
 }
 
 }  // namespace muster::core

@@ -1,17 +1,17 @@
+#include "server/core/node/registrations.hpp"
+
 #include <algorithm>
 #include <memory>
-#include <optional>
-#include <string>
+#include <string_view>
 #include <utility>
 
 #include "server/core/base/rules.hpp"
 #include "server/core/leases/lease_terms.hpp"
-#include "server/core/node_impl.hpp"
+#include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
 
-// Executes registrations.
 namespace muster::core {
 namespace {
 
@@ -52,53 +52,8 @@ void follow_changed_metadata(Record& record, std::string_view before) {
 
 }  // namespace
 
-std::optional<Result> Node::Impl::refusal(const Register& command, Slot* slot) const {
-  if (!slot) return std::nullopt;
-  if (slot->live) {
-    if (slot->via_gateway && command.incarnation) return std::nullopt;
-    if (command.incarnation && *command.incarnation < slot->incarnation) return Result::ignored_as_late;
-    if (command.dirty_ms && *command.dirty_ms < slot->dirty_ms &&
-        time.running() - slot->dirty_received < retransmission)
-      return Result::ignored_as_late;
-    return std::nullopt;
-  }
-  if (command.incarnation && *command.incarnation <= fenced(slot->entry->record) &&
-      !is_cancelled_by_gateway(slot->entry->record))
-    return Result::cancelled;
-  if (is_part_of_shutdown(command, *slot, time.running())) return Result::ignored_as_late;
-  return std::nullopt;
-}
-
-std::optional<std::string> Node::Impl::limit_for(const Key& key, const Slot* slot) const {
-  if (slot && slot->live) return std::nullopt;
-  if (records.catalog().live() >= settings.limits.instances) return "limits.instances";
-  if (!records.catalog().knows_service(key.service) && records.catalog().services() >= settings.limits.services)
-    return "limits.services";
-  return std::nullopt;
-}
-
-bool Node::Impl::only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const {
-  const Registration& stored = *slot.entry->record.registration;
-  const bool same_incarnation =
-      command.incarnation ? *command.incarnation == stored.incarnation : !command.new_incarnation;
-  const bool sets_override = command.override_ && !override_value(slot.entry->record);
-  return same_incarnation && !sets_override && stored.reported == command.reported && stored.lease == terms &&
-         *stored.payload == *command.payload;
-}
-
-void Node::Impl::note_incarnation(Slot& slot, Incarnation incarnation, std::int64_t dirty_ms) {
-  slot.incarnation = incarnation;
-  slot.dirty_ms = dirty_ms;
-  slot.dirty_received = time.running();
-}
-
-void Node::Impl::raise_dirty(Slot& slot, std::optional<std::int64_t> dirty_ms) {
-  if (dirty_ms && *dirty_ms > slot.dirty_ms)
-    note_incarnation(slot, std::max(slot.incarnation, incarnation_of(*dirty_ms)), *dirty_ms);
-}
-
-Outcome Node::Impl::execute(const Register& command) {
-  Slot* known = records.find(command.key);
+Outcome Registrations::execute(const Register& command, const Caller* caller) {
+  Slot* known = records_.find(command.key);
   const auto refused = refusal(command, known);
   const std::uint32_t sender = hash_of_caller(caller);
   if (known && known->live) report_conflict(*known, note_registration(*known, command, sender, refused.has_value()));
@@ -116,46 +71,95 @@ Outcome Node::Impl::execute(const Register& command) {
   }
   const bool has_check = model::has_check(*command.payload);
   if (has_check)
-    if (auto out = checks.refusal(command, known)) return std::move(*out);
+    if (auto out = checks_.refusal(command, known)) return std::move(*out);
   const GrantedLease lease =
-      has_check ? GrantedLease{model::endless_lease, false} : grant(command.lease, command.rules, settings.lease);
-  Slot& slot = known ? *known : records.slot(command.key);
-  ++counters.registrations;
+      has_check ? GrantedLease{model::endless_lease, false} : grant(command.lease, command.rules, settings_.lease);
+  Slot& slot = known ? *known : records_.slot(command.key);
+  ++accepted_;
   Outcome out;
   if (slot.live && only_renews(command, slot, lease.terms)) {
     if (command.rules.always_dated) {
-      const std::int64_t dirty = command.dirty_ms.value_or(time.wall_ms());
-      note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
+      const std::int64_t dirty = command.dirty_ms.value_or(time_.wall_ms());
+      lifecycle_.note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
       if (command.dirty_ms) replicate_dirty(slot, dirty);
     }
-    if (slot.entry->record.override_) confirm_reported_status(slot);
-    if (via_gateway || slot.via_gateway) note_gateway(slot);
+    if (slot.entry->record.override_) status_writes_.confirm_reported_status(slot);
+    if (is_gateway(caller) || slot.via_gateway) note_gateway(slot, caller);
     slot.caller = sender;
     slot.renewed_once = false;
-    leases.renew(slot);
-    crashes.renewed(slot, caller, /*registered=*/true);
+    leases_.renew(slot);
+    crashes_.renewed(slot, caller, /*registered=*/true);
     out = answer(Result::unchanged, slot);
   } else {
     slot.caller = sender;
-    out = accept(command, slot, lease.terms);
+    out = accept(command, slot, lease.terms, caller);
   }
   out.lease_raised = lease.raised;
   return out;
 }
 
+void Registrations::note_gateway(Slot& slot, const Caller* caller) {
+  const std::string_view gateway = is_gateway(caller) ? std::string_view(caller->gateway) : std::string_view();
+  if (gateway_of(slot.entry->record) == gateway) return;
+  if (!is_gateway(caller)) CrashDetector::calls_directly(slot);
+  Record record = slot.entry->record;
+  set_gateway(record, gateway, records_.next_version(record));
+  records_.replace_quietly(slot, std::move(record));
+}
+
+void Registrations::report_conflict(Slot& slot, const std::string& place) {
+  if (place.empty() || !slot.other_hosts->alive.empty()) return;
+  slot.other_hosts->alive = place;
+  records_.report_conflict(slot, place);
+}
+
+std::optional<Result> Registrations::refusal(const Register& command, Slot* slot) const {
+  if (!slot) return std::nullopt;
+  if (slot->live) {
+    if (slot->via_gateway && command.incarnation) return std::nullopt;
+    if (command.incarnation && *command.incarnation < slot->incarnation) return Result::ignored_as_late;
+    if (command.dirty_ms && *command.dirty_ms < slot->dirty_ms &&
+        time_.running() - slot->dirty_received < retransmission)
+      return Result::ignored_as_late;
+    return std::nullopt;
+  }
+  if (command.incarnation && *command.incarnation <= fenced(slot->entry->record) &&
+      !is_cancelled_by_gateway(slot->entry->record))
+    return Result::cancelled;
+  if (is_part_of_shutdown(command, *slot, time_.running())) return Result::ignored_as_late;
+  return std::nullopt;
+}
+
+std::optional<std::string> Registrations::limit_for(const Key& key, const Slot* slot) const {
+  if (slot && slot->live) return std::nullopt;
+  if (records_.catalog().live() >= settings_.limits.instances) return "limits.instances";
+  if (!records_.catalog().knows_service(key.service) && records_.catalog().services() >= settings_.limits.services)
+    return "limits.services";
+  return std::nullopt;
+}
+
+bool Registrations::only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const {
+  const Registration& stored = *slot.entry->record.registration;
+  const bool same_incarnation =
+      command.incarnation ? *command.incarnation == stored.incarnation : !command.new_incarnation;
+  const bool sets_override = command.override_ && !override_value(slot.entry->record);
+  return same_incarnation && !sets_override && stored.reported == command.reported && stored.lease == terms &&
+         *stored.payload == *command.payload;
+}
+
 /// Sends a newer dirty timestamp to the other nodes, since they also compare heartbeats with it. Otherwise a client
 /// behind a load balancer would be asked to register again and again. Readers do not see this change.
-void Node::Impl::replicate_dirty(Slot& slot, std::int64_t dirty_ms) {
-  if (dirty_ms <= slot.entry->record.registration->dirty_ms || !membership.any_linked()) return;
+void Registrations::replicate_dirty(Slot& slot, std::int64_t dirty_ms) {
+  if (dirty_ms <= slot.entry->record.registration->dirty_ms || !membership_.any_linked()) return;
   Record record = slot.entry->record;
-  record.registration->version = records.next_version(record);
+  record.registration->version = records_.next_version(record);
   record.registration->dirty_ms = dirty_ms;
-  records.replace_quietly(slot, std::move(record));
+  records_.replace_quietly(slot, std::move(record));
 }
 
 /// A client that sends no incarnation, or only a dirty timestamp, gets one above all that were received or cancelled
 /// here. So a new registration is new, whatever the clock of the client shows.
-Incarnation Node::Impl::incarnation_for(const Register& command, const Slot& slot, const Version& version) const {
+Incarnation Registrations::incarnation_for(const Register& command, const Slot& slot, const Version& version) const {
   if (command.incarnation) return *command.incarnation;
   const bool same = command.dirty_ms ? *command.dirty_ms == slot.dirty_ms : !command.rules.always_dated;
   if (slot.live && same && !command.new_incarnation && !changes_one_that_follows_a_name(command, slot.entry->record))
@@ -165,19 +169,20 @@ Incarnation Node::Impl::incarnation_for(const Register& command, const Slot& slo
   return std::min(std::max({given, fenced(slot.entry->record) + 1, slot.incarnation + 1}), model::incarnation_max);
 }
 
-Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::LeaseTerms& terms) {
+Outcome Registrations::accept(const Register& command, Slot& slot, const model::LeaseTerms& terms,
+                              const Caller* caller) {
   const bool was_live = slot.live;
   const Record& before = slot.entry->record;
   Record record = before;  // the tombstone stays, for the time after this incarnation
 
   Registration registration;
-  registration.version = records.next_version(before);
+  registration.version = records_.next_version(before);
   registration.payload =
       was_live && *before.registration->payload == *command.payload ? before.registration->payload : command.payload;
   registration.reported = command.reported;
   registration.lease = terms;
-  registration.dirty_ms =
-      command.dirty_ms.value_or(command.incarnation ? static_cast<std::int64_t>(*command.incarnation) : time.wall_ms());
+  registration.dirty_ms = command.dirty_ms.value_or(
+      command.incarnation ? static_cast<std::int64_t>(*command.incarnation) : time_.wall_ms());
   registration.incarnation = incarnation_for(command, slot, registration.version);
   const bool same_incarnation = was_live && registration.incarnation == before.registration->incarnation;
   const Incarnation outranked =
@@ -185,20 +190,20 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
   registration.rank = same_incarnation
                           ? before.registration->rank
                           : std::min(std::max(registration.incarnation, outranked + 1), model::incarnation_max);
-  set_home(record, {registration.version, settings.origin});
+  set_home(record, {registration.version, settings_.origin});
   // The node that ended the instance may not have known this override, or may run an earlier version.
-  if (!was_live && has_status_override(record)) clear_override(record, records.next_version(record));
+  if (!was_live && has_status_override(record)) clear_override(record, records_.next_version(record));
   if (command.override_ && !override_value(record)) {
     auto override_ = std::make_shared<Override>();
-    override_->version = records.next_version(record);
+    override_->version = records_.next_version(record);
     override_->value = *command.override_;
-    override_->by = records.by();
+    override_->by = records_.by();
     override_->ends_with_cancel = true;
     record.override_ = std::move(override_);
   }
-  note_incarnation(slot,
-                   same_incarnation ? std::max(slot.incarnation, registration.incarnation) : registration.incarnation,
-                   registration.dirty_ms);
+  lifecycle_.note_incarnation(
+      slot, same_incarnation ? std::max(slot.incarnation, registration.incarnation) : registration.incarnation,
+      registration.dirty_ms);
   record.registration = std::move(registration);
   if (is_checked(record)) begin_check(record, was_live ? &before : nullptr);
   if (was_live && record.metadata_overrides) update_undone(record, record.registration->version);
@@ -208,44 +213,22 @@ Outcome Node::Impl::accept(const Register& command, Slot& slot, const model::Lea
   if (before.tombstone && (!was_live || !is_live(record)) && applies(Rule::old_metadata_ends))
     supersede_end(record, record.registration->version);
   drop_ended_metadata(record);
-  if (via_gateway || slot.via_gateway)
-    set_gateway(record, via_gateway ? caller->gateway : "", record.registration->version);
+  if (is_gateway(caller) || slot.via_gateway)
+    set_gateway(record, is_gateway(caller) ? caller->gateway : "", record.registration->version);
 
   Times times;
-  times.registered_ms = time_of_own_write(record.registration->version, time.wall_ms());
-  times.renewed_ms = time.wall_ms();
+  times.registered_ms = time_of_own_write(record.registration->version, time_.wall_ms());
+  times.renewed_ms = time_.wall_ms();
   times.up_since_ms = was_live ? slot.entry->times.up_since_ms : 0;
-  if (!was_live) revive(slot);
+  if (!was_live) lifecycle_.revive(slot);
   const EntryPtr replaced = slot.entry;
-  records.commit(slot, std::move(record), times, was_live ? Cause::changed : Cause::registered, Action::added);
-  follow_write(slot, was_live ? &replaced->record : nullptr);
-  overrides.update(slot);
+  records_.commit(slot, std::move(record), times, was_live ? Cause::changed : Cause::registered, Action::added);
+  lifecycle_.follow_write(slot, was_live ? &replaced->record : nullptr);
+  overrides_.update(slot);
   slot.renewed_once = false;
-  leases.renew(slot);
-  crashes.renewed(slot, caller, /*registered=*/true);
+  leases_.renew(slot);
+  crashes_.renewed(slot, caller, /*registered=*/true);
   return answer(was_live ? Result::ok : Result::created, slot);
-}
-
-/// Call it after the content of a live instance has changed. `before` is null if it was not live.
-void Node::Impl::follow_write(Slot& slot, const Record* before) {
-  const bool checked = is_checked(slot.entry->record), was_checked = before != nullptr && is_checked(*before);
-  if (checked && !was_checked) leases.release(slot);
-  if (checked || was_checked) checks.written(slot);
-  leases.update_scopes(slot, before);
-  crashes.written(slot, before);
-}
-
-/// The instance registers again after its end. Call it before the record is replaced.
-void Node::Impl::revive(Slot& slot) {
-  slot.other_hosts.reset();
-  tombstones.drop(slot);
-}
-
-/// Reports once that another host at `place` uses the same id. An empty place is ignored.
-void Node::Impl::report_conflict(Slot& slot, const std::string& place) {
-  if (place.empty() || !slot.other_hosts->alive.empty()) return;
-  slot.other_hosts->alive = place;
-  records.report_conflict(slot, place);
 }
 
 }  // namespace muster::core

@@ -1,0 +1,81 @@
+#include "server/core/node/lifecycle.hpp"
+
+#include <memory>
+#include <utility>
+
+#include "server/core/values/gateway.hpp"
+#include "server/core/values/status_rules.hpp"
+
+namespace muster::core {
+
+void Lifecycle::revive(Slot& slot) {
+  slot.other_hosts.reset();
+  tombstones_.drop(slot);
+}
+
+void Lifecycle::follow_write(Slot& slot, const Record* before) {
+  const bool checked = is_checked(slot.entry->record), was_checked = before != nullptr && is_checked(*before);
+  if (checked && !was_checked) leases_.release(slot);
+  if (checked || was_checked) checks_.written(slot);
+  leases_.update_scopes(slot, before);
+  crashes_.written(slot, before);
+}
+
+void Lifecycle::note_incarnation(Slot& slot, Incarnation incarnation, std::int64_t dirty_ms) {
+  slot.incarnation = incarnation;
+  slot.dirty_ms = dirty_ms;
+  slot.dirty_received = time_.running();
+}
+
+void Lifecycle::raise_dirty(Slot& slot, std::optional<std::int64_t> dirty_ms) {
+  if (dirty_ms && *dirty_ms > slot.dirty_ms)
+    note_incarnation(slot, std::max(slot.incarnation, incarnation_of(*dirty_ms)), *dirty_ms);
+}
+
+void Lifecycle::evict(Slot& slot, Cause cause) {
+  Tombstone tombstone;
+  tombstone.evicted = records_.next_version(slot.entry->record);
+  tombstone.why = cause;
+  tombstone.evicted_home = slot.entry->record.home.version;
+  remove(slot, tombstone, /*via_gateway=*/false);
+}
+
+void Lifecycle::remove(Slot& slot, const Tombstone& tombstone, bool via_gateway) {
+  Record record = slot.entry->record;
+  const Cause cause = tombstone.cause();
+  Tombstone named = tombstone;
+  (cause == Cause::cancelled ? named.cancelled_by : named.evicted_by) = records_.by();
+  Record ended;
+  ended.tombstone = std::make_shared<const Tombstone>(std::move(named));
+  record = merge(record, ended);
+  if (via_gateway) mark_gateway_cancel(record, tombstone.cancelled);
+  const bool ends = has_status_override(record);
+  const bool full = overrides_.orphaned().size() >= settings_.limits.orphaned_overrides;  // existing ones are kept
+  if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
+  end(slot, std::move(record), cause);
+}
+
+void Lifecycle::end(Slot& slot, Record record, Cause cause) {
+  if (is_checked(slot.entry->record)) checks_.end(slot);
+  const Monotonic counts_on = leases_.end(slot, cause);
+  records_.end(slot, std::move(record), cause);
+  remember_end(slot, counts_on.count() ? counts_on : settings_.tombstone_retention);
+}
+
+void Lifecycle::remember_end(Slot& slot, Monotonic span) {
+  tombstones_.keep(slot, span);
+  overrides_.update(slot);
+}
+
+void Lifecycle::keep_end_of_override(Slot& slot) {
+  if (!slot.live && !tombstones_.has(slot)) remember_end(slot, settings_.tombstone_retention);
+}
+
+void Lifecycle::forget(Slot& slot) {
+  tombstones_.drop(slot);
+  leases_.forget(slot);
+  slot.unlink();
+  records_.forget(slot);
+}
+
+}  // namespace muster::core

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+
+#include "server/core/base/running_time.hpp"
+#include "server/core/base/settings.hpp"
+#include "server/core/health/checks.hpp"
+#include "server/core/health/crash_detector.hpp"
+#include "server/core/leases/leases.hpp"
+#include "server/core/records/overrides.hpp"
+#include "server/core/records/records.hpp"
+#include "server/core/records/tombstones.hpp"
+
+namespace muster::core {
+
+/// Returns the incarnation that a dirty timestamp stands for. Clients can send any timestamp, but peers refuse records
+/// with an incarnation above the maximum.
+inline Incarnation incarnation_of(std::int64_t dirty_ms) {
+  return std::min(static_cast<Incarnation>(std::max<std::int64_t>(dirty_ms, 1)), model::incarnation_max);
+}
+
+/// Tells the parts of a node, in the right order, that an instance has begun, changed or ended. Both the commands of
+/// clients and the records of peers go through it.
+class Lifecycle {
+ public:
+  /// The references must outlive this object.
+  Lifecycle(const Settings& settings, const RunningTime& time, Records& records, Leases& leases, Overrides& overrides,
+            Tombstones& tombstones, CrashDetector& crashes, Checks& checks)
+      : settings_(settings),
+        time_(time),
+        records_(records),
+        leases_(leases),
+        overrides_(overrides),
+        tombstones_(tombstones),
+        crashes_(crashes),
+        checks_(checks) {}
+
+  /// The instance registers again after its end. Call it before the record is replaced.
+  void revive(Slot& slot);
+  /// Call it after the content of a live instance has changed. `before` is null if it was not live.
+  void follow_write(Slot& slot, const Record* before);
+  void note_incarnation(Slot& slot, Incarnation incarnation, std::int64_t dirty_ms);
+  void raise_dirty(Slot& slot, std::optional<std::int64_t> dirty_ms);
+  void evict(Slot& slot, Cause cause);
+  void remove(Slot& slot, const Tombstone& tombstone, bool via_gateway);
+  /// Ends a live instance. Precondition: `record` is not live.
+  void end(Slot& slot, Record record, Cause cause);
+  /// Remembers a record that has ended, or that changed after its end. The node checks it again after `span`.
+  void remember_end(Slot& slot, Monotonic span);
+  /// An orphaned override may have outlived its tombstone. If it ends, its end must be remembered like a delete.
+  void keep_end_of_override(Slot& slot);
+  /// Forgets a record that has ended. May destroy the slot.
+  void forget(Slot& slot);
+
+ private:
+  const Settings& settings_;
+  const RunningTime& time_;
+  Records& records_;
+  Leases& leases_;
+  Overrides& overrides_;
+  Tombstones& tombstones_;
+  CrashDetector& crashes_;
+  Checks& checks_;
+};
+
+}  // namespace muster::core

@@ -1,0 +1,113 @@
+#include "server/core/node/peer_report.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <utility>
+
+namespace muster::core {
+
+void PeerReport::watch_nodes(std::vector<NodeChange>& changes) {
+  node_watch_.keep(membership_.members());
+  for (const auto& [node, member] : membership_.members()) {
+    if (!member.linked && names_.replaced(node)) continue;
+    const Reach reach = reach_of(member, time_.running());
+    expect_late_readers(member);
+    if (const auto news = node_watch_.update(member.origin, reach, member.last_message, time_.running()))
+      changes.push_back({names_.name(node), reach, news->known, news->away, member.leases.count});
+  }
+}
+
+std::vector<PeerView> PeerReport::peers(Now now) const {
+  const Monotonic running = time_.running_at(now.monotonic);
+  std::vector<PeerView> out;
+  for (const auto& [node, member] : membership_.members()) {
+    if (!member.linked && names_.replaced(node)) continue;  // it has returned with another id
+    PeerView view;
+    view.origin = member.origin;
+    view.address = names_.name(node);
+    view.reach = reach_of(member, running);
+    view.lasting = member.lasting;
+    view.linked = member.linked;
+    view.reachable = membership_.is_reachable(node, running);
+    view.ready = view.reachable && !member.left && member.ready;
+    view.merged = replication_.merged(member.origin);
+    view.leases = member.leases.count;
+    view.last_message = running - member.last_message;
+    for (const auto& [origin, clock] : replication_.known().clocks())
+      view.lacks += member.known.at(origin) < clock ? 1 : 0;
+    for (const auto& [origin, clock] : member.known.clocks())
+      view.lacking += replication_.known().at(origin) < clock ? 1 : 0;
+    view.equal = member.linked && member.known_complete && view.lacks + view.lacking == 0 &&
+                 member.content == records_.catalog().tree().root(member.dialect);
+    view.withheld = withheld_from(member.dialect);
+    if (const auto last = anti_entropy_.last().find(member.origin); last != anti_entropy_.last().end()) {
+      view.comparison = last->second;
+      view.comparison->at = running - last->second.at;
+    }
+    out.push_back(std::move(view));
+  }
+  for (const auto& [node, address, last_message_ms] : gone_before()) {
+    PeerView view;
+    view.origin.node = node;
+    view.address = address;
+    view.last_message = std::chrono::milliseconds(std::max<WallMs>(now.wall_ms - last_message_ms, 0));
+    out.push_back(std::move(view));
+  }
+  return out;
+}
+
+std::vector<peer::Report::Address> PeerReport::gone_before() const {
+  std::vector<peer::Report::Address> out;
+  if (settings_.peers <= membership_.linked()) return out;
+  for (const peer::Report::Address& known : names_.all())
+    if (known.last_message_ms != 0 && known.node != settings_.origin.node &&
+        !membership_.members().contains(known.node) && !names_.replaced(known.node))
+      out.push_back(known);
+  return out;
+}
+
+SelfPreservation::HomeState PeerReport::state_of_home(const std::string& home) const {
+  using State = SelfPreservation::HomeState;
+  const auto is_home = [&](std::uint64_t node) { return model::node_name(node) == home; };
+  if (is_home(settings_.origin.node)) return State::explained;
+  for (const auto& each : names_.all())
+    if (is_home(each.node) && names_.replaced(each.node)) return State::explained;
+  for (const auto& [node, member] : membership_.members()) {
+    if (!is_home(node)) continue;
+    if (membership_.is_reachable(node, time_.running()) || membership_.retired(member, settings_.peers))
+      return State::explained;
+    return member.closed_link ? State::ended : State::silent;
+  }
+  return State::silent;
+}
+
+Reach PeerReport::reach_of(const Membership::Member& member, Monotonic running) const {
+  if (member.linked) return Reach::linked;
+  if (member.left) return Reach::left;
+  return membership_.is_reachable(member.origin.node, running) ? Reach::relayed : Reach::unreachable;
+}
+
+/// Returns the live instances and orphaned overrides that a peer of this dialect does not get.
+Withheld PeerReport::withheld_from(Dialect dialect) const {
+  if (dialect == Dialect::extensible) return {};
+  Withheld out = records_.catalog().tree().withheld(dialect);
+  for (const auto& [key, slot] : overrides_.orphaned()) {
+    if (peer::reads_key(dialect, key.service, key.id)) continue;
+    ++out.records;
+    if (out.examples.size() < Withheld::examples_max) out.examples.push_back(key);
+  }
+  return out;
+}
+
+/// The clients of a node whose process has ended move at once. Those of a hung node or a lost host wait for their
+/// time-outs, also if another node has replaced it meanwhile. Spring's have needed up to 15 minutes.
+void PeerReport::expect_late_readers(const Membership::Member& member) {
+  constexpr Monotonic silence_min = std::chrono::seconds(10);
+  constexpr Monotonic wait_max = std::chrono::minutes(20);
+  if (member.closed_link || time_.running() - member.last_message < silence_min) return;
+  if (time_.running() >= late_readers_until_) late_readers_from_ = member.last_message + settings_.change_retention / 2;
+  late_readers_until_ = std::max(late_readers_until_, member.last_message + wait_max);
+}
+
+}  // namespace muster::core

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/core/base/running_time.hpp"
+#include "server/core/base/settings.hpp"
+#include "server/core/cluster/membership.hpp"
+#include "server/core/health/checks.hpp"
+#include "server/core/health/crash_detector.hpp"
+#include "server/core/leases/leases.hpp"
+#include "server/core/node/lifecycle.hpp"
+#include "server/core/node/outcome.hpp"
+#include "server/core/node/status_writes.hpp"
+#include "server/core/records/overrides.hpp"
+#include "server/core/records/records.hpp"
+
+namespace muster::core {
+
+/// An older dirty timestamp that arrives within this time after a newer one is a late retransmission. If it arrives
+/// later, the clock of the client was set back.
+inline constexpr Monotonic retransmission{60'000'000};
+
+/// Executes registrations, and notes from where an instance renews. A caller may be null.
+class Registrations {
+ public:
+  /// The references must outlive this object.
+  Registrations(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
+                Leases& leases, Overrides& overrides, CrashDetector& crashes, Checks& checks, Lifecycle& lifecycle,
+                StatusWrites& status_writes)
+      : settings_(settings),
+        time_(time),
+        membership_(membership),
+        records_(records),
+        leases_(leases),
+        overrides_(overrides),
+        crashes_(crashes),
+        checks_(checks),
+        lifecycle_(lifecycle),
+        status_writes_(status_writes) {}
+
+  Outcome execute(const Register& command, const Caller* caller);
+  /// Notes through whom a live instance has just renewed. Call it before the crash detector learns of the renewal.
+  void note_gateway(Slot& slot, const Caller* caller);
+  /// Reports once that another host at `place` uses the same id. An empty place is ignored.
+  void report_conflict(Slot& slot, const std::string& place);
+  /// How many registrations were accepted, including those that changed nothing.
+  std::uint64_t accepted() const { return accepted_; }
+
+ private:
+  Outcome answer(Result result, const Slot& slot) const { return outcome_with_state(result, slot, leases_, time_); }
+  std::optional<Result> refusal(const Register& command, Slot* slot) const;
+  std::optional<std::string> limit_for(const Key& key, const Slot* slot) const;
+  bool only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const;
+  void replicate_dirty(Slot& slot, std::int64_t dirty_ms);
+  Incarnation incarnation_for(const Register& command, const Slot& slot, const Version& version) const;
+  Outcome accept(const Register& command, Slot& slot, const model::LeaseTerms& terms, const Caller* caller);
+
+  const Settings& settings_;
+  const RunningTime& time_;
+  const Membership& membership_;
+  Records& records_;
+  Leases& leases_;
+  Overrides& overrides_;
+  CrashDetector& crashes_;
+  Checks& checks_;
+  Lifecycle& lifecycle_;
+  StatusWrites& status_writes_;
+  std::uint64_t accepted_ = 0;
+};
+
+}  // namespace muster::core

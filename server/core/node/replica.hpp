@@ -1,0 +1,112 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/core/base/outbox.hpp"
+#include "server/core/base/running_time.hpp"
+#include "server/core/base/settings.hpp"
+#include "server/core/cluster/anti_entropy.hpp"
+#include "server/core/cluster/membership.hpp"
+#include "server/core/cluster/node_names.hpp"
+#include "server/core/cluster/replication.hpp"
+#include "server/core/cluster/startup.hpp"
+#include "server/core/health/checks.hpp"
+#include "server/core/leases/leases.hpp"
+#include "server/core/node/lifecycle.hpp"
+#include "server/core/records/overrides.hpp"
+#include "server/core/records/records.hpp"
+#include "server/core/records/tombstones.hpp"
+
+namespace muster::core {
+
+/// Installs the records that other nodes wrote, or that this node kept on disk, and hands out its own.
+class Replica final : public Replication::Store, public AntiEntropy::Store {
+ public:
+  /// The references must outlive this object.
+  Replica(const Settings& settings, const RunningTime& time, Outbox& outbox, Membership& membership,
+          Replication& replication, Records& records, Leases& leases, Overrides& overrides,
+          const Tombstones& tombstones, const Startup& startup, const NodeNames& names, Checks& checks,
+          Lifecycle& lifecycle)
+      : settings_(settings),
+        time_(time),
+        outbox_(outbox),
+        membership_(membership),
+        replication_(replication),
+        records_(records),
+        leases_(leases),
+        overrides_(overrides),
+        tombstones_(tombstones),
+        startup_(startup),
+        names_(names),
+        checks_(checks),
+        lifecycle_(lifecycle) {}
+
+  // See the members of Node that have these names.
+  void restore(const KeyedRecord& item);
+  void restored(const VersionVector& known, const VersionVector& floors);
+  void corrupt(const Key& key);
+
+  // Replication::Store
+  void apply(const KeyedRecord& item, const std::string& by) override;
+  StateCut cut() override;
+  void begin_full_state(const model::Origin& peer, const VersionVector& floors) override;
+  void apply_full_state(const KeyedRecord& item, const VersionVector& cover) override;
+  void end_full_state(const VersionVector& cover) override;
+
+  // AntiEntropy::Store
+  Repaired repair(const KeyedRecord& item) override;
+  bool comparable(const model::Origin& peer) const override;
+  void compared(const model::Origin& peer, Monotonic since) override;
+  const ContentTree& tree() const override { return records_.catalog().tree(); }
+  const VersionVector& replicated() const override { return replication_.known(); }
+
+  /// Whether anti-entropy has corrected a record within this time.
+  bool has_repaired_within(Monotonic span) const { return repaired_at_ && time_.running() - *repaired_at_ < span; }
+  /// How many evictions by other nodes were undone because the instance renews here.
+  std::uint64_t defended() const { return defended_; }
+
+ private:
+  std::optional<Record> unknown_part(const Record& record) const;
+  std::uint64_t deleted_until() const;
+  Record keep_unreadable(const Slot& slot, Record kept) const;
+  void install(Slot& slot, Record record);
+  bool renewed_since_forgotten(const Slot& slot) const;
+  void defend(const Slot& slot, Record& record);
+  void correct_override(const Slot& slot, Record& record);
+  void apply_live(Slot& slot, Record record);
+  bool left_before_start(const Slot& slot, const Record& record) const;
+  void apply_removed(Slot& slot, Record record);
+  void send_withheld_overrides(const model::Origin& peer);
+
+  const Settings& settings_;
+  const RunningTime& time_;
+  Outbox& outbox_;
+  Membership& membership_;
+  Replication& replication_;
+  Records& records_;
+  Leases& leases_;
+  Overrides& overrides_;
+  const Tombstones& tombstones_;
+  const Startup& startup_;
+  const NodeNames& names_;
+  Checks& checks_;
+  Lifecycle& lifecycle_;
+  std::uint64_t defended_ = 0;
+  const Monotonic began_ = time_.monotonic();
+  /// When anti-entropy last corrected a record, in running time. Version vectors do not show such a change, so readers
+  /// that come from another node get full lists for a while.
+  std::optional<Monotonic> repaired_at_;
+  /// A peer has sent an orphaned override that was withheld. It may be outdated, so this node sends such overrides too.
+  bool got_withheld_override_ = false;
+  /// The last full state that a peer sent.
+  struct {
+    std::uint32_t number = 0;
+    model::Origin sender;
+    Dialect dialect = Dialect::extensible;  ///< of the sender
+    std::uint64_t forgotten = 0;            ///< clock of the latest delete that the sender has forgotten
+  } full_state_;
+};
+
+}  // namespace muster::core

@@ -1,0 +1,90 @@
+#include "server/core/node/status_writes.hpp"
+
+#include <utility>
+
+#include "server/core/values/checked_record.hpp"
+#include "server/core/values/status_rules.hpp"
+
+namespace muster::core {
+
+Result StatusWrites::override_status(Slot& slot, const SetOverride& command, Override override_, const Caller* caller) {
+  const Record& record = slot.entry->record;
+  if (status_if_reachable(record) == command.value) {
+    repeat_status(slot);
+    return Result::unchanged;
+  }
+  // A drain with this value is only hidden by the reported status. It must last longer than this override would.
+  if (override_value(record) == command.value && !has_status_override(record)) return Result::unchanged;
+  const bool replaces = !can_be_overridden(record.registration->reported) || is_reported_status_replaced(record);
+  lifecycle_.raise_dirty(slot, command.dirty_ms);
+  write_status(slot, std::move(override_), replaces ? std::optional(command.value) : std::nullopt);
+  crashes_.status_set(slot, caller);
+  return Result::ok;
+}
+
+void StatusWrites::clear_status_override(Slot& slot, const ClearOverride& command) {
+  const Record& record = slot.entry->record;
+  std::optional<Status> reported = command.status;
+  if (!is_reported_status_replaced(record)) {
+    if (reported == record.registration->reported) reported.reset();
+  } else if (!reported) {
+    // A deployment ends its drain after the new process has said that it is UP. That must not take it out of service.
+    const bool stays_up = command.kind == OverrideKind::drain && override_value(record) == Status::up;
+    reported = stays_up ? Status::up : Status::unknown;
+    if (is_checked(record)) reported = model::reported_by(checks_of(record));  // nobody registers it again
+  }
+  Override cleared;
+  cleared.by = records_.by();
+  write_status(slot, std::move(cleared), reported);
+}
+
+void StatusWrites::prepare_drain(Slot& slot) {
+  const Record& before = slot.entry->record;
+  if (!slot.live || !has_status_override(before) || replaced_status(before) != Status::out_of_service) return;
+  Record record = before;
+  record.registration->version = records_.next_version(record);
+  record.registration->reported = Status::up;
+  record.registration->dirty_ms = slot.dirty_ms;
+  records_.modify(slot, std::move(record), Cause::changed);
+}
+
+void StatusWrites::confirm_reported_status(Slot& slot) {
+  if (!is_reported_status_replaced(slot.entry->record)) return;
+  Record record = slot.entry->record;
+  record.registration->version = records_.next_version(record);
+  records_.replace_quietly(slot, std::move(record));
+}
+
+/// Sets the override of a live instance, or clears it if `override_` has no value. See set_status_override().
+void StatusWrites::write_status(Slot& slot, Override override_, std::optional<Status> reported) {
+  const Record& before = slot.entry->record;
+  Record record = before;
+  set_status_override(record, std::move(override_), reported, records_.next_version(record));
+  if (reported) record.registration->dirty_ms = slot.dirty_ms;  // peers take it from each new registration
+  if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
+  Cause cause = Cause::changed;
+  if (override_value(record) != override_value(before))
+    cause = override_value(record) ? Cause::drained : Cause::undrained;
+  if (same_content(before, record))
+    records_.replace_quietly(slot, std::move(record));
+  else
+    records_.modify(slot, std::move(record), cause);
+  overrides_.update(slot);
+}
+
+/// The status was set to the one that shows here. Another node may have an earlier write that has not arrived yet, and
+/// programs do not say their status twice. So this write replaces it. Readers see no change.
+void StatusWrites::repeat_status(Slot& slot) {
+  if (settings_.peers == 0) return;
+  const Record& record = slot.entry->record;
+  const Status status = status_if_reachable(record);
+  if (has_status_override(record) && override_value(record) == status) {
+    Override again = *record.override_;
+    again.ends = {};
+    write_status(slot, std::move(again), replaced_status(record));
+  } else if (!override_value(record) && status == Status::up) {
+    write_status(slot, {}, replaced_status(record));
+  }
+}
+
+}  // namespace muster::core
