@@ -2,12 +2,12 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
   LIBRARIES muster_net PkgConfig::nghttp2
   SOURCES
     accept_test.cpp
-    response_test.cpp
     address_book_test.cpp
     client.cpp
     cluster.cpp
     coarse_clock_test.cpp
     drain_test.cpp
+    end_cause_test.cpp
     fair_share_test.cpp
     grpc_client.cpp
     grpc_limits_test.cpp
@@ -26,6 +26,7 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
     prober_test.cpp
     raw_peer.cpp
     request_reader_test.cpp
+    response_test.cpp
     stream_test.cpp
     toy_server.cpp
   BATCH

@@ -111,7 +111,8 @@ TEST_CASE("addresses of a linked node are not dialed, and dialed soon after the 
   book.answered(at("10.0.0.1"), {model::Origin{7, 1}, {}, {}}, Time(0));
   book.answered(at("10.0.0.2"), {model::Origin{7, 1}, at("10.0.0.2"), {}}, Time(0));
   book.node_up({7, 1});
-  book.ended(at("10.0.0.2"), {Kind::refused, "it reports: " + std::string(net::linked_already)}, Time(0), Time(0));
+  book.ended(at("10.0.0.2"), {Kind::refused, "any words", net::RefusalCause::other_side, net::EndCause::linked_already},
+             Time(0), Time(0));
   CHECK(book.take_due_endpoints(Time(60'000)).empty());
   for (const auto& one : book.status()) {
     CHECK(one.state == PeerState::connected);

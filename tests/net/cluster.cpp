@@ -50,8 +50,9 @@ void LinkedNode::peer_up(const net::PeerInfo& peer) {
   up[peer.origin] = peer;
 }
 
-void LinkedNode::peer_down(model::Origin origin, const std::string& reason) {
+void LinkedNode::peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) {
   up.erase(origin);
+  last_end_cause = cause;
   downs.emplace_back(origin, reason);
 }
 

@@ -39,6 +39,7 @@ class LinkedNode final : public net::Peers::Owner, public api::Handler {
 
   std::map<model::Origin, net::PeerInfo> up;
   std::vector<std::pair<model::Origin, std::string>> downs;
+  net::EndCause last_end_cause = net::EndCause::other;
   std::map<model::Origin, std::vector<std::string>> messages;
   std::vector<std::string> refusals;
   std::uint64_t received_bytes = 0;
@@ -48,7 +49,7 @@ class LinkedNode final : public net::Peers::Owner, public api::Handler {
 
  private:
   void peer_up(const net::PeerInfo& peer) override;
-  void peer_down(model::Origin origin, const std::string& reason) override;
+  void peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) override;
   void on_message(model::Origin origin, std::string_view message) override;
   void on_flushed(model::Origin origin) override;
   void peer_refused(const std::string& remote, const std::string& reason) override;

@@ -47,6 +47,7 @@ TEST_CASE("a message that is refused ends the link, and both sides know why", "[
   pair.a.peers().send(pair.b.origin(), message("second"));
   REQUIRE(run_until(pair.loop, [&] { return !pair.a.downs.empty() && !pair.b.downs.empty(); }));
   CHECK(pair.b.downs.front().second == "refused: its clock is wrong");
+  CHECK(pair.b.last_end_cause == net::EndCause::message_refused);
   CHECK(pair.a.downs.front().second.find("its clock is wrong") != std::string::npos);
   CHECK(pair.b.messages[pair.a.origin()].size() == 1);
   // The nodes link again and again. The reason stays visible to operators.
@@ -62,7 +63,9 @@ TEST_CASE("a message that is refused ends the link, and both sides know why", "[
 
 TEST_CASE("a message that was refused is forgotten some time after the last one", "[net]") {
   net::Refusals refusals;
-  refusals.add({"10.0.0.2", "", 2, false, net::RefusalCause::message, "refused: its clock is wrong"}, seconds(1));
+  refusals.add({"10.0.0.2", "", 2, false, net::RefusalCause::message, "refused: its clock is wrong",
+                net::EndCause::message_refused},
+               seconds(1));
   refusals.add({"10.0.0.2", "", 2, false, net::RefusalCause::secret, "its cluster.secret differs"}, seconds(1));
   refusals.forget(2, "10.0.0.2");
   REQUIRE(refusals.status(seconds(11)).size() == 1);

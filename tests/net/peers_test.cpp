@@ -229,6 +229,7 @@ TEST_CASE("the list changes while the node runs", "[net]") {
   CHECK(a.has(c.origin()));
   REQUIRE(b.downs.size() == 1);
   CHECK(b.downs[0].second == "it reports: the node was removed from the list of peers");
+  CHECK(b.last_end_cause == net::EndCause::removed_from_list);
   a.peers().set_addresses({});
   REQUIRE(run_until(loop, [&] { return a.up.empty(); }));
   CHECK(a.peers().status().addresses.empty());
@@ -325,6 +326,7 @@ TEST_CASE("a node that shuts down sends the queued messages, and then the reason
   REQUIRE(run_until(loop, [&] { return done && !b.has(a.origin()); }));
   CHECK(b.messages[a.origin()].size() == 100);
   CHECK(b.downs.at(0).second == "it reports: the node is shutting down");
+  CHECK(b.last_end_cause == net::EndCause::shutting_down);
   CHECK(a.downs.size() == 1);
   CHECK_FALSE(a.peers().has_room());
 }

@@ -60,7 +60,7 @@ class Encodings {
 
 std::string refused_for_good(const std::vector<net::PeerAddressStatus>& addresses) {
   for (const net::PeerAddressStatus& address : addresses) {
-    const bool ends = address.indirect && address.reason.find(net::not_in_peers) != std::string::npos;
+    const bool ends = address.indirect && address.end_cause == net::EndCause::caller_not_listed;
     if (address.state == net::PeerState::refused && !ends) return address.address + ": " + address.reason;
   }
   return {};
@@ -223,7 +223,7 @@ void Cluster::log_refusals(const std::vector<net::PeerRefusalStatus>& refusals) 
     const bool lasts = refused.first_ago - refused.last_ago >= refused_logged_after;
     const bool silent = refused.cause == net::RefusalCause::greeting || refused.cause == net::RefusalCause::room;
     // refuse_clock() or peer_down() has already logged refused messages.
-    const bool logged = refused.reason.find(net::message_refused) != std::string::npos;
+    const bool logged = refused.end_cause == net::EndCause::message_refused;
     const std::string& address = refused.dialed || refused.address.empty() ? refused.remote : refused.address;
     if (!lasts || logged || (silent && !refused.dialed) || logged_refusals_.size() >= logged_refusals_max ||
         !logged_refusals_.emplace(address, refused.reason).second)
@@ -351,12 +351,12 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
                                 std::ranges::count(can, peer::checks_capability) > 0});
 }
 
-void Cluster::peer_down(model::Origin origin, const std::string& reason) {
+void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) {
   log_->debug("link down node={} boot={} reason={}", model::node_name(origin.node), origin.boot, reason);
   links_.erase(origin);
   settings_.link_down(origin);
-  if (reason.find(net::message_refused) != std::string::npos) log_clock_refused(origin, reason);
-  registry_.notify(core::PeerDown{origin, reason.ends_with(net::shutting_down) || reason.ends_with(net::not_listed)});
+  if (cause == net::EndCause::message_refused) log_clock_refused(origin, reason);
+  registry_.notify(core::PeerDown{origin, net::has_left(cause)});
   if (links_.empty()) release(writes_);
 }
 

@@ -149,7 +149,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
 
   // net::Peers::Owner
   void peer_up(const net::PeerInfo& peer) override;
-  void peer_down(model::Origin origin, const std::string& reason) override;
+  void peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) override;
   void on_message(model::Origin origin, std::string_view message) override;
   void on_flushed(model::Origin origin) override;
   void peer_refused(const std::string& remote, const std::string& reason) override;

@@ -3,8 +3,6 @@
 #include <set>
 #include <utility>
 
-#include <boost/asio/error.hpp>
-
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/peer_address.hpp"
@@ -33,8 +31,7 @@ std::string routed_name(const std::string& entry, const std::string& own_url) {
 
 /// Whether the last attempt to dial found a host there, but no process.
 bool refuses_connections(const net::PeerEndpointStatus& endpoint) {
-  return endpoint.state == net::PeerState::unavailable &&
-         endpoint.reason == boost::system::error_code(boost::asio::error::connection_refused).message();
+  return endpoint.state == net::PeerState::unavailable && endpoint.end_cause == net::EndCause::connection_refused;
 }
 
 }  // namespace

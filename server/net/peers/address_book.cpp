@@ -209,6 +209,7 @@ void AddressBook::came_up(const Destination& to, Time now) {
   if (found == targets_.end()) return;
   Target& target = found->second;
   target.reason.clear();
+  target.end_cause = EndCause::other;
   target.secrets_refused = 0;
   if (!target.forwarded) return;
   // The address may lead to other nodes as well, so dial it again.
@@ -223,9 +224,8 @@ void AddressBook::ended(const Destination& to, const PeerLink::Ending& ending, T
   target.under_way = false;
   target.state = state_after(ending.kind);
   target.reason = ending.reason;
-  // Every release names the setting in its reason.
-  if (target.state == PeerState::refused && ending.reason.find("cluster.secret") != std::string::npos)
-    ++target.secrets_refused;
+  target.end_cause = ending.end_cause;
+  if (target.state == PeerState::refused && ending.end_cause == EndCause::secret_refused) ++target.secrets_refused;
   const bool ourselves = ending.kind == PeerLink::Ending::Kind::ourselves;
   if (target.forwarded && (ourselves || is_linked(target))) {
     target.failures = 0;
@@ -252,9 +252,10 @@ void AddressBook::node_down(std::uint64_t node, Time now) {
   for (auto& [endpoint, target] : targets_) {
     if (!target.node || target.node->node != node) continue;
     target.next = now + delay(target.failures);
-    if (!target.reason.ends_with(linked_already)) continue;
+    if (target.end_cause != EndCause::linked_already) continue;
     target.state = PeerState::connecting;
     target.reason = "the link has ended";
+    target.end_cause = EndCause::other;
   }
 }
 
@@ -334,7 +335,10 @@ PeerEndpointStatus AddressBook::status_of(const Endpoint& endpoint, const Target
   PeerEndpointStatus out;
   out.endpoint = text_of(endpoint);
   out.state = is_linked(target) ? PeerState::connected : target.state;
-  if (out.state != PeerState::connected) out.reason = target.reason;
+  if (out.state != PeerState::connected) {
+    out.reason = target.reason;
+    out.end_cause = target.end_cause;
+  }
   out.node = out.state == PeerState::connected ? linked_.at(target.node->node) : target.node;
   out.only_ourselves = !target.node && target.answered_last == std::uint64_t{0};
   return out;
@@ -365,6 +369,7 @@ std::vector<PeerAddressStatus> AddressBook::status() const {
       if (rank(latest.state) < rank(one.state)) {
         one.state = latest.state;
         one.reason = latest.reason;
+        one.end_cause = latest.end_cause;
       }
     }
     out.push_back(std::move(one));

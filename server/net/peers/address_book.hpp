@@ -132,6 +132,7 @@ class AddressBook {
   struct Target {
     PeerState state = PeerState::connecting;
     std::string reason;
+    EndCause end_cause = EndCause::other;
     std::optional<model::Origin> node;
     Time next{0};
     unsigned failures = 0;

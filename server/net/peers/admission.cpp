@@ -48,7 +48,8 @@ std::optional<LinkRefusal> Admission::check(const peer::Hello& hello, const boos
   if (hello.token) remember(from, *hello.token);
   const std::string caller = port == 0 ? from.to_string() : text_of(AddressBook::Endpoint(from, port));
   return LinkRefusal{RefusalCause::unlisted,
-                     caller + std::string(not_in_peers) + ": add it there, or set cluster.secret on all nodes"};
+                     caller + std::string(not_in_peers) + ": add it there, or set cluster.secret on all nodes",
+                     EndCause::caller_not_listed};
 }
 
 }  // namespace muster::net

@@ -62,7 +62,7 @@ std::string_view Handshake::reason_to_send() const {
 }
 
 void Handshake::refuse(RefusalCause cause, std::string reason) {
-  refusal_ = {cause, std::move(reason)};
+  refusal_ = {cause, std::move(reason), cause == RefusalCause::secret ? EndCause::secret_refused : EndCause::other};
   state_ = State::refused;
 }
 

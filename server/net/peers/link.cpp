@@ -75,13 +75,14 @@ void PeerLink::deliver() {
     const auto item = in_.next();
     if (!item) {
       const auto kind = up() ? Ending::Kind::lost : Ending::Kind::refused;
-      return end(kind, "it sent a malformed message: its lengths are wrong", true, RefusalCause::greeting);
+      return end({kind, "it sent a malformed message: its lengths are wrong", RefusalCause::greeting}, true);
     }
     bytes += item->size();
     ++counts_.messages_in;
     if (up()) {
       owner_.link_received(*this, *item);
-      if (refusal_) return end(Ending::Kind::refused, *refusal_, true, RefusalCause::message);
+      if (refusal_)
+        return end({Ending::Kind::refused, *refusal_, RefusalCause::message, EndCause::message_refused}, true);
     } else {
       greet(*item);
     }
@@ -96,7 +97,7 @@ void PeerLink::greet(std::string_view greeting) {
   if (handshake_.state() == Handshake::State::verified) {
     flush();  // With this proof, the other side knows which node it has reached, even if it is refused now.
     if (const auto refusal = owner_.link_verified(*this))
-      return end(Ending::Kind::refused, refusal->reason, true, refusal->cause);
+      return end({Ending::Kind::refused, refusal->reason, refusal->cause, refusal->end_cause}, true);
     out_.add_greeting(handshake_.welcome());
   }
   flush();
@@ -111,9 +112,11 @@ void PeerLink::check_greeting() {
     case Handshake::State::welcome:
       return;
     case Handshake::State::refused:
-      return end(Ending::Kind::refused, handshake_.reason(), true, handshake_.refusal().cause);
+      return end(
+          {Ending::Kind::refused, handshake_.reason(), handshake_.refusal().cause, handshake_.refusal().end_cause},
+          true);
     case Handshake::State::ourselves:
-      return end(Ending::Kind::ourselves, handshake_.reason(), true);
+      return end({Ending::Kind::ourselves, handshake_.reason()}, true);
     case Handshake::State::done:
       state_ = State::up;
       since_ = clock_.now();
@@ -166,29 +169,29 @@ void PeerLink::on_wrote() {
   const std::size_t messages = out_.flushed();
   flushed_ += messages;
   counts_.messages_out += messages;
-  if (finishing_ && out_.empty()) return end(Ending::Kind::lost, *finishing_, true);
+  if (finishing_ && out_.empty()) return end(*finishing_, true);
   flush();
   if (messages > 0 && up()) owner_.link_flushed(*this);
 }
 
-void PeerLink::on_failed(const std::string& reason, bool reported) {
+void PeerLink::on_failed(const std::string& reason, bool reported, EndCause cause) {
   const auto self = shared_from_this();
   auto kind = reported ? Ending::Kind::refused : Ending::Kind::unavailable;
   if (up()) kind = Ending::Kind::lost;
-  end(kind, reason, false, RefusalCause::other_side);
+  end({kind, reason, RefusalCause::other_side, cause}, false);
 }
 
-void PeerLink::end(Ending::Kind kind, const std::string& reason, bool notify, RefusalCause cause) {
+void PeerLink::end(const Ending& ending, bool notify) {
   const auto self = shared_from_this();
   if (state_ == State::ended) return;
   state_ = State::ended;
   if (notify) {
     socket_->close(handshake_.state() == Handshake::State::refused ? handshake_.reason_to_send()
-                                                                   : std::string_view(reason));
+                                                                   : std::string_view(ending.reason));
   } else {
     socket_->cut();
   }
-  owner_.link_ended(*this, {kind, reason, cause});
+  owner_.link_ended(*this, ending);
 }
 
 void PeerLink::check() {
@@ -201,14 +204,15 @@ void PeerLink::check() {
       [[fallthrough]];
     case State::greeting:
       if (deadline_ >= clock_.now()) return;
-      return end(Ending::Kind::unavailable,
-                 connected_ ? "it did not complete the handshake in time" : "connecting took too long", connected_,
-                 RefusalCause::greeting);
+      return end({Ending::Kind::unavailable,
+                  connected_ ? "it did not complete the handshake in time" : "connecting took too long",
+                  RefusalCause::greeting},
+                 connected_);
     case State::up:
       if (clock_.wall_time() >= certificate_expiry_)
-        return end(Ending::Kind::lost, "the client certificate of this link has expired", true);
+        return end({Ending::Kind::lost, "the client certificate of this link has expired"}, true);
       if (silent_for() > options_.silence + clock_.period())
-        end(Ending::Kind::lost, "nothing has arrived from it for too long", true);
+        end({Ending::Kind::lost, "nothing has arrived from it for too long"}, true);
       return;
     case State::ended:
       return;
@@ -220,10 +224,11 @@ void PeerLink::close(std::string_view reason) {
   if (std::exchange(state_, State::ended) != State::ended && socket_) socket_->close(reason);
 }
 
-void PeerLink::finish(std::string reason) {
+void PeerLink::finish(EndCause cause, std::string reason) {
   if (state_ == State::ended) return;
-  if (!up() || (out_.empty() && writing_bytes_ == 0)) return end(Ending::Kind::lost, reason, true);
-  finishing_ = std::move(reason);
+  Ending ending{.reason = std::move(reason), .end_cause = cause};
+  if (!up() || (out_.empty() && writing_bytes_ == 0)) return end(ending, true);
+  finishing_ = std::move(ending);
 }
 
 void PeerLink::refuse(std::string_view reason) {

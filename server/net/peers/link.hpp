@@ -43,6 +43,7 @@ class PeerLink final : public std::enable_shared_from_this<PeerLink>, private We
     Kind kind = Kind::lost;
     std::string reason;
     RefusalCause cause = RefusalCause::other;
+    EndCause end_cause = EndCause::other;
   };
 
   /// The link calls these functions from the loop, never while the owner is calling the link. Exception: check() and
@@ -81,7 +82,7 @@ class PeerLink final : public std::enable_shared_from_this<PeerLink>, private We
   /// Ends the link and sends the reason to the other side. The owner is not called afterwards.
   void close(std::string_view reason);
   /// Ends the link as close() does, but first writes all queued messages. Then calls link_ended().
-  void finish(std::string reason);
+  void finish(EndCause cause, std::string reason);
   /// Refuses the message that link_received() is handling. When link_received() returns, the link ends and sends the
   /// reason.
   void refuse(std::string_view reason);
@@ -110,7 +111,7 @@ class PeerLink final : public std::enable_shared_from_this<PeerLink>, private We
   void on_bytes(std::size_t bytes) override;
   void on_message(std::string_view message) override;
   void on_wrote() override;
-  void on_failed(const std::string& reason, bool reported) override;
+  void on_failed(const std::string& reason, bool reported, EndCause cause) override;
 
   void deliver();
   void send_hello_when_due();
@@ -119,7 +120,7 @@ class PeerLink final : public std::enable_shared_from_this<PeerLink>, private We
   void flush();
   void flush_later();
   bool fits(std::size_t bytes);
-  void end(Ending::Kind kind, const std::string& reason, bool notify, RefusalCause cause = RefusalCause::other);
+  void end(const Ending& ending, bool notify);
   std::uint64_t frame_bytes(std::size_t payload, bool masked) const;
 
   boost::asio::io_context& loop_;
@@ -145,7 +146,7 @@ class PeerLink final : public std::enable_shared_from_this<PeerLink>, private We
   bool hello_sent_ = false;
   bool flush_due_ = false;
   bool abandoned_ = false;  ///< the owner has ended the link, and may be destroyed
-  std::optional<std::string> finishing_;
+  std::optional<Ending> finishing_;
   std::optional<std::string> refusal_;
 };
 

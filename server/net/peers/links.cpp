@@ -56,7 +56,7 @@ std::vector<std::string> Links::addresses(std::size_t max) const {
 }
 
 std::optional<LinkRefusal> Links::check(const PeerLink& link, bool may_replace) const {
-  const LinkRefusal one_is_enough{RefusalCause::other, linked_already};
+  const LinkRefusal one_is_enough{RefusalCause::other, linked_already, EndCause::linked_already};
   const model::Origin other = link.other().origin;
   if (const PeerLink* const present = up(other.node)) {
     const std::uint64_t boot = present->other().origin.boot;

@@ -27,8 +27,6 @@ struct LinkEntry {
   bool promised = false;              ///< this side has accepted the link; the other side may still refuse
 };
 
-inline constexpr const char* linked_already = "both nodes have a link already";
-
 /// All connections between this node and others. If there are several links to one node, decides which one stays. If
 /// too many nodes connect, decides which connection to close. Accepted connections in their handshake have a limit of
 /// their own, so they cannot displace established links. Unlisted addresses cannot displace listed ones.

@@ -130,7 +130,7 @@ void Peers::Impl::drop_unlisted() {
     const bool by_address =
         !link->dialed() &&
         (!identity_.secret.empty() || book_.lists_address(links_.at(*link).from, port_of(link->other().address)));
-    if (!by_address && !book_.lists_node(node)) link->finish(not_listed);
+    if (!by_address && !book_.lists_node(node)) link->finish(EndCause::removed_from_list, not_listed);
   }
 }
 
@@ -225,11 +225,13 @@ void Peers::Impl::maintain_links_later() {
 std::optional<LinkRefusal> Peers::Impl::link_verified(PeerLink& link) {
   LinkEntry& entry = links_.at(link);
   if (entry.dialed) book_.answered(*entry.dialed, answer_of(link.other(), identity_.origin.node), clock_.now());
-  if (leaving_) return LinkRefusal{RefusalCause::other, shutting_down};
-  if (entry.dialed && !book_.lists_endpoint(*entry.dialed)) return LinkRefusal{RefusalCause::other, not_listed};
+  if (leaving_) return LinkRefusal{RefusalCause::other, shutting_down, EndCause::shutting_down};
+  if (entry.dialed && !book_.lists_endpoint(*entry.dialed))
+    return LinkRefusal{RefusalCause::other, not_listed, EndCause::removed_from_list};
   if (!entry.dialed) {
     const auto refusal = admission_.check(link.other(), entry.from, book_, clock_.now());
-    if (refusal && links_.up(link.other().origin)) return LinkRefusal{RefusalCause::other, linked_already};
+    if (refusal && links_.up(link.other().origin))
+      return LinkRefusal{RefusalCause::other, linked_already, EndCause::linked_already};
     if (refusal) return refusal;
   }
   if (!link.other().reads_details) {
@@ -253,7 +255,9 @@ void Peers::Impl::link_up(PeerLink& link) {
       link.close(linked_already);
       closing_.add(link);
       if (entry.dialed)
-        book_.ended(*entry.dialed, {PeerLink::Ending::Kind::refused, linked_already}, milliseconds(0), clock_.now());
+        book_.ended(*entry.dialed,
+                    {PeerLink::Ending::Kind::refused, linked_already, RefusalCause::other, EndCause::linked_already},
+                    milliseconds(0), clock_.now());
       return;
     }
     replace(*present, before < other.boot ? "the node has restarted" : "another link between both nodes replaces it");
@@ -272,7 +276,7 @@ void Peers::Impl::replace(PeerLink& old, const std::string& reason) {
   old.close(reason);
   closing_.add(*out.link);
   if (out.dialed) book_.ended(*out.dialed, {PeerLink::Ending::Kind::lost, reason}, lasted, clock_.now());
-  owner_.peer_down(origin, reason);
+  owner_.peer_down(origin, EndCause::other, reason);
 }
 
 void Peers::Impl::link_received(PeerLink& link, std::string_view message) {
@@ -294,8 +298,8 @@ void Peers::Impl::link_ended(PeerLink& link, const PeerLink::Ending& ending) {
   if (out.dialed) book_.ended(*out.dialed, ending, lasted, clock_.now());
   if (was_up) {
     book_.node_down(origin.node, clock_.now());
-    if (ending.reason.ends_with(shutting_down)) book_.node_left(origin.node, clock_.now());
-    owner_.peer_down(origin, ending.reason);
+    if (ending.end_cause == EndCause::shutting_down) book_.node_left(origin.node, clock_.now());
+    owner_.peer_down(origin, ending.end_cause, ending.reason);
   }
   if (refusals_.note(link, ending, clock_.now())) owner_.peer_refused(link.remote(), ending.reason);
   finish_draining_if_empty();
@@ -343,7 +347,7 @@ void Peers::Impl::drain(milliseconds deadline, std::function<void()> done) {
   boost::asio::post(loop_, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (!self) return;
-    for (const LinkPtr& link : self->links_.all()) link->finish(shutting_down);
+    for (const LinkPtr& link : self->links_.all()) link->finish(EndCause::shutting_down, shutting_down);
     self->finish_draining_if_empty();
   });
 }

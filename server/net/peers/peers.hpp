@@ -23,11 +23,6 @@
 
 namespace muster::net {
 
-/// The reason with which a node ends its links when it shuts down.
-inline constexpr const char* shutting_down = "the node is shutting down";
-/// The reason with which a node ends the link to a node that was removed from its list.
-inline constexpr const char* not_listed = "the node was removed from the list of peers";
-
 struct PeerOptions {
   LinkOptions link;
   DialOptions dial;
@@ -66,7 +61,7 @@ class Peers final : public Upgrades {
     virtual void peer_up(const PeerInfo& peer) = 0;
     /// The link has ended. Messages that were not flushed are lost. The numbers of send() start again at 1. `reason` is
     /// for operators.
-    virtual void peer_down(model::Origin origin, const std::string& reason) = 0;
+    virtual void peer_down(model::Origin origin, EndCause cause, const std::string& reason) = 0;
     /// One complete message. Its bytes are valid during the call only.
     virtual void on_message(model::Origin origin, std::string_view message) = 0;
     /// flushed(origin) has advanced.

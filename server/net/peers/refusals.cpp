@@ -3,16 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/net/peers/links.hpp"
-
 namespace muster::net {
-namespace {
-
-bool is_of_message(const std::string& reason) {
-  return reason.find(message_refused) != std::string::npos;
-}
-
-}  // namespace
 
 void Refusals::add(Refused refused, Time now) {
   ++counts_[static_cast<std::size_t>(refused.cause)];
@@ -35,19 +26,21 @@ void Refusals::add(Refused refused, Time now) {
 
 bool Refusals::note(const PeerLink& link, const PeerLink::Ending& ending, Time now) {
   using Kind = PeerLink::Ending::Kind;
-  const bool refused =
-      (ending.kind == Kind::refused && !ending.reason.ends_with(linked_already)) || is_of_message(ending.reason);
+  const bool refused = (ending.kind == Kind::refused && ending.end_cause != EndCause::linked_already) ||
+                       ending.end_cause == EndCause::message_refused;
   const bool silent = ending.kind == Kind::unavailable && !link.dialed() && ending.cause == RefusalCause::greeting;
   if (!refused && !silent) return false;
   const std::uint64_t node = link.other().origin.node;
-  add({link.remote(), node ? link.address() : std::string(), node, link.dialed(), ending.cause, ending.reason}, now);
+  add({link.remote(), node ? link.address() : std::string(), node, link.dialed(), ending.cause, ending.reason,
+       ending.end_cause},
+      now);
   return refused;
 }
 
 void Refusals::forget(std::uint64_t node, const std::string& remote) {
   std::erase_if(entries_, [&](const Entry& entry) {
     const bool same = entry.refused.node == node || (entry.refused.dialed && entry.refused.remote == remote);
-    return same && !is_of_message(entry.refused.reason);
+    return same && entry.refused.end_cause != EndCause::message_refused;
   });
 }
 
@@ -55,9 +48,9 @@ std::vector<PeerRefusalStatus> Refusals::status(Time now) const {
   std::vector<PeerRefusalStatus> out;
   for (const Entry& entry : entries_) {
     const Refused& one = entry.refused;
-    if (is_of_message(one.reason) && now - entry.last > message_kept) continue;
+    if (one.end_cause == EndCause::message_refused && now - entry.last > message_kept) continue;
     out.push_back({one.remote, one.address, one.node, one.dialed, one.cause, one.reason, entry.count, now - entry.first,
-                   now - entry.last});
+                   now - entry.last, one.end_cause});
   }
   return out;
 }

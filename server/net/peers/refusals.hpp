@@ -29,6 +29,7 @@ class Refusals {
     bool dialed = false;
     RefusalCause cause = RefusalCause::other;
     std::string reason;
+    EndCause end_cause = EndCause::other;
   };
 
   void add(Refused refused, Time now);

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "proto/model/version.hpp"
+#include "server/net/peers/end_cause.hpp"
 
 // The state of the links between nodes, for documents and logs.
 namespace muster::net {
@@ -36,6 +37,7 @@ struct PeerEndpointStatus {
   std::string reason;                 ///< of the last failure; empty if there was none since it was connected
   std::optional<model::Origin> node;  ///< the node that answered there last
   bool only_ourselves = false;        ///< this node has answered there, and no other ever has
+  EndCause end_cause = EndCause::other;
 };
 
 /// One entry of the list of peers.
@@ -45,6 +47,7 @@ struct PeerAddressStatus {
   std::string reason;
   std::vector<PeerEndpointStatus> endpoints;  ///< all addresses of the name
   bool indirect = false;                      ///< it is a name or a balancer: it may lead to other nodes later
+  EndCause end_cause = EndCause::other;
 };
 
 /// The traffic of a link since it came up, including the framing.
@@ -86,15 +89,10 @@ inline constexpr std::size_t refusal_causes = 10;
 struct LinkRefusal {
   RefusalCause cause = RefusalCause::other;
   std::string reason;
+  EndCause end_cause = EndCause::other;
 };
 /// The number of refusals since start, by cause.
 using RefusalCounts = std::array<std::uint64_t, refusal_causes>;
-
-/// The reason contains this text if the cause is `unlisted` and the refusing side has a list.
-inline constexpr std::string_view not_in_peers = " is not in cluster.peers of the called node";
-
-/// The reason starts with this text, on both sides, if one side refuses a message.
-inline constexpr std::string_view message_refused = "refused: ";
 
 /// "unlisted", "secret", …
 const char* to_string(RefusalCause cause);
@@ -111,6 +109,7 @@ struct PeerRefusalStatus {
   std::uint64_t count = 0;
   std::chrono::milliseconds first_ago{0};
   std::chrono::milliseconds last_ago{0};
+  EndCause end_cause = EndCause::other;
 };
 
 struct PeersStatus {

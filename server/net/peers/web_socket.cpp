@@ -78,7 +78,7 @@ class Socket final : public WebSocket, public std::enable_shared_from_this<Socke
   void opened();
   void read_some();
   void accept(const error_code& error, std::size_t bytes);
-  void fail(const std::string& reason, bool reported = false);
+  void fail(const std::string& reason, bool reported = false, EndCause cause = EndCause::other);
   void fail(const error_code& error);
 
   Owner* owner_;            ///< null after close() or cut()
@@ -236,10 +236,10 @@ void Socket::cut() {
   socket().close();
 }
 
-void Socket::fail(const std::string& reason, bool reported) {
+void Socket::fail(const std::string& reason, bool reported, EndCause cause) {
   Owner* const owner = owner_;
   cut();
-  owner->on_failed(reason, reported);
+  owner->on_failed(reason, reported, cause);
 }
 
 void Socket::fail(const error_code& error) {
@@ -247,12 +247,13 @@ void Socket::fail(const error_code& error) {
   if (error == websocket::error::closed || stream_.reason()) {
     const auto& given = stream_.reason().reason;
     return fail(given.empty() ? "it closed the link" : "it reports: " + std::string(given.data(), given.size()),
-                /*reported=*/!given.empty());
+                /*reported=*/!given.empty(), cause_in_close_frame({given.data(), given.size()}));
   }
   if (error == asio::error::eof || error == beast::http::error::end_of_stream) return fail("it closed the connection");
   if (error == websocket::error::message_too_big || error == websocket::error::buffer_overflow)
     return fail("it sent a longer message than is allowed");
-  fail(error.message());
+  fail(error.message(), /*reported=*/false,
+       error == asio::error::connection_refused ? EndCause::connection_refused : EndCause::other);
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 
 #include "server/net/io/endpoint.hpp"
 #include "server/net/io/upgrade.hpp"
+#include "server/net/peers/end_cause.hpp"
 
 namespace muster::net {
 
@@ -34,7 +35,7 @@ class WebSocket {
     virtual void on_wrote() = 0;
     /// The connection has failed, and the socket is closed. `reason` is a sentence without a full stop. `reported` is
     /// true if the other side refused the connection and sent this reason.
-    virtual void on_failed(const std::string& reason, bool reported) = 0;
+    virtual void on_failed(const std::string& reason, bool reported, EndCause cause) = 0;
 
    protected:
     ~Owner() = default;

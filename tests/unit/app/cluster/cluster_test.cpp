@@ -32,12 +32,12 @@ TEST_CASE("a node is counted once, however many names it has, and this node is n
 }
 
 TEST_CASE("a node may run unless all of its addresses refuse connections") {
-  const auto failed = [](std::string endpoint, std::uint64_t node, std::string reason) {
+  const auto failed = [](std::string endpoint, std::uint64_t node, net::EndCause cause) {
     PeerEndpointStatus out = at(std::move(endpoint), PeerState::unavailable, node);
-    out.reason = std::move(reason);
+    out.end_cause = cause;
     return out;
   };
-  const std::string refused = "Connection refused", silent = "connecting took too long";
+  const auto refused = net::EndCause::connection_refused, silent = net::EndCause::other;
   net::PeersStatus status;
   status.addresses = {entry({at("10.0.0.1:1", PeerState::ourselves)}), entry({failed("10.0.0.2:1", 2, refused)}),
                       entry({failed("10.0.0.3:1", 0, refused)})};
@@ -98,10 +98,12 @@ TEST_CASE("a refused address is not final if others can still find this node") {
   PeerAddressStatus address = entry({});
   address.state = PeerState::refused;
   address.reason = "it reports: 10.0.0.4:8761" + std::string(net::not_in_peers) + ": add it there";
+  address.end_cause = net::EndCause::caller_not_listed;
   CHECK(refused_for_good({address}) == address.address + ": " + address.reason);
   address.indirect = true;
   CHECK(refused_for_good({address}).empty());
   address.reason = "it has no cluster.secret, this node has one";
+  address.end_cause = net::EndCause::secret_refused;
   CHECK(refused_for_good({address}) == address.address + ": " + address.reason);
 }
 
