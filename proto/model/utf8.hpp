@@ -30,6 +30,13 @@ inline Decoded decode_utf8(std::string_view text) {
   return {code, length};
 }
 
+/// Returns the longest beginning of the text that has at most `bytes_max` bytes and splits no character.
+inline std::string_view utf8_prefix(std::string_view text, std::size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xc0) == 0x80) --bytes_max;
+  return text.substr(0, bytes_max);
+}
+
 void append_utf8(std::string& out, char32_t code);
 
 /// Whether the character ends a line, controls a terminal or reorders text.

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/utf8.hpp"
 #include "proto/v1/nearest.hpp"
 
 namespace muster::v1 {
@@ -258,9 +259,7 @@ bool unknown_field(std::string_view path, std::string_view name, std::span<const
 
 std::string shown(std::string_view text) {
   if (text.size() <= shown_bytes_max) return std::string(text);
-  std::size_t end = shown_bytes_max;
-  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0) == 0x80) --end;  // do not cut a character
-  return std::string(text.substr(0, end)).append("...");
+  return std::string(model::utf8_prefix(text, shown_bytes_max)).append("...");
 }
 
 std::string shown(Element value) {

@@ -8,6 +8,7 @@
 #include "proto/consul/read.hpp"
 #include "proto/consul/scalars.hpp"
 #include "proto/model/ascii.hpp"
+#include "proto/model/utf8.hpp"
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/http/content.hpp"
@@ -24,9 +25,7 @@ constexpr std::string_view trust_the_proxy = "If a proxy passes on the requests,
 
 /// Does not cut a character in two.
 std::string cut_to(std::string_view text, std::size_t bytes_max) {
-  std::size_t size = std::min(text.size(), bytes_max);
-  while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80) --size;
-  return std::string(text.substr(0, size));
+  return std::string(model::utf8_prefix(text, bytes_max));
 }
 
 void refuse_field(const Exchange& exchange, const model::FieldError& error) {

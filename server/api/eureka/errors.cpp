@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proto/model/escape.hpp"
+#include "proto/model/utf8.hpp"
 #include "server/api/common/cut_off.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/problem.hpp"
@@ -32,13 +33,6 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 15> names{{
 /// Longer reasons are cut. They can contain what the client sent, and clients log them.
 constexpr std::size_t reason_bytes_max = 500;
 
-/// Returns the greatest length up to `bytes_max` at which `text` can be cut without splitting a character.
-std::size_t character_boundary(std::string_view text, std::size_t bytes_max) {
-  if (text.size() <= bytes_max) return text.size();
-  while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xc0) == 0x80) --bytes_max;
-  return bytes_max;
-}
-
 }  // namespace
 
 std::string eureka_field(std::string_view field) {
@@ -59,7 +53,7 @@ Format error_format(std::string_view accept) {
 Response error_response(unsigned status, std::string_view reason, Format format) {
   const std::string masked = masked_detail(reason);
   reason = masked;
-  reason = reason.substr(0, character_boundary(reason, reason_bytes_max));
+  reason = model::utf8_prefix(reason, reason_bytes_max);
   Response response;
   response.status = status;
   response.content_type = media_type(format);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/utf8.hpp"
 #include "server/core/values/author.hpp"
 
 namespace muster::app {
@@ -18,8 +19,7 @@ constexpr std::size_t event_weight_bytes_max = 16;
 /// Cuts a long text between two characters, and marks the cut.
 std::string shortened_for_event(std::string_view text, std::size_t bytes_max) {
   if (text.size() <= bytes_max) return std::string(text);
-  while (bytes_max > 0 && (static_cast<unsigned char>(text[bytes_max]) & 0xC0U) == 0x80U) --bytes_max;
-  return std::string(text.substr(0, bytes_max)) + "\u2026";
+  return std::string(model::utf8_prefix(text, bytes_max)) + "\u2026";
 }
 
 bool is_nameless(std::string_view host_name) {

@@ -12,17 +12,6 @@ constexpr std::string_view only_in_memory =
     "this node has checked instances, but no data_dir; if all nodes restart, they are lost, since nobody registers "
     "them again";
 
-const core::Key& instance_named_by(const core::Command& command) {
-  static const core::Key none;
-  const auto find = [](const auto& each) -> const core::Key& {
-    if constexpr (requires { each.key; })
-      return each.key;
-    else
-      return none;
-  };
-  return std::visit(find, command);
-}
-
 }  // namespace
 
 CheckedInstances::CheckedInstances(boost::asio::io_context& loop, Log& log, RegistryLoop& registry,
@@ -45,7 +34,7 @@ net::Checker& CheckedInstances::checker() {
 }
 
 void CheckedInstances::execute(CheckedWrite write) {
-  const core::Key& key = instance_named_by(write.command);
+  const core::Key& key = core::key_of_command(write.command);
   if (const auto place = held_.find(key); place != held_.end()) return place->second.push_back(std::move(write));
   const auto* const registration = std::get_if<core::Register>(&write.command);
   if (registration == nullptr) return execute_and_save(std::move(write));
@@ -93,7 +82,7 @@ void CheckedInstances::await_room(CheckedWrite write) {
 
 /// Executes or refuses a registration that was held, and then the commands behind it.
 void CheckedInstances::release(CheckedWrite write, std::optional<core::Outcome> refusal) {
-  std::vector<CheckedWrite> behind = std::move(held_.extract(instance_named_by(write.command)).mapped());
+  std::vector<CheckedWrite> behind = std::move(held_.extract(core::key_of_command(write.command)).mapped());
   refusal ? write.done(std::move(*refusal)) : execute_and_save(std::move(write));
   for (CheckedWrite& next : behind)
     registry_.execute(std::move(next.caller), std::move(next.command), next.confirm, std::move(next.done));

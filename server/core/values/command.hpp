@@ -216,14 +216,15 @@ inline bool is_gateway(const Caller* caller) {
 }
 
 /// Empty if the command is not about one instance.
-inline Key key_of_command(const Command& command) {
-  const auto key_of = [](const auto& each) -> Key {
+inline const Key& key_of_command(const Command& command) {
+  static const Key none;
+  const auto find = [](const auto& each) -> const Key& {
     if constexpr (requires { each.key; })
       return each.key;
     else
-      return {};
+      return none;
   };
-  return std::visit(key_of, command);
+  return std::visit(find, command);
 }
 
 }  // namespace muster::core
