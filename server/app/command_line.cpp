@@ -33,7 +33,7 @@ constexpr const char* footer =
 
 /// What was given for a flag of an optional part: `text`, or `list` if its key is a list.
 struct PartFlag {
-  const bridges::Flag* flag = nullptr;
+  const parts::Flag* flag = nullptr;
   std::optional<std::string> text = {};
   config::Texts list = {};
 };
@@ -63,7 +63,7 @@ std::string to_true_or_false(std::string& text) {
 
 std::string title() {
   std::vector<std::string_view> clients;
-  for (const bridges::PartKind& kind : Parts::kinds())
+  for (const parts::PartKind& kind : parts::Parts::kinds())
     if (!kind.clients.empty()) clients.push_back(kind.clients);
   std::string out = "musterd: a service registry for Eureka";
   for (std::size_t i = 0; i < clients.size(); ++i)
@@ -72,8 +72,8 @@ std::string title() {
 }
 
 void define_part_flag(CLI::App& app, PartFlag& parsed) {
-  const bridges::Flag& flag = *parsed.flag;
-  const config::Value type = config::default_value(*config::find_key(flag.key, all_keys()));
+  const parts::Flag& flag = *parsed.flag;
+  const config::Value type = config::default_value(*config::find_key(flag.key, parts::all_keys()));
   CLI::Option* const option = std::holds_alternative<config::Texts>(type)
                                   ? app.add_option(flag.name, parsed.list, flag.help)->allow_extra_args(false)
                                   : app.add_option(flag.name, parsed.text, flag.help);
@@ -88,8 +88,8 @@ void define(CLI::App& app, Parsed& parsed) {
   app.add_option("--peer", parsed.peers, "A node of the cluster; repeat it for each node. May include this node")
       ->type_name("URL")
       ->allow_extra_args(false);
-  for (const bridges::PartKind& kind : Parts::kinds())
-    for (const bridges::Flag& flag : kind.flags) define_part_flag(app, parsed.of_parts.emplace_back(PartFlag{&flag}));
+  for (const parts::PartKind& kind : parts::Parts::kinds())
+    for (const parts::Flag& flag : kind.flags) define_part_flag(app, parsed.of_parts.emplace_back(PartFlag{&flag}));
   app.add_option("--config", parsed.config, "Configuration file; also set by the variable MUSTER_CONFIG")
       ->type_name("FILE")
       ->envname("MUSTER_CONFIG");
@@ -195,7 +195,7 @@ std::variant<config::Loaded, config::Problems> load_configuration(const CommandL
   }
   inputs.environment = config::environment(environment);
   inputs.flags = command_line.flags;
-  inputs.keys = all_keys();
+  inputs.keys = parts::all_keys();
   return config::load(inputs);
 }
 

@@ -264,7 +264,7 @@ core::Settings Server::core_settings_at_start(const SavedState& saved) const {
   out.served_before = saved.served_before;
   out.clock_mark = saved.clock_mark;
   out.away = saved.away;
-  out.import = Parts::import_at_start(configuration_.settings);
+  out.import = parts::Parts::import_at_start(configuration_.settings);
   return out;
 }
 
@@ -285,7 +285,7 @@ api::Apis::Sources Server::api_sources() {
                          .metrics = [this](auto done) { send_metrics(std::move(done)); }}};
 }
 
-bridges::Surroundings Server::surroundings() {
+parts::Surroundings Server::surroundings() {
   return {.loop = loop_,
           .registry = registry_,
           .background = background_,

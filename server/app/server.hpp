@@ -64,7 +64,7 @@ class Server {
   std::string scheme() const;
   api::Apis::Sources api_sources();
   WatcherCensus::Sources census_sources();
-  bridges::Surroundings surroundings();
+  parts::Surroundings surroundings();
   ClusterFacts cluster_facts(bool with_retired = false);
   std::string peers_document_now();
   std::string events_document(const api::v1::EventQuery& query) const;
@@ -131,7 +131,7 @@ class Server {
   std::vector<peer::Fault> faults_;  ///< at the last review
   boost::asio::steady_timer review_timer_{loop_};
   WatcherCensus census_{loop_, census_sources()};
-  Parts parts_{surroundings()};
+  parts::Parts parts_{surroundings()};
 };
 
 }  // namespace muster::app

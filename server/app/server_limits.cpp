@@ -20,8 +20,8 @@ net::Limits Server::limits_within_open_files() {
     access_.warn(caller, "batch refused", "it is too large; raise http.body_bytes above 16 MiB");
   };
   std::size_t reserved = open_files_reserved;
-  for (const bridges::PartKind& kind : Parts::configured(configuration_.settings))
-    reserved += bridges::open_files_granted(kind.open_files, open_files_max_);
+  for (const parts::PartKind& kind : parts::Parts::configured(configuration_.settings))
+    reserved += parts::open_files_granted(kind.open_files, open_files_max_);
   const std::size_t available =
       open_files_max_ > 2 * reserved ? open_files_max_ - reserved : std::max<std::size_t>(open_files_max_ / 2, 1);
   // Refused connections need a descriptor too, until their clients have read the 503.

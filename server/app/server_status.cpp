@@ -158,7 +158,7 @@ MetricsSnapshot Server::metrics_now() {
   now.unusable_saved_records = unusable_saved_records_;
   if (snapshots_) now.snapshots = snapshots_->figures();
   now.parts = parts_.metrics();
-  for (bridges::Metric& metric : checked_.metrics()) now.parts.push_back(std::move(metric));
+  for (parts::Metric& metric : checked_.metrics()) now.parts.push_back(std::move(metric));
   now.ready = ready();
   now.started_ms = started_ms_;
   now.services_max = configuration_.settings.metrics.services;

@@ -19,7 +19,7 @@ namespace {
 
 /// Such as "listen: 127.0.0.1:8761".
 std::string named_setting(const config::Settings& settings, std::string_view key) {
-  return std::string(key) + ": " + std::get<std::string>(config::find_key(key, all_keys())->read(settings));
+  return std::string(key) + ": " + std::get<std::string>(config::find_key(key, parts::all_keys())->read(settings));
 }
 
 /// Finds an address that is not of this host, and a port that needs privileges. The port may be in use: by the node
@@ -38,7 +38,7 @@ void check_binding(const std::string& setting, const ListenAddress& listen) {
 }
 
 ListenAddress listen_address_of(const config::Settings& settings, std::string_view key) {
-  auto resolved = resolve_listen(key, std::get<std::string>(config::find_key(key, all_keys())->read(settings)));
+  auto resolved = resolve_listen(key, std::get<std::string>(config::find_key(key, parts::all_keys())->read(settings)));
   if (const auto* problem = std::get_if<std::string>(&resolved)) throw StartRefused(*problem);
   return std::get<ListenAddress>(std::move(resolved));
 }
@@ -49,7 +49,7 @@ bool includes_address(const ListenAddress& first, const ListenAddress& second) {
   return one == other || (one.is_unspecified() && (one.is_v6() || other.is_v4()));
 }
 
-void check_ports_differ(const config::Settings& settings, const ListenAddress& listen, const bridges::PartKind& kind,
+void check_ports_differ(const config::Settings& settings, const ListenAddress& listen, const parts::PartKind& kind,
                         const ListenAddress& part) {
   if (listen.port == 0 || part.port == 0) return;
   if (listen.port != part.port && listen.port != part.port + kind.grpc_port_offset) return;
@@ -65,7 +65,7 @@ void read_addresses(const config::Settings& settings, StartInputs& out) {
   out.listen = listen_address_of(settings, "listen");
   std::vector<std::pair<std::string_view, ListenAddress>> all{{"listen", out.listen}};
   if (!out.listen.loopback) out.exposed_by = "listen";
-  for (const bridges::PartKind& kind : Parts::configured(settings)) {
+  for (const parts::PartKind& kind : parts::Parts::configured(settings)) {
     if (kind.listen_key.empty()) continue;
     const ListenAddress part = listen_address_of(settings, kind.listen_key);
     check_ports_differ(settings, out.listen, kind, part);
@@ -100,14 +100,14 @@ StartInputs read_start_inputs(const config::Settings& settings) {
   const std::string audit = settings.audit.file.empty() ? "" : Audit::problem_of(settings.audit.file);
   const std::string data = settings.data_dir.empty() ? "" : store::DataDirectory::problem_of(settings.data_dir);
   for (const std::string& problem :
-       {out.credentials.tokens.problem, out.credentials.tls.problem, audit, data, Parts::problem_of(settings)})
+       {out.credentials.tokens.problem, out.credentials.tls.problem, audit, data, parts::Parts::problem_of(settings)})
     if (!problem.empty()) throw StartRefused(problem);
   return out;
 }
 
 std::string next_start_problem(const config::Settings& settings) {
   std::error_code ignored;
-  for (const config::Key& key : all_keys())
+  for (const config::Key& key : parts::all_keys())
     if (key.name.ends_with("_file") && std::filesystem::is_fifo(std::get<std::string>(key.read(settings)), ignored))
       return {};
   try {

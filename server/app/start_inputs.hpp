@@ -13,10 +13,12 @@
 
 namespace muster::app {
 
+using parts::StartRefused;
+
 /// What a start needs besides the configuration itself.
 struct StartInputs {
   ListenAddress listen;
-  std::map<std::string_view, config::Endpoint> part_addresses;  ///< see bridges::Surroundings::listen_addresses
+  std::map<std::string_view, config::Endpoint> part_addresses;  ///< see parts::Surroundings::listen_addresses
   /// The first setting, `listen` or that of an optional part, whose address is not loopback and takes writes; or empty.
   std::string_view exposed_by;
   ClusterSecrets secrets;

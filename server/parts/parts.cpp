@@ -10,11 +10,11 @@
 #include "server/parts/nacos/part.hpp"
 #include "server/parts/prometheus/part.hpp"
 
-namespace muster::app {
+namespace muster::parts {
 
-const std::vector<bridges::PartKind>& Parts::kinds() {
-  static const std::vector<bridges::PartKind> all{
-      bridges::eureka::Bridge::kind(), nacos::part_kind(), consul::part_kind(), dns::part_kind(), http_sd::part_kind(),
+const std::vector<PartKind>& Parts::kinds() {
+  static const std::vector<PartKind> all{
+      eureka_peers::Bridge::kind(), nacos::part_kind(), consul::part_kind(), dns::part_kind(), http_sd::part_kind(),
   };
   return all;
 }
@@ -22,37 +22,36 @@ const std::vector<bridges::PartKind>& Parts::kinds() {
 config::Keys all_keys() {
   static const std::vector<config::Key> all = [] {
     std::vector<config::Key> of_parts;
-    for (const bridges::PartKind& kind : Parts::kinds())
-      of_parts.insert(of_parts.end(), kind.keys.begin(), kind.keys.end());
+    for (const PartKind& kind : Parts::kinds()) of_parts.insert(of_parts.end(), kind.keys.begin(), kind.keys.end());
     return config::with_general_keys(of_parts);
   }();
   return all;
 }
 
-std::vector<bridges::PartKind> Parts::configured(const config::Settings& settings) {
-  std::vector<bridges::PartKind> out;
-  for (const bridges::PartKind& kind : kinds())
+std::vector<PartKind> Parts::configured(const config::Settings& settings) {
+  std::vector<PartKind> out;
+  for (const PartKind& kind : kinds())
     if (kind.is_configured(settings)) out.push_back(kind);
   return out;
 }
 
 std::string Parts::problem_of(const config::Settings& settings) {
-  for (const bridges::PartKind& kind : configured(settings))
+  for (const PartKind& kind : configured(settings))
     if (kind.problem_of)
       if (std::string problem = kind.problem_of(settings); !problem.empty()) return problem;
   return {};
 }
 
 core::Import Parts::import_at_start(const config::Settings& settings) {
-  const bool imports = std::ranges::any_of(configured(settings), &bridges::PartKind::imports);
+  const bool imports = std::ranges::any_of(configured(settings), &PartKind::imports);
   return imports ? core::Import::pending : core::Import::none;
 }
 
-Parts::Parts(bridges::Surroundings surroundings) : surroundings_(std::move(surroundings)), parts_(kinds().size()) {}
+Parts::Parts(Surroundings surroundings) : surroundings_(std::move(surroundings)), parts_(kinds().size()) {}
 
 void Parts::configure(const config::Settings& settings) {
   auto part = parts_.begin();
-  for (const bridges::PartKind& kind : kinds()) {
+  for (const PartKind& kind : kinds()) {
     if (!kind.is_configured(settings))
       part->reset();
     else if (!*part)
@@ -87,8 +86,8 @@ std::string Parts::description() const {
   return text;
 }
 
-std::vector<bridges::Metric> Parts::metrics() const {
-  std::vector<bridges::Metric> out;
+std::vector<Metric> Parts::metrics() const {
+  std::vector<Metric> out;
   for (const auto& part : parts_)
     if (part) std::ranges::move(part->metrics(), std::back_inserter(out));
   return out;
@@ -101,4 +100,4 @@ std::vector<std::string> Parts::warnings() const {
   return out;
 }
 
-}  // namespace muster::app
+}  // namespace muster::parts

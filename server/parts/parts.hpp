@@ -9,18 +9,18 @@
 
 #include "server/parts/interface/part.hpp"
 
-namespace muster::app {
+namespace muster::parts {
 
-/// The optional parts of the daemon that are configured. Each member asks all of them: see bridges::Part.
+/// The optional parts of the daemon that are configured. Each member asks all of them: see Part.
 class Parts {
  public:
   /// All kinds, whether they are configured or not.
-  static const std::vector<bridges::PartKind>& kinds();
-  static std::vector<bridges::PartKind> configured(const config::Settings& settings);
+  static const std::vector<PartKind>& kinds();
+  static std::vector<PartKind> configured(const config::Settings& settings);
   static std::string problem_of(const config::Settings& settings);
   static core::Import import_at_start(const config::Settings& settings);
 
-  explicit Parts(bridges::Surroundings surroundings);
+  explicit Parts(Surroundings surroundings);
 
   /// Also starts the parts that are configured now, and ends those that no longer are.
   void configure(const config::Settings& settings);
@@ -28,12 +28,12 @@ class Parts {
   core::Import import() const;
   /// A JSON object.
   std::string description() const;
-  std::vector<bridges::Metric> metrics() const;
+  std::vector<Metric> metrics() const;
   std::vector<std::string> warnings() const;
 
  private:
-  const bridges::Surroundings surroundings_;
-  std::vector<std::unique_ptr<bridges::Part>> parts_;  ///< one for each kind; null if it is not configured
+  const Surroundings surroundings_;
+  std::vector<std::unique_ptr<Part>> parts_;  ///< one for each kind; null if it is not configured
 };
 
-}  // namespace muster::app
+}  // namespace muster::parts

@@ -9,11 +9,11 @@
 
 namespace {
 
-/// Like app::all_keys(), for which the whole daemon would have to be compiled.
+/// Like parts::all_keys(), for which the whole daemon would have to be compiled.
 std::vector<muster::config::Key> fuzzed_keys() {
   using namespace muster;
   std::vector<config::Key> of_parts;
-  for (const config::Keys each : {config::Keys(bridges::eureka::keys), config::Keys(app::nacos::keys)})
+  for (const config::Keys each : {config::Keys(parts::eureka_peers::keys), config::Keys(parts::nacos::keys)})
     of_parts.insert(of_parts.end(), each.begin(), each.end());
   return config::with_general_keys(of_parts);
 }

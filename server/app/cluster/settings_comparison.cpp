@@ -28,7 +28,7 @@ void SettingsComparison::set_own(const config::Settings& settings, const api::To
     values_[matching_name] = access_settings(settings).matching == api::Matching::by_parts ? "by_parts" : "whole";
   }
   needed_.clear();
-  for (const config::Key& key : all_keys()) {
+  for (const config::Key& key : parts::all_keys()) {
     if (key.in_cluster == config::InCluster::may_differ) continue;
     if (key.in_cluster == config::InCluster::equal_and_known && key.read(settings) != config::default_value(key))
       needed_.emplace_back(key.name);

@@ -113,7 +113,7 @@ std::vector<std::string> CheckedInstances::warnings() const {
   return {};
 }
 
-std::vector<bridges::Metric> CheckedInstances::metrics() const {
+std::vector<parts::Metric> CheckedInstances::metrics() const {
   const auto one = [](std::uint64_t value) {
     return std::vector{std::pair(std::string(), static_cast<double>(value))};
   };

@@ -30,7 +30,7 @@ class CheckedInstances final : CheckHandler {
   /// Why checked instances cannot be saved. Empty if they can.
   std::string file_problem() const { return file_ ? file_->problem().value_or("") : ""; }
   std::vector<std::string> warnings() const;
-  std::vector<bridges::Metric> metrics() const;
+  std::vector<parts::Metric> metrics() const;
 
  private:
   void run(std::vector<core::CheckRun> runs) override { checker().run(std::move(runs), allow_); }

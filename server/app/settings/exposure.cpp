@@ -29,7 +29,7 @@ std::string exposure_problem(const config::Settings& settings, std::string_view 
   }
   if (!exposed_by.empty() && !settings.insecure && strangers_may_write(settings.access))
     return std::string(exposed_by) + ": " +
-           std::get<std::string>(config::find_key(exposed_by, all_keys())->read(settings)) +
+           std::get<std::string>(config::find_key(exposed_by, parts::all_keys())->read(settings)) +
            " can be reached from other machines, and clients can write without authentication. " +
            (tokens ? "Leave only read in access.anonymous_roles"
                    : "Set --tokens-file (see `musterd token new --help`)") +

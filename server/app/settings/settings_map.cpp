@@ -17,7 +17,8 @@ std::vector<model::IpNetwork> networks(const std::vector<std::string>& texts) {
 
 api::Matching pattern_matching(const config::Settings& settings) {
   const std::string& wanted = settings.access.pattern_matching;
-  const bool has_such_names = std::ranges::any_of(Parts::configured(settings), &bridges::PartKind::names_have_parts);
+  const bool has_such_names =
+      std::ranges::any_of(parts::Parts::configured(settings), &parts::PartKind::names_have_parts);
   return wanted == "by_parts" || (wanted == "auto" && has_such_names) ? api::Matching::by_parts : api::Matching::whole;
 }
 
@@ -74,7 +75,7 @@ net::Limits net_limits(const config::Settings& settings) {
   out.write_timeout = settings.http.write_timeout;
   out.stream_timeout = settings.http.stream_timeout;
   out.plain_beside_tls = settings.tls.allow_plain;
-  for (const bridges::PartKind& kind : Parts::configured(settings))
+  for (const parts::PartKind& kind : parts::Parts::configured(settings))
     if (kind.adjust_limits) kind.adjust_limits(out);
   return out;
 }
@@ -127,7 +128,7 @@ api::AccessSettings access_settings(const config::Settings& settings) {
 
 api::Apis::Settings api_settings(const config::Settings& settings) {
   api::Apis::Settings out{filter_settings(settings), eureka_settings(settings), v1_settings(settings)};
-  for (const bridges::PartKind& kind : Parts::configured(settings))
+  for (const parts::PartKind& kind : parts::Parts::configured(settings))
     if (kind.adjust_apis) kind.adjust_apis(settings, out);
   return out;
 }

@@ -357,8 +357,8 @@ void add_process(Families& out, const MetricsSnapshot& now) {
             static_cast<double>(now.started_ms) / 1000);
 }
 
-void add_parts(Families& out, const std::vector<bridges::Metric>& metrics) {
-  for (const bridges::Metric& metric : metrics) {
+void add_parts(Families& out, const std::vector<parts::Metric>& metrics) {
+  for (const parts::Metric& metric : metrics) {
     out.begin(metric.name.c_str(), metric.help.c_str(),
               metric.name.ends_with("_total") ? MetricType::Counter : MetricType::Gauge);
     for (const auto& [label, value] : metric.series)

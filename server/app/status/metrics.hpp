@@ -53,7 +53,7 @@ struct MetricsSnapshot {
   std::uint64_t clients_sent_away = 0;
   std::uint64_t unusable_saved_records = 0;
   std::optional<SnapshotFigures> snapshots;  ///< none without a data directory
-  std::vector<bridges::Metric> parts;
+  std::vector<parts::Metric> parts;
   bool ready = false;
   core::WallMs started_ms = 0;
   std::size_t services_max = 500;  ///< how many services have their own series

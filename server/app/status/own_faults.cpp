@@ -42,7 +42,7 @@ void add_file_faults(const OwnFacts& own, core::WallMs now_ms, std::vector<peer:
 
 void add_java_faults(const OwnFacts& own, std::vector<peer::Fault>& out) {
   std::map<std::string, std::string> behind;
-  for (const bridges::Metric& metric : own.parts) {
+  for (const parts::Metric& metric : own.parts) {
     for (const auto& [server, value] : metric.series) {
       if (metric.name == "muster_eureka_peer_up" && value == 0) behind[server] = "cannot send changes to a Java server";
       if (metric.name == "muster_eureka_peer_backlog_seconds" && value > alarming_backlog_s)

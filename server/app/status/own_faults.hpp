@@ -35,7 +35,7 @@ struct OwnFacts {
   std::string snapshot_problem;                      ///< empty if the last one was written
   std::map<std::string, std::string> file_problems;  ///< by the label of muster_file_error
   core::WallMs certificate_expiry_ms = 0;            ///< 0 without TLS
-  std::vector<bridges::Metric> parts;
+  std::vector<parts::Metric> parts;
   std::vector<std::string> warnings;  ///< those of GET /v1/node
 };
 

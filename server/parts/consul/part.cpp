@@ -7,7 +7,7 @@
 #include "server/api/consul/consul_api.hpp"
 #include "server/parts/interface/start_refused.hpp"
 
-namespace muster::app::consul {
+namespace muster::parts::consul {
 namespace {
 
 struct Settings {
@@ -34,9 +34,9 @@ constexpr config::Key keys[] = {
     cluster_wide(key<&Settings::datacenter>("consul.datacenter", Reload::no, {1, 63}, refuse_datacenter)),
 };
 
-class ConsulPart final : public bridges::Part {
+class ConsulPart final : public Part {
  public:
-  explicit ConsulPart(const bridges::Surroundings& surroundings)
+  explicit ConsulPart(const Surroundings& surroundings)
       : surroundings_(surroundings),
         api_(surroundings.registry, surroundings.apis.access(), surroundings.apis.watch_hub(),
              {surroundings.apis.new_slot(), surroundings.apis.new_slot()}) {}
@@ -52,7 +52,7 @@ class ConsulPart final : public bridges::Part {
                       .depth_max = settings.http.body_depth});
   }
 
-  std::vector<bridges::Metric> metrics() const override {
+  std::vector<Metric> metrics() const override {
     return {{"muster_consul_unsupported_total",
              "Requests for parts of Consul's API that muster lacks.",
              {},
@@ -72,18 +72,18 @@ class ConsulPart final : public bridges::Part {
     surroundings_.inform("consul address=" + place.host + " consul_port=" + std::to_string(port_->http_port()));
   }
 
-  const bridges::Surroundings& surroundings_;
+  const Surroundings& surroundings_;
   api::consul::ConsulApi api_;
   std::unique_ptr<net::PortPair> port_;
 };
 
 }  // namespace
 
-bridges::PartKind part_kind() {
+PartKind part_kind() {
   return {
       .keys = keys,
       .is_configured = [](const config::Settings& settings) { return !settings.parts.get<Settings>().listen.empty(); },
-      .make = [](const bridges::Surroundings& surroundings) -> std::unique_ptr<bridges::Part> {
+      .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
         return std::make_unique<ConsulPart>(surroundings);
       },
       .flags = {{"--consul-listen", listen_key, "HOST:PORT", "Serve Consul's discovery API"}},
@@ -91,4 +91,4 @@ bridges::PartKind part_kind() {
       .listen_key = listen_key};
 }
 
-}  // namespace muster::app::consul
+}  // namespace muster::parts::consul

@@ -2,9 +2,9 @@
 
 #include "server/parts/interface/part.hpp"
 
-namespace muster::app::consul {
+namespace muster::parts::consul {
 
 /// Serves Consul's discovery API on a port of its own, if `consul.listen` is set.
-bridges::PartKind part_kind();
+PartKind part_kind();
 
-}  // namespace muster::app::consul
+}  // namespace muster::parts::consul

@@ -14,7 +14,7 @@
 #include "server/parts/interface/all_keys.hpp"
 #include "server/parts/interface/start_refused.hpp"
 
-namespace muster::app::dns {
+namespace muster::parts::dns {
 namespace {
 
 using muster::dns::Code;
@@ -53,9 +53,9 @@ api::dns::Settings api_settings(const config::Settings& settings) {
   return out;
 }
 
-class DnsPart final : public bridges::Part {
+class DnsPart final : public Part {
  public:
-  explicit DnsPart(const bridges::Surroundings& surroundings)
+  explicit DnsPart(const Surroundings& surroundings)
       : surroundings_(surroundings),
         api_(surroundings.registry, {surroundings.apis.new_slot(), surroundings.apis.new_slot()}, {}),
         alarm_(surroundings.loop) {}
@@ -64,13 +64,13 @@ class DnsPart final : public bridges::Part {
     api_.reconfigure(api_settings(settings));
     if (!port_) listen(settings.parts.get<Settings>());
   }
-  std::vector<bridges::Metric> metrics() const override;
+  std::vector<Metric> metrics() const override;
 
  private:
   void listen(const Settings& settings);
   void start_when_ready(net::Alarm::Clock::time_point at_latest);
 
-  const bridges::Surroundings& surroundings_;
+  const Surroundings& surroundings_;
   api::dns::DnsApi api_;
   std::optional<net::dns::Port> port_;
   net::Alarm alarm_;
@@ -80,7 +80,7 @@ void DnsPart::listen(const Settings& settings) {
   const config::Endpoint& place = surroundings_.listen_addresses.at(listen_key);
   try {
     port_.emplace(surroundings_.loop, api_, place.host, place.port,
-                  bridges::open_files_granted(tcp_connections_max, surroundings_.open_files_max));
+                  open_files_granted(tcp_connections_max, surroundings_.open_files_max));
   } catch (const net::CannotListen& error) {
     throw StartRefused(std::string(listen_key) + ": " + error.what());
   }
@@ -96,13 +96,13 @@ void DnsPart::start_when_ready(net::Alarm::Clock::time_point at_latest) {
   alarm_.set(ready_test_period, [this, at_latest] { start_when_ready(at_latest); });
 }
 
-std::vector<bridges::Metric> DnsPart::metrics() const {
+std::vector<Metric> DnsPart::metrics() const {
   const api::dns::Counts& counts = api_.counts();
-  bridges::Metric responses{"muster_dns_responses_total", "Responses to DNS queries.", "code", {}};
+  Metric responses{"muster_dns_responses_total", "Responses to DNS queries.", "code", {}};
   for (const auto& [code, name] : code_names)
     responses.series.emplace_back(name, static_cast<double>(counts.responses[static_cast<std::size_t>(code)]));
   const auto single = [](const char* name, const char* help, std::uint64_t value) {
-    return bridges::Metric{name, help, {}, {{std::string(), static_cast<double>(value)}}};
+    return Metric{name, help, {}, {{std::string(), static_cast<double>(value)}}};
   };
   return {std::move(responses),
           single("muster_dns_truncated_total", "DNS responses without room for all instances.", counts.truncated),
@@ -111,11 +111,11 @@ std::vector<bridges::Metric> DnsPart::metrics() const {
 
 }  // namespace
 
-bridges::PartKind part_kind() {
+PartKind part_kind() {
   return {
       .keys = keys,
       .is_configured = [](const config::Settings& settings) { return !settings.parts.get<Settings>().listen.empty(); },
-      .make = [](const bridges::Surroundings& surroundings) -> std::unique_ptr<bridges::Part> {
+      .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
         return std::make_unique<DnsPart>(surroundings);
       },
       .flags = {{"--dns-listen", listen_key, "HOST:PORT", "Answer DNS queries for NAME.service.muster, by UDP and TCP"},
@@ -125,4 +125,4 @@ bridges::PartKind part_kind() {
       .open_files = tcp_connections_max};
 }
 
-}  // namespace muster::app::dns
+}  // namespace muster::parts::dns

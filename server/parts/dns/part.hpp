@@ -2,9 +2,9 @@
 
 #include "server/parts/interface/part.hpp"
 
-namespace muster::app::dns {
+namespace muster::parts::dns {
 
 /// Answers DNS queries on a port of its own, if `dns.listen` is set.
-bridges::PartKind part_kind();
+PartKind part_kind();
 
-}  // namespace muster::app::dns
+}  // namespace muster::parts::dns

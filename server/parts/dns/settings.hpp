@@ -9,7 +9,7 @@
 #include "proto/model/ip_address.hpp"
 #include "server/api/http/roles.hpp"
 
-namespace muster::app::dns {
+namespace muster::parts::dns {
 
 struct Settings {
   std::string listen;
@@ -49,4 +49,4 @@ inline constexpr config::Key keys[] = {
     key<&Settings::negative_ttl_s>("dns.negative_ttl_s", Reload::yes, {0, 3600}),
 };
 
-}  // namespace muster::app::dns
+}  // namespace muster::parts::dns

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 void News::add(const News& more) {
   registration = registration || more.registration;
@@ -39,4 +39,4 @@ void Backlog::clear() {
   order_.clear();
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -7,7 +7,7 @@
 
 #include "server/core/values/record.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 /// What a Java server must be told about an instance. The content is read from the registry when it is sent. So a later
 /// event never overtakes an earlier one, and many events take no more room than one.
@@ -51,4 +51,4 @@ class Backlog {
   std::map<core::Key, std::list<Waiting>::iterator> places_;
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

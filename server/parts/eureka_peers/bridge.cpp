@@ -9,7 +9,7 @@
 #include "server/api/common/gateway_names.hpp"
 #include "server/parts/eureka_peers/settings.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 namespace {
 
 constexpr std::size_t logged_strangers_max = 32;
@@ -202,4 +202,4 @@ void Bridge::on_batch(const std::string& sender, std::size_t entries, std::size_
                        "it, or it learns nothing from this node");
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -9,7 +9,7 @@
 #include "server/parts/eureka_peers/list_reader.hpp"
 #include "server/parts/eureka_peers/sender.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 /// Makes this node a peer of the Java servers in `eureka.peers`. It sends them what its own clients do, and lets the
 /// Eureka API accept their batches. bridge_report.cpp has what operators see.
@@ -68,4 +68,4 @@ class Bridge final : public Part, public api::eureka::JavaServers {
   Forwarder forwarder_;
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -4,7 +4,7 @@
 #include "server/parts/eureka_peers/bridge.hpp"
 
 // What the bridge adds to /v1/peers, /v1/node and /metrics.
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 namespace {
 
 constexpr std::size_t examples_max = 10;
@@ -145,4 +145,4 @@ std::vector<std::string> Bridge::warnings() const {
   return out;
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

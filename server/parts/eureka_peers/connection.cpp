@@ -14,7 +14,7 @@
 #include "proto/model/peer_address.hpp"
 #include "server/api/http/uri.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 namespace {
 
 constexpr std::chrono::seconds connect_timeout{4};
@@ -148,4 +148,4 @@ std::string Connection::problem_of(const http::Response& response) {
   return status / 100 == 3 ? reason + "; redirects are not followed, so check the URL in eureka.peers" : reason;
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

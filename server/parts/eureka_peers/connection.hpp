@@ -12,7 +12,7 @@
 #include "proto/http/client.hpp"
 #include "server/parts/interface/part.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 using muster::eureka::ServiceUrl;
 using Authorities = std::shared_ptr<boost::asio::ssl::context>;
@@ -64,4 +64,4 @@ class Connection {
   std::vector<std::string> addresses_;
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

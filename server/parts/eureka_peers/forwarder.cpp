@@ -8,7 +8,7 @@
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/write_times.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 namespace {
 
 constexpr std::size_t paced_per_turn = 1000;
@@ -184,4 +184,4 @@ void Forwarder::on_time() {
   if (!due_.empty()) subscription_->wake_at(due_.front().first);
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -11,7 +11,7 @@
 #include "server/parts/eureka_peers/backlog.hpp"
 #include "server/parts/eureka_peers/shared_ids.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 /// Decides what Java servers are told. That is what clients ask of this node, through any API, and what this node's own
 /// rules decide. It is never what came from a gateway or another node, so nothing echoes. Evictions are not told: Java
@@ -56,4 +56,4 @@ class Forwarder final : private api::Follower, private api::CommandFollower {
   const std::unique_ptr<api::Subscription> subscription_;
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -9,7 +9,7 @@
 #include "server/api/common/gateway_names.hpp"
 #include "server/api/eureka/writes.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 namespace {
 
 constexpr std::size_t list_bytes_max = 256 << 20;  // about 200,000 instances
@@ -148,4 +148,4 @@ void ListReader::finish(std::string problem) {
   finished_();
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

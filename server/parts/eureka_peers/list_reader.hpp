@@ -8,7 +8,7 @@
 #include "server/net/io/alarm.hpp"
 #include "server/parts/eureka_peers/connection.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 /// Reads the list of one Java server. The first list with instances is copied: its unknown instances are registered
 /// here. Later ones are only compared, since Java lists dead instances for minutes.
@@ -62,4 +62,4 @@ class ListReader {
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

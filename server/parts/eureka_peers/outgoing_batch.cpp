@@ -7,7 +7,7 @@
 #include "proto/model/service_name.hpp"
 #include "server/core/values/status_rules.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 using muster::eureka::BatchAction;
 using muster::eureka::BatchEntry;
@@ -109,4 +109,4 @@ News OutgoingBatch::overtaken(const Item& item) const {
   return {.registration = sent.registration && !core::same_content(before, now->record), .override_ = overrides_differ};
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -11,7 +11,7 @@
 #include "server/parts/eureka_peers/backlog.hpp"
 #include "server/parts/eureka_peers/shared_ids.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 /// One batch for a Java server. It has no sockets: it turns news into entries, and their results into further news.
 class OutgoingBatch {
@@ -58,4 +58,4 @@ class OutgoingBatch {
   std::size_t entries_ = 0;
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

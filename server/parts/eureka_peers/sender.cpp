@@ -7,7 +7,7 @@
 #include "server/api/common/gateway_names.hpp"
 #include "server/api/eureka/writes.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 namespace {
 
 using namespace std::chrono_literals;
@@ -262,4 +262,4 @@ void Sender::warn_of_drop(const std::string& line) {
   surroundings_.warn("eureka peer url=" + url_.text() + " dropped=" + std::to_string(counts_.dropped) + ": " + line);
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

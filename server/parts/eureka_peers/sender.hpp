@@ -13,7 +13,7 @@
 #include "server/parts/eureka_peers/connection.hpp"
 #include "server/parts/eureka_peers/outgoing_batch.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 enum class PeerState : std::uint8_t {
   connecting,
@@ -101,4 +101,4 @@ class Sender {
   Counts counts_;
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

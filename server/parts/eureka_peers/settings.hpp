@@ -9,7 +9,7 @@
 #include "config/key_table.hpp"
 #include "proto/eureka/service_url.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 struct Settings {
   std::vector<std::string> peers;
@@ -34,4 +34,4 @@ inline constexpr config::Key keys[] = {
     key<&Settings::backlog>("eureka.peer_backlog", Reload::yes, {1, 10 * million}),
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -5,7 +5,7 @@
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/status_rules.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 bool SharedIds::set(const core::Key& key, const core::Record* live) {
   Id& id = ids_[key.id];
@@ -41,4 +41,4 @@ std::vector<core::Key> SharedIds::namesakes(const core::Key& key) const {
   return others;
 }
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -7,7 +7,7 @@
 
 #include "server/core/node.hpp"
 
-namespace muster::bridges::eureka {
+namespace muster::parts::eureka_peers {
 
 /// Knows which services have an instance with the same id, as all services of one Dubbo or Nacos program do. Java keeps
 /// an override by id alone, so there it would drain them all.
@@ -38,4 +38,4 @@ class SharedIds {
   std::map<std::string, Id> ids_;
 };
 
-}  // namespace muster::bridges::eureka
+}  // namespace muster::parts::eureka_peers

@@ -21,7 +21,7 @@
 #include "server/net/server.hpp"
 
 // The interface of the daemon's optional parts. server/parts/parts.cpp lists them.
-namespace muster::bridges {
+namespace muster::parts {
 
 /// What a part may use. All of it outlives the part, and belongs to the registry loop.
 struct Surroundings {
@@ -102,4 +102,4 @@ inline std::size_t open_files_granted(std::size_t wanted, std::size_t open_files
   return std::min(wanted, open_files_max / 8);
 }
 
-}  // namespace muster::bridges
+}  // namespace muster::parts

@@ -2,7 +2,7 @@
 
 #include <stdexcept>
 
-namespace muster::app {
+namespace muster::parts {
 
 /// The node cannot start. what() explains why, and what to do.
 class StartRefused : public std::runtime_error {
@@ -10,4 +10,4 @@ class StartRefused : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-}  // namespace muster::app
+}  // namespace muster::parts

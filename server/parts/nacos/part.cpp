@@ -9,12 +9,12 @@
 #include "server/parts/interface/start_refused.hpp"
 #include "server/parts/nacos/settings.hpp"
 
-namespace muster::app::nacos {
+namespace muster::parts::nacos {
 namespace {
 
-class NacosPart final : public bridges::Part {
+class NacosPart final : public Part {
  public:
-  explicit NacosPart(const bridges::Surroundings& surroundings)
+  explicit NacosPart(const Surroundings& surroundings)
       : surroundings_(surroundings),
         api_(surroundings.registry, surroundings.apis.access(), surroundings.apis.send_away(),
              surroundings.apis.watch_hub().schedule, surroundings.apis.new_slot(), {}, surroundings.warn) {
@@ -30,13 +30,13 @@ class NacosPart final : public bridges::Part {
     api_.reconfigure(api_settings(settings));
     if (!ports_) listen();
   }
-  std::vector<bridges::Metric> metrics() const override;
+  std::vector<Metric> metrics() const override;
 
  private:
   void listen();
   peer::Watchers watchers_of(const std::string& service) const;
 
-  const bridges::Surroundings& surroundings_;
+  const Surroundings& surroundings_;
   api::RecentPolls polls_;
   api::nacos::NacosApi api_;
   std::unique_ptr<net::PortPair> ports_;
@@ -71,14 +71,14 @@ peer::Watchers NacosPart::watchers_of(const std::string& service) const {
   return out;
 }
 
-std::vector<bridges::Metric> NacosPart::metrics() const {
+std::vector<Metric> NacosPart::metrics() const {
   const api::nacos::Counts& counts = api_.counts();
   const auto single = [](const char* name, const char* help, std::uint64_t value) {
-    return bridges::Metric{name, help, {}, {{std::string(), static_cast<double>(value)}}};
+    return Metric{name, help, {}, {{std::string(), static_cast<double>(value)}}};
   };
-  bridges::Metric requests{"muster_nacos_requests_total", "Requests of Nacos clients over gRPC.", "type", {}};
+  Metric requests{"muster_nacos_requests_total", "Requests of Nacos clients over gRPC.", "type", {}};
   for (const auto& [type, count] : counts.requests) requests.series.emplace_back(type, static_cast<double>(count));
-  bridges::Metric errors{"muster_nacos_errors_total", "Failed requests of Nacos clients, by errorCode.", "code", {}};
+  Metric errors{"muster_nacos_errors_total", "Failed requests of Nacos clients, by errorCode.", "code", {}};
   for (const auto& [code, count] : counts.failures)
     errors.series.emplace_back(std::to_string(static_cast<unsigned>(code)), static_cast<double>(count));
   return {single("muster_nacos_connections", "Open gRPC connections of Nacos clients.", counts.connections),
@@ -107,11 +107,11 @@ api::nacos::Settings api_settings(const config::Settings& settings) {
   return out;
 }
 
-bridges::PartKind part_kind() {
+PartKind part_kind() {
   return {
       .keys = keys,
       .is_configured = [](const config::Settings& settings) { return !settings.parts.get<Settings>().listen.empty(); },
-      .make = [](const bridges::Surroundings& surroundings) -> std::unique_ptr<bridges::Part> {
+      .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
         return std::make_unique<NacosPart>(surroundings);
       },
       .flags = {{"--nacos-listen", listen_key, "HOST:PORT",
@@ -122,4 +122,4 @@ bridges::PartKind part_kind() {
       .grpc_port_offset = grpc_port_offset};
 }
 
-}  // namespace muster::app::nacos
+}  // namespace muster::parts::nacos

@@ -4,11 +4,11 @@
 #include "server/api/nacos/settings.hpp"
 #include "server/parts/interface/part.hpp"
 
-namespace muster::app::nacos {
+namespace muster::parts::nacos {
 
 api::nacos::Settings api_settings(const config::Settings& settings);
 
 /// Serves the API of Nacos on two ports of its own, if `nacos.listen` is set.
-bridges::PartKind part_kind();
+PartKind part_kind();
 
-}  // namespace muster::app::nacos
+}  // namespace muster::parts::nacos

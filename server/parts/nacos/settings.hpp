@@ -8,7 +8,7 @@
 #include "config/endpoint.hpp"
 #include "config/key_table.hpp"
 
-namespace muster::app::nacos {
+namespace muster::parts::nacos {
 
 struct Settings {
   std::string listen;
@@ -45,4 +45,4 @@ inline constexpr config::Key keys[] = {
     key<&Settings::subscriptions>("nacos.subscriptions", Reload::yes, {1, 100 * million}),
 };
 
-}  // namespace muster::app::nacos
+}  // namespace muster::parts::nacos

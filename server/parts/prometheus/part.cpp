@@ -3,7 +3,7 @@
 #include "config/key_table.hpp"
 #include "server/api/prometheus/prometheus_api.hpp"
 
-namespace muster::app::http_sd {
+namespace muster::parts::http_sd {
 namespace {
 
 struct Settings {
@@ -12,15 +12,15 @@ struct Settings {
 
 constexpr config::Key keys[] = {config::key<&Settings::enabled>("prometheus.http_sd", config::Reload::no, {})};
 
-class PrometheusPart final : public bridges::Part {
+class PrometheusPart final : public Part {
  public:
-  explicit PrometheusPart(const bridges::Surroundings& surroundings)
+  explicit PrometheusPart(const Surroundings& surroundings)
       : api_(surroundings.registry, surroundings.background, surroundings.apis.access()) {
     surroundings.apis.mount("prometheus", "prometheus", api_);
   }
 
   void configure(const config::Settings&) override {}
-  std::vector<bridges::Metric> metrics() const override { return {}; }
+  std::vector<Metric> metrics() const override { return {}; }
 
  private:
   api::prometheus::PrometheusApi api_;
@@ -28,12 +28,12 @@ class PrometheusPart final : public bridges::Part {
 
 }  // namespace
 
-bridges::PartKind part_kind() {
+PartKind part_kind() {
   return {.keys = keys,
           .is_configured = [](const config::Settings& settings) { return settings.parts.get<Settings>().enabled; },
-          .make = [](const bridges::Surroundings& surroundings) -> std::unique_ptr<bridges::Part> {
+          .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
             return std::make_unique<PrometheusPart>(surroundings);
           }};
 }
 
-}  // namespace muster::app::http_sd
+}  // namespace muster::parts::http_sd

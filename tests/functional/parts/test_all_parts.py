@@ -95,7 +95,7 @@ class Prometheus(Reader):
 
 
 # By their lines in LIST_OF_PARTS.
-PARTS = {"bridges::eureka::Bridge::kind()": JavaPeer, "nacos::part_kind()": Nacos, "dns::part_kind()": Dns,
+PARTS = {"eureka_peers::Bridge::kind()": JavaPeer, "nacos::part_kind()": Nacos, "dns::part_kind()": Dns,
          "consul::part_kind()": ConsulApi, "http_sd::part_kind()": Prometheus}
 
 

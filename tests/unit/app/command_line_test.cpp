@@ -42,8 +42,8 @@ TEST_CASE("every flag sets its key, and the flag is reported as the source") {
 }
 
 TEST_CASE("each flag of an optional part sets a key of that part") {
-  for (const muster::bridges::PartKind& kind : Parts::kinds())
-    for (const muster::bridges::Flag& flag : kind.flags) {
+  for (const muster::parts::PartKind& kind : muster::parts::Parts::kinds())
+    for (const muster::parts::Flag& flag : kind.flags) {
       INFO(flag.name);
       CHECK(muster::config::find_key(flag.key, kind.keys) != nullptr);
       const auto line = std::get<CommandLine>(parse({flag.name, "a value"}));

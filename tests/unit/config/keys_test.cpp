@@ -9,7 +9,7 @@
 #include "server/parts/interface/all_keys.hpp"
 
 using namespace muster::config;
-using muster::app::all_keys;
+using muster::parts::all_keys;
 
 TEST_CASE("every key has its own name and variable") {
   std::set<std::string> names, variables;

@@ -6,7 +6,7 @@
 #include "server/parts/interface/all_keys.hpp"
 
 using namespace muster::config;
-using muster::app::all_keys;
+using muster::parts::all_keys;
 
 namespace {
 

@@ -38,7 +38,7 @@ TEST_CASE_METHOD(ComparingNodes, "a node with Java peers warns of a release that
   GENERATE(true, false) ? here.link_up_without_digests(other, "10.0.0.2:8761") : here.receive(other, {});
   CHECK(here.take_new_warnings({}).empty());
   config::Settings bridged;
-  config::find_key("eureka.peers", app::all_keys())->write(bridged, config::Texts{"http://10.0.0.5/"});
+  config::find_key("eureka.peers", parts::all_keys())->write(bridged, config::Texts{"http://10.0.0.5/"});
   here.set_own(bridged, nullptr);
   const std::vector<std::string> warnings = here.take_new_warnings({});
   REQUIRE(warnings.size() == 1);

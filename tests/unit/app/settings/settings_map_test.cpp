@@ -66,7 +66,7 @@ TEST_CASE("the listener's and the APIs' defaults are those of the configuration"
 }
 
 TEST_CASE("the Nacos API's defaults are those of the configuration") {
-  const api::nacos::Settings mapped = app::nacos::api_settings({}), own;
+  const api::nacos::Settings mapped = parts::nacos::api_settings({}), own;
   CHECK(mapped.shared.namespace_id == own.shared.namespace_id);
   CHECK(mapped.shared.group == own.shared.group);
   CHECK(mapped.connection_instances_max == own.connection_instances_max);
@@ -111,7 +111,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     const api::eureka::Settings eureka = app::api_settings(settings).eureka;
     const api::v1::Settings v1 = app::v1_settings(settings);
     const api::FilterSettings filter = app::filter_settings(settings);
-    const api::nacos::Settings nacos = app::nacos::api_settings(settings);
+    const api::nacos::Settings nacos = parts::nacos::api_settings(settings);
     std::string out = eureka.environment + "|" + eureka.own_id + "|" + nacos.shared.namespace_id + nacos.shared.group;
     const auto add = [&](auto number) { out += "|" + std::to_string(number); };
     const api::AccessSettings access = app::access_settings(settings);
@@ -140,7 +140,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     add(net.idle_timeout.count()), add(net.write_timeout.count());
     add(eureka.body_bytes_max), add(eureka.depth_max), add(eureka.delta), add(eureka.native_interval_s);
     config::Settings bridged = settings;
-    config::find_key("eureka.peers", app::all_keys())->write(bridged, config::Texts{"http://10.0.0.1/"});
+    config::find_key("eureka.peers", parts::all_keys())->write(bridged, config::Texts{"http://10.0.0.1/"});
     add(app::api_settings(bridged).eureka.native_interval_s);
     add(v1.body_bytes_max), add(v1.depth_max), add(v1.renew_batch_max), add(v1.reason_bytes_max);
     add(v1.watch.per_identity_max), add(v1.watch.names_max);
@@ -149,7 +149,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     return out;
   };
   const std::string defaults = fingerprint({});
-  for (const config::Key& key : app::all_keys()) {
+  for (const config::Key& key : parts::all_keys()) {
     if (acts_itself(key.name)) continue;
     INFO(key.name);
     config::Settings settings;
