@@ -10,11 +10,15 @@ target_link_libraries(muster_app
   PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11 prometheus-cpp::core OpenSSL::SSL)
 target_sources(muster_app PRIVATE
   cluster/cluster.cpp
-  cluster/cluster_notices.cpp
   cluster/cluster_size.cpp
-  cluster/cluster_watchers.cpp
+  cluster/flush_waits.cpp
+  cluster/isolation.cpp
+  cluster/link_log.cpp
+  cluster/notice_exchange.cpp
+  cluster/peer_list.cpp
   cluster/settings_comparison.cpp
   cluster/watcher_census.cpp
+  cluster/watcher_links.cpp
   cluster/watchers_document.cpp
   events/audit.cpp
   events/audit_lines.cpp

@@ -162,9 +162,9 @@ void Server::join_cluster() {
     const std::chrono::duration<double, std::milli> took = Clock::monotonic() - started_;
     log_->info("state={} instances={} since_start_ms={:.1f}", core::to_string(state), registry_.gauges().instances,
                took.count());
-    if (state == core::NodeState::ready && cluster_ && cluster_->expected() > 0 && !cluster_->linked())
+    if (state == core::NodeState::ready && cluster_ && cluster_->list().expected() > 0 && !cluster_->linked())
       log_->warn("serving alone: no link to any of the {} other nodes; see GET /v1/peers for the reasons",
-                 cluster_->expected());
+                 cluster_->list().expected());
     if (state == core::NodeState::warming)
       log_->warn(
           "no snapshot and no ready peer: reads respond with 503 until a peer is ready, or for 30 s, so that clients "
@@ -186,15 +186,15 @@ void Server::join_cluster() {
   identity.version = version();
   identity.address = own_address().empty() ? ":" + std::to_string(net_.port()) : own_address();
   cluster_.emplace(loop_, std::move(identity), data_directory_.has_value(), registry_, log_);
-  cluster_->on_expected([this] { reconfigure_registry(); });
-  cluster_->on_isolated([this](bool isolated) { apis_.set_isolated(isolated); });
-  cluster_->inform(apis_.send_away());
+  cluster_->list().on_expected([this] { reconfigure_registry(); });
+  cluster_->isolation().on_isolated([this](bool isolated) { apis_.set_isolated(isolated); });
+  cluster_->isolation().inform(apis_.send_away());
   cluster_->on_watchers(
       [this](const model::Origin& from, peer::WatchersMessage message) { census_.receive(from, std::move(message)); });
-  cluster_->on_notices([this](const peer::Notices& notices) { take_notices(notices); });
+  cluster_->notices().on_notices([this](const peer::Notices& notices) { take_notices(notices); });
   net_.set_upgrades(&cluster_->peers());
   cluster_->share_settings(settings, credentials_.state().tokens.value.get());
-  cluster_->configure(settings.cluster);
+  cluster_->list().configure(settings.cluster);
   if (data_directory_)
     snapshots_.emplace(loop_, settings.data_dir, settings.snapshot.period, registry_, retirements_, log_);
 }
@@ -348,7 +348,7 @@ void Server::on_reload() {
   configuration_ = std::move(reloaded.effective);
   log_exposure();
   apply(configuration_.settings);
-  cluster_->configure(configuration_.settings.cluster);
+  cluster_->list().configure(configuration_.settings.cluster);
   for (const config::Change& change : reloaded.applied)
     log_->info("reloaded key={} before={} after={}", change.key->name, config::to_toml(change.before),
                config::to_toml(change.after));
@@ -407,8 +407,8 @@ void Server::apply(const config::Settings& settings) {
 
 void Server::reconfigure_registry() {
   core::Settings core = core_settings_now();
-  core.peers = cluster_->expected();
-  core.refused = !cluster_->refused().empty();
+  core.peers = cluster_->list().expected();
+  core.refused = !cluster_->list().refused().empty();
   core.import = parts_.import();
   core.address = own_address();
   checked_.configure(core.checks);

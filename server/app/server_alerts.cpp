@@ -91,7 +91,7 @@ void Server::review_alerts(bool retirements_changed) {
       log_->warn("this node {}: {}", fault.summary, fault.detail);
   faults_ = std::move(faults);
   if (!cluster_) return;
-  cluster_->send_notices(changed, [this] { return notices_now(); });
+  cluster_->notices().send_notices(changed, [this] { return notices_now(); });
 }
 
 peer::Notices Server::notices_now() const {
@@ -129,7 +129,7 @@ std::string Server::alerts_document_now() {
     facts.cluster.address = own_address();
   if (!ready()) facts.not_ready = not_ready_reason();
   facts.own = faults_;
-  if (cluster_) facts.of_peers = cluster_->faults_of_peers();
+  if (cluster_) facts.of_peers = cluster_->notices().faults_of_peers();
   facts.nodes_wanted = missing_nodes_.wanted();
   facts.nodes_missing = missing_nodes_.missing();
   facts.missing_names = missing_nodes_.names();

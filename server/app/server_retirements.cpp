@@ -72,7 +72,7 @@ api::v1::Retired Server::retire(peer::RetiredKind kind, std::string name, const 
   muster::v1::JsonWriter out(text);
   out.open_object().text("kind", noun).text("name", name).boolean("known", known).key("earlier_releases").open_array();
   if (cluster_)
-    for (const std::string& address : cluster_->peers_without_notices()) out.text(address);
+    for (const std::string& address : cluster_->notices().peers_without_notices()) out.text(address);
   out.close_array().close_object();
   return text;
 }

@@ -37,15 +37,15 @@ std::string Server::not_ready_reason() const {
   if (parts_.import() == core::Import::pending && registry_.core().may_import())
     return state + ": it copies the instances of another registry. See GET /v1/peers";
   if (cluster_->linked()) return state + ": it receives the registry of the other nodes";
-  if (cluster_->refused().empty()) return state + ": it has not reached another node yet";
-  return state + ": it and the other nodes refuse each other. " + cluster_->refused() + ". See GET /v1/peers";
+  if (cluster_->list().refused().empty()) return state + ": it has not reached another node yet";
+  return state + ": it and the other nodes refuse each other. " + cluster_->list().refused() + ". See GET /v1/peers";
 }
 
 std::string Server::node_document_now() const {
   NodeFacts facts;
   facts.origin = origin_;
   facts.state = state_name();
-  facts.clustered = cluster_ && !cluster_->alone();
+  facts.clustered = cluster_ && !cluster_->list().alone();
   facts.started_ms = started_ms_;
   facts.node_address = registry_.address_of(origin_.node);
   facts.address = inputs_.listen.address;
@@ -82,7 +82,7 @@ ClusterFacts Server::cluster_facts(bool with_retired) {
   out.content = registry_.content_root();
   out.peers = registry_.peers_now();
   if (!cluster_) return out;
-  out.expected = cluster_->expected();
+  out.expected = cluster_->list().expected();
   out.isolated = registry_.gauges().isolated;
   out.links = cluster_->peers().status();
   out.differing_settings = cluster_->settings().differences();
@@ -105,7 +105,7 @@ std::string Server::peers_document_now() {
 
 WatcherCensus::Sources Server::census_sources() {
   const auto nodes = [this] {
-    std::vector<NodeWatchers> out = cluster_ ? cluster_->nodes_with_watchers() : std::vector<NodeWatchers>();
+    std::vector<NodeWatchers> out = cluster_ ? cluster_->watchers().nodes_with_watchers() : std::vector<NodeWatchers>();
     out.push_back({origin_, registry_.address_of(origin_.node), NodeWatchers::State::answered});
     std::ranges::sort(out, {}, &NodeWatchers::address);
     return out;
@@ -114,7 +114,7 @@ WatcherCensus::Sources Server::census_sources() {
           .nodes = nodes,
           .send =
               [this](const model::Origin& to, std::string message) {
-                if (cluster_) cluster_->send_about_watchers(to, std::move(message));
+                if (cluster_) cluster_->watchers().send_about_watchers(to, std::move(message));
               }};
 }
 

@@ -1,3 +1,5 @@
+#include "server/app/cluster/cluster_size.hpp"
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -6,7 +8,6 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/peer_address.hpp"
-#include "server/app/cluster/cluster.hpp"
 
 // Estimates the number of other nodes from the list of peers.
 namespace muster::app {

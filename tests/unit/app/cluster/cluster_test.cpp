@@ -1,6 +1,7 @@
 #include <catch2/catch.hpp>
 
 #include "server/app/cluster/cluster.hpp"
+#include "server/app/cluster/cluster_size.hpp"
 
 // Goal: the program counts the nodes of a cluster correctly, even if the list of peers has duplicates or mistakes.
 // Readiness and isolation depend on this number.

@@ -26,7 +26,7 @@ TEST_CASE("the link of a node whose clock is too far ahead ends with a reason") 
   test::LinkedNode other{loop, test::identity(2)};
   config::Cluster list;
   list.peers = {other.url()};
-  cluster.configure(list);
+  cluster.list().configure(list);
   REQUIRE(test::run_until(loop, [&] { return other.has({1, 1}) && cluster.linked(); }));
 
   // A beacon without notes shows an earlier release.
@@ -57,7 +57,7 @@ TEST_CASE("a node whose clock is refused by another one logs that") {
   other.received = [&](model::Origin from, std::string_view) { other.peers().refuse(from, "its clock is wrong"); };
   config::Cluster list;
   list.peers = {other.url()};
-  cluster.configure(list);
+  cluster.list().configure(list);
   CHECK(test::run_until(loop, [&] {
     const std::vector<std::string> said = lines->last_formatted();
     return std::any_of(said.begin(), said.end(), [](const std::string& line) {

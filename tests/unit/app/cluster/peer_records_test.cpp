@@ -23,7 +23,7 @@ struct NodeWithScriptedPeer {
     log->sinks() = {lines};
     config::Cluster list;
     list.peers = {other.url()};
-    cluster.configure(list);
+    cluster.list().configure(list);
     REQUIRE(test::run_until(loop, [&] { return other.has({1, 1}) && cluster.linked(); }));
   }
 

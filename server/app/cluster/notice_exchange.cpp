@@ -1,12 +1,11 @@
+#include "server/app/cluster/notice_exchange.hpp"
+
+#include <cstddef>
 #include <memory>
-#include <utility>
 
-#include "server/app/cluster/cluster.hpp"
-
-// What the links do for GET /v1/alerts and for retirements.
 namespace muster::app {
 
-void Cluster::send_notices(bool changed, const std::function<peer::Notices()>& notices) {
+void NoticeExchange::send_notices(bool changed, const std::function<peer::Notices()>& notices) {
   constexpr std::size_t busy_bytes = 1 << 20;  // replication must never lose its link to these messages
   net::Message message;
   for (auto& [origin, link] : links_) {
@@ -18,18 +17,18 @@ void Cluster::send_notices(bool changed, const std::function<peer::Notices()>& n
   }
 }
 
-void Cluster::receive(const model::Origin& from, peer::Notices notices) {
+void NoticeExchange::receive(const model::Origin& from, peer::Notices notices) {
   if (receive_notices_) receive_notices_(notices);
   if (const auto link = links_.find(from); link != links_.end()) link->second.faults = std::move(notices.faults);
 }
 
-std::map<model::Origin, std::vector<peer::Fault>> Cluster::faults_of_peers() const {
+std::map<model::Origin, std::vector<peer::Fault>> NoticeExchange::faults_of_peers() const {
   std::map<model::Origin, std::vector<peer::Fault>> out;
   for (const auto& [origin, link] : links_) out.emplace(origin, link.faults);
   return out;
 }
 
-std::vector<std::string> Cluster::peers_without_notices() const {
+std::vector<std::string> NoticeExchange::peers_without_notices() const {
   std::vector<std::string> out;
   for (const auto& [origin, link] : links_)
     if (!link.reads_notices) out.push_back(registry_.address_of(origin.node));

@@ -1,0 +1,79 @@
+#include "server/app/cluster/link_log.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+
+namespace muster::app {
+namespace {
+
+// How many refusals are logged. Strangers can cause them, so there must be a limit.
+constexpr std::size_t logged_refusals_max = 64;
+// Nodes that start together refuse each other for a moment, until they have resolved all names and dialed each other.
+constexpr std::chrono::milliseconds refused_logged_after{2'000};
+
+}  // namespace
+
+void LinkLog::log_withheld() {
+  const auto may_need_line = [](const auto& item) {
+    return item.second.dialect != peer::Dialect::extensible && !item.second.withheld_logged;
+  };
+  if (std::none_of(links_.begin(), links_.end(), may_need_line)) return;
+  for (const core::PeerView& peer : registry_.peers_now()) {
+    const auto link = links_.find(peer.origin);
+    if (peer.withheld.records == 0 || link == links_.end() || std::exchange(link->second.withheld_logged, true))
+      continue;
+    const core::Key& example = peer.withheld.examples.front();
+    log_->warn(
+        "records withheld node={} records={} service={} id={}: that node runs an earlier release, which cannot read "
+        "such names, so it does not list these instances until it is upgraded. Logged once per link; see GET /v1/peers",
+        peer.address, peer.withheld.records, example.service, example.id);
+  }
+}
+
+void LinkLog::log_refusals(const std::vector<net::PeerRefusalStatus>& refusals) {
+  for (const net::PeerRefusalStatus& refused : refusals) {
+    // If a caller sends no greeting, it is probably not a node.
+    const bool lasts = refused.first_ago - refused.last_ago >= refused_logged_after;
+    const bool silent = refused.cause == net::RefusalCause::greeting || refused.cause == net::RefusalCause::room;
+    // log_clock_ahead() or log_clock_refused() has already logged refused messages.
+    const bool logged = refused.end_cause == net::EndCause::message_refused;
+    const std::string& address = refused.dialed || refused.address.empty() ? refused.remote : refused.address;
+    if (!lasts || logged || (silent && !refused.dialed) || logged_refusals_.size() >= logged_refusals_max ||
+        !logged_refusals_.emplace(address, refused.reason).second)
+      continue;
+    log_->warn("peer refused address={} dialed={} reason={}; logged once, although the attempts continue", address,
+               refused.dialed, refused.reason);
+  }
+}
+
+void LinkLog::log_unusable(const model::Origin& origin, const peer::Unusable& unusable) {
+  const auto link = links_.find(origin);
+  if (link == links_.end() || std::exchange(link->second.unusable_logged, true)) return;
+  log_->error(
+      "node {} sent {}. Its other writes are applied. Logged once per link; muster_unusable_records_total counts "
+      "further ones",
+      registry_.address_of(origin.node), peer::to_string(unusable));
+}
+
+void LinkLog::log_clock_refused(const model::Origin& by, const std::string& reason) {
+  const std::string node = registry_.address_of(by.node);
+  if (logged_refusals_.size() >= logged_refusals_max || !logged_refusals_.emplace(node, "clock").second) return;
+  log_->error(
+      "node {} refuses the messages of this node and closes the link: {}. Compare `date` on both machines and correct "
+      "the "
+      "wrong clock; if both are right, see the log of that node. Logged once",
+      node, reason);
+}
+
+void LinkLog::log_clock_ahead(const std::string& node, const std::string& reason) {
+  if (logged_refusals_.size() < logged_refusals_max && logged_refusals_.emplace(node, "clock").second)
+    log_->error(
+        "{}: this node refuses its messages and closes the link. Compare `date` on both machines and correct the wrong "
+        "clock. If both are right, that node remembers a time when its clock was wrong: stop it, delete its data "
+        "directory and start it again; it gets everything from the others. Logged once; "
+        "muster_peer_clocks_refused_total counts further ones",
+        reason);
+}
+
+}  // namespace muster::app

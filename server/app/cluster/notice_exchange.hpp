@@ -1,0 +1,47 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "proto/peer/notices.hpp"
+#include "server/app/registry/registry_loop.hpp"
+#include "server/net/peers/peers.hpp"
+
+namespace muster::app {
+
+/// Sends this node's faults and retirements to its peers, and keeps the faults that they report. Call every member on
+/// the registry loop.
+class NoticeExchange {
+ public:
+  /// The references must outlive this object.
+  NoticeExchange(net::Peers& peers, const RegistryLoop& registry) : peers_(peers), registry_(registry) {}
+
+  void link_up(const model::Origin& peer, bool reads_notices) { links_[peer] = {reads_notices}; }
+  void link_down(const model::Origin& peer) { links_.erase(peer); }
+  void receive(const model::Origin& from, peer::Notices notices);
+
+  /// Sends the notices to each peer that lacks them. Call it often, since a new or busy link gets them at a later call.
+  void send_notices(bool changed, const std::function<peer::Notices()>& notices);
+  using NoticesReceiver = std::function<void(const peer::Notices&)>;
+  void on_notices(NoticesReceiver receiver) { receive_notices_ = std::move(receiver); }
+  std::map<model::Origin, std::vector<peer::Fault>> faults_of_peers() const;
+  /// The addresses of the linked nodes whose release knows no notices.
+  std::vector<std::string> peers_without_notices() const;
+
+ private:
+  struct Link {
+    bool reads_notices = false;
+    bool notices_due = true;
+    std::vector<peer::Fault> faults = {};  ///< as the peer has reported them
+  };
+
+  net::Peers& peers_;
+  const RegistryLoop& registry_;
+  std::map<model::Origin, Link> links_;
+  NoticesReceiver receive_notices_;
+};
+
+}  // namespace muster::app
