@@ -9,6 +9,7 @@ target_link_libraries(muster_app
   PUBLIC muster_net muster_store muster_config spdlog::spdlog
   PRIVATE nlohmann_json::nlohmann_json CLI11::CLI11 prometheus-cpp::core OpenSSL::SSL)
 target_sources(muster_app PRIVATE
+  cluster/active_secrets.cpp
   cluster/cluster.cpp
   cluster/cluster_size.cpp
   cluster/flush_waits.cpp
@@ -40,6 +41,7 @@ target_sources(muster_app PRIVATE
   registry/saved_state.cpp
   registry/snapshots.cpp
   settings/cluster_secrets.cpp
+  settings/connection_limits.cpp
   settings/credential_files.cpp
   settings/credentials.cpp
   settings/exposure.cpp
@@ -48,21 +50,21 @@ target_sources(muster_app PRIVATE
   settings/peers_file_watch.cpp
   settings/secret_file.cpp
   settings/settings_map.cpp
+  status/alerts.cpp
   status/alerts_document.cpp
   status/deprecated_metrics.cpp
   status/metrics.cpp
+  status/metrics_page.cpp
   status/missing_nodes.cpp
   status/node_document.cpp
+  status/node_status.cpp
   status/only_preserved_services.cpp
   status/own_faults.cpp
   status/peers_document.cpp
+  status/retire_requests.cpp
   command_line.cpp
   run_daemon.cpp
   server.cpp
-  server_alerts.cpp
-  server_limits.cpp
-  server_retirements.cpp
-  server_status.cpp
   start_inputs.cpp
   token_command.cpp
   ${PROJECT_BINARY_DIR}/generated/server/app/version.cpp

@@ -17,9 +17,9 @@
 #include "server/app/process/clock.hpp"
 #include "server/app/process/process.hpp"
 #include "server/app/process/version.hpp"
+#include "server/app/settings/connection_limits.hpp"
 #include "server/app/settings/exposure.hpp"
 #include "server/app/settings/settings_map.hpp"
-#include "server/app/status/metrics.hpp"
 
 namespace muster::app {
 namespace {
@@ -95,7 +95,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
       background_(loop_, log_, configuration_.settings.http.long_responses),
       access_(access_settings(configuration_.settings), access_sources()),
       apis_(registry_, background_, access_, api_settings(configuration_.settings), api_sources()),
-      net_(loop_, apis_.handler(), api::refusal, limits_within_open_files(),
+      net_(loop_, apis_.handler(), api::refusal, connection_limits(),
            [this](const std::string& unusual) { log_->warn("{}", unusual); }),
       credentials_(loop_, log_, configuration_.settings, inputs_.credentials, [this] { apply_credentials(); }),
       watch_(loop_),
@@ -124,10 +124,9 @@ ExitCode Server::run() {
   for (const std::string& warning : configuration_.warnings) log_->warn("{}", warning);
   start_listening();
   log_exposure();
-  state_ = State::serving;
   parts_.configure(configuration_.settings);
   join_cluster();
-  schedule_alert_review();
+  start_reporting();
   signals_.set_deadline(time_to_end(configuration_.settings));
   signals_.serve(
       loop_, [this](int signal) { on_stop(signal); }, [this] { on_reload(); });
@@ -178,8 +177,8 @@ void Server::join_cluster() {
   net::PeerIdentity identity;
   identity.origin = origin_;
   identity.cluster = settings.cluster.id;
-  identity.secret = secrets_.own.secret;
-  identity.other_secrets = secrets_.others();
+  identity.secret = secrets_.current().own.secret;
+  identity.other_secrets = secrets_.current().others();
   identity.url = advertised_url(settings.cluster);
   for (const std::string& warning : secrets_.warnings()) log_->warn("{}", warning);
   identity.tls = credentials_.state().tls.value != nullptr;
@@ -191,12 +190,40 @@ void Server::join_cluster() {
   cluster_->isolation().inform(apis_.send_away());
   cluster_->on_watchers(
       [this](const model::Origin& from, peer::WatchersMessage message) { census_.receive(from, std::move(message)); });
-  cluster_->notices().on_notices([this](const peer::Notices& notices) { take_notices(notices); });
   net_.set_upgrades(&cluster_->peers());
   cluster_->share_settings(settings, credentials_.state().tokens.value.get());
   cluster_->list().configure(settings.cluster);
   if (data_directory_)
     snapshots_.emplace(loop_, settings.data_dir, settings.snapshot.period, registry_, retirements_, log_);
+}
+
+void Server::start_reporting() {
+  const Snapshots* snapshots = snapshots_ ? &*snapshots_ : nullptr;
+  // Their warnings are shown in this order.
+  const NodeStatus::Reporters reporters{&credentials_,  &secrets_, &cluster_->settings(), &parts_, &checked_,
+                                        &audit_report_, snapshots};
+  const ThisNode self{.origin = origin_,
+                      .started_ms = started_ms_,
+                      .started = started_,
+                      .listen_address = inputs_.listen.address,
+                      .port = net_.port(),
+                      .own_address = own_address(),
+                      .only_loopback = inputs_.exposed_by.empty(),
+                      .unusable_saved_records = unusable_saved_records_};
+  const LoadSource load = [this] {
+    return Load{.net = net_.stats(),
+                .lacks_open_files = net_.limits().is_capped_by_open_files,
+                .apis = apis_.counts(),
+                .watches = apis_.watches(),
+                .access = access_.counts(),
+                .clients_sent_away = apis_.send_away().sent_away(),
+                .loop_lag = watch_.lag()};
+  };
+  status_.emplace(self, reporters, configuration_, registry_, *cluster_, credentials_, retirements_, events_, parts_);
+  alerts_.emplace(loop_, *status_, load, snapshots, registry_, cluster_->notices(), retirements_, events_, log_);
+  retire_requests_.emplace(*status_, *alerts_, retirements_, registry_, events_, cluster_->notices(), audit_, log_);
+  metrics_.emplace(*status_, load, configuration_.settings, registry_, events_, *cluster_, credentials_, retirements_,
+                   alerts_->missing_nodes(), background_);
 }
 
 /// Connects the core's crash detection with the sockets.
@@ -248,11 +275,6 @@ void Server::log_exposure() {
     log_->warn("{}", warning);
 }
 
-/// The scheme that works at all nodes. While plain HTTP is allowed, some may have no certificate yet.
-std::string Server::scheme() const {
-  return credentials_.state().tls.value && !configuration_.settings.tls.allow_plain ? "https" : "http";
-}
-
 core::Settings Server::core_settings_now() const {
   core::Settings out = core_settings(configuration_.settings, origin_);
   out.crash_detection.loopback = inputs_.exposed_by.empty();
@@ -270,19 +292,46 @@ core::Settings Server::core_settings_at_start(const SavedState& saved) const {
 
 api::Apis::Sources Server::api_sources() {
   return {.replicas = [this] { return cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{}; },
-          .documents = {.node = [this] { return node_document_now(); },
-                        .peers = [this] { return peers_document_now(); },
-                        .diff = [this] { return diff_document(cluster_facts()); },
-                        .events = [this](const api::v1::EventQuery& query) { return events_document(query); },
+          .documents = {.node = [this] { return status_->node_document(); },
+                        .peers = [this] { return status_->peers_document(); },
+                        .diff = [this] { return diff_document(status_->cluster_facts()); },
+                        .events = [this](const api::v1::EventQuery& query) { return status_->events_document(query); },
                         .watchers = [this](const api::v1::WatchersQuery& query,
                                            WatcherCensus::Done done) { return census_.ask(query, std::move(done)); },
-                        .gone_services = [this] { return gone_services(); },
-                        .certificate_expiry = [this] { return certificate_expiry_ms(); },
-                        .alerts = [this] { return alerts_document_now(); },
-                        .retire = std::bind_front(&Server::retire, this)},
-          .operations = {.ready = [this] { return ready(); },
-                         .not_ready_reason = [this] { return not_ready_reason(); },
-                         .metrics = [this](auto done) { send_metrics(std::move(done)); }}};
+                        .gone_services = [this] { return status_->gone_services(); },
+                        .certificate_expiry = [this] { return credentials_.certificate_expiry_ms(); },
+                        .alerts = [this] { return alerts_->document(); },
+                        .retire =
+                            [this](peer::RetiredKind kind, std::string name, const core::Caller& caller) {
+                              return retire_requests_->retire(kind, std::move(name), caller);
+                            }},
+          .operations = {.ready = [this] { return status_->ready(); },
+                         .not_ready_reason = [this] { return status_->not_ready_reason(); },
+                         .metrics = [this](const auto& done) { metrics_->send(done); }}};
+}
+
+WatcherCensus::Sources Server::census_sources() {
+  const auto nodes = [this] {
+    std::vector<NodeWatchers> out = cluster_ ? cluster_->watchers().nodes_with_watchers() : std::vector<NodeWatchers>();
+    out.push_back({origin_, registry_.address_of(origin_.node), NodeWatchers::State::answered});
+    std::ranges::sort(out, {}, &NodeWatchers::address);
+    return out;
+  };
+  return {.own = [this](const api::v1::WatchersQuery& query) { return apis_.watchers_of(query); },
+          .nodes = nodes,
+          .send =
+              [this](const model::Origin& to, std::string message) {
+                if (cluster_) cluster_->watchers().send_about_watchers(to, std::move(message));
+              }};
+}
+
+net::Limits Server::connection_limits() {
+  net::Limits limits = limits_within_open_files(configuration_.settings, open_files_max_, log_);
+  limits.may_be_large = [this](const api::Request& head) { return apis_.eureka().is_batch(head); };
+  limits.too_large = [this](const core::Caller& caller) {
+    access_.warn(caller, "batch refused", "it is too large; raise http.body_bytes above 16 MiB");
+  };
+  return limits;
 }
 
 parts::Surroundings Server::surroundings() {
@@ -309,7 +358,7 @@ std::string Server::own_address() const {
 
 void Server::on_stop(int signal) {
   const char* name = signal == SIGINT ? "SIGINT" : "SIGTERM";
-  if (state_ == State::draining) {
+  if (status_->draining()) {
     log_->warn("stopping at once signal={} connections={}", name, net_.stats().open);
     exit_code_ = exit_failed;
     loop_.stop();
@@ -317,7 +366,7 @@ void Server::on_stop(int signal) {
   }
   const auto deadline = configuration_.settings.shutdown.drain_deadline;
   log_->info("draining signal={} connections={} deadline_ms={}", name, net_.stats().open, deadline.count());
-  state_ = State::draining;
+  status_->begin_draining();
   // Drain the clients first, so that their last writes still reach the peers.
   net_.drain(deadline, [this] {
     parts_.drain(farewell_deadline, [this] { cluster_->drain(farewell_deadline, [this] { finish(); }); });
@@ -333,7 +382,7 @@ void Server::finish() {
 }
 
 void Server::on_reload() {
-  if (state_ == State::draining) return log_->info("reload ignored: the node is stopping");
+  if (status_->draining()) return log_->info("reload ignored: the node is stopping");
   credentials_.reload();
   auto read = load_configuration(command_line_, ::environ);
   if (const auto* problems = std::get_if<config::Problems>(&read)) {
@@ -356,31 +405,9 @@ void Server::on_reload() {
     log_->warn("reloaded key={} runs_with={} wants={}: takes effect after a restart", change.key->name,
                config::to_toml(change.before), config::to_toml(change.after));
   if (!reloaded.needs_restart.empty()) check_next_start(std::get<config::Loaded>(read).settings);
-  const bool new_secret = apply_secrets();
+  const bool new_secret = secrets_.reload(configuration_.settings.cluster, cluster_->peers());
   log_->info("reloaded changed={} needs_restart={}", reloaded.applied.size(),
              reloaded.needs_restart.size() + (new_secret ? 1 : 0));
-}
-
-/// Returns whether a new secret waits for a restart. Without a warning, an operator could believe that a stolen secret
-/// no longer works.
-bool Server::apply_secrets() {
-  const config::Cluster& cluster = configuration_.settings.cluster;
-  const auto [next, problems, needs_restart] = reload_secrets(secrets_, cluster);
-  for (const std::string& problem : problems)
-    log_->error("the next start will fail: {}. The secret that it had stays in use", problem);
-  if (next.warnings() != secrets_.warnings())
-    for (const std::string& warning : next.warnings()) log_->warn("{}", warning);
-  if (next.own.secret != secrets_.own.secret || next.others() != secrets_.others())
-    log_->info("reloaded the secrets of the cluster switched={} others_accepted={}",
-               next.own.secret != secrets_.own.secret, next.others().size());
-  secrets_ = next;
-  cluster_->peers().set_secrets(next.own.secret, next.others());
-  if (needs_restart)
-    log_->warn(
-        "cluster.secret_file {} has a new secret: the old one stays in use until you restart this node. To change it "
-        "without a split, see cluster.accepted_secret",
-        cluster.secret_file);
-  return needs_restart;
 }
 
 /// Settings that wait for a restart are not in use, so nothing else would notice a mistake in them.
@@ -400,7 +427,7 @@ void Server::apply(const config::Settings& settings) {
   reconfigure_registry();
   access_.reconfigure(access_settings(settings));
   apis_.reconfigure(api_settings(settings));
-  net_.set_limits(limits_within_open_files());
+  net_.set_limits(connection_limits());
   apply_credentials();
   background_.set_jobs_max(settings.http.long_responses);
 }

@@ -86,18 +86,4 @@ std::string Parts::description() const {
   return text;
 }
 
-std::vector<Metric> Parts::metrics() const {
-  std::vector<Metric> out;
-  for (const auto& part : parts_)
-    if (part) std::ranges::move(part->metrics(), std::back_inserter(out));
-  return out;
-}
-
-std::vector<std::string> Parts::warnings() const {
-  std::vector<std::string> out;
-  for (const auto& part : parts_)
-    if (part) std::ranges::move(part->warnings(), std::back_inserter(out));
-  return out;
-}
-
 }  // namespace muster::parts

@@ -12,7 +12,7 @@
 namespace muster::parts {
 
 /// The optional parts of the daemon that are configured. Each member asks all of them: see Part.
-class Parts {
+class Parts final : public Reporter {
  public:
   /// All kinds, whether they are configured or not.
   static const std::vector<PartKind>& kinds();
@@ -28,8 +28,9 @@ class Parts {
   core::Import import() const;
   /// A JSON object.
   std::string description() const;
-  std::vector<Metric> metrics() const;
-  std::vector<std::string> warnings() const;
+  std::vector<Metric> metrics() const override { return collect(parts_, &Reporter::metrics); }
+  std::vector<std::string> warnings() const override { return collect(parts_, &Reporter::warnings); }
+  std::vector<peer::Fault> faults() const override { return collect(parts_, &Reporter::faults); }
 
  private:
   const Surroundings surroundings_;

@@ -9,13 +9,14 @@
 #include "config/settings.hpp"
 #include "proto/peer/hello.hpp"
 #include "server/api/access/tokens.hpp"
+#include "server/parts/interface/reporter.hpp"
 
 namespace muster::app {
 
 /// Finds the settings that should be the same on all nodes, but differ between this node and a linked one. The tokens
 /// count as the setting `access.tokens_file`. Nodes exchange digests that are made with the key of their link, so
 /// nobody without the secret can test a guess. Sends nothing itself; the caller passes the time.
-class SettingsComparison {
+class SettingsComparison final : public parts::Reporter {
  public:
   using Time = std::chrono::steady_clock::time_point;
   /// A difference gets a warning once it has lasted this long. A file does not reach all nodes at the same moment.
@@ -38,7 +39,7 @@ class SettingsComparison {
   /// Call it often. Returns the warnings that have become due, each once.
   std::vector<std::string> take_new_warnings(Time now);
   /// The warnings that are due and still true.
-  std::vector<std::string> warnings() const;
+  std::vector<std::string> warnings() const override;
 
  private:
   struct Peer {

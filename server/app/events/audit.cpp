@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "server/app/process/clock.hpp"
+#include "server/app/process/file_reports.hpp"
 
 namespace muster::app {
 namespace {
@@ -141,6 +142,22 @@ void Audit::on_written() {
   busy_ = false;
   if (writing_.empty()) writing_.shrink_to_fit();
   if (failure_ != 0 || !writing_.empty() || !waiting_.empty() || dropped_ > reported_) write_later();
+}
+
+std::vector<parts::Metric> AuditReport::metrics() const {
+  return {file_error_metric("audit", audit_ && audit_->fails()),
+          parts::single_metric("muster_audit_dropped_total", "Lines that are missing from the audit log.",
+                               audit_ ? audit_->dropped() : 0)};
+}
+
+std::vector<std::string> AuditReport::warnings() const {
+  if (!audit_ || !audit_->fails()) return {};
+  return {audit_->problem()};
+}
+
+std::vector<peer::Fault> AuditReport::faults() const {
+  if (!audit_ || !audit_->fails()) return {};
+  return {unusable_file_fault("audit", audit_->problem())};
 }
 
 }  // namespace muster::app

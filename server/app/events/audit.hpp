@@ -2,13 +2,16 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include <boost/asio/steady_timer.hpp>
 
 #include "server/app/events/audit_lines.hpp"
 #include "server/app/process/background.hpp"
 #include "server/app/process/log.hpp"
+#include "server/parts/interface/reporter.hpp"
 
 namespace muster::app {
 
@@ -71,6 +74,20 @@ class Audit {
   core::Monotonic write_deadline_ = core::Monotonic::max();  ///< of the job that runs
   boost::asio::steady_timer timer_;
   Background writer_;
+};
+
+/// Reports the state of the audit log. Its metrics also exist on a node that has none.
+class AuditReport final : public parts::Reporter {
+ public:
+  /// The reference must outlive this object.
+  explicit AuditReport(const std::optional<Audit>& audit) : audit_(audit) {}
+
+  std::vector<parts::Metric> metrics() const override;
+  std::vector<std::string> warnings() const override;
+  std::vector<peer::Fault> faults() const override;
+
+ private:
+  const std::optional<Audit>& audit_;
 };
 
 }  // namespace muster::app

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/app/process/file_reports.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::app {
@@ -11,6 +12,10 @@ namespace {
 constexpr std::string_view only_in_memory =
     "this node has checked instances, but no data_dir; if all nodes restart, they are lost, since nobody registers "
     "them again";
+
+std::string not_saved_warning(const std::string& problem) {
+  return "checked instances are refused until they can be saved: " + problem;
+}
 
 }  // namespace
 
@@ -109,17 +114,20 @@ void CheckedInstances::execute_and_save(CheckedWrite write) {
 
 std::vector<std::string> CheckedInstances::warnings() const {
   if (!file_ && registry_.gauges().checked_instances > 0) return {std::string(only_in_memory)};
-  if (file_ && file_->problem()) return {"checked instances are refused until they can be saved: " + *file_->problem()};
+  if (file_ && file_->problem()) return {not_saved_warning(*file_->problem())};
   return {};
 }
 
 std::vector<parts::Metric> CheckedInstances::metrics() const {
-  const auto one = [](std::uint64_t value) {
-    return std::vector{std::pair(std::string(), static_cast<double>(value))};
-  };
-  return {{"muster_checked_instances", "Instances that have a check in place of a lease.", "",
-           one(registry_.gauges().checked_instances)},
-          {"muster_checks_total", "Checks that this node has run.", "", one(registry_.counters().checks)}};
+  return {parts::single_metric("muster_checked_instances", "Instances that have a check in place of a lease.",
+                               registry_.gauges().checked_instances),
+          parts::single_metric("muster_checks_total", "Checks that this node has run.", registry_.counters().checks),
+          file_error_metric("checked", file_ && file_->problem())};
+}
+
+std::vector<peer::Fault> CheckedInstances::faults() const {
+  if (!file_ || !file_->problem()) return {};
+  return {unusable_file_fault("checked", not_saved_warning(*file_->problem()))};
 }
 
 }  // namespace muster::app

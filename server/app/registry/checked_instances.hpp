@@ -10,14 +10,14 @@
 #include "server/app/registry/checked_file.hpp"
 #include "server/app/registry/registry_loop.hpp"
 #include "server/net/checks/checker.hpp"
-#include "server/parts/interface/part.hpp"
+#include "server/parts/interface/reporter.hpp"
 
 namespace muster::app {
 
 /// What checked instances need beside the core: their checks are run, their host names are resolved, and a write is
 /// acknowledged only when it is on disk. Without such instances it has no thread. Call every member on the registry
 /// loop.
-class CheckedInstances final : CheckHandler {
+class CheckedInstances final : public parts::Reporter, CheckHandler {
  public:
   /// The references must outlive this object. `data_directory` may be empty. See CheckedFile for the last two.
   CheckedInstances(boost::asio::io_context& loop, Log& log, RegistryLoop& registry, const std::string& data_directory,
@@ -27,10 +27,10 @@ class CheckedInstances final : CheckHandler {
   CheckedInstances& operator=(const CheckedInstances&) = delete;
 
   void configure(const core::CheckSettings& settings);
-  /// Why checked instances cannot be saved. Empty if they can.
-  std::string file_problem() const { return file_ ? file_->problem().value_or("") : ""; }
-  std::vector<std::string> warnings() const;
-  std::vector<parts::Metric> metrics() const;
+
+  std::vector<parts::Metric> metrics() const override;
+  std::vector<std::string> warnings() const override;
+  std::vector<peer::Fault> faults() const override;
 
  private:
   void run(std::vector<core::CheckRun> runs) override { checker().run(std::move(runs), allow_); }

@@ -126,4 +126,19 @@ bool Snapshots::write_last() {
   return !problem && figures_.failed == failed_before;
 }
 
+std::vector<parts::Metric> Snapshots::metrics() const {
+  return {
+      parts::single_metric("muster_snapshots_total", "Snapshots written.", figures_.written),
+      parts::single_metric("muster_snapshot_failures_total", "Snapshots that could not be written.", figures_.failed),
+      parts::single_metric("muster_snapshot_bytes", "Size of the last snapshot.", figures_.bytes),
+      parts::single_metric("muster_snapshot_time_seconds",
+                           "When the last snapshot was written, in seconds since 1970, or 0 if there is none yet.",
+                           static_cast<double>(figures_.written_ms) / 1000)};
+}
+
+std::vector<peer::Fault> Snapshots::faults() const {
+  if (problem_.empty()) return {};
+  return {{"MusterSnapshotsFail", "cannot write its snapshots", problem_}};
+}
+
 }  // namespace muster::app

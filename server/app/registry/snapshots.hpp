@@ -15,6 +15,7 @@
 #include "server/app/process/log.hpp"
 #include "server/app/registry/registry_loop.hpp"
 #include "server/app/registry/retirements.hpp"
+#include "server/parts/interface/reporter.hpp"
 #include "server/store/clock_mark.hpp"
 
 namespace muster::app {
@@ -30,7 +31,7 @@ struct SnapshotFigures {
 
 /// Writes the registry to disk periodically. A separate thread does this, so that a full or slow disk never stops the
 /// registry. Call every member on the registry loop.
-class Snapshots {
+class Snapshots final : public parts::Reporter {
  public:
   Snapshots(boost::asio::io_context& loop, std::string directory, std::chrono::milliseconds period,
             RegistryLoop& registry, const Retirements& retirements, Log& log);
@@ -43,6 +44,9 @@ class Snapshots {
   std::uint64_t revision() const { return revision_written_; }
   /// Why the last snapshot could not be written. Empty if it was.
   const std::string& problem() const { return problem_; }
+
+  std::vector<parts::Metric> metrics() const override;
+  std::vector<peer::Fault> faults() const override;
 
  private:
   struct Result {

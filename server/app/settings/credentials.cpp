@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proto/v1/json_writer.hpp"
+#include "server/app/process/file_reports.hpp"
 
 namespace muster::app {
 namespace {
@@ -11,6 +12,7 @@ namespace {
 constexpr std::chrono::milliseconds files_period{400};
 constexpr std::chrono::hours reminder_period{24};
 constexpr std::chrono::seconds expiry_notice_max = std::chrono::days(30);
+constexpr std::chrono::seconds alarming_expiry = std::chrono::days(14);
 
 /// Returns whether the files were right.
 template <class Pointer, class Files>
@@ -39,6 +41,27 @@ std::string date_text(net::TlsContext::Time time) {
 std::string not_yet_valid(const net::TlsContext& tls) {
   return "tls.certificate_file has a certificate that is not valid before " + date_text(tls.not_before()) +
          ". Check the clock, or wait until then";
+}
+
+std::string tokens_warning(const std::string& problem) {
+  return problem + ". Until the file is corrected, the earlier tokens stay valid, including those that you removed";
+}
+
+std::string tls_warning(const std::string& problem) {
+  return problem + ". Meanwhile, the earlier files stay in use";
+}
+
+/// Tools renew a certificate after two thirds of its time. So a warning in the last fifth means that they failed.
+bool is_renewal_overdue(const net::TlsContext& tls) {
+  return time_left(tls) < std::min(expiry_notice_max, (tls.not_after() - tls.not_before()) / 5);
+}
+
+std::string expiry_text(const net::TlsContext& tls) {
+  return (time_left(tls).count() <= 0 ? "expired at " : "expires at ") + date_text(tls.not_after());
+}
+
+std::string renewal_warning(const net::TlsContext& tls) {
+  return "the certificate " + expiry_text(tls) + ". Replace tls.certificate_file";
 }
 
 }  // namespace
@@ -141,10 +164,8 @@ std::string Credentials::switch_tls(const TlsFiles& files, net::TlsContext::Time
 
 std::vector<std::string> Credentials::State::warnings() const {
   std::vector<std::string> out;
-  if (!tokens.problem.empty())
-    out.push_back(tokens.problem +
-                  ". Until the file is corrected, the earlier tokens stay valid, including those that you removed");
-  if (!tls.problem.empty()) out.push_back(tls.problem + ". Meanwhile, the earlier files stay in use");
+  if (!tokens.problem.empty()) out.push_back(tokens_warning(tokens.problem));
+  if (!tls.problem.empty()) out.push_back(tls_warning(tls.problem));
   if (!lost_names.empty())
     out.push_back("tls.certificate_file lacks names that the earlier certificate had: " + lost_names +
                   ". Clients that use them cannot connect. This warning ends with the next certificate or a restart");
@@ -153,11 +174,7 @@ std::vector<std::string> Credentials::State::warnings() const {
   if (tls.value)
     for (std::string& flaw : tls.value->flaws(wall_seconds())) out.push_back(std::move(flaw));
   if (tls.value && wall_seconds() < tls.value->not_before()) out.push_back(not_yet_valid(*tls.value));
-  // Tools renew a certificate after two thirds of its time. So a warning in the last fifth means that they failed.
-  if (tls.value &&
-      time_left(*tls.value) < std::min(expiry_notice_max, (tls.value->not_after() - tls.value->not_before()) / 5))
-    out.push_back(std::string("the certificate ") + (time_left(*tls.value).count() <= 0 ? "expired" : "expires") +
-                  " at " + date_text(tls.value->not_after()) + ". Replace tls.certificate_file");
+  if (tls.value && is_renewal_overdue(*tls.value)) out.push_back(renewal_warning(*tls.value));
   return out;
 }
 
@@ -169,6 +186,28 @@ void Credentials::remind() {
   logged_ = std::move(present);
   next_reminder_ = now + reminder_period;
   for (const std::string& warning : logged_) log_->error("{}", warning);
+}
+
+core::WallMs Credentials::certificate_expiry_ms() const {
+  const auto& tls = state_.tls.value;
+  return tls ? std::chrono::milliseconds(tls->not_after().time_since_epoch()).count() : 0;
+}
+
+std::vector<parts::Metric> Credentials::metrics() const {
+  return {file_error_metric("tokens", !state_.tokens.problem.empty()),
+          file_error_metric("tls", !state_.tls.problem.empty())};
+}
+
+std::vector<peer::Fault> Credentials::faults() const {
+  std::vector<peer::Fault> out;
+  if (!state_.tls.problem.empty()) out.push_back(unusable_file_fault("tls", tls_warning(state_.tls.problem)));
+  if (!state_.tokens.problem.empty())
+    out.push_back(unusable_file_fault("tokens", tokens_warning(state_.tokens.problem)));
+  if (const auto& tls = state_.tls.value; tls && time_left(*tls) <= alarming_expiry)
+    out.push_back({"MusterCertificateExpires",
+                   time_left(*tls).count() <= 0 ? "has an expired certificate" : "has a certificate that expires soon",
+                   is_renewal_overdue(*tls) ? renewal_warning(*tls) : "it " + expiry_text(*tls)});
+  return out;
 }
 
 }  // namespace muster::app

@@ -11,6 +11,8 @@
 #include "server/app/process/background.hpp"
 #include "server/app/process/log.hpp"
 #include "server/app/settings/credential_files.hpp"
+#include "server/core/base/time.hpp"
+#include "server/parts/interface/reporter.hpp"
 
 namespace muster::app {
 
@@ -24,7 +26,7 @@ struct FromFiles {
 
 /// Keeps the tokens and the TLS context up to date with their files. A wrong file changes nothing, and keeps no other
 /// from being used. Call every member on the loop.
-class Credentials {
+class Credentials final : public parts::Reporter {
  public:
   struct State {
     FromFiles<TokensPtr, FileTexts> tokens;
@@ -44,6 +46,16 @@ class Credentials {
   /// Reads the files at once. May block on the disk.
   void reload();
   const State& state() const { return state_; }
+  /// The scheme that works at all nodes. While plain HTTP is allowed, some may have no certificate yet.
+  std::string scheme(const config::Tls& settings) const {
+    return state_.tls.value && !settings.allow_plain ? "https" : "http";
+  }
+  /// When the certificate in use expires. 0 without TLS.
+  core::WallMs certificate_expiry_ms() const;
+
+  std::vector<parts::Metric> metrics() const override;
+  std::vector<std::string> warnings() const override { return state_.warnings(); }
+  std::vector<peer::Fault> faults() const override;
 
  private:
   struct Found {

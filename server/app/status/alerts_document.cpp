@@ -24,7 +24,7 @@ struct AlertRule {
 constexpr std::string_view about_nodes = "why-is-a-node-not-ready-or-not-linked";
 
 /// In the order in which they are shown: causes come before their effects.
-constexpr std::array<AlertRule, 17> alert_rules{{
+constexpr auto alert_rules = std::to_array<AlertRule>({
     {"MusterUnavailable", true, about_nodes, "Start the other nodes, or wait until this one is ready."},
     {"MusterNodeDown", false, about_nodes,
      "Start it again, if need be with an empty disk. If it is gone for good, remove it from cluster.peers, send "
@@ -52,7 +52,7 @@ constexpr std::array<AlertRule, 17> alert_rules{{
      "Its log names the clients; slow them down, or raise rate_limits."},
     {"MusterJavaPeerBehind", false, "why-does-a-java-server-get-no-changes",
      "If that server is switched off, remove it from eureka.peers, and send SIGHUP."},
-}};
+});
 
 struct Alert {
   std::string name;

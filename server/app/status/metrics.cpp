@@ -7,6 +7,7 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 
+#include "proto/model/sorting.hpp"
 #include "server/app/process/version.hpp"
 #include "server/app/status/deprecated_metrics.hpp"
 
@@ -309,13 +310,6 @@ void add_cluster(Families& out, const MetricsSnapshot& now) {
               now.cluster_counts.kinds_unknown);
   out.counter("muster_writes_unflushed_total", "Changes confirmed to a client before any peer's socket accepted them.",
               now.cluster_counts.writes_unflushed);
-  if (!now.snapshots) return;
-  out.counter("muster_snapshots_total", "Snapshots written.", now.snapshots->written);
-  out.counter("muster_snapshot_failures_total", "Snapshots that could not be written.", now.snapshots->failed);
-  out.gauge("muster_snapshot_bytes", "Size of the last snapshot.", now.snapshots->bytes);
-  out.gauge("muster_snapshot_time_seconds",
-            "When the last snapshot was written, in seconds since 1970, or 0 if there is none yet.",
-            static_cast<double>(now.snapshots->written_ms) / 1000);
 }
 
 void add_security(Families& out, const MetricsSnapshot& now) {
@@ -327,12 +321,6 @@ void add_security(Families& out, const MetricsSnapshot& now) {
     out.add({{"kind", api::traffic_names[i]}}, static_cast<double>(now.access.throttled[i]));
   out.counter("muster_access_anonymous_total", "Requests that only access.anonymous_roles allowed.",
               now.access.anonymous);
-  out.begin("muster_file_error", "1 while the node cannot use this file; the log says why.", MetricType::Gauge);
-  out.add({{"file", "tokens"}}, now.tokens_file_wrong);
-  out.add({{"file", "tls"}}, now.tls_files_wrong);
-  out.add({{"file", "audit"}}, now.audit_file_fails);
-  out.add({{"file", "checked"}}, now.checked_file_fails);
-  out.counter("muster_audit_dropped_total", "Lines that are missing from the audit log.", now.audit_dropped);
   if (!now.certificate_expiry) return;
   out.gauge("muster_tls_certificate_expiry_seconds", "When the certificate in use expires, in seconds since 1970.",
             now.certificate_expiry->time_since_epoch().count());
@@ -357,10 +345,14 @@ void add_process(Families& out, const MetricsSnapshot& now) {
             static_cast<double>(now.started_ms) / 1000);
 }
 
-void add_parts(Families& out, const std::vector<parts::Metric>& metrics) {
+/// Prometheus wants all series of one name together.
+void add_reported(Families& out, std::vector<parts::Metric> metrics) {
+  model::stable_sort(metrics, {}, &parts::Metric::name);
+  std::string_view family;
   for (const parts::Metric& metric : metrics) {
-    out.begin(metric.name.c_str(), metric.help.c_str(),
-              metric.name.ends_with("_total") ? MetricType::Counter : MetricType::Gauge);
+    if (std::exchange(family, metric.name) != metric.name)
+      out.begin(metric.name.c_str(), metric.help.c_str(),
+                metric.name.ends_with("_total") ? MetricType::Counter : MetricType::Gauge);
     for (const auto& [label, value] : metric.series)
       metric.label.empty() ? out.add({}, value) : out.add({{metric.label, label}}, value);
   }
@@ -377,7 +369,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_watches(families, snapshot.watches);
   add_security(families, snapshot);
   add_process(families, snapshot);
-  add_parts(families, snapshot.parts);
+  add_reported(families, snapshot.reported);
   families.add_deprecated(snapshot.cluster);
   return families.text();
 }

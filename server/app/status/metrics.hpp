@@ -16,11 +16,10 @@
 #include "server/app/cluster/cluster.hpp"
 #include "server/app/events/event_log.hpp"
 #include "server/app/process/process.hpp"
-#include "server/app/registry/snapshots.hpp"
 #include "server/app/status/peers_document.hpp"
 #include "server/core/node.hpp"
 #include "server/net/io/limits.hpp"
-#include "server/parts/interface/part.hpp"
+#include "server/parts/interface/reporter.hpp"
 
 namespace muster::app {
 
@@ -38,11 +37,6 @@ struct MetricsSnapshot {
   api::WatchCounts watches;
   api::AccessCounts access;
   std::optional<std::chrono::sys_seconds> certificate_expiry;  ///< none without TLS
-  bool tokens_file_wrong = false;
-  bool tls_files_wrong = false;
-  bool audit_file_fails = false;
-  bool checked_file_fails = false;
-  std::uint64_t audit_dropped = 0;
   ProcessFigures process;
   std::chrono::microseconds loop_lag{0};
   std::size_t background_jobs = 0;
@@ -52,8 +46,7 @@ struct MetricsSnapshot {
   std::optional<std::size_t> nodes_wanted;  ///< only after a retirement
   std::uint64_t clients_sent_away = 0;
   std::uint64_t unusable_saved_records = 0;
-  std::optional<SnapshotFigures> snapshots;  ///< none without a data directory
-  std::vector<parts::Metric> parts;
+  std::vector<parts::Metric> reported;  ///< see parts::Reporter
   bool ready = false;
   core::WallMs started_ms = 0;
   std::size_t services_max = 500;  ///< how many services have their own series

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "config/printable.hpp"
-#include "proto/v1/json_writer.hpp"
+#include "proto/model/sorting.hpp"
 
 namespace muster::app {
 namespace {
@@ -15,43 +15,10 @@ constexpr std::chrono::seconds rate_window{300};
 constexpr std::chrono::seconds burst_window{60};
 constexpr std::chrono::seconds snapshot_window{600};
 constexpr std::chrono::seconds alarming_lag{1};
-constexpr std::chrono::milliseconds alarming_expiry = std::chrono::days(14);
-constexpr double alarming_backlog_s = 10;
 /// On a busy cluster, a comparison finds records that differ only because writes are under way.
 constexpr std::chrono::seconds difference_patience{60};
 /// A node that has just died still counts as reachable, until it has been silent for two seconds.
 constexpr std::chrono::seconds relay_patience{3};
-
-/// The first warning that contains the text, or `otherwise`.
-std::string warning_about(const OwnFacts& own, std::string_view text, std::string_view otherwise = {}) {
-  const auto contains = [&](const std::string& warning) { return warning.find(text) != std::string::npos; };
-  const auto found = std::ranges::find_if(own.warnings, contains);
-  return std::string(found == own.warnings.end() ? otherwise : *found);
-}
-
-void add_file_faults(const OwnFacts& own, core::WallMs now_ms, std::vector<peer::Fault>& out) {
-  for (const auto& [file, problem] : own.file_problems)
-    out.push_back({"MusterFileUnusable", "cannot use its " + file + " file", warning_about(own, problem, problem)});
-  if (own.certificate_expiry_ms == 0 || own.certificate_expiry_ms - now_ms >= alarming_expiry.count()) return;
-  const bool expired = own.certificate_expiry_ms <= now_ms;
-  const std::string when = (expired ? "it expired at " : "it expires at ") + v1::rfc3339(own.certificate_expiry_ms);
-  out.push_back({"MusterCertificateExpires",
-                 expired ? "has an expired certificate" : "has a certificate that expires soon",
-                 warning_about(own, "the certificate expire", when)});
-}
-
-void add_java_faults(const OwnFacts& own, std::vector<peer::Fault>& out) {
-  std::map<std::string, std::string> behind;
-  for (const parts::Metric& metric : own.parts) {
-    for (const auto& [server, value] : metric.series) {
-      if (metric.name == "muster_eureka_peer_up" && value == 0) behind[server] = "cannot send changes to a Java server";
-      if (metric.name == "muster_eureka_peer_backlog_seconds" && value > alarming_backlog_s)
-        behind.emplace(server, "sends changes late to a Java server");
-    }
-  }
-  for (const auto& [server, summary] : behind)
-    out.push_back({"MusterJavaPeerBehind", summary, warning_about(own, server, server)});
-}
 
 }  // namespace
 
@@ -60,7 +27,8 @@ std::vector<peer::Fault> OwnFaults::update(const OwnFacts& own, const ClusterFac
     samples_.push_back({own.now, own.access, own.snapshots_failed, own.turned_away});
   while (samples_.size() > 1 && own.now - samples_[1].at >= snapshot_window) samples_.pop_front();
 
-  std::vector<peer::Fault> out;
+  std::vector<peer::Fault> out = own.reported;
+  model::stable_sort(out, {}, &peer::Fault::summary);
   add_peers(own.now, cluster, out);
   if (own.behind) {
     out.push_back({"MusterNodeOverloaded", "is overloaded", "more requests arrive than it can serve"});
@@ -69,15 +37,11 @@ std::vector<peer::Fault> OwnFaults::update(const OwnFacts& own, const ClusterFac
     out.push_back({"MusterNodeOverloaded", "is slow",
                    "it has delayed requests by " + std::to_string(seconds) + " s in the last minute"});
   }
-  if (!own.snapshot_problem.empty())
-    out.push_back({"MusterSnapshotsFail", "cannot write its snapshots", own.snapshot_problem});
-  else if (own.snapshots_failed > sample_before(own.now, snapshot_window).snapshots_failed)
+  if (!own.last_snapshot_failed && own.snapshots_failed > sample_before(own.now, snapshot_window).snapshots_failed)
     out.push_back(
         {"MusterSnapshotsFail", "writes its snapshots again", "this alert ends ten minutes after the last failure"});
-  add_file_faults(own, cluster.now_ms, out);
   add_requests(own, out);
   add_turned_away(own, out);
-  add_java_faults(own, out);
   for (peer::Fault& fault : out) fault.detail = config::without_passwords(fault.detail);
   return out;
 }

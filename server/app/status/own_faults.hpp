@@ -12,7 +12,6 @@
 #include "server/api/access/access.hpp"
 #include "server/app/status/peers_document.hpp"
 #include "server/core/base/time.hpp"
-#include "server/parts/interface/part.hpp"
 
 namespace muster::app {
 
@@ -32,11 +31,8 @@ struct OwnFacts {
   TurnedAway turned_away;
   api::AccessCounts access;
   std::uint64_t snapshots_failed = 0;
-  std::string snapshot_problem;                      ///< empty if the last one was written
-  std::map<std::string, std::string> file_problems;  ///< by the label of muster_file_error
-  core::WallMs certificate_expiry_ms = 0;            ///< 0 without TLS
-  std::vector<parts::Metric> parts;
-  std::vector<std::string> warnings;  ///< those of GET /v1/node
+  bool last_snapshot_failed = false;
+  std::vector<peer::Fault> reported;  ///< see parts::Reporter
 };
 
 /// Applies the rules of deploy/monitoring/alerts.yml that are about one node. It has their thresholds, but does not

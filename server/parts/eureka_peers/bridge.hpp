@@ -28,11 +28,13 @@ class Bridge final : public Part, public api::eureka::JavaServers {
   void describe(v1::JsonWriter& out) const override;
   std::vector<Metric> metrics() const override;
   std::vector<std::string> warnings() const override;
+  std::vector<peer::Fault> faults() const override;
 
  private:
   struct Peer {
     Peer(Bridge& bridge, ServiceUrl its_url);
     bool has_address(std::string_view address) const;
+    std::vector<std::string> warnings() const;
 
     ServiceUrl url;
     Sender sender;

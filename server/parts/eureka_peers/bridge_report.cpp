@@ -1,9 +1,11 @@
 #include <algorithm>
 
+#include <iterator>
+
 #include "server/api/common/gateway_names.hpp"
 #include "server/parts/eureka_peers/bridge.hpp"
 
-// What the bridge adds to /v1/peers, /v1/node and /metrics.
+// What the bridge adds to /v1/peers, /v1/node, /v1/alerts and /metrics.
 namespace muster::parts::eureka_peers {
 namespace {
 
@@ -117,30 +119,45 @@ std::vector<Metric> Bridge::metrics() const {
            [](const Sender& sender, auto) { return sender.counts().dropped; });
   per_peer("failures_total", "Batches that failed.",
            [](const Sender& sender, auto) { return sender.counts().failures; });
-  const auto single = [&](const char* name, const char* help, std::uint64_t value) {
-    out.push_back({name, help, "", {{"", static_cast<double>(value)}}});
-  };
   std::uint64_t others = 0;
   for (const core::GatewayInstances& other : used.others) others += other.count;
-  single("muster_eureka_other_instances", "Instances that renew at an unlisted or unknown Java server.", others);
-  single("muster_eureka_received_total", "Entries of batches from Java servers.", received_);
-  single("muster_eureka_unreadable_total", "Those of them that were ignored as invalid.", unreadable_);
+  out.push_back(single_metric("muster_eureka_other_instances",
+                              "Instances that renew at an unlisted or unknown Java server.", others));
+  out.push_back(single_metric("muster_eureka_received_total", "Entries of batches from Java servers.", received_));
+  out.push_back(
+      single_metric("muster_eureka_unreadable_total", "Those of them that were ignored as invalid.", unreadable_));
   return out;
 }
 
 std::vector<std::string> Bridge::warnings() const {
   std::vector<std::string> out;
+  for (const Peer& peer : peers_) std::ranges::move(peer.warnings(), std::back_inserter(out));
+  return out;
+}
+
+std::vector<std::string> Bridge::Peer::warnings() const {
+  std::vector<std::string> out;
+  const std::string name = "the Eureka peer " + url.text();
+  if (!sender.reason().empty())
+    out.push_back(name + " gets no changes: " + sender.reason());
+  else if (sender.backlog_age() > behind_after)
+    out.push_back(name + " is behind: changes of " + std::to_string(sender.backlog()) +
+                  " instances wait, the oldest for more than " + std::to_string(behind_after.count()) + " s");
+  else if (!list.problem().empty() && !sender.is_absent())
+    out.push_back("the list of " + name + " was not read: " + list.problem());
+  if (list.only_there() > 0 && !sender.is_absent()) out.push_back(name + only_there_text(list, has_sent_batch));
+  return out;
+}
+
+std::vector<peer::Fault> Bridge::faults() const {
+  std::vector<peer::Fault> out;
   for (const Peer& peer : peers_) {
-    const std::string name = "the Eureka peer " + peer.url.text();
-    if (!peer.sender.reason().empty())
-      out.push_back(name + " gets no changes: " + peer.sender.reason());
-    else if (peer.sender.backlog_age() > behind_after)
-      out.push_back(name + " is behind: changes of " + std::to_string(peer.sender.backlog()) +
-                    " instances wait, the oldest for more than " + std::to_string(behind_after.count()) + " s");
-    else if (!peer.list.problem().empty() && !peer.sender.is_absent())
-      out.push_back("the list of " + name + " was not read: " + peer.list.problem());
-    if (peer.list.only_there() > 0 && !peer.sender.is_absent())
-      out.push_back(name + only_there_text(peer.list, peer.has_sent_batch));
+    const bool connected = peer.sender.state() == PeerState::connected;
+    if (peer.sender.state() == PeerState::musterd || (connected && peer.sender.backlog_age() <= behind_after)) continue;
+    const std::vector<std::string> warnings = peer.warnings();
+    out.push_back({"MusterJavaPeerBehind",
+                   connected ? "sends changes late to a Java server" : "cannot send changes to a Java server",
+                   warnings.empty() ? peer.url.text() : warnings.front()});
   }
   return out;
 }

@@ -19,6 +19,7 @@
 #include "proto/v1/json_writer.hpp"
 #include "server/api/apis.hpp"
 #include "server/net/server.hpp"
+#include "server/parts/interface/reporter.hpp"
 
 // The interface of the daemon's optional parts. server/parts/parts.cpp lists them.
 namespace muster::parts {
@@ -41,17 +42,9 @@ struct Surroundings {
   std::function<void()> import_changed;
 };
 
-struct Metric {
-  std::string name;  ///< that of a counter ends in _total
-  std::string help;
-  std::string label;                                   ///< empty if it has one series
-  std::vector<std::pair<std::string, double>> series;  ///< by the value of the label
-};
-
 /// A part exists only while it is configured, so it costs nothing otherwise.
-class Part {
+class Part : public Reporter {
  public:
-  virtual ~Part() = default;
   /// Called at the start, and after each reload.
   virtual void configure(const config::Settings& settings) = 0;
   /// The last client has been served. Call `done` when all is sent, or by the deadline.
@@ -59,9 +52,6 @@ class Part {
   virtual core::Import import() const { return core::Import::none; }
   /// Writes further members of GET /v1/peers.
   virtual void describe(v1::JsonWriter& /*out*/) const {}
-  virtual std::vector<Metric> metrics() const = 0;
-  /// For GET /v1/node.
-  virtual std::vector<std::string> warnings() const { return {}; }
 };
 
 /// An option of the command line that sets a key. It may be repeated if the key is a list.

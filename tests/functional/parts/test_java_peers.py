@@ -42,6 +42,19 @@ class BridgeTest(unittest.TestCase):
         self.soon(lambda: java.status(mark), "UP")
 
 
+class Alerts(BridgeTest):
+    def test_each_alert_names_its_own_server_if_one_url_begins_with_the_other(self):
+        short = f"http://127.0.0.1:{free_port()}/eureka/"
+        node = Daemon("--eureka-peer", short + "v2/", "--eureka-peer", short)
+        self.addCleanup(node.clean)
+        self.addCleanup(node.kill)
+        node.start(wait_ready=False)
+        self.soon(lambda: sorted(alert["detail"].partition(" gets no changes")[0]
+                                 for alert in node.get("/v1/alerts").json()["alerts"]
+                                 if alert["names"] == ["MusterJavaPeerBehind"]),
+                  [f"the Eureka peer {short}", f"the Eureka peer {short}v2/"])
+
+
 class Outgoing(BridgeTest):
     def test_what_a_eureka_client_does_crosses_in_order(self):
         java = JavaServer()

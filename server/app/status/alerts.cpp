@@ -1,16 +1,17 @@
+#include "server/app/status/alerts.hpp"
+
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <utility>
 
 #include <boost/asio/post.hpp>
 
 #include "server/app/process/clock.hpp"
-#include "server/app/server.hpp"
 #include "server/app/status/alerts_document.hpp"
 #include "server/app/status/only_preserved_services.hpp"
 #include "server/core/values/write_times.hpp"
 
-// What needs an operator's attention: /v1/alerts, and the notices that nodes exchange for it.
 namespace muster::app {
 namespace {
 
@@ -43,93 +44,91 @@ std::vector<Starting> starting_instances(const RegistryLoop& registry, const cor
 
 }  // namespace
 
-void Server::schedule_alert_review() {
+Alerts::Alerts(boost::asio::io_context& loop, const NodeStatus& status, LoadSource load, const Snapshots* snapshots,
+               RegistryLoop& registry, NoticeExchange& notices, Retirements& retirements, EventLog& events, Log& log)
+    : status_(status),
+      load_(std::move(load)),
+      snapshots_(snapshots),
+      registry_(registry),
+      notices_(notices),
+      retirements_(retirements),
+      events_(events),
+      log_(log),
+      review_timer_(loop) {
+  notices_.on_notices([this](const peer::Notices& received) { take_notices(received); });
+  schedule_review();
+}
+
+void Alerts::schedule_review() {
   review_timer_.expires_after(review_period);
   review_timer_.async_wait([this](const boost::system::error_code& error) {
-    if (error || state_ == State::draining) return;
-    review_alerts();
-    schedule_alert_review();
+    if (error || status_.draining()) return;
+    review();
+    schedule_review();
   });
 }
 
-OwnFacts Server::own_facts() {
+OwnFacts Alerts::own_facts() const {
+  const Load load = load_();
   OwnFacts own;
-  own.now = Clock::monotonic() - started_;
-  own.loop_lag = watch_.lag();
+  own.now = Clock::monotonic() - status_.self().started;
+  own.loop_lag = load.loop_lag;
   own.behind = registry_.gauges().behind;
-  own.turned_away = {.connections = net_.stats().replaced + net_.stats().refused_full,
-                     .watchers = apis_.watches().refused,
-                     .lacks_open_files = net_.limits().is_capped_by_open_files,
-                     .watcher_limit = apis_.watches().last_limit};
-  own.access = access_.counts();
+  own.turned_away = {.connections = load.net.replaced + load.net.refused_full,
+                     .watchers = load.watches.refused,
+                     .lacks_open_files = load.lacks_open_files,
+                     .watcher_limit = load.watches.last_limit};
+  own.access = load.access;
   if (snapshots_) {
     own.snapshots_failed = snapshots_->figures().failed;
-    own.snapshot_problem = snapshots_->problem();
+    own.last_snapshot_failed = !snapshots_->problem().empty();
   }
-  own.file_problems = {{"tokens", credentials_.state().tokens.problem},
-                       {"tls", credentials_.state().tls.problem},
-                       {"audit", audit_ ? audit_->problem() : ""},
-                       {"checked", checked_.file_problem()}};
-  std::erase_if(own.file_problems, [](const auto& one) { return one.second.empty(); });
-  own.certificate_expiry_ms = certificate_expiry_ms();
-  own.parts = parts_.metrics();
-  own.warnings = warnings_now();
+  own.reported = parts::collect(status_.reporters(), &parts::Reporter::faults);
   return own;
 }
 
-void Server::review_alerts(bool retirements_changed) {
-  const ClusterFacts facts = cluster_facts(/*with_retired=*/true);
+void Alerts::review(bool retirements_changed) {
+  const ClusterFacts facts = status_.cluster_facts(/*with_retired=*/true);
   retirements_.forget_old(facts.now_ms);
   for (const core::PeerView& peer : facts.peers)
     if (peer.reach == core::Reach::unreachable && is_retired(facts, peer, retirements_))
       registry_.notify(core::PeerDown{peer.origin, /*left=*/true});
-  missing_nodes_.update(facts, retirements_, Clock::monotonic() - started_ >= list_settled_after);
+  missing_nodes_.update(facts, retirements_, Clock::monotonic() - status_.self().started >= list_settled_after);
   std::vector<peer::Fault> faults = own_faults_.update(own_facts(), facts);
   const bool changed = faults != faults_ || retirements_changed;
   for (const peer::Fault& fault : faults)
     if (fault.alert == "MusterNodeFull" && std::ranges::find(faults_, fault) == faults_.end())
       log_->warn("this node {}: {}", fault.summary, fault.detail);
   faults_ = std::move(faults);
-  if (!cluster_) return;
-  cluster_->notices().send_notices(changed, [this] { return notices_now(); });
+  notices_.send_notices(changed, [this] { return own_notices(); });
 }
 
-peer::Notices Server::notices_now() const {
+peer::Notices Alerts::own_notices() const {
   const core::WallMs now_ms = Clock::wall_ms();
   peer::Notices out{faults_, retirements_.list(now_ms)};
-  for (api::v1::GoneService& service : gone_services())
+  for (api::v1::GoneService& service : status_.gone_services())
     out.empty_services.push_back({std::move(service.name), now_ms - service.since_ms, service.cancelled});
   return out;
 }
 
 /// Prometheus alerts while any node remembers an empty service, so one that has restarted must remember it too.
-void Server::take_notices(const peer::Notices& notices) {
+void Alerts::take_notices(const peer::Notices& notices) {
   const core::WallMs now_ms = Clock::wall_ms();
   for (const peer::EmptyService& service : notices.empty_services)
     events_.empty_services().adopt({service.name, now_ms - service.age_ms, service.cancelled});
   if (retirements_.merge(notices.retirements, now_ms))
-    boost::asio::post(loop_, [this] { review_alerts(/*retirements_changed=*/true); });
+    boost::asio::post(review_timer_.get_executor(), [this] { review(/*retirements_changed=*/true); });
 }
 
-std::vector<api::v1::GoneService> Server::gone_services() const {
-  std::vector<api::v1::GoneService> out = events_.empty_services().services(registry_.wall_ms());
-  std::erase_if(out, [this](const api::v1::GoneService& service) {
-    // Instances from a snapshot cause no event.
-    return retirements_.covers(peer::RetiredKind::service, service.name, service.since_ms) ||
-           registry_.service(service.name) != nullptr;
-  });
-  return out;
-}
-
-std::string Server::alerts_document_now() {
-  review_alerts();
+std::string Alerts::document() {
+  review();
   AlertFacts facts;
-  facts.cluster = cluster_facts();
-  if (facts.cluster.address == model::node_name(origin_.node) && !own_address().empty())
-    facts.cluster.address = own_address();
-  if (!ready()) facts.not_ready = not_ready_reason();
+  facts.cluster = status_.cluster_facts();
+  if (facts.cluster.address == model::node_name(status_.self().origin.node) && !status_.self().own_address.empty())
+    facts.cluster.address = status_.self().own_address;
+  if (!status_.ready()) facts.not_ready = status_.not_ready_reason();
   facts.own = faults_;
-  if (cluster_) facts.of_peers = cluster_->notices().faults_of_peers();
+  facts.of_peers = notices_.faults_of_peers();
   facts.nodes_wanted = missing_nodes_.wanted();
   facts.nodes_missing = missing_nodes_.missing();
   facts.missing_names = missing_nodes_.names();
@@ -139,7 +138,7 @@ std::string Server::alerts_document_now() {
       if (service.size > 0 && service.counts[static_cast<std::size_t>(core::Status::up)] == 0)
         facts.services_down.push_back(*service.name);
   facts.services_only_preserved = only_preserved_services(registry_.core());
-  for (api::v1::GoneService& service : gone_services()) facts.services_empty.push_back(std::move(service.name));
+  for (api::v1::GoneService& service : status_.gone_services()) facts.services_empty.push_back(std::move(service.name));
   facts.notes.losses = events_.events().losses(facts.cluster.now_ms - loss_memory.count());
   std::erase_if(facts.notes.losses, [this](const Loss& loss) {
     return retirements_.covers(peer::RetiredKind::service, loss.service, loss.at_ms);
@@ -147,7 +146,7 @@ std::string Server::alerts_document_now() {
   facts.notes.starting = starting_instances(registry_, *services);
   facts.preserved = registry_.gauges().preserved;
   facts.may_lack = registry_.core().refill().may_lack;
-  facts.warnings = warnings_now();
+  facts.warnings = status_.warnings();
   return alerts_document(facts);
 }
 

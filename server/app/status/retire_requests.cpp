@@ -1,12 +1,15 @@
-#include <algorithm>
-#include <utility>
+#include "server/app/status/retire_requests.hpp"
 
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+#include <vector>
+
+#include "config/printable.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/api/v1/problems.hpp"
-#include "server/app/server.hpp"
 
-// PUT /v1/retired/...
 namespace muster::app {
 namespace {
 
@@ -27,7 +30,7 @@ bool is_host_and_port(const std::string& name) {
 
 }  // namespace
 
-std::optional<api::Problem> Server::refusal_to_retire_service(const std::string& name) const {
+std::optional<api::Problem> RetireRequests::refusal_to_retire_service(const std::string& name) const {
   if (!registry_.ready()) return api::v1::not_ready_problem();
   if (registry_.service(name))
     return api::v1::still_in_use("The service " + model::name_with_slashes(name) +
@@ -37,42 +40,41 @@ std::optional<api::Problem> Server::refusal_to_retire_service(const std::string&
   return std::nullopt;
 }
 
-std::optional<api::Problem> Server::refusal_to_retire_node(const ClusterFacts& facts,
-                                                           const std::string& address) const {
+std::optional<api::Problem> RetireRequests::refusal_to_retire_node(const ClusterFacts& facts,
+                                                                   const std::string& address) const {
   const auto found = std::ranges::find(facts.peers, address, &core::PeerView::address);
   const bool known = found != facts.peers.end();
-  if (address == facts.address || address == own_address() ||
+  if (address == facts.address || address == status_.self().own_address ||
       (known && (found->linked || found->reach == core::Reach::relayed)))
     return api::v1::still_in_use("The node " + address + " runs. Stop it first.");
   if (is_listed(facts, address))
     return api::v1::still_in_use("The list of peers still leads to " + address +
                                  ". Remove it from cluster.peers on all nodes, and send them SIGHUP.");
-  if (known || missing_nodes_.knows(address) || retirements_.covers(peer::RetiredKind::node, address, 0))
+  if (known || alerts_.missing_nodes().knows(address) || retirements_.covers(peer::RetiredKind::node, address, 0))
     return std::nullopt;
   // Prometheus remembers a node that this one has forgotten in a restart, and may call it by another name. But while
   // this node misses one itself, an unknown address is probably a typing error.
-  const bool misses_none = missing_nodes_.missing() == 0 && facts.links.links.size() >= facts.expected;
+  const bool misses_none = alerts_.missing_nodes().missing() == 0 && facts.links.links.size() >= facts.expected;
   return misses_none && is_host_and_port(address) ? std::nullopt : std::optional(api::v1::unknown_node(address));
 }
 
-api::v1::Retired Server::retire(peer::RetiredKind kind, std::string name, const core::Caller& caller) {
+api::v1::Retired RetireRequests::retire(peer::RetiredKind kind, std::string name, const core::Caller& caller) {
   const bool is_node = kind == peer::RetiredKind::node;
-  review_alerts();
-  const ClusterFacts facts = cluster_facts(/*with_retired=*/true);
+  alerts_.review();
+  const ClusterFacts facts = status_.cluster_facts(/*with_retired=*/true);
   if (is_node) name = address_of_named_node(facts, name);
   if (auto problem = is_node ? refusal_to_retire_node(facts, name) : refusal_to_retire_service(name)) return *problem;
-  const bool known =
-      !is_node || missing_nodes_.knows(name) || std::ranges::count(facts.peers, name, &core::PeerView::address) > 0;
+  const bool known = !is_node || alerts_.missing_nodes().knows(name) ||
+                     std::ranges::count(facts.peers, name, &core::PeerView::address) > 0;
   retirements_.add(kind, name, facts.now_ms);
-  review_alerts(/*retirements_changed=*/true);
+  alerts_.review(/*retirements_changed=*/true);
   const std::string_view noun = is_node ? "node" : "service";
   log_->info("retired {}={} by={}", noun, config::quoted(name), config::quoted(caller.name()));
   if (audit_) audit_->add_retirement(noun, name, caller, facts.now_ms);
   std::string text;
   muster::v1::JsonWriter out(text);
   out.open_object().text("kind", noun).text("name", name).boolean("known", known).key("earlier_releases").open_array();
-  if (cluster_)
-    for (const std::string& address : cluster_->notices().peers_without_notices()) out.text(address);
+  for (const std::string& address : notices_.peers_without_notices()) out.text(address);
   out.close_array().close_object();
   return text;
 }

@@ -1,9 +1,10 @@
+#include "server/app/settings/connection_limits.hpp"
+
 #include <algorithm>
 
-#include "server/app/server.hpp"
 #include "server/app/settings/settings_map.hpp"
+#include "server/parts/parts.hpp"
 
-// Fits the limits of the connections into the file descriptors of the process.
 namespace muster::app {
 namespace {
 
@@ -13,24 +14,20 @@ constexpr std::size_t open_files_reserved = 64;
 
 }  // namespace
 
-net::Limits Server::limits_within_open_files() {
-  net::Limits limits = net_limits(configuration_.settings);
-  limits.may_be_large = [this](const api::Request& head) { return apis_.eureka().is_batch(head); };
-  limits.too_large = [this](const core::Caller& caller) {
-    access_.warn(caller, "batch refused", "it is too large; raise http.body_bytes above 16 MiB");
-  };
+net::Limits limits_within_open_files(const config::Settings& settings, std::size_t open_files_max, Log& log) {
+  net::Limits limits = net_limits(settings);
   std::size_t reserved = open_files_reserved;
-  for (const parts::PartKind& kind : parts::Parts::configured(configuration_.settings))
-    reserved += parts::open_files_granted(kind.open_files, open_files_max_);
+  for (const parts::PartKind& kind : parts::Parts::configured(settings))
+    reserved += parts::open_files_granted(kind.open_files, open_files_max);
   const std::size_t available =
-      open_files_max_ > 2 * reserved ? open_files_max_ - reserved : std::max<std::size_t>(open_files_max_ / 2, 1);
+      open_files_max > 2 * reserved ? open_files_max - reserved : std::max<std::size_t>(open_files_max / 2, 1);
   // Refused connections need a descriptor too, until their clients have read the 503.
   const std::size_t served = available - std::min(limits.refused_kept, available / 8);
   if (limits.connections > served) {
-    log_->info(
+    log->info(
         "http.connections={} is too many for the limit of {} open files; using {}. To allow more, raise that limit "
         "(ulimit -n, LimitNOFILE)",
-        limits.connections, open_files_max_, served);
+        limits.connections, open_files_max, served);
     limits.connections = served;
     limits.is_capped_by_open_files = true;
   }

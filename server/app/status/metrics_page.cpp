@@ -1,0 +1,62 @@
+#include "server/app/status/metrics_page.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+
+#include "server/app/status/only_preserved_services.hpp"
+
+namespace muster::app {
+namespace {
+
+/// If there are more services, a background thread writes the text of /metrics, because sorting them by size takes
+/// long.
+constexpr std::size_t services_on_loop_max = 1000;
+
+}  // namespace
+
+MetricsSnapshot MetricsPage::collect() {
+  MetricsSnapshot now;
+  now.counters = registry_.counters();
+  now.gauges = registry_.gauges();
+  now.changes = events_.counts();
+  now.services = registry_.services();
+  for (api::v1::GoneService& service : status_.gone_services()) now.empty_services.push_back(std::move(service.name));
+  now.only_preserved_services = only_preserved_services(registry_.core());
+  now.self_preservation = registry_.self_preservation();
+  Load load = load_();
+  now.net = load.net;
+  now.apis = std::move(load.apis);
+  now.watches = load.watches;
+  now.access = load.access;
+  const auto& tls = credentials_.state().tls;
+  if (tls.value) now.certificate_expiry = tls.value->not_after();
+  now.process = process_figures();
+  now.loop_lag = load.loop_lag;
+  now.background_jobs = background_.jobs();
+  now.cluster = status_.cluster_facts();
+  if (retirements_.has(peer::RetiredKind::node)) now.nodes_wanted = missing_nodes_.wanted();
+  for (const peer::Retirement& one : retirements_.list(now.cluster.now_ms))
+    if (one.kind == peer::RetiredKind::node && !is_listed(now.cluster, one.name) &&
+        std::ranges::count(now.cluster.peers, one.name, &core::PeerView::address) == 0)
+      now.retired_nodes.push_back(one.name);
+  now.cluster_counts = cluster_.counts();
+  now.clients_sent_away = load.clients_sent_away;
+  now.unusable_saved_records = status_.self().unusable_saved_records;
+  now.reported = parts::collect(status_.reporters(), &parts::Reporter::metrics);
+  now.ready = status_.ready();
+  now.started_ms = status_.self().started_ms;
+  now.services_max = settings_.metrics.services;
+  return now;
+}
+
+void MetricsPage::send(const std::function<void(std::string)>& done) {
+  auto now = std::make_shared<const MetricsSnapshot>(collect());
+  if (now->services->size > services_on_loop_max) {
+    auto text = std::make_shared<std::string>();
+    if (background_.run([now, text] { *text = metrics_text(*now); }, [text, done] { done(std::move(*text)); })) return;
+  }
+  done(metrics_text(*now));  // If the background is full, write them here: a busy node must still show its metrics.
+}
+
+}  // namespace muster::app
