@@ -5,6 +5,7 @@ target_sources(muster_config PRIVATE
   bounded_file.cpp
   deprecated_keys.cpp
   endpoint.cpp
+  input_file.cpp
   keys.cpp
   load.cpp
   nearest.cpp

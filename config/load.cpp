@@ -5,8 +5,8 @@
 #include <sstream>
 
 #include "config/as_meant.hpp"
-#include "config/bounded_file.hpp"
 #include "config/deprecated_keys.hpp"
+#include "config/input_file.hpp"
 #include "config/printable.hpp"
 #include "config/toml_file.hpp"
 #include "config/unknown.hpp"
@@ -293,8 +293,8 @@ std::variant<Loaded, Problems> load(const Inputs& inputs) {
 }
 
 std::variant<File, std::string> read_file(const std::string& path) {
-  BoundedFile file = read_bounded_file(path, file_bytes_max + 1);
-  if (file.error != 0) return path + ": cannot be read: " + std::strerror(file.error);
+  BoundedFile file = read_input_file(path, file_bytes_max + 1);
+  if (file.error != 0) return path + ": cannot be read: " + input_error_text(file.error);
   return File{path, std::move(file.text)};
 }
 

@@ -11,6 +11,7 @@
 
 #include <boost/system/system_error.hpp>
 
+#include "config/input_file.hpp"
 #include "config/reload.hpp"
 #include "proto/model/peer_address.hpp"
 #include "server/api/http/problem.hpp"
@@ -130,6 +131,7 @@ ExitCode Server::run() {
   signals_.set_deadline(time_to_end(configuration_.settings));
   signals_.serve(
       loop_, [this](int signal) { on_stop(signal); }, [this] { on_reload(); });
+  config::stop_opening_pipes();
   loop_.run();
   events_.flush();
   if (audit_) audit_->finish();

@@ -1,20 +1,20 @@
 #include "server/app/settings/cluster_secrets.hpp"
 
 #include <cstddef>
-#include <filesystem>
 #include <utility>
 
-#include "config/bounded_file.hpp"
+#include "config/input_file.hpp"
 
 namespace muster::app {
 namespace {
 
 SecretFile read_secret_file(const std::string& setting, const std::string& path, bool may_be_empty) {
   constexpr std::size_t bytes_max = std::size_t{64} * 1024;  // room for a long comment
-  const config::BoundedFile file = config::read_bounded_file(path, bytes_max);
+  const config::BoundedFile file = config::read_input_file(path, bytes_max);
   const std::string name = setting + " " + path;
   if (file.error != 0)
-    return {.problem = name + " cannot be read; check the path and the rights of the user that musterd runs as"};
+    return {.problem = name + " cannot be read: " + config::input_error_text(file.error) +
+                       "; check the path and the rights of the user that musterd runs as"};
   if (may_be_empty && file.text.find_first_not_of(" \t\r\n") == std::string::npos) return {};
   SecretFile out = parse_secret_file(file.text);
   if (!out.problem.empty()) out.problem = name + ": " + out.problem;
@@ -30,12 +30,6 @@ SecretFile read_own_secret(const config::Cluster& settings) {
 SecretFile read_accepted_secret(const config::Cluster& settings) {
   if (settings.accepted_secret_file.empty()) return {.secret = settings.accepted_secret};
   return read_secret_file("cluster.accepted_secret_file", settings.accepted_secret_file, /*may_be_empty=*/true);
-}
-
-/// Reading a pipe would block the loop.
-bool may_read_again(const std::string& path) {
-  std::error_code ignored;
-  return !std::filesystem::is_other(path, ignored);
 }
 
 }  // namespace
@@ -66,8 +60,8 @@ ReloadedSecrets reload_secrets(const ClusterSecrets& running, const config::Clus
       out.problems.push_back(std::move(read.problem));
   };
   ClusterSecrets& next = out.secrets;
-  if (may_read_again(settings.secret_file)) take(next.own, read_own_secret(settings));
-  if (may_read_again(settings.accepted_secret_file)) take(next.accepted, read_accepted_secret(settings));
+  take(next.own, read_own_secret(settings));
+  take(next.accepted, read_accepted_secret(settings));
   out.needs_restart = next.own.secret != running.own.secret && next.own.secret != running.accepted.secret &&
                       next.accepted.secret != running.own.secret;
   if (out.needs_restart) next.own = running.own;

@@ -3,7 +3,7 @@
 #include <system_error>
 #include <utility>
 
-#include "config/bounded_file.hpp"
+#include "config/input_file.hpp"
 #include "proto/model/text_file.hpp"
 
 namespace muster::app {
@@ -11,10 +11,10 @@ namespace {
 
 void add_file(FileTexts& out, const std::string& setting, const std::string& path) {
   if (path.empty() || !out.problem.empty()) return;
-  config::BoundedFile file = config::read_bounded_file(path, credential_bytes_max + 1);
+  config::BoundedFile file = config::read_input_file(path, credential_bytes_max + 1);
   const std::string& text = out.texts.emplace_back(std::move(file.text));
   if (file.error != 0)
-    out.problem = setting + " " + path + " cannot be read: " + std::generic_category().message(file.error) +
+    out.problem = setting + " " + path + " cannot be read: " + config::input_error_text(file.error) +
                   ". Check the path and the rights of the user that musterd runs as";
   else if (text.size() > credential_bytes_max)
     out.problem = setting + " " + path + " must not be longer than 4 MiB";

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "config/bounded_file.hpp"
+#include "config/input_file.hpp"
 #include "server/app/settings/peers_file.hpp"
 
 namespace muster::app {
@@ -39,11 +39,11 @@ void PeersFileWatch::check() {
 }
 
 PeersFileWatch::Found PeersFileWatch::read(const std::string& path) {
-  config::BoundedFile file = config::read_bounded_file(path, file_bytes_max + 1);
+  config::BoundedFile file = config::read_input_file(path, file_bytes_max + 1);
   Found found;
   found.text = std::move(file.text);
   if (file.error != 0)
-    found.problem = "cannot be read";
+    found.problem = "cannot be read: " + config::input_error_text(file.error);
   else if (found.text.size() > file_bytes_max)
     found.problem = "is longer than " + std::to_string(file_bytes_max) + " bytes";
   return found;

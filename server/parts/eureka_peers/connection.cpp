@@ -3,6 +3,7 @@
 #include <openssl/evp.h>
 
 #include <exception>
+#include <filesystem>
 #include <set>
 #include <utility>
 
@@ -48,6 +49,9 @@ bool is_without_tls(const http::Failure& failure) {
 }  // namespace
 
 std::variant<Authorities, std::string> load_authorities(const std::string& path) {
+  // OpenSSL opens the file itself, at the start and at each reload.
+  if (std::error_code ignored; std::filesystem::is_other(path, ignored))
+    return "is a pipe or a device; give a regular file with certificates in PEM";
   auto authorities = std::make_shared<boost::asio::ssl::context>(boost::asio::ssl::context::tls_client);
   if (const auto error = http::verify_servers(*authorities, path))
     return "cannot be used (" + error.message() + "); give a readable file with certificates in PEM";
