@@ -27,8 +27,7 @@ configure_build() {
     echo "$directory was copied from $made_in and cannot be used here. Building anew."
     find "$directory" -mindepth 1 -maxdepth 1 ! -name .lock -exec rm -rf {} +
   fi
-  if ! cmake -G Ninja -S "$root" -B "$directory" -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DMUSTER_WERROR=ON "$@" \
-    >"$directory/configure.log" 2>&1; then
+  if ! cmake -G Ninja -S "$root" -B "$directory" "$@" >"$directory/configure.log" 2>&1; then
     cat "$directory/configure.log" >&2
     echo "CMake failed; the lines above say why." >&2
     return 1

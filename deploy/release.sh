@@ -12,8 +12,8 @@ build_release() {
   [ $# -gt 0 ] || set -- musterd
   echo "Building $* in build/release. The first time takes some minutes, later ones seconds."
   # If the tests were configured here and their packages are gone, the daemon still builds.
-  configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release 2>/dev/null ||
-    configure_build "$root" "$directory" -DCMAKE_BUILD_TYPE=Release -DMUSTER_TESTS=OFF
+  configure_build "$root" "$directory" --preset programs 2>/dev/null ||
+    configure_build "$root" "$directory" --preset programs -DMUSTER_TESTS=OFF
   # ccache then takes the list of headers from the compiler, instead of running the preprocessor once more.
   CCACHE_DEPEND=1 compile "$root" "$directory" "$@"
   exec 9>&-

@@ -7,7 +7,7 @@ FROM ${BASE} AS build-musterd
 WORKDIR /opt/muster
 COPY deploy/packages.sh deploy/
 RUN bash -c 'source deploy/packages.sh; install_packages "${build_packages[@]}" "${package_packages[@]}"'
-COPY CMakeLists.txt LICENSE ./
+COPY CMakeLists.txt CMakePresets.json LICENSE ./
 COPY client/cpp client/cpp
 COPY client/cli client/cli
 COPY proto proto

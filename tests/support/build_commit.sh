@@ -16,7 +16,8 @@ build_commit() (
     mkdir -p "$folder/source"
     git -C "$root" archive "$hash" | tar -x -C "$folder/source" || exit 1
     (configure_build "$folder/source" "$folder/build" -DCMAKE_BUILD_TYPE=Release -DMUSTER_TESTS=OFF \
-      -DMUSTER_WERROR=OFF && compile "$folder/source" "$folder/build" musterd) >&2 || exit 1
+      -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DMUSTER_WERROR=OFF &&
+      compile "$folder/source" "$folder/build" musterd) >&2 || exit 1
     mv "$folder/build/bin/musterd" "$folder/musterd" || exit 1
     rm -rf "$folder/source" "$folder/build"
   fi

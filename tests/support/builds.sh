@@ -1,4 +1,5 @@
-# The builds that tests/run uses, each in build/NAME. `root` is the top of the project.
+# The builds that tests/run uses, each in build/NAME. CMakePresets.json has their options.
+# `root` is the top of the project.
 
 # shellcheck shell=bash
 # shellcheck source=../../deploy/build.sh
@@ -6,18 +7,7 @@ source "${root:?}/deploy/build.sh"
 
 # configure NAME: configures the build and locks its directory.
 configure() {
-  # With sanitizers, clang compiles twice as fast as g++. The release build judges the warnings.
-  local options sanitized=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG="-O1 -g1" -DCMAKE_CXX_COMPILER=clang++
-    -DMUSTER_WERROR=OFF)
-  case "$1" in
-    release) options=(-DCMAKE_BUILD_TYPE=Release) ;;  # as in deploy/release.sh
-    asan) options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined") ;;
-    tsan) options=("${sanitized[@]}" -DMUSTER_SANITIZE=thread) ;;
-    fuzz) options=("${sanitized[@]}" "-DMUSTER_SANITIZE=address,undefined" -DMUSTER_FUZZ=ON) ;;
-    batches) options=(-DCMAKE_BUILD_TYPE=Debug -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON) ;;
-    *) targets_of_build "$1" || return ;;
-  esac
-  configure_build "$root" "$root/build/$1" -DMUSTER_TESTS=ON "${options[@]}"
+  configure_build "$root" "$root/build/$1" --preset "$1"
 }
 
 # build NAME [TARGET]...: configures the build, and builds the targets.

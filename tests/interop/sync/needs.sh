@@ -18,7 +18,7 @@ sync_unit_tests() {
   local folder="${SYNC_PROGRAM%/*}" program
   if [ "$folder" = "$root/build/release/bin" ]; then
     need_packages "${test_packages[@]:?}"
-    (configure_build "$root" "$root/build/release" -DCMAKE_BUILD_TYPE=Release -DMUSTER_TESTS=ON &&
+    (configure_build "$root" "$root/build/release" --preset release &&
       compile "$root" "$root/build/release" muster_sync_tests) >&2 || return
   fi
   for program in core etcd zookeeper; do "$folder/sync_${program}_test" || return; done
