@@ -55,6 +55,11 @@ class Registry {
     execute(std::move(caller), std::move(command), false, std::move(done));
   }
 
+  /// A registration may wait for a disk or a host name before it is executed. So a write that is computed from the
+  /// stored instance must read it inside `write`, which is called once the earlier commands for that instance are
+  /// executed.
+  virtual void after_earlier_writes(const core::Key& /*key*/, const std::function<void()>& write) { write(); }
+
   /// Whether this node has received the registry of the other nodes. Until then its lists would be incomplete, so
   /// respond to reads with 503.
   virtual bool ready() const = 0;

@@ -153,7 +153,13 @@ void Writes::register_service(const ExchangePtr& exchange) {
   const core::Key key = wire::key_of(service);
   if (const auto problem = access_.check_service(exchange->request, Role::register_, key.service))
     return exchange->fail(*problem);
-  if (const core::EntryPtr known = registry_.core().instance(key).entry) {
+  registry_.after_earlier_writes(key, [this, exchange, service = std::move(service)]() mutable {
+    put_with_known_checks(exchange, std::move(service));
+  });
+}
+
+void Writes::put_with_known_checks(const ExchangePtr& exchange, wire::Service service) {
+  if (const core::EntryPtr known = registry_.core().instance(wire::key_of(service)).entry) {
     // As in Consul, checks that the request does not name stay, unless it asks otherwise.
     const auto given = std::exchange(service.checks, registered_service(*known).checks);
     if (wire::parse_flag(exchange->target.parameter("replace-existing-checks").value_or("0")).value_or(false))
@@ -227,23 +233,34 @@ void Writes::maintenance(const ExchangePtr& exchange) {
 
 // --- checks
 
+void Writes::change_checks(const ExchangePtr& exchange, const core::Key& key,
+                           const std::function<void(wire::Service&)>& change) {
+  registry_.after_earlier_writes(key, [this, exchange, key, change] {
+    const core::EntryPtr entry = registry_.core().instance(key).entry;
+    if (!entry) return responding(exchange)({.result = core::Result::unknown_instance});
+    wire::Service service = registered_service(*entry);
+    change(service);
+    put(exchange, std::move(service));
+  });
+}
+
 void Writes::register_check(const ExchangePtr& exchange) {
   wire::AddedCheck added;
   if (!read_body(*exchange, wire::read_added_check, added)) return;
   const auto found = [this, exchange, check = added.check](const core::Entry& entry) {
-    wire::Service service = registered_service(entry);
-    put_check(service, check);
-    wire::normalize(service);
-    put(exchange, std::move(service));
+    change_checks(exchange, entry.key(), [check](wire::Service& service) {
+      put_check(service, check);
+      wire::normalize(service);
+    });
   };
   find({exchange, By::service_id, added.service_id, Role::register_, found});
 }
 
 void Writes::deregister_check(const ExchangePtr& exchange) {
   const auto found = [this, exchange](const core::Entry& entry) {
-    wire::Service service = registered_service(entry);
-    std::erase_if(service.checks, [&](const model::Check& check) { return check.id == exchange->name; });
-    put(exchange, std::move(service));
+    change_checks(exchange, entry.key(), [exchange](wire::Service& service) {
+      std::erase_if(service.checks, [&](const model::Check& check) { return check.id == exchange->name; });
+    });
   };
   find({exchange, By::check_id, exchange->name, Role::register_, found, /*may_be_unknown=*/true});
 }

@@ -57,6 +57,9 @@ class Writes {
   void finish(const Search& search, const Agents::Match& match);
   template <class Read, class Value>
   bool read_body(const Exchange& exchange, Read read, Value& out) const;
+  void put_with_known_checks(const ExchangePtr& exchange, wire::Service service);
+  void change_checks(const ExchangePtr& exchange, const core::Key& key,
+                     const std::function<void(wire::Service&)>& change);
   void put(const ExchangePtr& exchange, wire::Service service);
   void cancel(const core::CallerPtr& caller, const core::Entry& entry, std::function<void(core::Outcome)> done);
   void report(const ExchangePtr& exchange, model::CheckState state, std::string_view note);

@@ -38,9 +38,16 @@ net::Checker& CheckedInstances::checker() {
   return *checker_;
 }
 
+void CheckedInstances::after_earlier_writes(const core::Key& key, const std::function<void()>& write) {
+  const auto place = held_.find(key);
+  place == held_.end() ? write() : place->second.push_back(write);
+}
+
 void CheckedInstances::execute(CheckedWrite write) {
   const core::Key& key = core::key_of_command(write.command);
-  if (const auto place = held_.find(key); place != held_.end()) return place->second.push_back(std::move(write));
+  if (holds(key))
+    return after_earlier_writes(
+        key, [this, write] { registry_.execute(write.caller, write.command, write.confirm, write.done); });
   const auto* const registration = std::get_if<core::Register>(&write.command);
   if (registration == nullptr) return execute_and_save(std::move(write));
   if (file_ && file_->problem())
@@ -87,10 +94,9 @@ void CheckedInstances::await_room(CheckedWrite write) {
 
 /// Executes or refuses a registration that was held, and then the commands behind it.
 void CheckedInstances::release(CheckedWrite write, std::optional<core::Outcome> refusal) {
-  std::vector<CheckedWrite> behind = std::move(held_.extract(core::key_of_command(write.command)).mapped());
+  const auto behind = held_.extract(core::key_of_command(write.command));
   refusal ? write.done(std::move(*refusal)) : execute_and_save(std::move(write));
-  for (CheckedWrite& next : behind)
-    registry_.execute(std::move(next.caller), std::move(next.command), next.confirm, std::move(next.done));
+  for (const auto& next : behind.mapped()) after_earlier_writes(behind.key(), next);
 }
 
 /// A disk that fails refuses only registrations. One that was executed is not undone: its caller may have repeated it

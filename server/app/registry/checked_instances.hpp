@@ -36,6 +36,7 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   void run(std::vector<core::CheckRun> runs) override { checker().run(std::move(runs), allow_); }
   void execute(CheckedWrite write) override;
   bool holds(const core::Key& key) const override { return held_.contains(key); }
+  void after_earlier_writes(const core::Key& key, const std::function<void()>& write) override;
   void register_at_one_of(CheckedWrite write, const std::vector<model::IpAddress>& addresses);
   void await_room(CheckedWrite write);
   void release(CheckedWrite write, std::optional<core::Outcome> refusal = {});
@@ -48,7 +49,7 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   net::Checker::Networks allow_;
   bool has_warned_ = false;
   /// For each registration that waits for its name or for the disk, the commands for that instance that came later.
-  std::map<core::Key, std::vector<CheckedWrite>> held_;
+  std::map<core::Key, std::vector<std::function<void()>>> held_;
   std::optional<CheckedFile> file_;
   std::optional<net::Checker> checker_;
 };

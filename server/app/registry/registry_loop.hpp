@@ -45,6 +45,8 @@ class CheckHandler {
   virtual void execute(CheckedWrite write) = 0;
   /// Whether a registration of this instance has not been passed on yet. Later commands must then come here too.
   virtual bool holds(const core::Key& key) const = 0;
+  /// See api::Registry::after_earlier_writes().
+  virtual void after_earlier_writes(const core::Key& key, const std::function<void()>& write) = 0;
 
  protected:
   ~CheckHandler() = default;
@@ -80,6 +82,9 @@ class RegistryLoop final : public api::Registry {
                std::function<void(core::Outcome)> done) override;
   void execute_now(core::CallerPtr&& caller, core::Command&& command, bool confirm,
                    std::function<void(core::Outcome)>&& done);
+  void after_earlier_writes(const core::Key& key, const std::function<void()>& write) override {
+    checks_ != nullptr ? checks_->after_earlier_writes(key, write) : write();
+  }
   bool ready() const override { return node_.state() == core::NodeState::ready; }
   void notice(core::Reader reader) override { notify(reader); }
   core::ServiceViewPtr service(std::string_view name) const override { return node_.service(name); }

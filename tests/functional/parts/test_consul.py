@@ -2,6 +2,7 @@
 """Goal: what Consul's API means in muster: other APIs, several hosts and nodes, checks, DNS, tokens and restarts.
 Method: real nodes; the addresses of loopback stand for hosts. test_consul_replay.py compares with a real Consul."""
 import re
+import signal
 import sys
 import unittest
 from pathlib import Path
@@ -53,6 +54,19 @@ class OneNode(musterd.DaemonTest):
         self.assertEqual(self.consul.states("native"), {"service:a": "critical", "_service_maintenance:a": "critical"})
         self.consul.put("agent/service/deregister/a")
         self.assertEqual(self.status("native"), ["OUT_OF_SERVICE"])
+
+    def test_checks_that_are_changed_at_once_are_all_kept(self):
+        self.consul.register("busy", Check={**PASSING, "CheckID": "old"})
+        again = {"Name": "busy", "Check": {**PASSING, "CheckID": "again"}}
+        writes = [("check/register", {**PASSING, "Name": name, "ServiceID": "busy"}) for name in "abcd"]
+        writes += [("check/deregister/old", None), ("service/register", again)]
+        self.daemon.signal(signal.SIGSTOP)  # so that it reads all requests before the disk has answered one
+        try:
+            replies = [self.consul.send("PUT", "agent/" + path, body) for path, body in writes]
+        finally:
+            self.daemon.signal(signal.SIGCONT)
+        self.assertEqual([reply().status for reply in replies], [200] * len(writes))
+        self.assertCountEqual(self.consul.states("busy"), [*"abcd", "again"])
 
     def test_tagged_addresses_come_back(self):
         addresses = {"grpc": {"Address": "grpc://192.0.2.5:9", "Port": 9}, "a_B": {"Address": "", "Port": 0}}
