@@ -45,6 +45,13 @@ std::string message_of(const Request& request) {
   return message.append("\r\n").append(request.body);
 }
 
+/// Which of the two reasons a plain server causes depends on the release of OpenSSL.
+bool is_response_without_tls(const error_code& error) {
+  if (error.category() != asio::error::get_ssl_category()) return false;
+  const int reason = ERR_GET_REASON(static_cast<unsigned long>(error.value()));
+  return reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_PACKET_LENGTH_TOO_LONG;
+}
+
 /// With TLS 1.3, a server refuses the client's certificate only after the client has finished its part of the
 /// handshake.
 Failure failure_of_exchange(const error_code& error, bool reused) {
@@ -58,7 +65,8 @@ Failure failure_of_handshake(Connection& connection, const error_code& error) {
   if (error == beast::error::timeout)
     return {Failure::Kind::no_connection, "the TLS handshake timed out; the server hangs, or is too busy", ""};
   const long result = connection.verify_result();
-  if (result == X509_V_OK) return {Failure::Kind::no_connection, error.message(), error.message()};
+  if (result == X509_V_OK)
+    return {Failure::Kind::no_connection, error.message(), error.message(), is_response_without_tls(error)};
   // OpenSSL has no reason if Asio's check of the host name has refused the certificate.
   return {
       Failure::Kind::certificate, error.message(),

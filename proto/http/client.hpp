@@ -47,6 +47,7 @@ struct Failure {
   Kind kind = Kind::no_response;
   std::string reason = {};      ///< it quotes nothing that was sent or received
   std::string tls_reason = {};  ///< why the handshake has failed, if it has
+  bool without_tls = false;     ///< the handshake got a response that is not TLS
 
   bool connected() const { return kind == Kind::too_large || kind == Kind::no_response; }
 };

@@ -40,12 +40,6 @@ http::Headers headers_for(const ServiceUrl& url, const std::string& version) {
   return headers;
 }
 
-/// Whether the handshake got a response that is not TLS. The words depend on the release of OpenSSL.
-bool is_without_tls(const http::Failure& failure) {
-  return failure.tls_reason.find("wrong version number") != std::string::npos ||
-         failure.tls_reason.find("packet length too long") != std::string::npos;
-}
-
 }  // namespace
 
 std::variant<Authorities, std::string> load_authorities(const std::string& path) {
@@ -128,7 +122,7 @@ core::CallerPtr Connection::caller(std::string_view gateway) const {
 
 bool Connection::is_refusal(const http::Response& response) {
   if (const auto& failure = response.failure)
-    return failure->kind == http::Failure::Kind::certificate || is_without_tls(*failure);
+    return failure->kind == http::Failure::Kind::certificate || failure->without_tls;
   const unsigned status = response.status;
   return status / 100 == 3 || status == 401 || status == 403 || status == 404 || status == 405;
 }
@@ -139,7 +133,7 @@ std::string Connection::problem_of(const http::Response& response) {
     if (failure->kind == Kind::certificate)
       return "its certificate is refused: " + failure->tls_reason + "; check eureka.peer_ca_file and the URL";
     if (failure->kind == Kind::too_large) return "its response is too large";
-    if (is_without_tls(*failure)) return "it does not respond with TLS; try http:// in eureka.peers";
+    if (failure->without_tls) return "it does not respond with TLS; try http:// in eureka.peers";
     if (!failure->tls_reason.empty()) return "the TLS handshake failed: " + failure->tls_reason;
     return (failure->connected() ? "no complete HTTP response: " : "no connection: ") + failure->reason;
   }

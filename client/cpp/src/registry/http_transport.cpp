@@ -107,7 +107,7 @@ asio::awaitable<Result<std::shared_ptr<Stream>>> HttpTransport::open(const HttpR
 
 /// Also logs that TLS has failed, at most once a minute.
 Error HttpTransport::error_of(const std::string& node, const http::Failure& failure, const char* lacking) {
-  const bool plain = failure.tls_reason.find("wrong version number") != std::string::npos;
+  const bool plain = failure.without_tls;
   if (!failure.tls_reason.empty() && handshake_failures_.allows(environment_.now()))
     environment_.log(node + ": the TLS handshake failed (" + failure.tls_reason + "); " +
                      (plain ? "this port has no TLS" : "check the certificates of the node and the client"));
