@@ -169,8 +169,7 @@ void Server::join_cluster() {
     if (state == core::NodeState::warming)
       log_->warn(
           "no snapshot and no ready peer: reads respond with 503 until a peer is ready, or for 30 s, so that clients "
-          "can "
-          "register again");
+          "can register again");
   };
   if (!registry_.ready())
     log_->info("state={}: reads respond with 503 until READY", core::to_string(registry_.state()));
@@ -190,7 +189,7 @@ void Server::join_cluster() {
   cluster_->list().on_expected([this] { reconfigure_registry(); });
   cluster_->isolation().on_isolated([this](bool isolated) { apis_.set_isolated(isolated); });
   cluster_->isolation().inform(apis_.send_away());
-  cluster_->on_watchers(
+  cluster_->watchers().on_watchers(
       [this](const model::Origin& from, peer::WatchersMessage message) { census_.receive(from, std::move(message)); });
   net_.set_upgrades(&cluster_->peers());
   cluster_->share_settings(settings, credentials_.state().tokens.value.get());

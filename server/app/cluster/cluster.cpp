@@ -123,22 +123,21 @@ void Cluster::send(const model::Origin& to, const net::Message& bytes, bool writ
 // --- events of the links
 
 void Cluster::peer_up(const net::PeerInfo& peer) {
-  const auto& can = peer.capabilities;
-  const bool lasting = std::find(can.begin(), can.end(), lasting_capability) != can.end();
+  const auto has = [&](std::string_view capability) { return std::ranges::count(peer.capabilities, capability) > 0; };
   log_->debug("link up node={} boot={} address={} remote={} version={} dialed={}", model::node_name(peer.origin.node),
               peer.origin.boot, peer.address, peer.remote, peer.version, peer.dialed);
   dialects_[peer.origin] = peer.dialect;
   flush_waits_.link_up(peer.origin);
   link_log_.link_up(peer.origin, peer.dialect);
-  notices_.link_up(peer.origin, std::ranges::count(can, peer::notices_capability) > 0);
-  watchers_.link_up(peer.origin, std::ranges::count(can, peer::watchers_capability) > 0);
-  if (std::ranges::count(can, peer::settings_capability) > 0)
+  notices_.link_up(peer.origin, has(peer::notices_capability));
+  watchers_.link_up(peer.origin, has(peer::watchers_capability));
+  if (has(peer::settings_capability))
     settings_.link_up(peer.origin, peer.address, peer.key);
   else
     settings_.link_up_without_digests(peer.origin, peer.address);
   send_settings();
-  registry_.notify(core::PeerUp{peer.origin, lasting, peer.address, peer.dialect,
-                                std::ranges::count(can, peer::checks_capability) > 0});
+  registry_.notify(
+      core::PeerUp{peer.origin, has(lasting_capability), peer.address, peer.dialect, has(peer::checks_capability)});
 }
 
 void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) {
@@ -169,11 +168,10 @@ void Cluster::on_message(model::Origin origin, std::string_view message) {
     if (counts_.messages_refused++ == 0)
       log_->error(
           "a message of node {} cannot be decoded: {}. Check that the versions of all nodes are compatible. Logged "
-          "once; "
-          "muster_peer_messages_refused_total counts further ones",
+          "once; muster_peer_messages_refused_total counts further ones",
           registry_.address_of(origin.node), refused->problem);
   } else if (auto about_watchers = peer::decode_watchers(message)) {
-    if (receive_watchers_) receive_watchers_(origin, *std::move(about_watchers));
+    watchers_.receive(origin, *std::move(about_watchers));
   } else if (auto notices = peer::decode_notices(message)) {
     notices_.receive(origin, *std::move(notices));
   } else {

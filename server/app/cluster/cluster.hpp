@@ -63,9 +63,6 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   }
   ClusterCounts counts() const;
 
-  using WatchersReceiver = std::function<void(const model::Origin& from, peer::WatchersMessage message)>;
-  void on_watchers(WatchersReceiver receive) { receive_watchers_ = std::move(receive); }
-
   // PeerTransport
   void send(std::vector<core::Outgoing> messages) override;
   void on_flushed(std::function<void()> done) override { flush_waits_.wait(std::move(done)); }
@@ -95,7 +92,6 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   NoticeExchange notices_{peers_, registry_};
   WatcherLinks watchers_{peers_, list_, registry_};
   SettingsComparison settings_;
-  WatchersReceiver receive_watchers_;
   ClusterCounts counts_;
 };
 

@@ -8,11 +8,11 @@
 namespace muster::app {
 
 void Isolation::update(const net::PeersStatus& status) {
-  log_isolation();
+  update_isolated();
   if (send_away_) update_send_away(status);
 }
 
-void Isolation::log_isolation() {
+void Isolation::update_isolated() {
   const bool isolated = registry_.gauges().announces_isolation;
   if (isolated == isolated_) return;
   isolated_ = isolated;

@@ -25,7 +25,7 @@ class Isolation {
   bool isolated() const { return isolated_; }
 
  private:
-  void log_isolation();
+  void update_isolated();
   void update_send_away(const net::PeersStatus& status);
 
   const PeerList& list_;

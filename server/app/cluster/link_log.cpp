@@ -31,17 +31,19 @@ void LinkLog::log_withheld() {
   }
 }
 
+bool LinkLog::is_first_refusal(const std::string& address, const std::string& reason) {
+  return logged_refusals_.size() < logged_refusals_max && logged_refusals_.emplace(address, reason).second;
+}
+
 void LinkLog::log_refusals(const std::vector<net::PeerRefusalStatus>& refusals) {
   for (const net::PeerRefusalStatus& refused : refusals) {
-    // If a caller sends no greeting, it is probably not a node.
     const bool lasts = refused.first_ago - refused.last_ago >= refused_logged_after;
+    // If a caller sends no greeting, it is probably not a node.
     const bool silent = refused.cause == net::RefusalCause::greeting || refused.cause == net::RefusalCause::room;
     // log_clock_ahead() or log_clock_refused() has already logged refused messages.
     const bool logged = refused.end_cause == net::EndCause::message_refused;
     const std::string& address = refused.dialed || refused.address.empty() ? refused.remote : refused.address;
-    if (!lasts || logged || (silent && !refused.dialed) || logged_refusals_.size() >= logged_refusals_max ||
-        !logged_refusals_.emplace(address, refused.reason).second)
-      continue;
+    if (!lasts || logged || (silent && !refused.dialed) || !is_first_refusal(address, refused.reason)) continue;
     log_->warn("peer refused address={} dialed={} reason={}; logged once, although the attempts continue", address,
                refused.dialed, refused.reason);
   }
@@ -58,16 +60,15 @@ void LinkLog::log_unusable(const model::Origin& origin, const peer::Unusable& un
 
 void LinkLog::log_clock_refused(const model::Origin& by, const std::string& reason) {
   const std::string node = registry_.address_of(by.node);
-  if (logged_refusals_.size() >= logged_refusals_max || !logged_refusals_.emplace(node, "clock").second) return;
+  if (!is_first_refusal(node, "clock")) return;
   log_->error(
       "node {} refuses the messages of this node and closes the link: {}. Compare `date` on both machines and correct "
-      "the "
-      "wrong clock; if both are right, see the log of that node. Logged once",
+      "the wrong clock; if both are right, see the log of that node. Logged once",
       node, reason);
 }
 
 void LinkLog::log_clock_ahead(const std::string& node, const std::string& reason) {
-  if (logged_refusals_.size() < logged_refusals_max && logged_refusals_.emplace(node, "clock").second)
+  if (is_first_refusal(node, "clock"))
     log_->error(
         "{}: this node refuses its messages and closes the link. Compare `date` on both machines and correct the wrong "
         "clock. If both are right, that node remembers a time when its clock was wrong: stop it, delete its data "

@@ -38,6 +38,8 @@ class LinkLog {
     bool unusable_logged = false;
   };
 
+  bool is_first_refusal(const std::string& address, const std::string& reason);
+
   const RegistryLoop& registry_;
   Log& log_;
   std::map<model::Origin, Link> links_;

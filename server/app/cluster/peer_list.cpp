@@ -124,8 +124,7 @@ void PeerList::log_self_reference(const net::PeersStatus& status) {
   if (self_reference_checks_ == self_reference_checks_logged_at)
     log_->warn(
         "every entry of cluster.peers leads to this node itself, so it serves alone. If there are other nodes, list "
-        "the "
-        "address of each, or a name that resolves to all");
+        "the address of each, or a name that resolves to all");
 }
 
 }  // namespace muster::app

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "server/app/cluster/peer_list.hpp"
@@ -16,23 +18,25 @@ class WatcherLinks {
   WatcherLinks(net::Peers& peers, const PeerList& list, const RegistryLoop& registry)
       : peers_(peers), list_(list), registry_(registry) {}
 
-  void link_up(const model::Origin& peer, bool lists_watchers) { links_[peer] = {lists_watchers}; }
-  void link_down(const model::Origin& peer) { links_.erase(peer); }
+  void link_up(const model::Origin& peer, bool lists_watchers) { lists_watchers_[peer] = lists_watchers; }
+  void link_down(const model::Origin& peer) { lists_watchers_.erase(peer); }
 
   /// The other nodes that may have watchers, and whether they can be asked: see WatcherCensus::Sources.
   std::vector<NodeWatchers> nodes_with_watchers() const;
   /// Drops the message if the link is busy, so that replication never loses its link to it.
   void send_about_watchers(const model::Origin& to, std::string message);
+  using WatchersReceiver = std::function<void(const model::Origin& from, peer::WatchersMessage message)>;
+  void on_watchers(WatchersReceiver receiver) { receive_watchers_ = std::move(receiver); }
+  void receive(const model::Origin& from, peer::WatchersMessage message) {
+    if (receive_watchers_) receive_watchers_(from, std::move(message));
+  }
 
  private:
-  struct Link {
-    bool lists_watchers = false;
-  };
-
   net::Peers& peers_;
   const PeerList& list_;
   const RegistryLoop& registry_;
-  std::map<model::Origin, Link> links_;
+  std::map<model::Origin, bool> lists_watchers_;  ///< for each linked peer
+  WatchersReceiver receive_watchers_;
 };
 
 }  // namespace muster::app

@@ -26,7 +26,7 @@ inline bool has_left(EndCause cause) {
 // A node tells the other side the cause only through the text of its close frame. Earlier releases send and recognise
 // these words, so they are part of the peer protocol and must not change.
 inline constexpr const char* shutting_down = "the node is shutting down";
-inline constexpr const char* not_listed = "the node was removed from the list of peers";
+inline constexpr const char* removed_from_list = "the node was removed from the list of peers";
 inline constexpr const char* linked_already = "both nodes have a link already";
 inline constexpr std::string_view not_in_peers = " is not in cluster.peers of the called node";  ///< after an address
 inline constexpr std::string_view message_refused = "refused: ";                                 ///< before the details
@@ -36,7 +36,7 @@ inline EndCause cause_in_close_frame(std::string_view text) {
   const auto has = [text](std::string_view words) { return text.find(words) != std::string_view::npos; };
   if (text.starts_with(message_refused)) return EndCause::message_refused;
   if (text == shutting_down) return EndCause::shutting_down;
-  if (text == not_listed) return EndCause::removed_from_list;
+  if (text == removed_from_list) return EndCause::removed_from_list;
   if (text == linked_already) return EndCause::linked_already;
   if (has(not_in_peers)) return EndCause::caller_not_listed;
   // Every release names this setting when it refuses a secret.

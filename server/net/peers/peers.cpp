@@ -130,7 +130,7 @@ void Peers::Impl::drop_unlisted() {
     const bool by_address =
         !link->dialed() &&
         (!identity_.secret.empty() || book_.lists_address(links_.at(*link).from, port_of(link->other().address)));
-    if (!by_address && !book_.lists_node(node)) link->finish(EndCause::removed_from_list, not_listed);
+    if (!by_address && !book_.lists_node(node)) link->finish(EndCause::removed_from_list, removed_from_list);
   }
 }
 
@@ -227,7 +227,7 @@ std::optional<LinkRefusal> Peers::Impl::link_verified(PeerLink& link) {
   if (entry.dialed) book_.answered(*entry.dialed, answer_of(link.other(), identity_.origin.node), clock_.now());
   if (leaving_) return LinkRefusal{RefusalCause::other, shutting_down, EndCause::shutting_down};
   if (entry.dialed && !book_.lists_endpoint(*entry.dialed))
-    return LinkRefusal{RefusalCause::other, not_listed, EndCause::removed_from_list};
+    return LinkRefusal{RefusalCause::other, removed_from_list, EndCause::removed_from_list};
   if (!entry.dialed) {
     const auto refusal = admission_.check(link.other(), entry.from, book_, clock_.now());
     if (refusal && links_.up(link.other().origin))
