@@ -18,7 +18,8 @@
 namespace muster::core {
 
 /// Owns the parts of a node, and passes each event to those that it concerns. Each part keeps its own invariants, and
-/// knows only parts that are declared before it.
+/// knows only parts that are declared before it. Replication and AntiEntropy reach Replica through their Store
+/// interfaces.
 class Node::Impl {
  public:
   Impl(Settings initial, Now now, std::uint64_t seed);
@@ -138,8 +139,7 @@ void Node::Impl::on(Request&& request) {
   const Caller* caller = request.caller.get();
   Reply done{request.id, commands.run(request.command, caller)};
   Outcome& outcome = done.outcome;
-  if (refill.phase() != RefillPhase::complete)
-    readiness.watch_for_earlier_life(request.command, outcome, is_gateway(caller));
+  if (refill.phase() != RefillPhase::complete) readiness.detect_lost_data(request.command, outcome, is_gateway(caller));
   if (!outcome.unanswered.empty())
     cluster_preservation.await(request.id, std::move(outcome));
   else if (request.confirm && executed(outcome.result) && membership.any_linked())

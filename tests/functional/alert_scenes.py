@@ -12,7 +12,7 @@ from muster_command import closed_url, path, register
 from secured import Credentials
 
 RULES = Path(__file__).resolve().parents[2] / "deploy/monitoring/alerts.yml"
-# It takes a minute, and nodes repair it by themselves. tests/unit/app/alerts_test.cpp has it.
+# It takes a minute, and nodes repair it by themselves. tests/unit/app/status/alerts_test.cpp has it.
 SHOWN = set(re.findall(r"alert: (\w+)", RULES.read_text(encoding="utf-8"))) - {"MusterRegistriesDiffer"}
 
 

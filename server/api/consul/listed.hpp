@@ -7,7 +7,8 @@
 
 namespace muster::api::consul {
 
-/// Maintenance is a drain whose reason begins with this.
+/// Maintenance is a drain whose reason begins with this. Snapshots and peers of 0.3.0 have this text, so it must not
+/// change.
 inline constexpr std::string_view maintenance_prefix = "Consul maintenance: ";
 
 bool is_in_maintenance(const core::Record& record);

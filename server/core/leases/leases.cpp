@@ -59,7 +59,7 @@ void Leases::renew(Slot& slot) {
   if (!at_home) {
     if (!is_unreachable(slot.entry->record) && forward(slot)) return;  // do not wait for the home to end the finding
     // The client goes on to the other nodes. If it dies there, a new home would void their eviction when the links are
-    // back. If it stays, Node::Impl::defend() undoes their eviction.
+    // back. If it stays, Replica::defend() undoes their eviction.
     if (sent_away && self_preservation_.isolated() && !membership_.any_linked() && !is_unreachable(slot.entry->record))
       return follow_home(slot);
     set_home(slot, settings_.origin);

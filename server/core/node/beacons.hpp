@@ -30,7 +30,7 @@ class Beacons {
 
   OwnState own_state() const;
   void apply_beacon(const model::Origin& peer, const peer::Beacon& beacon);
-  /// Peers must know before the client asks one of them.
+  /// Sends a beacon at once if the refill phase has changed, so that peers know it before a client asks them.
   void announce_refill(RefillPhase before);
   /// Whether a member runs 0.2.0 or earlier.
   bool has_member_without_notes() const;

@@ -15,7 +15,7 @@
 
 namespace muster::core {
 
-/// Tells readers that follow the registry what has changed. The members of Node with these names explain them.
+/// Tells readers that follow the registry what has changed. node.hpp documents these functions.
 class ChangeFeed {
  public:
   /// The references must outlive this object.

@@ -26,7 +26,7 @@ void Readiness::update_startup() {
   startup_.advance(view, time_.awake());
 }
 
-void Readiness::watch_for_earlier_life(const Command& command, const Outcome& outcome, bool via_gateway) {
+void Readiness::detect_lost_data(const Command& command, const Outcome& outcome, bool via_gateway) {
   const RefillPhase before = refill_.phase();
   const auto renewed = [&](const Key& key, Result result) {
     if (result != Result::unknown_instance || via_gateway || records_.find(key)) return;

@@ -32,7 +32,7 @@ class Readiness {
   /// A heartbeat of an unknown instance is a sign that the cluster has lost its data.
   /// Another registry also passes on heartbeats of instances that this cluster never had, so these are no sign. Nor is
   /// a heartbeat while a node is silent, since the instance may have registered there.
-  void watch_for_earlier_life(const Command& command, const Outcome& outcome, bool via_gateway);
+  void detect_lost_data(const Command& command, const Outcome& outcome, bool via_gateway);
   void notice(Reader reader);
   /// Call it when the node has loaded a snapshot.
   void restored() {

@@ -43,7 +43,7 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
         checks_(checks),
         lifecycle_(lifecycle) {}
 
-  // See the members of Node that have these names.
+  // node.hpp documents these three.
   void restore(const KeyedRecord& item);
   void restored(const VersionVector& known, const VersionVector& floors);
   void corrupt(const Key& key);

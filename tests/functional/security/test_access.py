@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Goal: strangers, thieves and floods cannot harm a node with tokens, and the audit log shows what happened.
-Method: attacks on a real daemon. tests/unit/api/common/access_test.cpp tries each route with each role."""
+Method: attacks on a real daemon. tests/unit/api/access/access_test.cpp tries each route with each role."""
 import contextlib
 import os
 import select
