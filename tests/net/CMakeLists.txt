@@ -2,39 +2,39 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
   LIBRARIES muster_net PkgConfig::nghttp2
   SOURCES
     accept_test.cpp
-    address_book_test.cpp
+    peers/address_book_test.cpp
     client.cpp
     cluster.cpp
-    coarse_clock_test.cpp
+    io/coarse_clock_test.cpp
     drain_test.cpp
-    end_cause_test.cpp
-    fair_share_test.cpp
+    peers/end_cause_test.cpp
+    overload/fair_share_test.cpp
     grpc_client.cpp
-    grpc_limits_test.cpp
-    grpc_test.cpp
-    handshake_test.cpp
-    http_test.cpp
+    grpc/grpc_limits_test.cpp
+    grpc/grpc_test.cpp
+    peers/handshake_test.cpp
+    http/http_test.cpp
     limits_test.cpp
     long_poll_test.cpp
-    peer_admission_test.cpp
-    peer_balancer_test.cpp
-    peer_messages_test.cpp
-    peer_secrets_test.cpp
-    peer_strangers_test.cpp
-    peers_test.cpp
-    priority_test.cpp
-    prober_test.cpp
+    peers/peer_admission_test.cpp
+    peers/peer_balancer_test.cpp
+    peers/peer_messages_test.cpp
+    peers/peer_secrets_test.cpp
+    peers/peer_strangers_test.cpp
+    peers/peers_test.cpp
+    overload/priority_test.cpp
+    checks/prober_test.cpp
     raw_peer.cpp
-    request_reader_test.cpp
-    response_test.cpp
+    http/request_reader_test.cpp
+    http/response_test.cpp
     stream_test.cpp
     toy_server.cpp
   BATCH
-    balanced_addresses_test.cpp
-    departures_test.cpp
-    handshake_turns_test.cpp
-    overload_rules_test.cpp
-    overload_test.cpp
+    peers/balanced_addresses_test.cpp
+    overload/departures_test.cpp
+    overload/handshake_turns_test.cpp
+    overload/overload_rules_test.cpp
+    overload/overload_test.cpp
 )
 set_target_properties(net_tests PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)
 if(MUSTER_SANITIZE MATCHES undefined)
