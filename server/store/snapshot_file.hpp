@@ -78,6 +78,9 @@ struct SnapshotReading {
   std::vector<std::string> refused;
   /// Set if the directory cannot be read.
   Problem problem;
+  /// A generation was skipped because the process lacks a right or a resource. The file itself may be sound.
+  Problem inaccessible;
+  std::vector<std::string> unreadable;  ///< the files that an earlier start has set aside after an error of the disk
 };
 
 /// Delivers the newest generation that is complete and that the sink accepts. A file is verified completely before its

@@ -151,7 +151,10 @@ bool try_generation(const std::string& directory, std::uint64_t generation, Snap
   if (!file.is_open() || ::fstat(file.get(), &status) != 0) {
     const int error = errno;
     reading.refused.push_back(failure(path, "read", error));
-    if (error != EACCES && error != EPERM) reading.refused.back() += "; " + keep_unreadable(directory, generation);
+    if (error == EACCES || error == EPERM || error == EMFILE || error == ENFILE || error == ENOMEM)
+      reading.inaccessible = reading.refused.back();
+    else
+      reading.refused.back() += "; " + keep_unreadable(directory, generation);
     return false;
   }
   const auto size = static_cast<std::uint64_t>(status.st_size);
@@ -179,6 +182,8 @@ SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink) 
   SnapshotReading reading;
   const SnapshotListing listing = list_snapshots(directory);
   reading.problem = listing.problem;
+  for (const std::uint64_t generation : listing.unreadable)
+    reading.unreadable.push_back(unreadable_path(directory, generation));
   for (const std::uint64_t generation : listing.generations)
     if (try_generation(directory, generation, sink, reading)) break;
   if (!reading.refused.empty()) keep_newest_damaged(directory);

@@ -8,11 +8,20 @@
 #include "proto/peer/dialect.hpp"
 #include "proto/peer/encode.hpp"
 #include "server/app/settings/settings_map.hpp"
+#include "server/parts/interface/start_refused.hpp"
 #include "server/store/clock_mark.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::app {
 namespace {
+
+void report_problems(const store::SnapshotReading& read, Log& log) {
+  if (read.inaccessible) throw parts::StartRefused("data_dir: " + *read.inaccessible);
+  for (const std::string& refused : read.refused) log->warn("{}", refused);
+  for (const std::string& file : read.unreadable)
+    log->warn("{} is not used, because an earlier start could not read it; remove it if no data is missing", file);
+  if (read.problem) log->warn("{}", *read.problem);
+}
 
 // The first byte of a chunk is its kind.
 constexpr char known_chunk = 'K';
@@ -180,8 +189,7 @@ std::vector<core::KeyedRecord> read_checked(const std::string& directory, const 
   SavedState checked;
   ChunkReader reader(checked);
   const store::SnapshotReading read = store::read_snapshot(store::checked_directory_of(directory), reader);
-  for (const std::string& refused : read.refused) log->warn("{}", refused);
-  if (read.problem) log->warn("{}", *read.problem);
+  report_problems(read, log);
   std::vector<core::KeyedRecord> out;
   if (!read.generation) return out;
   for (const core::KeyedRecord& item : checked.records)
@@ -199,8 +207,7 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   saved.clock_mark = mark.value.value_or(0);
   ChunkReader reader(saved);
   const store::SnapshotReading read = store::read_snapshot(directory, reader);
-  for (const std::string& refused : read.refused) log->warn("{}", refused);
-  if (read.problem) log->warn("{}", *read.problem);
+  report_problems(read, log);
   saved.found = read.generation.has_value();
   if (!saved.found) {
     saved.records.clear();

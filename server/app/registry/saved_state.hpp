@@ -27,7 +27,8 @@ struct SavedState {
   std::chrono::milliseconds away{0};  ///< time since the earlier boot was last known to run
 };
 
-/// Reads the newest valid snapshot, and logs which ones are damaged, and which records cannot be used. Blocks.
+/// Reads the newest valid snapshot, and logs which ones are damaged, and which records cannot be used. Blocks. Throws
+/// parts::StartRefused if the process lacks the right or the resources to open one.
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log);
 
 /// Adds the chunks of the snapshot to the file. Returns their size in bytes. The file reports errors at its commit.

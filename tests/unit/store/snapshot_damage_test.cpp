@@ -198,6 +198,18 @@ TEST_CASE("a file that cannot be opened is skipped and stays; a file that cannot
   CHECK(reading.generation == 1);
 }
 
+TEST_CASE("a lack of resources is reported, and the next start finds the snapshot") {
+  const TwoGenerations two;
+  const int error = GENERATE(EMFILE, ENFILE, ENOMEM);
+  {
+    Collected sink;
+    Faults faults;
+    faults.fail("open", 1, error);
+    CHECK(read_snapshot(two.directory.path, sink).inaccessible);
+  }
+  CHECK(chunks_in(two.directory.path) == new_chunks);
+}
+
 TEST_CASE("a snapshot that met an error of the disk outlasts all later ones") {
   const TwoGenerations two;
   const std::string call = GENERATE("open", "read");
