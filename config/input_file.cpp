@@ -1,5 +1,9 @@
 #include "config/input_file.hpp"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <map>
@@ -39,6 +43,23 @@ BoundedFile read_input_file(const std::string& path, std::size_t bytes_max) {
   return file;
 }
 
+void refresh_if_pipe(const std::string& path, std::size_t bytes_max) {
+  if (std::error_code ignored; !std::filesystem::is_fifo(path, ignored)) return;
+  const int pipe = ::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  if (pipe < 0) return;
+  ::fcntl(pipe, F_SETFL, 0);  // Without a writer, even a blocking read ends at once.
+  std::string text;
+  std::array<char, 4096> part{};
+  ssize_t size = 0;
+  while (text.size() < bytes_max && (size = ::read(pipe, part.data(), part.size())) > 0)
+    text.append(part.data(), static_cast<std::size_t>(size));
+  ::close(pipe);
+  if (size < 0 || text.empty()) return;
+  Pipes& pipes = pipes_of_process();
+  const std::lock_guard lock(pipes.mutex);
+  pipes.texts[path] = text;
+}
+
 void stop_opening_pipes() {
   Pipes& pipes = pipes_of_process();
   const std::lock_guard lock(pipes.mutex);
@@ -46,7 +67,7 @@ void stop_opening_pipes() {
 }
 
 std::string input_error_text(int error) {
-  return error == ESPIPE ? "it is a pipe or a device, which only a start can read"
+  return error == ESPIPE ? "it is a pipe or a device, which musterd opens only when it starts"
                          : std::generic_category().message(error);
 }
 

@@ -14,6 +14,10 @@ namespace muster::config {
 /// regular file takes the place of the pipe.
 BoundedFile read_input_file(const std::string& path, std::size_t bytes_max);
 
+/// An agent may feed a named pipe again and again, as with new tokens. If a writer is there now, this replaces the text
+/// that is kept. It waits until that writer has finished, so do not call it on the event loop.
+void refresh_if_pipe(const std::string& path, std::size_t bytes_max);
+
 /// Makes read_input_file() fail for pipes that it has not read yet. A node that serves must not wait for a writer.
 void stop_opening_pipes();
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <random>
 #include <utility>
 
@@ -385,6 +386,9 @@ void Server::finish() {
 void Server::on_reload() {
   if (status_->draining()) return log_->info("reload ignored: the node is stopping");
   credentials_.reload();
+  if (std::error_code ignored; std::filesystem::is_fifo(command_line_.config_path, ignored))
+    log_->warn("--config {} is a pipe, so it is not read again; to change it, restart the node",
+               config::quoted(command_line_.config_path));
   auto read = load_configuration(command_line_, ::environ);
   if (const auto* problems = std::get_if<config::Problems>(&read)) {
     for (const std::string& problem : *problems) log_->error("reload refused, no setting changed: {}", problem);

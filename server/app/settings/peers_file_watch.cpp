@@ -32,10 +32,14 @@ void PeersFileWatch::set_path(const std::string& path) {
 void PeersFileWatch::check() {
   if (path_.empty()) return;
   const auto found = std::make_shared<Found>();
-  background_->run([found, path = path_] { *found = read(path); },
-                   [this, found, path = path_] {
-                     if (path == path_ && apply(std::move(*found))) changed_();
-                   });
+  background_->run(
+      [found, path = path_] {
+        config::refresh_if_pipe(path, file_bytes_max + 1);
+        *found = read(path);
+      },
+      [this, found, path = path_] {
+        if (path == path_ && apply(std::move(*found))) changed_();
+      });
 }
 
 PeersFileWatch::Found PeersFileWatch::read(const std::string& path) {

@@ -67,6 +67,16 @@ class Pipes(SecuredTest):
         self.assertNotIn("MusterFileUnusable", node.get("/v1/alerts").text)
         node.stop()
 
+    def test_a_token_is_revoked_through_its_pipe(self):
+        file = Path(self.credentials.tokens_file)
+        without = file.read_text(encoding="ascii")
+        token = self.credentials.token("reader", "read")
+        self.credentials.tokens_file = self.pipe("tokens", file.read_text(encoding="ascii"))
+        self.start()
+        self.expect(200, "GET", "/v1/services", token=token)
+        threading.Thread(target=Path(self.credentials.tokens_file).write_text, args=(without,), daemon=True).start()
+        musterd.eventually(30, lambda: self.expect(401, "GET", "/v1/services", token=token))
+
     def test_a_pipe_that_appears_after_the_start_is_refused(self):
         node = self.enterContext(musterd.Daemon(config=""))
         path = node.write_config(f'[cluster]\npeers_file = "{self.pipe("peers")}"\n')
