@@ -1,6 +1,5 @@
 #include "server/api/apis.hpp"
 
-#include "server/api/eureka/python_refusals.hpp"
 #include "server/api/v1/watcher_list.hpp"
 
 namespace muster::api {
@@ -22,7 +21,9 @@ Apis::Apis(Registry& registry, Background& background, Access& access, Settings 
       filter_settings_(std::move(settings.filter)),
       router_(mount("ops", {}, operations_api_)),
       native_(mount("v1", "v1", native_api_)) {
-  mount("eureka", "eureka", eureka_api_).set_refusal_adapter(eureka::adapt_refusal_to_python);
+  mount("eureka", "eureka", eureka_api_).set_refusal_adapter([this](const Request& request, Response& refusal) {
+    eureka_api_.adapt_refusal(request, refusal);
+  });
 }
 
 CountedApi& Apis::mount(std::string_view name, std::string_view prefix, Handler& api) {

@@ -330,6 +330,9 @@ WatcherCensus::Sources Server::census_sources() {
 net::Limits Server::connection_limits() {
   net::Limits limits = limits_within_open_files(configuration_.settings, open_files_max_, log_);
   limits.may_be_large = [this](const api::Request& head) { return apis_.eureka().is_batch(head); };
+  limits.adapt_refusal = [this](const api::Request& head, api::Response& refusal) {
+    apis_.eureka().adapt_refusal(head, refusal);
+  };
   limits.too_large = [this](const core::Caller& caller) {
     access_.warn(caller, "batch refused", "it is too large; raise http.body_bytes above 16 MiB");
   };

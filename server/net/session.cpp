@@ -186,6 +186,7 @@ void Session::process() {
       case RequestReader::Progress::complete:
         break;
     }
+    // A refusal could hang py-eureka-client: see api/eureka/python_refusals.hpp.
     if (!counted_ && !api::client_kind(reader_.request()).py_eureka_client) return refuse_as_full();
     if (server_->tls && !connection().secure) ++server_->stats.plain_requests;
     if (lacks_tls()) return refuse_plain();
@@ -290,8 +291,14 @@ void Session::send_continue() {
 }
 
 void Session::fail(unsigned status, std::string_view detail) {
+  fail(port_->refuse(status, detail, reader_.target_so_far()));
+}
+
+void Session::fail(api::Response refusal) {
   failed_ = true;
-  send(port_->refuse(status, detail, reader_.target_so_far()), false);
+  if (const api::Request* request = reader_.request_so_far(); request && server_->limits.adapt_refusal)
+    server_->limits.adapt_refusal(*request, refusal);
+  send(std::move(refusal), false);
 }
 
 void Session::give_up_place() {

@@ -220,6 +220,7 @@ class Session final : public api::Responder,
   void expect_more();
   void send_continue();
   void fail(unsigned status, std::string_view detail);
+  void fail(api::Response refusal);
   SessionPtr take_back();
   void respond(api::Response&& response, bool streamed);
   void serve_next();

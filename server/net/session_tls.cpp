@@ -94,8 +94,7 @@ bool Session::has_close_notify() {
 /// it sends its token unencrypted.
 void Session::refuse_plain() {
   server_->report_tls("refused plain HTTP from " + caller().address + "; its URL must begin with https://");
-  failed_ = true;
-  send(port_->refuse(403, "this port uses TLS: begin the URL with https://", "/"), false);
+  fail(port_->refuse(403, "this port uses TLS: begin the URL with https://", "/"));
 }
 
 }  // namespace muster::net

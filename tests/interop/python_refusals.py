@@ -22,14 +22,17 @@ from pathlib import Path
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("functional", "support")]
 
 import eureka
+import httpx
 from credentials import Credentials
 from musterd import Daemon, eventually
+from py_eureka_client import http_client
 from py_eureka_client.eureka_client import EurekaClient
 
 INTERVAL_S = int(os.environ.get("MUSTER_INTERVAL_S", "1"))
 INSTANCES = int(os.environ.get("MUSTER_INSTANCES", "2"))
 PATIENCE_S = 70 + 4 * INTERVAL_S  # a refill takes 40 s
-PROXY_HEADERS = {"X-Forwarded-For": "127.0.0.9", "Via": "1.1 gateway", "User-Agent": "gateway/1", "Accept": "*/*"}
+PROXY_HEADERS = {"X-Forwarded-For": "127.0.0.9", "Via": "1.1 gateway", "User-Agent": "ReactorNetty/1.2",
+                 "Accept": "*/*"}
 COMMON_CONFIG = f'[tls]\nallow_plain = true\n[cluster]\nsecret = "{secrets.token_hex()}"\n'
 
 
@@ -51,10 +54,23 @@ class Forward(http.server.BaseHTTPRequestHandler):
     do_GET = do_PUT = do_POST = forward
 
 
+class OwnHttpClient(http_client.HttpClient):
+    """As a program writes it to trust its own authority. It sends the default headers of httpx."""
+
+    async def urlopen(self, request=None, data=None, timeout=None):
+        async with httpx.AsyncClient(timeout=timeout) as client:
+            response = await client.get(request)
+        if response.is_error:
+            raise http_client.URLError(response.text)
+        return http_client.HttpResponse(response)
+
+
 def run_client(pipe, settings):
     """Runs in a process of its own, and tells how many instances of a service it knows, and how many errors it saw."""
     logging.disable()
     errors = []
+    if settings.pop("own_http_client", False):
+        http_client.set_http_client(OwnHttpClient())
     client = EurekaClient(app_name="python", instance_ip="127.0.0.1", instance_host="127.0.0.1", duration_in_secs=3000,
                           renewal_interval_in_secs=INTERVAL_S, on_error=lambda kind, _: errors.append(kind), **settings)
     asyncio.run(client.start())
@@ -66,7 +82,7 @@ def run_client(pipe, settings):
 class Program(http.server.ThreadingHTTPServer):
     """A client, and its relay to the test's current node."""
 
-    def __init__(self, test, token, registers, proxied):
+    def __init__(self, test, token, registers, proxied, next_node=None, **more):
         super().__init__(("127.0.0.1", 0), Forward)
         self.test, self.registers, self.reads = test, registers, 0
         self.source = f"127.0.1.{len(test.programs) + 1}"
@@ -74,7 +90,9 @@ class Program(http.server.ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
         url = f"http://python:{token}@127.0.0.1:{self.server_port}/eureka"
         settings = {"eureka_server": f"{url},{url}/v2" if registers == proxied else url, "should_register": registers,
-                    "instance_port": self.server_port}
+                    "instance_port": self.server_port, **more}
+        if next_node:
+            settings["eureka_server"] = f"{url},http://python:{token}@127.0.0.1:{next_node.port}/eureka"
         self.pipe, far = multiprocessing.Pipe()
         self.process = multiprocessing.get_context("spawn").Process(target=run_client, args=(far, settings))
         self.process.start()
@@ -134,7 +152,7 @@ class Refusals(unittest.TestCase):
     def read_as_script(self):
         with self.node.connect(token=self.token) as connection:
             headers = {"User-Agent": "python-httpx/0.28.1", "Accept": "*/*", "Accept-Encoding": "gzip, deflate"}
-            return connection.exchange("GET", "/eureka/apps/", headers)
+            return connection.exchange("GET", "/eureka/apps/", PROXY_HEADERS | headers)
 
     def unready_node(self):
         stranger = self.start_node(environment={"MUSTER_CLUSTER_ID": "other"})
@@ -147,6 +165,7 @@ class Refusals(unittest.TestCase):
         peer = self.start_node("--peer", f"127.0.0.1:{empty.port}")
         eventually(PATIENCE_S, lambda: self.assertEqual(peer.get("/readyz").status, 200))
         self.start_programs()
+        self.programs.append(Program(self, self.token, registers=False, proxied=False, own_http_client=True))
         self.all_know("PYTHON", 2)
         self.node = empty
         self.all_poll(1 if INTERVAL_S > 1 else 3)
@@ -206,6 +225,23 @@ class Refusals(unittest.TestCase):
         self.all_know("LATE", INSTANCES)
         self.assertEqual(other.delete("/eureka/apps/LATE/i0").status, 200)
         eventually(PATIENCE_S, lambda: self.assertEqual(len(eureka.ids(other, "PYTHON")), 1))
+
+    def test_a_program_starts_at_its_next_url_if_the_first_node_is_not_ready(self):
+        self.node = self.unready_node()
+        program = Program(self, self.token, registers=True, proxied=False, next_node=self.filled_node())
+        self.assertEqual(program.ask("SHOP"), (INSTANCES, 0))
+
+    def test_a_program_registers_at_its_next_url_if_the_first_node_is_full(self):
+        self.node, other = self.filled_node(f"[limits]\ninstances = {INSTANCES}\n"), self.filled_node()
+        program = Program(self, self.token, registers=True, proxied=False, next_node=other)
+        self.assertEqual(program.ask("PYTHON"), (1, 0))
+
+    def test_a_registration_that_is_too_large_is_reported_at_the_start(self):
+        self.node = self.filled_node("[http]\nbody_bytes = 65536\n")
+        self.programs.append(Program(self, self.token, registers=True, proxied=False, metadata={"a": "a" * 70_000}))
+        self.assertGreater(self.programs[0].ask("SHOP")[1], 0)
+        self.all_poll()
+        self.all_go_on()
 
     def test_rate_limits_and_disabled_deltas(self):
         limits = "[rate_limits]\nreads_per_second = 1\nfull_reads_per_second = 1\n"

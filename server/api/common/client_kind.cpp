@@ -9,21 +9,22 @@ bool names_a_proxy(const Request& request) {
   return request.has_header("X-Forwarded-For") || request.has_header("Forwarded") || request.has_header("Via");
 }
 
+/// Gateways that use these add the name to a request that has none. Their own requests ask for other encodings.
+bool is_name_from_gateway(std::string_view name) {
+  return name.starts_with("ReactorNetty/") || name.starts_with("Apache-HttpClient/") ||
+         name.starts_with("Go-http-client/");
+}
+
 /// It sends `Accept-Encoding: gzip, deflate`, and neither `User-Agent` nor `Accept`. A proxy may change all three.
-bool is_like_py_eureka_client(const Request& request) {
+bool is_like_py_eureka_client(const Request& request, std::string_view name, bool proxied) {
   const std::string_view accept = request.header("Accept");
   if ((!accept.empty() && accept != "*/*") || !request.target.starts_with("/eureka/")) return false;
-  const bool registers = request.method == Method::post;
-  if (registers && !(request.body.starts_with(R"({"instance": {"instanceId": )") &&
-                     request.body.find(R"("metadata": {"management.port": )") != std::string_view::npos))
+  if (!request.body.empty() && !(request.body.starts_with(R"({"instance": {"instanceId": )") &&
+                                 request.body.find(R"("metadata": {"management.port": )") != std::string_view::npos))
     return false;
-  const bool named = !request.header("User-Agent").empty();
-  if (request.header("Accept-Encoding") != "gzip, deflate")
-    return !named && accept.empty() && accepts_gzip(request) && names_a_proxy(request);
-  if (!named || accept.empty()) return true;
-  // Many HTTP libraries send these headers too, so the rest of the request must fit.
-  const std::string_view path = request.path();
-  return names_a_proxy(request) && (registers || path.ends_with("/apps/") || path.ends_with("/apps/delta"));
+  if (request.header("Accept-Encoding") == "gzip, deflate")
+    return name.empty() || (proxied && is_name_from_gateway(name));
+  return name.empty() && accept.empty() && proxied && accepts_gzip(request);
 }
 
 }  // namespace
@@ -33,6 +34,7 @@ ClientKind client_kind(std::string_view name) {
   kind.browser = name.starts_with("Mozilla/");
   kind.script = kind.browser || name.starts_with("curl/") || name.starts_with("Wget/") ||
                 name.starts_with("python-requests/") || name.starts_with("Python-urllib/");
+  kind.async_python = name.starts_with("python-httpx/") || name.find(" aiohttp/") != std::string_view::npos;
   // Its name follows the property http.agent.
   kind.java_url_connection = name.starts_with("Java/") || name.find(" Java/") != std::string_view::npos;
   kind.nacos_java = name.starts_with("Nacos-Java-Client");
@@ -47,7 +49,8 @@ ClientKind client_kind(const Request& request) {
   const std::string_view name = request.header("User-Agent");
   ClientKind kind = client_kind(name);
   kind.bare = name.empty() && !accepts_gzip(request);
-  kind.py_eureka_client = !kind.script && is_like_py_eureka_client(request);
+  kind.proxied = names_a_proxy(request);
+  kind.py_eureka_client = is_like_py_eureka_client(request, name, kind.proxied);
   return kind;
 }
 

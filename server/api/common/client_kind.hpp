@@ -14,6 +14,8 @@ struct ClientKind {
   bool bare = false;    ///< it has no name and accepts no gzip, unlike all of Eureka's clients
   bool java_url_connection = false;
   bool py_eureka_client = false;
+  bool async_python = false;  ///< a library that programs give to py-eureka-client in place of its own
+  bool proxied = false;       ///< a header shows that a proxy has passed the request on
   bool nacos_java = false;
   bool nacos_java_2_0_or_2_1 = false;
   bool nacos_go = false;

@@ -15,6 +15,7 @@
 #include "server/api/eureka/exchange.hpp"
 #include "server/api/eureka/negotiate.hpp"
 #include "server/api/eureka/path_names.hpp"
+#include "server/api/eureka/python_refusals.hpp"
 #include "server/api/eureka/reads.hpp"
 #include "server/api/eureka/writes.hpp"
 
@@ -56,7 +57,7 @@ Traffic traffic_of(const EurekaRoute& route) {
 }
 
 /// Whether the client keeps what it reads here, and so loses nothing if the read fails. py-eureka-client would
-/// stay at this node all the same: see adapt_refusal_to_python().
+/// stay at this node all the same: see PythonRefusals.
 bool survives_failure(ReadHandler read, const Request& request) {
   if (read == &Reads::delta || read == &Reads::registry) return !client_kind(request).py_eureka_client;
   return read == &Reads::vip || read == &Reads::secure_vip;
@@ -147,6 +148,9 @@ class EurekaApi::Impl {
   bool is_batch(const Request& head);
   Batches& batches() { return batches_; }
   bool drop_idle() { return reads_.drop_idle(); }
+  void adapt_refusal(const Request& request, Response& refusal) {
+    python_refusals_.adapt(request, refusal, registry_.monotonic());
+  }
 
  private:
   void handle_instance(const EurekaRoute& route, Exchange& exchange, std::vector<core::Key> keys);
@@ -161,6 +165,7 @@ class EurekaApi::Impl {
   Writes writes_;
   Batches batches_;
   StatusPage status_page_;
+  PythonRefusals python_refusals_;
 };
 
 void EurekaApi::Impl::reconfigure(Settings settings) {
@@ -195,6 +200,8 @@ void EurekaApi::Impl::handle(const Request& request, Responder& responder) {
   if (const auto problem = access_.admit(exchange.request, route->role, traffic_of(*route), Overload::delay))
     return respond_error(exchange, problem->status, problem->detail);
   if (route->handler == RouteHandler(&Writes::renew)) request.connection->renews = true;
+  if (request.method == Method::post && !registry_.ready())
+    python_refusals_.note_registration_while_not_ready(request, registry_.monotonic());
   if (std::holds_alternative<ReadHandler>(route->handler) && !registry_.ready())
     return respond_not_ready(responder, exchange.error_format);
 
@@ -281,6 +288,10 @@ const Settings& EurekaApi::settings() const {
 
 bool EurekaApi::is_batch(const Request& head) {
   return impl_->is_batch(head);
+}
+
+void EurekaApi::adapt_refusal(const Request& request, Response& refusal) {
+  impl_->adapt_refusal(request, refusal);
 }
 
 void EurekaApi::set_java_servers(JavaServers* servers) {

@@ -42,7 +42,8 @@ bool LateReaders::note_read(const Request& request, const core::DeltaReach& reac
   return is_new_reader && (may_return || reach.readers_may_arrive_late);
 }
 
-bool LateReaders::postpone(const Request& request, bool late, const core::DeltaReach& reach, core::Monotonic now) {
+bool LateReaders::is_full_list_due(const Request& request, bool late, const core::DeltaReach& reach,
+                                   core::Monotonic now) {
   const auto found = request.caller ? by_address_.find(request.caller->address) : by_address_.end();
   if (found == by_address_.end()) return false;
   std::optional<core::Monotonic>& until = found->second.postponed_until;

@@ -26,7 +26,7 @@ class LateReaders {
   /// For a delta of py-eureka-client, call this with the result of note_read(). Returns whether to send all instances
   /// now. A late reader has usually met a failure, and that client hangs if its next delta has the wrong hash. So the
   /// readers at its address first get plain deltas for a quarter of the retention.
-  bool postpone(const Request& request, bool late, const core::DeltaReach& reach, core::Monotonic now);
+  bool is_full_list_due(const Request& request, bool late, const core::DeltaReach& reach, core::Monotonic now);
 
  private:
   struct Address {

@@ -1,6 +1,11 @@
 #pragma once
 
+#include <cstddef>
+#include <map>
+#include <string>
+
 #include "server/api/http/http.hpp"
+#include "server/core/base/time.hpp"
 
 namespace muster::api::eureka {
 
@@ -15,6 +20,32 @@ namespace muster::api::eureka {
 ///   after a delta was served.
 /// * A registration gets 202 in place of 204. The next heartbeat fails, which the client reports, and it registers
 ///   again. Heartbeats may fail, since a registration always follows them.
-void adapt_refusal_to_python(const Request& request, Response& refusal);
+///
+/// But only an error status makes the client try its next URL. So two refusals keep theirs, because the client will
+/// register, and thereby find a server, before its next poll: that of its first registration, and that of the list
+/// which it reads after it has registered at a node that is not ready. Behind a proxy, a node sees too little to tell
+/// these.
+class PythonRefusals {
+ public:
+  void adapt(const Request& request, Response& refusal, core::Monotonic now);
+  void note_registration_while_not_ready(const Request& request, core::Monotonic now);
+
+ private:
+  /// Further clients get a status of success, until one of these is forgotten.
+  static constexpr std::size_t addresses_max = 10'000;
+
+  struct Address {
+    core::Monotonic seen{0};
+    bool had_write_refused = false;
+    core::Monotonic lists_may_fail_until{0};
+    unsigned lists_that_may_fail = 0;
+  };
+
+  Address* remember(const Request& request, core::Monotonic now);
+  bool may_keep_status(const Request& request, core::Monotonic now);
+
+  std::map<std::string, Address> by_address_;
+  core::Monotonic next_sweep_{0};
+};
 
 }  // namespace muster::api::eureka

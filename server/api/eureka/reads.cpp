@@ -72,7 +72,7 @@ std::uint64_t random_delta_version() {
   return std::uniform_int_distribution<std::uint64_t>(2, 1'000'000'000)(random);
 }
 
-/// That client gets all instances after a delta of the same revision, so they need another version.
+/// py-eureka-client gets all instances after a delta of the same revision, so they need another version.
 constexpr std::uint64_t python_version_offset = 1'000'000;
 
 DocumentPtr encode_or_null(const std::function<DocumentPtr()>& encode) {
@@ -216,19 +216,20 @@ bool Reads::note_list_read(const Exchange& exchange) {
 
 bool Reads::needs_all_instances(const Exchange& exchange, bool python) {
   const bool late = note_list_read(exchange);
-  return python ? late_readers_.postpone(exchange.request, late, registry_.core().delta_reach(), registry_.monotonic())
+  return python ? late_readers_.is_full_list_due(exchange.request, late, registry_.core().delta_reach(),
+                                                 registry_.monotonic())
                 : late;
 }
 
 void Reads::registry(const ExchangePtr& exchange) {
   note_list_read(*exchange);
   if (const core::CallerPtr& caller = exchange->request.caller) earlier_readers_.gets_list(caller);
-  read_full(exchange, full_, client_kind(exchange->request).py_eureka_client);
+  read_full(exchange, /*as_delta=*/false, client_kind(exchange->request).py_eureka_client);
 }
 
-void Reads::read_full(const ExchangePtr& exchange, Live& live, bool python) {
+void Reads::read_full(const ExchangePtr& exchange, bool as_delta, bool python) {
+  Live& live = !as_delta ? full_ : python ? full_as_python_delta_ : full_as_delta_;
   if (respond_with_last(live, *exchange)) return;
-  const bool as_delta = &live != &full_;
   Presentation presentation = presentation_now();
   if (as_delta && python) presentation.first_delta_version += python_version_offset;
   const core::RegistryViewPtr view = registry_.registry();
@@ -254,8 +255,7 @@ void Reads::delta(const ExchangePtr& exchange) {
   const bool python = client_kind(exchange->request).py_eureka_client;
   if (!settings_.delta && !python)
     return respond_error(*exchange, 403, "apps/delta is disabled on this node (eureka.delta); use apps");
-  if (!settings_.delta || needs_all_instances(*exchange, python))
-    return read_full(exchange, python ? full_as_python_delta_ : full_as_delta_, python);
+  if (!settings_.delta || needs_all_instances(*exchange, python)) return read_full(exchange, /*as_delta=*/true, python);
   if (respond_with_last(delta_, *exchange)) return;
   const Form form = list_form(exchange->request);
   std::chrono::milliseconds age{0};

@@ -47,7 +47,7 @@ class Reads {
   static bool respond_with_last(const Live& live, const Exchange& exchange);
   bool note_list_read(const Exchange& exchange);
   bool needs_all_instances(const Exchange& exchange, bool python);
-  void read_full(const ExchangePtr& exchange, Live& live, bool python);
+  void read_full(const ExchangePtr& exchange, bool as_delta, bool python);
   void read_live(Live& live, const ExchangePtr& exchange, Form form, LiveDocument::Source source);
   void encode_exactly(const ExchangePtr& exchange, Form form, std::size_t work, std::function<DocumentPtr()> encode);
   void read_instance(const ExchangePtr& exchange, core::Key key);

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -26,10 +27,10 @@ class CountedApi final : public Handler {
   const Counts& counts() const { return counts_; }
   /// Adds these header lines (see Response::header_lines) to every response from now on. An empty text adds none.
   void set_extra_headers(std::string header_lines) { extra_headers_ = std::move(header_lines); }
-  using AdaptRefusal = void (*)(const Request&, Response&);
+  using AdaptRefusal = std::function<void(const Request&, Response&)>;
   /// Lets `adapt` change each response with a status from 400, after it was counted. Each Request must then live until
   /// its response, as that of a session does.
-  void set_refusal_adapter(AdaptRefusal adapt) { adapt_refusal_ = adapt; }
+  void set_refusal_adapter(AdaptRefusal adapt) { adapt_refusal_ = std::move(adapt); }
 
  private:
   class Counter;
@@ -41,7 +42,7 @@ class CountedApi final : public Handler {
   Handler& api_;
   Counts counts_{};
   std::string extra_headers_;
-  AdaptRefusal adapt_refusal_ = nullptr;
+  AdaptRefusal adapt_refusal_;
   /// One per request in progress. Reused, so that a request costs no allocation.
   std::vector<std::unique_ptr<Counter>> all_;
   std::vector<Counter*> free_;

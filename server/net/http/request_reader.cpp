@@ -389,6 +389,14 @@ RequestReader::Progress RequestReader::finish() {
   return Progress::complete;
 }
 
+const api::Request* RequestReader::request_so_far() {
+  if (!buffer_ || !started() || fields_.empty()) return nullptr;
+  if (complete_) return &request_;
+  show_head();
+  request_.body = {};
+  return &request_;
+}
+
 std::string_view RequestReader::target_so_far() const {
   if (target_.size > 0) return view(target_);
   const std::string_view bytes{buffer_.get() + begin_, end_ - begin_};

@@ -56,6 +56,8 @@ class RequestReader {
   bool take_continue_wanted();
   /// The target of an incomplete request, for error responses. Empty if the target has not arrived.
   std::string_view target_so_far() const;
+  /// The current request, without its body if that is incomplete. Null if no header has been parsed.
+  const api::Request* request_so_far();
 
   /// Frees what is not needed to respond to the current, complete request. Its views become empty.
   void release_request();

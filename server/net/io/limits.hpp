@@ -26,6 +26,8 @@ struct Limits {
   std::size_t large_body_bytes = 0;
   std::function<bool(const api::Request& head)> may_be_large;
   std::function<void(const core::Caller& caller)> too_large;  ///< such a request has exceeded it
+  /// May change a refusal that the server has made itself. The request may lack its body.
+  std::function<void(const api::Request& head, api::Response& refusal)> adapt_refusal;
   /// Memory for all requests in progress. Above it, some requests get a 503. They are chosen like the connections to
   /// close.
   std::size_t request_bytes = 128 << 20;
