@@ -78,11 +78,13 @@ class Pipes(SecuredTest):
         musterd.eventually(30, lambda: self.expect(401, "GET", "/v1/services", token=token))
 
     def test_a_pipe_that_appears_after_the_start_is_refused(self):
-        node = self.enterContext(musterd.Daemon(config=""))
-        path = node.write_config(f'[cluster]\npeers_file = "{self.pipe("peers")}"\n')
+        peers = self.folder / "peers"
+        peers.touch()
+        node = self.enterContext(musterd.Daemon(config=f'[cluster]\npeers_file = "{peers}"\n'))
+        os.replace(self.pipe("peers"), peers)
         node.signal(signal.SIGHUP)
         node.wait_for_log("cluster.peers_file .* it is a pipe")
-        os.replace(self.pipe("config"), path)
+        os.replace(self.pipe("config"), node.write_config(""))
         node.signal(signal.SIGHUP)
         node.wait_for_log("reload refused.* it is a pipe")
         self.assertEqual(node.get("/readyz").status, 200)
