@@ -149,10 +149,11 @@ void Server::start_listening() {
       what += ". Another program uses this port, maybe another musterd; stop it, or choose another port with --listen";
     throw StartRefused(what);
   }
-  const std::chrono::duration<double, std::milli> took = Clock::monotonic() - started_;
-  log_->info("listening address={} port={} start_ms={:.1f}", inputs_.listen.address, net_.port(), took.count());
   const std::string here =
       is_every_address(inputs_.listen.address) ? "127.0.0.1" : model::host_in_url(inputs_.listen.address);
+  show_own_url((credentials_.state().tls.value ? "https://" : "http://") + here + ":" + std::to_string(net_.port()));
+  const std::chrono::duration<double, std::milli> took = Clock::monotonic() - started_;
+  log_->info("listening address={} port={} start_ms={:.1f}", inputs_.listen.address, net_.port(), took.count());
   log_->info("try: curl {}{}-X PUT {}://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'",
              scheme() == "https" ? "--cacert $CA_FILE " : "", credentials_.state().tokens.value ? "-u :$TOKEN " : "",
              scheme(), here, net_.port());

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <malloc.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -71,6 +72,10 @@ ProcessFigures process_figures() {
   rusage usage{};
   if (::getrusage(RUSAGE_SELF, &usage) == 0) out.processor_seconds = seconds(usage.ru_utime) + seconds(usage.ru_stime);
   return out;
+}
+
+void show_own_url(const std::string& url) {
+  ::memfd_create(("musterd-url " + url).c_str(), MFD_CLOEXEC);
 }
 
 }  // namespace muster::app

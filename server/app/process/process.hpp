@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 
 #include "server/core/base/time.hpp"
 
@@ -26,5 +27,9 @@ struct ProcessFigures {
 };
 
 ProcessFigures process_figures();
+
+/// Lets the health check of the image find the HTTP port, without a writable disk. Until the process ends, it has an
+/// empty file in memory, which /proc/PID/fd lists as "/memfd:musterd-url URL". Call it once.
+void show_own_url(const std::string& url);
 
 }  // namespace muster::app
