@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
@@ -110,6 +111,17 @@ std::vector<std::string> needed_paths(const std::string& path) {
   return needed;
 }
 
+/// For a command that an operator may paste.
+std::string as_shell_word(const std::string& path) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '_' || c == '-';
+  };
+  if (std::ranges::all_of(path, is_plain)) return path;
+  std::string word = "'";
+  for (const char c : path) word += c == '\'' ? std::string(R"('"'"')") : std::string(1, c);
+  return word + "'";
+}
+
 /// Names the first file that the node needs and may not read. Without it, the node would serve a part of its data as
 /// if that were all.
 Problem forbidden_read(const std::string& path) {
@@ -119,8 +131,11 @@ Problem forbidden_read(const std::string& path) {
     if (error != EACCES && error != EPERM) continue;
     if (needed.ends_with("/.")) needed.resize(needed.size() - 2);
     std::string problem = "data_dir: " + failure(needed, "read", error);
-    problem.append(", for example with `chown -R ").append(std::to_string(::geteuid())).append(" ").append(path);
-    return problem.append("` and `chmod -R u+rwX ").append(path).append("`");
+    problem.append(", for example with `chown -R ")
+        .append(std::to_string(::geteuid()))
+        .append(" ")
+        .append(as_shell_word(path));
+    return problem.append("` and `chmod -R u+rwX ").append(as_shell_word(path)).append("`");
   }
   return std::nullopt;
 }

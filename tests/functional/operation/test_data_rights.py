@@ -2,8 +2,10 @@
 """Goal: a node does not start without data that it may not read, and never removes such data.
 Method: takes the rights from each file of a real data directory. A daemon of root runs without its privileges."""
 import os
+import shlex
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -23,7 +25,8 @@ class Unprivileged(musterd.Daemon):
 
 class Rights(unittest.TestCase):
     def setUp(self):
-        self.node = self.enterContext(Unprivileged(config=CONFIG))
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = self.enterContext(Unprivileged(config=CONFIG, data_dir=f"{folder}/a node's data"))
         self.data = Path(self.node.data_dir)
         self.register("first")
 
@@ -40,7 +43,7 @@ class Rights(unittest.TestCase):
                               timeout=musterd.START_SECONDS)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(f"{path}: cannot be read: Permission denied", done.stderr)
-        self.assertIn(f"chown -R {os.geteuid()} {self.data}", done.stderr)
+        self.assertIn(f"chown -R {os.geteuid()} {shlex.quote(str(self.data))}", done.stderr)
 
     def test_a_node_names_what_it_may_not_read_and_changes_nothing(self):
         self.node.stop()
