@@ -40,7 +40,9 @@ class Forward(http.server.BaseHTTPRequestHandler):
     def forward(self):
         relay = self.server
         body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
-        node = http.client.HTTPConnection("127.0.0.1", relay.test.node.port, source_address=(relay.source, 0))
+        is_list = self.path.partition("?")[0].endswith("/apps/")
+        chosen = relay.next_lists_from.pop() if is_list and relay.next_lists_from else relay.test.node
+        node = http.client.HTTPConnection("127.0.0.1", chosen.port, source_address=(relay.source, 0))
         with closing(node):
             node.request(self.command, self.path, body or None, dict(self.headers) | relay.added)
             reply = node.getresponse()
@@ -49,7 +51,7 @@ class Forward(http.server.BaseHTTPRequestHandler):
                 self.send_header(name, value)
             self.end_headers()
             self.wfile.write(reply.read())
-        relay.reads += self.command == "GET"
+        relay.reads += self.command == "GET" and reply.status != 307
 
     do_GET = do_PUT = do_POST = forward
 
@@ -86,6 +88,7 @@ class Program(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Forward)
         self.test, self.registers, self.reads = test, registers, 0
         self.source = f"127.0.1.{len(test.programs) + 1}"
+        self.next_lists_from = []
         self.added = PROXY_HEADERS if proxied else {}
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
         url = f"http://python:{token}@127.0.0.1:{self.server_port}/eureka"
@@ -242,6 +245,20 @@ class Refusals(unittest.TestCase):
         self.assertGreater(self.programs[0].ask("SHOP")[1], 0)
         self.all_poll()
         self.all_go_on()
+
+    def test_a_list_stays_if_a_balancer_gives_its_read_to_a_node_that_is_not_ready(self):
+        self.node, unready = self.filled_node(), self.unready_node()
+        program = Program(self, self.token, registers=False, proxied=True)
+        self.assertEqual(program.ask("SHOP"), (INSTANCES, 0))
+        program.next_lists_from += [unready, unready]
+        self.register(self.node, "LATE", 1)
+        seen = set()
+
+        def finds_the_new_service():
+            seen.add(program.ask("SHOP"))
+            self.assertEqual(program.ask("LATE")[0], 1)
+        eventually(PATIENCE_S, finds_the_new_service)
+        self.assertEqual((seen, program.next_lists_from), ({(INSTANCES, 0)}, []))
 
     def test_rate_limits_and_disabled_deltas(self):
         limits = "[rate_limits]\nreads_per_second = 1\nfull_reads_per_second = 1\n"

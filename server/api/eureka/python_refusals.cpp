@@ -1,5 +1,6 @@
 #include "server/api/eureka/python_refusals.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -7,6 +8,20 @@
 #include "server/api/eureka/errors.hpp"
 
 namespace muster::api::eureka {
+namespace {
+
+/// A refused list costs the client the one that it has. It opens a connection for each request, so a balancer may give
+/// it a ready node if it asks again. Returns false after a few attempts, which the query counts.
+bool redirect_to_same_url(const Request& request, Response& refusal) {
+  constexpr std::ptrdiff_t attempts_max = 4;
+  const std::string_view query = request.target.substr(request.path().size());
+  if (std::ranges::count(query, '=') >= attempts_max) return false;
+  refusal.status = 307;
+  refusal.add_header("Location", std::string(query) + (query.empty() ? "?" : "&") + "again=1");
+  return true;
+}
+
+}  // namespace
 
 PythonRefusals::Address* PythonRefusals::remember(const Request& request, core::Monotonic now) {
   constexpr std::chrono::minutes memory{10};  // longer than any usual interval between heartbeats
@@ -52,6 +67,7 @@ void PythonRefusals::adapt(const Request& request, Response& refusal, core::Mono
   // With a wrong path, the client can only gain by trying its next URL.
   if (refusal.status == 404 || refusal.status == 405 || (!reads && request.method != Method::post)) return;
   refusal.add_header("X-Muster-Status", std::to_string(refusal.status)).add_header("Cache-Control", "no-store");
+  if (reads && !is_delta && refusal.status == 503 && redirect_to_same_url(request, refusal)) return;
   if (reads) {
     refusal.content_type = media_type(Format::xml);
     refusal.text = error_response(refusal.status, reason_phrase(refusal.status), Format::xml).text;
