@@ -22,7 +22,7 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   /// The references must outlive this object. `data_directory` may be empty. See CheckedFile for the last two.
   CheckedInstances(boost::asio::io_context& loop, Log& log, RegistryLoop& registry, const std::string& data_directory,
                    const std::vector<core::Key>& restored, std::function<std::uint64_t()> snapshot_revision);
-  ~CheckedInstances() { registry_.set_check_handler(nullptr); }
+  ~CheckedInstances() override { registry_.set_check_handler(nullptr); }
   CheckedInstances(const CheckedInstances&) = delete;
   CheckedInstances& operator=(const CheckedInstances&) = delete;
 

@@ -11,7 +11,7 @@
 namespace muster::app {
 
 std::string NodeStatus::not_ready_reason() const {
-  const std::string state = std::string("the node is ") + state_name();
+  std::string state = std::string("the node is ") + state_name();
   if (draining_) return state;
   if (registry_.state() == core::NodeState::warming)
     return state + ": it found no instances, and gives clients 30 s to register again";
