@@ -143,6 +143,16 @@ void read(RecordReader& in, LeafDigests& message) {
   for (std::size_t at = 0; at < words.size(); at += 2) message.records.emplace_back(words[at], words[at + 1]);
 }
 
+void read(RecordReader& in, StoreRequest& message) {
+  message.id = in.cbor().number("id");
+  message.records = in.records("records");
+}
+
+void read(RecordReader& in, StoreResponse& message) {
+  message.id = in.cbor().number("id");
+  message.stored = in.cbor().number("stored", 1) == 1;
+}
+
 void read(RecordReader& in, Repair& message) {
   message.run = in.cbor().number("run");
   message.wanted = hashes(in.cbor(), "wanted");
@@ -320,6 +330,10 @@ Decoded read_kind(RecordReader& in, Kind kind, std::size_t items) {
       return read_message<LeafDigests>(in, items, 3);
     case Kind::repair:
       return read_message<Repair>(in, items, 3);
+    case Kind::store_request:
+      return read_message<StoreRequest>(in, items, 2);
+    case Kind::store_response:
+      return read_message<StoreResponse>(in, items, 2);
     case Kind::report:
       return read_message<Report>(in, items, 2);
     case Kind::release:
@@ -368,7 +382,7 @@ Decoded decode(std::string_view bytes, const model::InstanceLimits& limits, std:
   const std::uint64_t kind = cbor.number("kind");
   if (!cbor.good()) return Refused{cbor.problem()};
   if (items == 0) return Refused{"kind is missing: the message is empty"};
-  constexpr auto last = static_cast<std::uint64_t>(Kind::check_notes);
+  constexpr auto last = static_cast<std::uint64_t>(Kind::store_response);
   if (kind == 0 || kind > last) return finish(cbor, items - 1, UnknownKind{kind});
   Decoded decoded = read_kind(in, static_cast<Kind>(kind), items - 1);
   if (auto* refused = std::get_if<Refused>(&decoded)) refused->clock = in.refused_clock();

@@ -41,6 +41,8 @@ class DialectFilter {
   bool operator()(ProbeRequest& message) const { return knows_later_kinds() && reads(message.key); }
   bool operator()(OpenPorts& /*message*/) const { return dialect_ == Dialect::extensible; }
   bool operator()(CheckNotes& /*message*/) const { return dialect_ == Dialect::extensible; }
+  bool operator()(StoreRequest& /*message*/) const { return dialect_ == Dialect::extensible; }
+  bool operator()(StoreResponse& /*message*/) const { return dialect_ == Dialect::extensible; }
   template <typename WithoutKeys>
   bool operator()(WithoutKeys& /*message*/) const {
     return true;

@@ -149,6 +149,20 @@ void write(RecordWriter& out, const LeafDigests& message) {
   cbor.bytes(pairs);
 }
 
+void write(RecordWriter& out, const StoreRequest& message) {
+  begin(out, Kind::store_request, 5).number(message.id);
+  out.records(message.records);
+  out.removed_by(message.records);
+  out.unreachable(message.records);
+  out.extensions(message.records);
+}
+
+void write(RecordWriter& out, const StoreResponse& message) {
+  CborWriter& cbor = begin(out, Kind::store_response, 2);
+  cbor.number(message.id);
+  cbor.number(message.stored ? 1U : 0U);
+}
+
 void write(RecordWriter& out, const Repair& message) {
   CborWriter& cbor = begin(out, Kind::repair, 6);
   cbor.number(message.run);

@@ -24,10 +24,12 @@ enum class Kind : std::uint8_t {
   probe_response,
   open_ports = 19,
   check_notes = 21,
+  store_request,
+  store_response,
 };
 
 /// Kinds that are no Message, so decode() reports them as unknown: see watchers.hpp and notices.hpp.
-/// The next kind is 22.
+/// The next kind is 24.
 inline constexpr std::uint8_t watchers_request_kind = 17;
 inline constexpr std::uint8_t watchers_response_kind = 18;
 inline constexpr std::uint8_t notices_kind = 20;

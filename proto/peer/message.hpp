@@ -247,8 +247,22 @@ struct CheckNotes {
 /// The capability of a node that runs checks.
 inline constexpr std::string_view checks_capability = "checks";
 
-using Message =
-    std::variant<Changes, Applied, Pull, StateChunk, ChunkApplied, Beacon, Renewals, LeaseStates, DigestAsk, Digests,
-                 LeafDigests, Repair, Report, Release, ProbeRequest, ProbeResponse, OpenPorts, CheckNotes>;
+/// Requests that a node sync these records to its disk, since the sender's own does not take them.
+struct StoreRequest {
+  std::uint64_t id = 0;
+  std::vector<KeyedRecord> records;
+};
+
+struct StoreResponse {
+  std::uint64_t id = 0;  ///< 0 if it only tells whether the sender's disk works
+  bool stored = false;
+};
+
+/// The capability of a node that has a disk, and reads these two messages.
+inline constexpr std::string_view stores_capability = "stores";
+
+using Message = std::variant<Changes, Applied, Pull, StateChunk, ChunkApplied, Beacon, Renewals, LeaseStates, DigestAsk,
+                             Digests, LeafDigests, Repair, Report, Release, ProbeRequest, ProbeResponse, OpenPorts,
+                             CheckNotes, StoreRequest, StoreResponse>;
 
 }  // namespace muster::peer

@@ -38,7 +38,9 @@ add_library(muster_core STATIC
   node/beacons.cpp
   node/change_feed.cpp
   node/commands.cpp
+  node/durable_writes.cpp
   node/lifecycle.cpp
+  node/merge_corrections.cpp
   node/peer_report.cpp
   node/readiness.cpp
   node/registrations.cpp
@@ -53,9 +55,11 @@ add_library(muster_core STATIC
   values/evidence.cpp
   values/gateway.cpp
   values/metadata_undo.cpp
+  values/owner_writes.cpp
   values/probe.cpp
   values/probe_obstacle.cpp
   values/record.cpp
+  values/registration_parts.cpp
   values/status_rules.cpp
   values/view.cpp
   values/write_times.cpp

@@ -11,9 +11,11 @@
 #include "server/core/node/beacons.hpp"
 #include "server/core/node/change_feed.hpp"
 #include "server/core/node/commands.hpp"
+#include "server/core/node/durable_writes.hpp"
 #include "server/core/node/peer_report.hpp"
 #include "server/core/node/readiness.hpp"
 #include "server/core/node/replica.hpp"
+#include "server/core/values/owner_writes.hpp"
 
 namespace muster::core {
 
@@ -65,6 +67,7 @@ class Node::Impl {
   PeerReport peer_report{settings, time, membership, replication, records, overrides, anti_entropy, names};
   Beacons beacons{settings, time, membership, replication, records, leases, anti_entropy, startup, refill};
   Readiness readiness{settings, time, membership, replication, records, startup, refill, beacons};
+  DurableWrites durable_writes{settings, time, membership, outbox, records, effects.replies};
 
  private:
   // One for each kind of Event.
@@ -78,8 +81,11 @@ class Node::Impl {
   void on(const Probed& probed);
   void on(Checked checked) { checks.receive(std::move(checked)); }
   void on(Reader reader) { readiness.notice(reader); }
+  void on(DiskReport report) { durable_writes.receive(report); }
 
   void follow_clock();
+  void execute_durable(const Request& request, DurableWrites::Unstored unstored);
+  void store_for_peer(const model::Origin& peer, const peer::StoreRequest& request);
   void expire();
   void on_timer(Slot& slot);
   void reply(std::vector<Reply> replies);
@@ -123,7 +129,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
   std::visit([this](auto& each) { on(std::move(each)); }, event);
   if (records.take_emptied()) liveness.review();
   // This is done at the end, because commands still use their slots.
-  while (tombstones.size() > settings.limits.tombstones) lifecycle.forget(tombstones.oldest());
+  lifecycle.trim_tombstones();
   records.trim_log(settings.change_retention, settings.limits.changes);
   return {.replies = std::move(effects.replies),
           .changes = records.take_changes(),
@@ -132,11 +138,16 @@ Effects Node::Impl::handle(Event&& event, Now now) {
           .messages = outbox.take(),
           .probes = probes.take(),
           .checks = checks.take_runs(),
+          .save = durable_writes.take_save(),
           .wake_up = time.wake_up()};
 }
 
 void Node::Impl::on(Request&& request) {
   const Caller* caller = request.caller.get();
+  if (!std::holds_alternative<Renew>(request.command))
+    if (const auto unstored = durable_writes.classify(request.command, caller);
+        unstored != DurableWrites::Unstored::not_durable)
+      return execute_durable(request, unstored);
   Reply done{request.id, commands.run(request.command, caller)};
   Outcome& outcome = done.outcome;
   if (refill.phase() != RefillPhase::complete) readiness.detect_lost_data(request.command, outcome, is_gateway(caller));
@@ -146,6 +157,30 @@ void Node::Impl::on(Request&& request) {
     confirmations.await(request.id, std::move(outcome), key_of_command(request.command));
   else
     effects.replies.push_back(std::move(done));
+}
+
+void Node::Impl::execute_durable(const Request& request, DurableWrites::Unstored unstored) {
+  const Command& command = request.command;
+  if (std::holds_alternative<Register>(command) && unstored == DurableWrites::Unstored::error &&
+      !durable_writes.any_disk_works())
+    return effects.replies.push_back({request.id, refused_check(CheckRefusal::not_saved, {})});
+  Outcome outcome = commands.run(command, request.caller.get());
+  // A cancel that is repeated after an error must not look done before it is stored.
+  if (executed(outcome.result) ||
+      (std::holds_alternative<Cancel>(command) && outcome.result == Result::unknown_instance))
+    durable_writes.await(request.id, key_of_command(command), unstored);
+  if (request.confirm && executed(outcome.result) && membership.any_linked())
+    confirmations.await(request.id, std::move(outcome), key_of_command(command));
+  else
+    durable_writes.reply({request.id, std::move(outcome)});
+}
+
+void Node::Impl::store_for_peer(const model::Origin& peer, const peer::StoreRequest& request) {
+  for (const KeyedRecord& item : request.records) {
+    replica.apply(item, {});
+    replication.note_transferred(item.record);
+  }
+  durable_writes.receive(peer, request);
 }
 
 void Node::Impl::on(Timer) {
@@ -167,6 +202,7 @@ void Node::Impl::on(Timer) {
   membership.pass_time(beacons.own_state(), settings.peers, time.running(), time.awake());
   cluster_preservation.pass_time(time.now());
   peer_report.watch_nodes(effects.nodes);
+  durable_writes.pass_time();
   time.sleep();
 }
 
@@ -208,12 +244,12 @@ void Node::Impl::on_timer(Slot& slot) {
   } else if (leases.forget(slot)) {  // it expired, and has now counted as failing for one more lease duration
     tombstones.schedule(slot, settings.tombstone_retention);
   } else if (tombstones.may_forget(slot, settings.peers)) {
-    lifecycle.forget(slot);
+    lifecycle.archive_or_forget(slot);
   }
 }
 
 void Node::Impl::reply(std::vector<Reply> replies) {
-  std::move(replies.begin(), replies.end(), std::back_inserter(effects.replies));
+  for (Reply& each : replies) durable_writes.reply(std::move(each));
 }
 
 void Node::Impl::on(PeerUp up) {
@@ -225,6 +261,7 @@ void Node::Impl::on(PeerUp up) {
   leases.states().send_all(up.peer);
   ports.up(up.peer, replication.known());
   checks.up(up.peer, up.runs_checks);
+  if (up.stores) durable_writes.up(up.peer);
   cluster_preservation.send_first_report(up.peer, time.now());
 }
 
@@ -235,6 +272,7 @@ void Node::Impl::on(PeerDown down) {
   anti_entropy.down(peer);
   leases.states().down(peer);
   checks.down(peer);
+  durable_writes.down(peer);
 }
 
 void Node::Impl::on(const Probed& probed) {
@@ -257,6 +295,10 @@ void Node::Impl::on(PeerMessage received) {
       ports.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::CheckNotes>)
       checks.receive(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::StoreRequest>)
+      store_for_peer(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::StoreResponse>)
+      durable_writes.receive(peer, message);
     else if constexpr (std::is_same_v<Message, Renewals>)
       leases.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::LeaseStates>)
@@ -352,7 +394,12 @@ bool Node::owns_check(const Key& key) const {
 }
 EntryPtr Node::ended(const Key& key) const {
   const Slot* slot = impl_->records.find(key);
-  return slot != nullptr && !slot->live && slot->entry->record.tombstone ? slot->entry : nullptr;
+  return slot != nullptr && !slot->live && !slot->archived && slot->entry->record.tombstone ? slot->entry : nullptr;
+}
+
+Incarnation Node::removed_ms(const Key& key) const {
+  const Slot* slot = impl_->records.find(key);
+  return slot != nullptr ? core::removed_ms(slot->entry->record) : 0;
 }
 std::vector<GatewayInstances> Node::by_gateway(std::size_t examples_max) const {
   std::vector<GatewayInstances> out;
@@ -423,6 +470,14 @@ NodeState Node::state() const {
 std::vector<PeerView> Node::peers(Now now) const {
   return impl_->peer_report.peers(now);
 }
+bool Node::hears_all_peers() const {
+  const Membership& membership = impl_->membership;
+  const auto heard = std::ranges::count_if(membership.members(), [&](const auto& item) {
+    return item.second.linked && membership.is_reachable(item.first, impl_->time.running());
+  });
+  return static_cast<std::size_t>(heard) >= impl_->settings.peers;
+}
+
 bool Node::follows(std::uint64_t connection) const {
   return impl_->crashes.follows(connection);
 }

@@ -108,6 +108,8 @@ class Node {
   /// The record of an instance that has ended and is still remembered, or null.
   EntryPtr ended(const Key& key) const;
   std::vector<EntryPtr> all_ended() const;
+  /// See core::removed_ms(). Unlike ended(), it also finds archived records.
+  Incarnation removed_ms(const Key& key) const;
   /// Ordered by gateway.
   std::vector<GatewayInstances> by_gateway(std::size_t examples_max) const;
   /// Makes all views anew. Call it when the bodies that are attached to them would be encoded differently now.
@@ -168,6 +170,8 @@ class Node {
   /// Whether the node needs to know when this connection is closed.
   bool follows(std::uint64_t connection) const;
   std::vector<PeerView> peers(Now now) const;
+  /// Whether all expected peers are linked, and none is silent.
+  bool hears_all_peers() const;
   std::uint64_t content_root() const;
   /// Returns the last known address of a node, also of this one, or the id of the node if there is none.
   std::string address_of(std::uint64_t node) const;

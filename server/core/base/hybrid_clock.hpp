@@ -66,7 +66,7 @@ class HybridClock {
   static constexpr unsigned counter_bits = 16;
   static constexpr std::uint64_t clock_last = model::clock_max - 1;
   static constexpr WallMs wall_ms_max = static_cast<WallMs>(model::clock_max >> counter_bits) - 365 * ahead_max_ms;
-  static constexpr WallMs usual_lead_max_ms = 600'000;  ///< above the lead that the stored mark gives after a start
+  static constexpr WallMs usual_lead_max_ms = 10'000;
 
   model::Origin origin_;
   std::uint64_t last_ = 0;

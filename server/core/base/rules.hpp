@@ -30,6 +30,13 @@ enum class Rule {
   finding_ends_with_home,  ///< an instance that renews at another node is not unreachable
   readers_learn_deletes,   ///< a reader gets full lists if it may not know of a delete that this node has forgotten
   readers_drop_losses,     ///< a reader gets full lists if it may have seen writes that were lost with their node
+  repeats_are_writes,      ///< a durable write gets a version even if it changes nothing here
+  owners_times_decide,     ///< of a checked instance's registration and its removal, the later one wins
+  parts_merge,             ///< writes to different parts of a checked instance's registration are all kept
+  passes_defend,           ///< a node that saw an instance pass undoes its automatic removal
+  removals_are_archived,   ///< the removal of a checked instance is remembered for days
+  rewrites_do_not_register,  ///< a status or a result does not bring back an instance whose removal is forgotten
+  stored_before_reply,       ///< a durable write is acknowledged only when a disk has it
   count,
 };
 

@@ -53,10 +53,14 @@ struct CoreLimits {
   std::size_t metadata_override_entries = 64;    ///< metadata keys patched by operators, for each instance
   std::size_t changes = 200'000;                 ///< length of the change log; the oldest are dropped first
   std::size_t metadata_override_bytes = 16'384;  ///< total size of the patched keys and values, for each instance
+  std::size_t archived_tombstones = 50'000;      ///< see Tombstones
 };
 
 /// How far a node that starts has copied the instances of another registry. See startup.hpp.
 enum class Import : std::uint8_t { none, pending, done, failed };
+
+/// How long a node may be away without an effect on the order of durable writes.
+inline constexpr std::chrono::hours absence_max{7 * 24};
 
 struct Settings {
   model::Origin origin;  ///< the id of this node and its boot
@@ -76,6 +80,7 @@ struct Settings {
   bool served_before = false;         ///< an earlier boot has served, and its state is lost
   std::chrono::seconds tombstone_retention{600};
   std::chrono::seconds change_retention{180};  ///< how long deltas contain a change, as in Eureka
+  bool has_disk = false;                       ///< the node's owner executes Effects::save
 };
 
 }  // namespace muster::core

@@ -118,6 +118,7 @@ struct Slot : TimerHook {
   bool answered_unknown = false;  ///< a heartbeat since that cancel was answered with "not registered"
   bool via_gateway = false;       ///< it is live, and gateway_of() its record is not empty
   bool roams = false;             ///< its client has renewed at several nodes, or has left out a renewal here
+  bool archived = false;          ///< see Tombstones
   std::uint32_t full_state = 0;   ///< the number of the last full state of a peer that contained it
   std::uint64_t change = 0;       ///< revision of the last change
   std::uint64_t key_hash = 0;     ///< the position in the content tree while the instance is live

@@ -6,6 +6,7 @@
 
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
+#include "server/core/base/settings.hpp"
 
 namespace muster::core {
 namespace {
@@ -114,7 +115,10 @@ void Knowledge::settle(std::size_t peers, Monotonic now) {
   if (now < next_settle_) return;
   next_settle_ = now + settle_period;
   const auto& members = membership_.members();
-  if (members.size() < peers && now - began_ <= Membership::member_memory) return;
+  if (members.size() >= peers)
+    all_known_at_ = now;
+  else if (now - all_known_at_ <= absence_max)
+    return;
   std::erase_if(overestimated_, [this](const auto& item) { return membership_.find(item.first) == nullptr; });
   std::map<model::Origin, Monotonic> ended;
   std::vector<model::Origin> settled;

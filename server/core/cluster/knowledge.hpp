@@ -17,7 +17,7 @@ class Knowledge {
  public:
   /// `membership` must outlive this object.
   Knowledge(model::Origin self, const Membership& membership, Monotonic now)
-      : self_(self), membership_(membership), began_(now) {}
+      : self_(self), membership_(membership), all_known_at_(now) {}
 
   const model::VersionVector& known() const { return known_; }
   const model::VersionVector& floors() const { return floors_; }
@@ -37,8 +37,8 @@ class Knowledge {
   /// Corrects a wrong entry for a peer. If the entry covers writes that the peer itself has not reported for ten
   /// seconds, the entry is removed and the writes of the peer are fetched again.
   void correct_overestimate(const Membership::Member& peer);
-  /// Merges the entries of earlier boots from time to time. `peers` is the number of other nodes. Until this boot has
-  /// met them all, or has run for a day, nothing is merged: a missing node may know more.
+  /// Merges the entries of earlier boots from time to time. `peers` is the number of other nodes. While one of them
+  /// is missing, nothing is merged for `absence_max`: it may know more.
   void settle(std::size_t peers, Monotonic now);
 
  private:
@@ -55,7 +55,7 @@ class Knowledge {
   const Membership& membership_;
   model::VersionVector known_;
   model::VersionVector floors_;
-  Monotonic began_;
+  Monotonic all_known_at_;  ///< when no expected node was last missing from the members, or the start
   Monotonic next_settle_{0};
   /// For each peer, how many beacons in a row reported fewer writes than the entry here covers.
   std::map<model::Origin, unsigned> overestimated_;

@@ -63,6 +63,7 @@ Membership::Member* Membership::apply(const model::Origin& peer, const peer::Bea
   from.tick = std::max(from.tick, beacon.tick);
   from.last_message = from.last_beacon = now;
   from.ready = beacon.ready;
+  if (!from.refill) from.came_with_data = !beacon.notes || beacon.notes->refill == peer::RefillPhase::complete;
   from.refill = beacon.notes ? beacon.notes->refill : peer::RefillPhase::complete;
   from.sends_notes = from.sends_notes || beacon.notes;
   from.content = beacon.content;

@@ -372,7 +372,9 @@ Monotonic Replication::patience_with(const model::Origin& peer) const {
 
 void Replication::compare(const Membership::Member& peer, Monotonic now) {
   knowledge_.correct_overestimate(peer);
-  if (asked_ || !knowledge_.is_behind(peer)) return;
+  if (asked_) return;
+  // After a crash, a node has durable writes that its vector does not name. Only a pull brings them.
+  if (!knowledge_.is_behind(peer) && merged_.contains(peer.origin)) return;
   // A peer that did not answer a pull is asked again only if no other peer can help.
   const auto& members = membership_.members();
   const bool better = std::any_of(members.begin(), members.end(), [&](const auto& item) {
@@ -383,7 +385,7 @@ void Replication::compare(const Membership::Member& peer, Monotonic now) {
 }
 
 void Replication::pass_time(std::size_t peers, Monotonic now) {
-  knowledge_.settle(peers, now);
+  if (merged_.size() >= membership_.linked()) knowledge_.settle(peers, now);
   std::erase_if(transfers_, [now](const auto& item) { return now - item.second.progress > transfer_patience; });
   if (asked_) {
     Monotonic& patience = patience_.try_emplace(asked_->peer, pull_patience_min).first->second;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/core/health/checks.hpp"
+#include "server/core/values/registration_parts.hpp"
 
 // Checks with a TTL, whose results the instance reports, and the removal of instances that have failed for long.
 namespace muster::core {
@@ -74,6 +75,7 @@ const Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64
   if (ttl == state.ttls.end()) return nullptr;
   ttl->reported_at = time_.running();
   ttl->reported_to = node;
+  note_pass(state);
   state.slot->renewed_ms = time_.wall_ms();
   set_in_doubt(key, state, false);
   if (state.target.stands_in) set_silent(state, std::nullopt);
@@ -89,8 +91,9 @@ void Checks::record_report(State& state, std::uint64_t id, CheckState new_state,
     check.note = note;
   }
   const Version version = records_.next_version(changed);
-  set_checks(changed, checks, version);
+  set_checks(changed, checks);
   changed.registration->reported = model::reported_by(checks);
+  rewrite_registration(changed, state.slot->entry->record, version);
   // This also voids a removal by a node that did not know of the report.
   if (state.target.stands_in || !is_unreachable(changed)) set_check_passed(changed, version);
   record(state, std::move(changed), Cause::changed);
@@ -149,6 +152,27 @@ bool Checks::is_due_for_removal(const State& state, bool most_fail) const {
     return false;
   return std::ranges::none_of(
       state.ttls, [this](const Ttl& ttl) { return ttl.state == CheckState::expired && may_have_missed(ttl); });
+}
+
+bool Checks::passed_before_removal(const Slot& slot, const Version& removal) const {
+  const State& state = state_of(slot);
+  std::uint32_t span_s = 0;
+  for (const model::Check& check : checks_of(slot.entry->record)) span_s = std::max(span_s, check.remove_after_s);
+  // If it fails here too, the last pass may lie just before the failure that has led to the removal.
+  const WallMs span_ms = state.remove_after ? state.remove_after->count() / 2000 : WallMs{span_s} * 1000;
+  return state.passed_ms + span_ms > static_cast<WallMs>(HybridClock::physical_ms(removal));
+}
+
+void Checks::note_pass(State& state) const {
+  if (!state.remove_after)
+    state.passed_ms =
+        std::max(time_.trusted().ms(), static_cast<WallMs>(HybridClock::physical_ms({records_.clock().last(), {}})));
+}
+
+void Checks::restart_ttl(Slot& slot, std::string_view id) {
+  const Key key = slot.key();
+  if (note_report(key, states_.at(key), hash_of_id(id), settings_.origin.node) != nullptr && membership_.any_linked())
+    reports_to_tell_.emplace(key, hash_of_id(id));
 }
 
 bool Checks::most_are_down() const {

@@ -3,6 +3,7 @@
 
 #include "proto/model/sorting.hpp"
 #include "server/core/health/checks.hpp"
+#include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"
 
 // What the results of a round mean for an instance.
@@ -81,8 +82,8 @@ void Checks::on_pass(State& state) {
   Record changed = before;
   const Version version = records_.next_version(before);
   if (moves) {
-    changed.registration->version = version;
     changed.registration->payload = model::with_address(*before.registration->payload, model::to_string(*new_address));
+    rewrite_registration(changed, before, version);
   }
   set_check_passed(changed, version);
   record(state, std::move(changed), has_failed ? Cause::reachable_again : Cause::changed);
@@ -131,8 +132,10 @@ bool Checks::mark_failed_checks(const State& state, Record& record) {
     check.state = (bits & 1U) != 0 ? model::CheckState::failing : model::CheckState::passing;
     bits >>= 1;
   }
-  if (checks != before) set_checks(record, checks, records_.next_version(record));
-  return checks != before;
+  if (checks == before) return false;
+  set_checks(record, checks);
+  rewrite_registration(record, state.slot->entry->record, records_.next_version(record));
+  return true;
 }
 
 void Checks::record(State& state, Record record, Cause cause) {
@@ -149,6 +152,7 @@ void Checks::record(State& state, Record record, Cause cause) {
 
 void Checks::set_last(State& state, LastCheck last) {
   if (last.result.passed()) state.slot->renewed_ms = last.at_ms;
+  if (last.result.passed()) note_pass(state);
   state.last = std::move(last);
 }
 

@@ -81,6 +81,11 @@ class Checks {
   /// For Liveness: closes the port in Slot::evidence once the instance has been silent for long enough.
   void watch(Slot& slot) const;
   Monotonic interval(const Slot& slot) const;
+  /// Whether this node knows of a pass in the time for which the node that made this removal saw only failures, or
+  /// since.
+  bool passed_before_removal(const Slot& slot, const Version& removal) const;
+  /// Gives the check its whole TTL again, if it has one.
+  void restart_ttl(Slot& slot, std::string_view id);
   const LastCheck& last(const Slot& slot) const { return state_of(slot).last; }
   bool is_run(const Slot& slot) const { return is_run(state_of(slot)); }
   /// Nothing if the checks that the nodes run decide.
@@ -118,6 +123,7 @@ class Checks {
     bool in_doubt = false;                  ///< a TTL is over, but a report may have been lost
     std::optional<Monotonic> remove_after;  ///< set while a check fails that asks for it
     Monotonic failing_since{0};             ///< since then, as far as this node knows
+    WallMs passed_ms = 0;                   ///< the last pass while no such check failed, on the scale of versions
   };
   enum class Confirmation : std::uint8_t { missing, only_for_silence, given };
 
@@ -155,6 +161,7 @@ class Checks {
   void review_ttls(const Key& key, State& state, const std::vector<model::Origin>& peers);
   bool is_due_for_removal(const State& state, bool most_fail) const;
   bool most_are_down() const;
+  void note_pass(State& state) const;
   void tell_reports();
 
   const Settings& settings_;

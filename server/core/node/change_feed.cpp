@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/values/owner_writes.hpp"
 
 namespace muster::core {
 namespace {
@@ -133,6 +134,7 @@ void ChangeFeed::add_unknown(const std::string& service, const VersionVector& kn
   }
   tombstones_.for_each(service, [&](const EntryPtr& entry) {
     // Without a tombstone, only an override has ended. The reader knows that the instance is gone.
+    if (!entry->record.registration && removed_ms(entry->record) != 0) return;  // no node has shown it to this one
     if (entry->record.tombstone && is_news(entry->record, known))
       update.changes.push_back({0, entry->record.tombstone->cause(), entry, LeaseState::ok, /*removed=*/true});
   });

@@ -8,9 +8,12 @@
 #include <utility>
 #include <variant>
 
+#include "server/core/base/rules.hpp"
 #include "server/core/values/author.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/owner_writes.hpp"
+#include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
@@ -58,7 +61,7 @@ bool is_late_copy(const Register& command, const Slot& slot) {
   const Record& record = slot.entry->record;
   if (slot.live && is_checked(record)) return true;  // the server has only a copy of it, with a lease
   if (slot.live) return command.only_if_unknown || (command.dirty_ms && *command.dirty_ms < slot.dirty_ms);
-  if (!record.tombstone) return false;
+  if (!record.tombstone || slot.archived) return false;
   if (command.only_if_unknown) return true;
   if (!is_cancelled(record) || slot.answered_unknown) return false;
   const std::int64_t cancelled_ms = record.registration ? std::max(slot.dirty_ms, record.registration->dirty_ms)
@@ -124,8 +127,8 @@ Outcome Commands::gone_or_unknown(const Slot* slot) const {
   Outcome out;
   // "Cancelled" is final for a client, so it is answered only while all peers are linked. A missing peer may have
   // accepted a newer incarnation.
-  if (slot && !slot->live && is_cancelled(slot->entry->record) && membership_.linked() >= settings_.peers &&
-      !is_cancelled_by_gateway(slot->entry->record))
+  if (slot && !slot->live && !slot->archived && is_cancelled(slot->entry->record) &&
+      membership_.linked() >= settings_.peers && !is_cancelled_by_gateway(slot->entry->record))
     out.result = Result::cancelled;
   else
     out.result = unknown();
@@ -138,7 +141,7 @@ Result Commands::renew(const Renew& command) {
   if (report) [[unlikely]]
     return slot && slot->live ? checks_.report(*slot, *report) : unknown();
   const bool later_incarnation =
-      slot && incarnation && *incarnation > std::max(slot->incarnation, fenced(slot->entry->record));
+      slot && incarnation && *incarnation > std::max(slot->incarnation, cancelled_incarnation(slot->entry->record));
   if (!slot || !slot->live || later_incarnation) {
     ++counts_.renewals_unknown;
     if (slot) slot->answered_unknown = true;
@@ -190,20 +193,30 @@ Outcome Commands::execute(const RenewMany& command) {
 Outcome Commands::execute(const Cancel& command) {
   Slot* slot = records_.find(command.key);
   Outcome out;
-  if (!slot || !slot->live) {
-    out.result = unknown();
-    return out;
-  }
+  if (!slot || !slot->live) return cancel_unknown(command, slot);
   if (command.incarnation && *command.incarnation < slot->incarnation) return answer(Result::ignored_as_late, *slot);
   ++counts_.cancels;
   Tombstone tombstone;
-  tombstone.fenced = std::max({slot->incarnation, slot->entry->record.registration->incarnation, Incarnation{1}});
+  tombstone.fenced = std::max(
+      {slot->incarnation, slot->entry->record.registration->incarnation, fenced(slot->entry->record), Incarnation{1}});
   out.state.entry = slot->entry;
   slot->fenced_at = time_.running();
   slot->answered_unknown = false;
+  if (!command.incarnation && !is_gateway(caller_) && is_ordered_by_time(slot->entry->record)) {
+    lifecycle_.cancel_by_time(*slot, command.as_of_ms);
+    return out;
+  }
   tombstone.cancelled = records_.next_version(slot->entry->record);
   lifecycle_.remove(*slot, tombstone, is_gateway(caller_));
   return out;
+}
+
+Outcome Commands::cancel_unknown(const Cancel& command, Slot* slot) {
+  const Catalog& catalog = records_.catalog();
+  const bool has_room = catalog.knows_service(command.key.service) || catalog.services() < settings_.limits.services;
+  if (command.even_if_unknown && has_room && applies(Rule::owners_times_decide))
+    lifecycle_.cancel_by_time(slot != nullptr ? *slot : records_.slot(command.key), command.as_of_ms);
+  return {.result = unknown()};
 }
 
 Outcome Commands::execute(const SetStatus& command) {
@@ -211,7 +224,9 @@ Outcome Commands::execute(const SetStatus& command) {
   if (!slot || !slot->live) return gone_or_unknown(slot);
   if (command.incarnation && *command.incarnation < slot->incarnation) return answer(Result::ignored_as_late, *slot);
   const bool same = slot->entry->record.registration->reported == command.status;
-  if (same) {
+  if (is_checked(slot->entry->record)) {
+    set_status_of_checked(*slot, command.status);
+  } else if (same) {
     status_writes_.confirm_reported_status(*slot);
   } else {
     Record record = slot->entry->record;
@@ -221,6 +236,14 @@ Outcome Commands::execute(const SetStatus& command) {
     crashes_.status_set(*slot, caller_);
   }
   return answer(same ? Result::unchanged : Result::ok, *slot);
+}
+
+void Commands::set_status_of_checked(Slot& slot, Status status) {
+  Record record = slot.entry->record;
+  record.registration->reported = status;
+  rewrite_registration(record, slot.entry->record, records_.next_version(record));
+  note_status(record);
+  records_.write(slot, std::move(record), Cause::changed);
 }
 
 Outcome Commands::execute(const PatchMetadata& command) {
@@ -237,6 +260,8 @@ Outcome Commands::execute(const PatchMetadata& command) {
       entry = {version, value};
       same = false;
     }
+    // A repeated value must win over an earlier patch that has not arrived yet.
+    if (applies(Rule::repeats_are_writes)) entry.version = version;
   }
   // What is stored may exceed a limit that was lowered since. A patch that adds nothing to it is accepted.
   const MetadataOverrides before = counted_overrides(record, record.metadata_overrides.get());
@@ -252,8 +277,9 @@ Outcome Commands::execute(const PatchMetadata& command) {
     out.limit = entries_full ? "limits.metadata_override_entries" : "limits.metadata_override_bytes";
     return out;
   }
-  if (!same) {
+  if (!command.changes.empty()) {
     record.metadata_overrides = std::move(metadata_overrides);
+    note_patches(record, version);
     write_metadata(*slot, std::move(record));
   }
   return answer(same ? Result::unchanged : Result::ok, *slot);
@@ -264,9 +290,10 @@ Outcome Commands::execute(const UndoMetadata& command) {
   if (!slot || !slot->live) return gone_or_unknown(slot);
   Record record = slot->entry->record;
   const Version version = records_.next_version(record);
-  if (!undo_metadata(record, command.keys, version)) return answer(Result::unchanged, *slot);
+  const bool changes = undo_metadata(record, command.keys, version);
+  if (applies(Rule::repeats_are_writes)) undo_unseen_metadata(record, command.keys, version);
   write_metadata(*slot, std::move(record));
-  return answer(Result::ok, *slot);
+  return answer(changes ? Result::ok : Result::unchanged, *slot);
 }
 
 Outcome Commands::execute(const SetOverride& command) {
@@ -295,7 +322,14 @@ Outcome Commands::execute(const ClearOverride& command) {
     status_writes_.clear_status_override(*slot, command);
     return answer(Result::ok, *slot);
   }
-  if (!override_value(slot->entry->record) && settings_.peers == 0) return answer(Result::unchanged, *slot);
+  if (!override_value(slot->entry->record) && settings_.peers == 0 && !settings_.has_disk)
+    return answer(Result::unchanged, *slot);
+  if (!override_value(slot->entry->record) && !command.reason_prefix.empty()) {
+    Record record = slot->entry->record;
+    end_unseen_override(record, command.reason_prefix, records_.next_version(record));
+    records_.replace_quietly(*slot, std::move(record));
+    return answer(Result::unchanged, *slot);
+  }
   auto cleared = std::make_shared<Override>();
   cleared->by = records_.by();
   const bool changed = overrides_.put(*slot, std::move(cleared));
@@ -319,10 +353,7 @@ Outcome Commands::execute(const ReleasePreservation& command) {
 /// An override that repeats the registered value mostly looks the same whether it is undone or not.
 void Commands::write_metadata(Slot& slot, Record record) {
   const EntryPtr replaced = slot.entry;
-  if (same_content(replaced->record, record))
-    records_.replace_quietly(slot, std::move(record));
-  else
-    records_.modify(slot, std::move(record), Cause::changed);
+  records_.write(slot, std::move(record), Cause::changed);
   leases_.update_scopes(slot, &replaced->record);
 }
 

@@ -71,6 +71,8 @@ class Commands {
   Outcome execute(const ClearOverride& command);
   Outcome execute(const ReadInstance& command);
   Outcome execute(const ReleasePreservation& command);
+  Outcome cancel_unknown(const Cancel& command, Slot* slot);
+  void set_status_of_checked(Slot& slot, Status status);
   void write_metadata(Slot& slot, Record record);
 
   const Settings& settings_;

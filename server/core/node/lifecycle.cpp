@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/core/values/gateway.hpp"
+#include "server/core/values/owner_writes.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
@@ -49,10 +50,32 @@ void Lifecycle::remove(Slot& slot, const Tombstone& tombstone, bool via_gateway)
   ended.tombstone = std::make_shared<const Tombstone>(std::move(named));
   record = merge(record, ended);
   if (via_gateway) mark_gateway_cancel(record, tombstone.cancelled);
+  if (tombstone.cancelled && tombstone.fenced == removed_ms(slot.entry->record))
+    date_cancel(record, tombstone.cancelled);
+  end_with_override(slot, std::move(record), tombstone);
+}
+
+void Lifecycle::cancel_by_time(Slot& slot, std::optional<Incarnation> as_of_ms) {
+  const Record& before = slot.entry->record;
+  Tombstone tombstone;
+  tombstone.cancelled = records_.next_version(before);
+  tombstone.cancelled_by = !slot.live && is_cancelled(before) ? before.tombstone->cancelled_by : records_.by();
+  tombstone.fenced = std::max({as_of_ms.value_or(HybridClock::physical_ms(tombstone.cancelled)), fenced(before),
+                               before.registration ? before.registration->incarnation : 0});
+  Record ended;
+  ended.tombstone = std::make_shared<const Tombstone>(tombstone);
+  date_cancel(ended, tombstone.cancelled);
+  if (slot.live) return end_with_override(slot, merge(before, ended), tombstone);
+  leases_.forget(slot);
+  records_.replace_quietly(slot, merge(before, ended));
+  remember_end(slot, settings_.tombstone_retention);
+}
+
+void Lifecycle::end_with_override(Slot& slot, Record record, const Tombstone& tombstone) {
   const bool ends = has_status_override(record);
   const bool full = overrides_.orphaned().size() >= settings_.limits.orphaned_overrides;  // existing ones are kept
   if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
-  end(slot, std::move(record), cause);
+  end(slot, std::move(record), tombstone.cause());
 }
 
 void Lifecycle::end(Slot& slot, Record record, Cause cause) {
@@ -64,6 +87,8 @@ void Lifecycle::end(Slot& slot, Record record, Cause cause) {
 
 void Lifecycle::remember_end(Slot& slot, Monotonic span) {
   tombstones_.keep(slot, span);
+  const Record& record = slot.entry->record;
+  if (!record.registration || (is_checked(record) && tombstones_.age(slot) > span)) tombstones_.archive(slot);
   overrides_.update(slot);
 }
 
@@ -76,6 +101,22 @@ void Lifecycle::forget(Slot& slot) {
   leases_.forget(slot);
   slot.unlink();
   records_.forget(slot);
+}
+
+void Lifecycle::archive_or_forget(Slot& slot) {
+  leases_.forget(slot);
+  if (!tombstones_.archive(slot)) forget(slot);
+}
+
+void Lifecycle::trim_tombstones() {
+  const CoreLimits& limits = settings_.limits;
+  while (tombstones_.size() > limits.tombstones) archive_or_forget(tombstones_.oldest());
+  while (tombstones_.archived() > limits.archived_tombstones) forget(*tombstones_.oldest_archived());
+}
+
+void Lifecycle::make_room_for_service() {
+  while (records_.catalog().services() >= settings_.limits.services && tombstones_.archived() > 0)
+    forget(*tombstones_.oldest_archived());
 }
 
 }  // namespace muster::core

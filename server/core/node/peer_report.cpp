@@ -32,6 +32,7 @@ std::vector<PeerView> PeerReport::peers(Now now) const {
     view.reachable = membership_.is_reachable(node, running);
     view.ready = view.reachable && !member.left && member.ready;
     view.merged = replication_.merged(member.origin);
+    view.came_with_data = member.came_with_data;
     view.leases = member.leases.count;
     view.last_message = running - member.last_message;
     for (const auto& [origin, clock] : replication_.known().clocks())

@@ -9,6 +9,8 @@
 #include "server/core/leases/lease_terms.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/owner_writes.hpp"
+#include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -50,10 +52,22 @@ void follow_changed_metadata(Record& record, std::string_view before) {
   record.metadata_overrides = std::move(metadata_overrides);
 }
 
+void note_owners_write(const Register& command, Record& record, const Record& before) {
+  if (!command.incarnation) date_registration(record);
+  if (!is_checked(record)) return;
+  // An earlier release has changed the checks without notes, so the notes must not bring back others.
+  const bool has_old_notes = is_live(before) && !is_dated(before) && (has_noted_checks(before) || before.superseded);
+  note_checks(record, has_old_notes ? nullptr : command.check_edit.get());
+}
+
 }  // namespace
 
 Outcome Registrations::execute(const Register& command, const Caller* caller) {
   Slot* known = records_.find(command.key);
+  if (command.check_edit && command.check_edit->only_checks) return edit_checks(command, known);
+  if (records_.catalog().services() >= settings_.limits.services &&
+      !records_.catalog().knows_service(command.key.service))
+    lifecycle_.make_room_for_service();
   const auto refused = refusal(command, known);
   const std::uint32_t sender = hash_of_caller(caller);
   if (known && known->live) report_conflict(*known, note_registration(*known, command, sender, refused.has_value()));
@@ -83,6 +97,7 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
       lifecycle_.note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
       if (command.dirty_ms) replicate_dirty(slot, dirty);
     }
+    if (has_check) repeat_checked(command, slot);
     if (slot.entry->record.override_) status_writes_.confirm_reported_status(slot);
     if (is_gateway(caller) || slot.via_gateway) note_gateway(slot, caller);
     slot.caller = sender;
@@ -96,6 +111,29 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
   }
   out.lease_raised = lease.raised;
   return out;
+}
+
+/// Another node may have an earlier change or removal that has not arrived yet. Readers see no change.
+void Registrations::repeat_checked(const Register& command, Slot& slot) {
+  if (!applies(Rule::repeats_are_writes)) return;
+  Record record = slot.entry->record;
+  record.registration->version = records_.next_version(record);
+  note_owners_write(command, record, slot.entry->record);
+  records_.replace_quietly(slot, std::move(record));
+}
+
+Outcome Registrations::edit_checks(const Register& command, Slot* slot) {
+  if (slot == nullptr || !slot->live || !is_checked(slot->entry->record)) return {.result = Result::unknown_instance};
+  if (auto refused = checks_.refusal(command, slot)) return std::move(*refused);
+  ++accepted_;
+  const EntryPtr before = slot->entry;
+  Record record = before->record;
+  edit_named_checks(record, command, records_.next_version(record));
+  begin_check(record, &before->record);
+  records_.write(*slot, std::move(record), Cause::changed);
+  lifecycle_.follow_write(*slot, &before->record);
+  for (const std::string& id : command.check_edit->ids) checks_.restart_ttl(*slot, id);
+  return answer(Result::ok, *slot);
 }
 
 void Registrations::note_gateway(Slot& slot, const Caller* caller) {
@@ -123,7 +161,7 @@ std::optional<Result> Registrations::refusal(const Register& command, Slot* slot
       return Result::ignored_as_late;
     return std::nullopt;
   }
-  if (command.incarnation && *command.incarnation <= fenced(slot->entry->record) &&
+  if (command.incarnation && !slot->archived && *command.incarnation <= cancelled_incarnation(slot->entry->record) &&
       !is_cancelled_by_gateway(slot->entry->record))
     return Result::cancelled;
   if (is_part_of_shutdown(command, *slot, time_.running())) return Result::ignored_as_late;
@@ -206,6 +244,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
       registration.dirty_ms);
   record.registration = std::move(registration);
   if (is_checked(record)) begin_check(record, was_live ? &before : nullptr);
+  if (is_checked(record) || (was_live && is_checked(before))) note_owners_write(command, record, before);
   if (was_live && record.metadata_overrides) update_undone(record, record.registration->version);
   if (was_live && command.rules.replaces_patches && record.metadata_overrides)
     follow_changed_metadata(record, *before.registration->payload);

@@ -53,6 +53,8 @@ class Registrations {
   std::optional<Result> refusal(const Register& command, Slot* slot) const;
   std::optional<std::string> limit_for(const Key& key, const Slot* slot) const;
   bool only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const;
+  void repeat_checked(const Register& command, Slot& slot);
+  Outcome edit_checks(const Register& command, Slot* slot);
   void replicate_dirty(Slot& slot, std::int64_t dirty_ms);
   Incarnation incarnation_for(const Register& command, const Slot& slot, const Version& version) const;
   Outcome accept(const Register& command, Slot& slot, const model::LeaseTerms& terms, const Caller* caller);

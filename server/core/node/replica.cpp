@@ -7,6 +7,7 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/owner_writes.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
@@ -46,6 +47,8 @@ void Replica::restore(const KeyedRecord& item) {
 
 void Replica::restored(const VersionVector& known, const VersionVector& floors) {
   replication_.restore(known, floors);
+  for (const auto& [origin, clock] : known.clocks())
+    if (clock != VersionVector::settled) records_.clock().observe({clock, origin});
   records_.drop_reports();
 }
 
@@ -78,6 +81,7 @@ StateCut Replica::cut() {
   StateCut out;
   out.live = records_.catalog().registry_view();
   out.dead = tombstones_.entries();
+  tombstones_.append_archived(out.dead);
   for (const auto& [key, slot] : overrides_.orphaned())
     if (!tombstones_.has(*slot)) out.dead.push_back(slot->entry);
   return out;
@@ -175,10 +179,11 @@ void Replica::install(Slot& slot, Record record) {
     slot.fenced_at = time_.running();
     slot.answered_unknown = false;
   }
+  corrections_.apply(slot, record);
   if (slot.live && !is_live(record)) defend(slot, record);
   if (record.override_ && is_live(record)) correct_override(slot, record);
   // The node that accepted the registration did not know of the undo yet, or runs an earlier version.
-  if (slot.live && record.metadata_overrides && is_live(record) && has_outdated_undo(record))
+  if (record.metadata_overrides && is_live(record) && has_outdated_undo(record))
     update_undone(record, records_.next_version(record));
   if (!newest(record)) {
     slot.live ? lifecycle_.end(slot, std::move(record), Cause::expired)
@@ -231,6 +236,7 @@ void Replica::correct_override(const Slot& slot, Record& record) {
     // Only as it happens: an upgrade must not put instances back into service.
     clear_override(record, records_.next_version(record));
   }
+  if (has_ended_override(record)) clear_override(record, records_.next_version(record));
   if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
 }
 
@@ -304,7 +310,11 @@ void Replica::apply_removed(Slot& slot, Record record) {
       records_.end_in_past(slot, std::move(record));
     } else {
       records_.replace_quietly(slot, std::move(record));
-      if (news) records_.report_past(slot, slot.entry->record.tombstone->cause());
+      const Record& ended = slot.entry->record;
+      const bool is_only_for_archive = ended.registration
+                                           ? is_checked(ended) && tombstones_.age(slot) > settings_.tombstone_retention
+                                           : removed_ms(ended) != 0;
+      if (news && !is_only_for_archive) records_.report_past(slot, slot.entry->record.tombstone->cause());
     }
     lifecycle_.remember_end(slot, settings_.tombstone_retention);
   }

@@ -15,6 +15,7 @@
 #include "server/core/health/checks.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/node/lifecycle.hpp"
+#include "server/core/node/merge_corrections.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 #include "server/core/records/tombstones.hpp"
@@ -93,6 +94,7 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   const NodeNames& names_;
   Checks& checks_;
   Lifecycle& lifecycle_;
+  MergeCorrections corrections_{replication_, records_, checks_};
   std::uint64_t defended_ = 0;
   const Monotonic began_ = time_.monotonic();
   /// When anti-entropy last corrected a record, in running time. Version vectors do not show such a change, so readers

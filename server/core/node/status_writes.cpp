@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/core/base/rules.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -65,23 +66,27 @@ void StatusWrites::write_status(Slot& slot, Override override_, std::optional<St
   Cause cause = Cause::changed;
   if (override_value(record) != override_value(before))
     cause = override_value(record) ? Cause::drained : Cause::undrained;
-  if (same_content(before, record))
-    records_.replace_quietly(slot, std::move(record));
-  else
-    records_.modify(slot, std::move(record), cause);
+  records_.write(slot, std::move(record), cause);
   overrides_.update(slot);
 }
 
 /// The status was set to the one that shows here. Another node may have an earlier write that has not arrived yet, and
 /// programs do not say their status twice. So this write replaces it. Readers see no change.
 void StatusWrites::repeat_status(Slot& slot) {
-  if (settings_.peers == 0) return;
+  if (settings_.peers == 0 && !settings_.has_disk) return;
   const Record& record = slot.entry->record;
   const Status status = status_if_reachable(record);
   if (has_status_override(record) && override_value(record) == status) {
     Override again = *record.override_;
     again.ends = {};
     write_status(slot, std::move(again), replaced_status(record));
+  } else if (override_value(record) == status && applies(Rule::repeats_are_writes)) {
+    Record again = record;
+    auto drain = std::make_shared<Override>(*record.override_);
+    drain->version = records_.next_version(record);
+    again.override_ = std::move(drain);
+    records_.replace_quietly(slot, std::move(again));
+    overrides_.update(slot);
   } else if (!override_value(record) && status == Status::up) {
     write_status(slot, {}, replaced_status(record));
   }

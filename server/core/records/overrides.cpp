@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "server/core/base/rules.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -27,19 +29,20 @@ bool same(const Override& a, const Override& b) {
 bool Overrides::put(Slot& slot, std::shared_ptr<Override> override_) {
   Record record = slot.entry->record;
   const bool set = override_->value.has_value();
-  if (slot.live && set && override_->until_ms == 0 && record.override_ && same(*record.override_, *override_))
-    return false;
+  const bool repeats = set && override_->until_ms == 0 && record.override_ && same(*record.override_, *override_);
+  if (slot.live && repeats && !applies(Rule::repeats_are_writes)) return false;
   override_->version = records_.next_version(record);
-  if (slot.live && !set && !override_value(record)) {
-    // Another node may have an override that has not arrived here yet. This write will end it.
+  if (slot.live && (repeats || (!set && !override_value(record)))) {
+    // Another node may have an earlier write that has not arrived here yet. This write will replace it.
     record.override_ = std::move(override_);
     records_.replace_quietly(slot, std::move(record));
+    update(slot);
     return false;
   }
   if (slot.live) {
     record.override_ = std::move(override_);
     records_.modify(slot, std::move(record), set ? Cause::drained : Cause::undrained);
-  } else if (set) {
+  } else if (set || applies(Rule::repeats_are_writes)) {
     record.override_ = std::move(override_);
     records_.replace_quietly(slot, std::move(record));  // readers do not see orphaned overrides
   } else {

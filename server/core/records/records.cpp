@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/values/owner_writes.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::core {
@@ -85,7 +86,7 @@ void Records::publish(Slot& slot, Record record, Times times, Cause cause, Actio
   EntryPtr earlier = slot.live ? slot.entry : nullptr;
   const std::size_t services = catalog_.live_services();
   const auto old_status = slot.live ? std::optional(slot.entry->visible) : std::nullopt;
-  catalog_.replace(slot, entry, live);
+  replace(slot, entry, live);
   catalog_.changed(*slot.service, ++revision_);
   if (slot.service->presumed_dead > 0 && slot.service->up() == 0) emptied_ = true;
   log_.append(slot, cause, entry, {time_.awake(), time_.running()}, revision_);
@@ -112,6 +113,16 @@ void Records::store(Slot& slot, Record record, bool live) {
   auto entry = std::make_shared<Entry>(*slot.entry);
   if (live) settle_times(record, entry->times);
   entry->record = std::move(record);
+  replace(slot, std::move(entry), live);
+}
+
+void Records::replace(Slot& slot, EntryPtr entry, bool live) {
+  if (tracks_unsaved_ && (is_durable(entry->record) || is_durable(slot.entry->record))) {
+    if (newest(entry->record))
+      unsaved_[entry->key()] = entry;
+    else
+      unsaved_.erase(entry->key());
+  }
   catalog_.replace(slot, std::move(entry), live);
 }
 
@@ -121,8 +132,12 @@ bool Records::is_own_write(const Version& version) const {
 }
 
 void Records::date_own_writes(const Slot& slot, Record& record) const {
-  if (is_own_write(newest(record)))
-    date_writes(record, slot.entry->record, replication_.written_until(), time_.wall_ms());
+  if (!is_own_write(newest(record))) return;
+  date_writes(record, slot.entry->record, replication_.written_until(), time_.wall_ms());
+  // Each registration of a lease also writes its home node.
+  if (record.registration && record.registration->version > record.home.version && !is_checked(record) &&
+      is_own_write(record.registration->version))
+    mark_rewrite(record, record.home.version);
 }
 
 /// Makes the times of a live instance and its record agree. After a write of this node, `times` wins.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -63,6 +64,13 @@ class Records {
   void end_in_past(Slot& slot, Record record);
   /// Replaces a record without a change that readers see.
   void replace_quietly(Slot& slot, Record record);
+  /// Calls modify() if readers see a change, and otherwise replace_quietly(). Precondition: the instance stays live.
+  void write(Slot& slot, Record record, Cause cause) {
+    if (same_content(slot.entry->record, record))
+      replace_quietly(slot, std::move(record));
+    else
+      modify(slot, std::move(record), cause);
+  }
   /// A lease that is ok again ends the presumption that its instance is dead.
   void set_lease_state(Slot& slot, LeaseState state);
   /// Shows an instance that is UP as DOWN, or ends that. The record stays as it is. Precondition: its lease is overdue.
@@ -93,6 +101,11 @@ class Records {
   /// Returns a delta view if the log has dropped changes early. It lists all live instances after `ended`.
   DeltaViewPtr delta_view_of_all(std::vector<EntryPtr> ended) const;
 
+  /// From now on, notes each durable record that changes, and each that stops being durable.
+  void track_unsaved() { tracks_unsaved_ = true; }
+  /// Their latest entries. The caller removes those that it saves.
+  std::map<Key, EntryPtr>& unsaved() { return unsaved_; }
+
   /// Loses the record, as a fault would.
   void corrupt(Slot& slot);
 
@@ -101,6 +114,7 @@ class Records {
                bool past = false);
   Change& report(const Slot& slot, Cause cause, const std::string& by, EntryPtr earlier = nullptr);
   void store(Slot& slot, Record record, bool live);
+  void replace(Slot& slot, EntryPtr entry, bool live);
   bool is_own_write(const Version& version) const;
   void date_own_writes(const Slot& slot, Record& record) const;
   void settle_times(Record& record, Times& times) const;
@@ -114,6 +128,8 @@ class Records {
   HybridClock clock_;
   std::uint64_t revision_ = 0;
   bool emptied_ = false;
+  bool tracks_unsaved_ = false;
+  std::map<Key, EntryPtr> unsaved_;
   std::string by_;
   std::vector<Change> changes_;
   DeltaViewPtr delta_view_;  ///< null if the change log has changed since it was built

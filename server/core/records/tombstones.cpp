@@ -1,5 +1,12 @@
 #include "server/core/records/tombstones.hpp"
 
+#include <algorithm>
+
+#include "server/core/base/hybrid_clock.hpp"
+#include "server/core/base/rules.hpp"
+#include "server/core/base/settings.hpp"
+#include "server/core/values/owner_writes.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -15,8 +22,32 @@ void Tombstones::keep(Slot& slot, Monotonic span) {
   schedule(slot, span);
 }
 
-void Tombstones::drop(const Slot& slot) {
-  if (slots_.erase(place_of(slot)) > 0) by_key_.erase(&slot);
+void Tombstones::drop(Slot& slot) {
+  auto& slots = std::exchange(slot.archived, false) ? archived_ : slots_;
+  if (slots.erase(place_of(slot)) > 0) by_key_.erase(&slot);
+}
+
+bool Tombstones::archive(Slot& slot) {
+  const Record& record = slot.entry->record;
+  const bool was_checked = (record.registration && is_checked(record)) || removed_ms(record) != 0;
+  if (slot.archived || !was_checked || age(slot) >= absence_max || !applies(Rule::removals_are_archived)) return false;
+  slots_.erase(place_of(slot));
+  slot.archived = true;
+  if (!override_value(record)) slot.ended_ = time_.running() - age(slot);  // so a restart keeps the order
+  archived_.emplace(place_of(slot), &slot);
+  wheel_.set(slot, time_.running() + absence_max - age(slot));
+  return true;
+}
+
+Monotonic Tombstones::age(const Slot& slot) const {
+  const Record& record = slot.entry->record;
+  const Version end = record.tombstone ? record.tombstone->version() : newest(record);
+  return std::chrono::milliseconds(
+      std::max<WallMs>(time_.trusted().ms() - static_cast<WallMs>(HybridClock::physical_ms(end)), 0));
+}
+
+void Tombstones::append_archived(std::vector<EntryPtr>& entries) const {
+  for (const auto& [place, slot] : archived_) entries.push_back(slot->entry);
 }
 
 bool Tombstones::may_forget(Slot& slot, std::size_t peers) {

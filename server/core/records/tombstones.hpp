@@ -18,6 +18,9 @@ namespace muster::core {
 /// The records that have ended, ordered by their end. The node remembers them, so that a late message of another node
 /// cannot bring back an instance. They are forgotten once every peer knows of the delete.
 ///
+/// No lease would end a checked instance that came back. So its tombstone is then *archived* until `absence_max` after
+/// the removal. It still merges and is stored, but to clients the instance is as unknown as a forgotten one.
+///
 /// No slot in here is live, and `Slot::ended()` is when its record ended. Times are running time.
 class Tombstones {
  public:
@@ -31,12 +34,21 @@ class Tombstones {
   /// Sets the timer again, to `span` after the end of the record.
   void schedule(Slot& slot, Monotonic span) { wheel_.set(slot, slot.ended_ + span); }
   /// Call it when the instance is live again, or when its record is forgotten.
-  void drop(const Slot& slot);
+  void drop(Slot& slot);
   /// Call it when the timer of the slot has fired. Returns whether to forget the record. If some of the `peers` other
   /// nodes may not know of the delete, returns false and sets the timer again.
   bool may_forget(Slot& slot, std::size_t peers);
 
-  bool has(const Slot& slot) const { return slots_.contains(place_of(slot)); }
+  /// Returns false if the record does not belong in the archive, or no longer does.
+  bool archive(Slot& slot);
+  /// The time since the removal, by the wall clock.
+  Monotonic age(const Slot& slot) const;
+  /// Null if the archive is empty.
+  Slot* oldest_archived() const { return archived_.empty() ? nullptr : archived_.begin()->second; }
+  std::size_t archived() const { return archived_.size(); }
+  void append_archived(std::vector<EntryPtr>& entries) const;
+
+  bool has(const Slot& slot) const { return slot.archived || slots_.contains(place_of(slot)); }
   /// Precondition: there is a tombstone.
   Slot& oldest() const { return *slots_.begin()->second; }
   std::size_t size() const { return slots_.size(); }
@@ -46,7 +58,7 @@ class Tombstones {
     const auto end = service.empty() ? by_key_.end() : by_key_.upper_bound(service);
     for (auto place = by_key_.lower_bound(service); place != end; ++place) f((*place)->entry);
   }
-  /// All records that have ended, the oldest first.
+  /// The records that are not archived, the oldest first.
   std::vector<EntryPtr> entries() const;
 
  private:
@@ -65,7 +77,8 @@ class Tombstones {
   TimerWheel& wheel_;
   const Replication& replication_;
   std::map<Place, Slot*> slots_;
-  std::set<const Slot*, ByKey> by_key_;  ///< the same slots
+  std::map<Place, Slot*> archived_;
+  std::set<const Slot*, ByKey> by_key_;  ///< the slots of both
 };
 
 }  // namespace muster::core

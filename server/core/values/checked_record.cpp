@@ -54,8 +54,7 @@ std::vector<model::Check> checks_of(const Record& record) {
   return model::read_stored_checks(view.check);
 }
 
-void set_checks(Record& record, const std::vector<model::Check>& checks, const Version& version) {
-  record.registration->version = version;
+void set_checks(Record& record, const std::vector<model::Check>& checks) {
   record.registration->payload = model::with_check(*record.registration->payload, model::stored_checks(checks));
 }
 

@@ -25,8 +25,8 @@ inline bool awaits_first_check(const Record& record) {
 CheckTarget check_target_of(std::string_view payload);
 
 std::vector<model::Check> checks_of(const Record& record);
-/// Writes the registration again, with other states of its checks.
-void set_checks(Record& record, const std::vector<model::Check>& checks, const Version& version);
+/// Changes only the payload: see rewrite_registration().
+void set_checks(Record& record, const std::vector<model::Check>& checks);
 
 /// Is the same on all nodes.
 std::uint64_t hash_of(const CheckTarget& target);

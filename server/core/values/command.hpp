@@ -58,6 +58,12 @@ struct Caller {
 };
 using CallerPtr = std::shared_ptr<const Caller>;
 
+/// Which checks a registration means to write. Its payload has the others only because they are known at this node.
+struct CheckEdit {
+  std::vector<std::string> ids;  ///< those that the payload lacks are removed
+  bool only_checks = false;      ///< the rest of the payload is not meant either, and the instance must be live
+};
+
 /// Registers an instance, or registers it again. Names and fields have been checked against model::InstanceLimits.
 /// If the payload has a check, the instance gets no lease.
 struct Register {
@@ -73,6 +79,7 @@ struct Register {
   /// Gives the instance an incarnation above all known ones, even if nothing else has changed. Renewals and cancels
   /// that name an earlier one are then ignored. No effect if `incarnation` is set.
   bool new_incarnation = false;
+  std::shared_ptr<const CheckEdit> check_edit = {};  ///< null if it replaces all checks
 };
 
 /// What an instance reports for one of its checks with a TTL.
@@ -106,6 +113,10 @@ struct Cancel {
   Key key = {};
   std::optional<Incarnation> incarnation = {};  ///< cancels only this incarnation or an older one
   std::string reason = {};                      ///< people see it after the name of the caller
+  /// Remembers the cancel even if the key is unknown, since another node may have a checked instance with it.
+  bool even_if_unknown = false;
+  /// Counts as made at this earlier time. See removed_ms().
+  std::optional<Incarnation> as_of_ms = {};
 };
 
 /// Sets the status that the instance itself reports. Does not renew the lease, since any client may send this command.
@@ -133,6 +144,8 @@ struct ClearOverride {
   std::optional<std::int64_t> dirty_ms = {};
   OverrideKind kind = OverrideKind::drain;  ///< the kind that the caller means to remove
   std::optional<Status> status = {};        ///< the status afterwards, if the override was of the kind `status`
+  /// If no override is known here: ends an earlier one of another node only if its reason begins with this.
+  std::string reason_prefix = {};
 };
 
 /// Sets metadata keys, or removes those without a value.
@@ -183,7 +196,7 @@ enum class CheckRefusal : std::uint8_t {
   not_allowed,      ///< the address, which is not in `checks.allow`
   earlier_release,  ///< the node that runs one
   unknown_name,     ///< the host name; not a result of the core
-  not_saved,        ///< why the disk has not taken it; not a result of the core
+  not_saved,        ///< nothing. Also the result of a cancel that is `not_stored`
 };
 
 /// Whether the registry is now as the command asked.
@@ -198,6 +211,7 @@ struct Outcome {
   std::string limit = {};          ///< the setting that was reached
   std::string other_host = {};     ///< address and port of another host that uses the same id
   bool only_in_memory = false;     ///< the instance is checked, and the node has no disk; not a result of the core
+  bool not_stored = false;         ///< the write has taken effect, but no disk has confirmed it
   bool lease_raised = false;       ///< the requested duration was shorter than two intervals, and was raised to that
   std::vector<Result> items = {};  ///< the result for each key of RenewMany
   unsigned nodes = 1;              ///< how many nodes are known to have the write: 2 after a peer confirmed it

@@ -44,6 +44,7 @@ struct PeerUp {
   /// What the peer can read. Pass each message for it through peer::readable_part().
   peer::Dialect dialect = peer::Dialect::extensible;
   bool runs_checks = true;  ///< false for 0.2.0 and earlier
+  bool stores = false;      ///< see peer::stores_capability
 };
 /// The link to a peer is down. Messages that were on their way are lost.
 struct PeerDown {
@@ -73,8 +74,17 @@ enum class Reader : std::uint8_t {
   of_earlier_life,  ///< it has a list that this cluster cannot have given it
 };
 
-using Event =
-    std::variant<Request, Timer, PeerUp, PeerDown, PeerMessage, ConnectionClosed, Probed, Checked, Backlog, Reader>;
+/// Records to sync to the disk, each in place of what was stored for its key. Without records, it only tests the disk.
+using Save = std::shared_ptr<const std::vector<EntryPtr>>;
+
+enum class DiskReport : std::uint8_t {
+  saved,      ///< the last Save is synced
+  not_saved,  ///< it has failed
+  unusable,   ///< the disk is full, or hangs. A Save that is under way still gets its own report
+};
+
+using Event = std::variant<Request, Timer, PeerUp, PeerDown, PeerMessage, ConnectionClosed, Probed, Checked, Backlog,
+                           Reader, DiskReport>;
 
 struct Reply {
   RequestId id = 0;
@@ -117,6 +127,7 @@ struct Effects {
   std::vector<Outgoing> messages;
   std::vector<Probe> probes;     ///< send a Probed event for each
   std::vector<CheckRun> checks;  ///< send a Checked event for each
+  Save save = {};                ///< if it is set, send a DiskReport; no other Save comes before that
   /// Send the next Timer at this time or earlier. Replaces earlier values, and is always set.
   Monotonic wake_up{0};
 };

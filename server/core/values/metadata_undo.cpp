@@ -2,6 +2,7 @@
 
 #include <xxhash.h>
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,13 +15,16 @@ namespace {
 // extension can be.
 
 std::string mark_name(std::string_view key) {
-  return "undone." + std::to_string(XXH3_64bits(key.data(), key.size()));
+  return std::string(undone_prefix) + std::to_string(XXH3_64bits(key.data(), key.size()));
 }
 
 /// The version alone would not do: written_anew() gives all members the same.
 std::string mark_value(const MetadataOverride& entry) {
   return entry.value ? std::to_string(XXH3_64bits(entry.value->data(), entry.value->size())) : "none";
 }
+
+/// It has the version of the last request to undo all overrides, also those that were not known yet.
+constexpr std::string_view all_undone_mark = undone_prefix;
 
 void write_undone(Record& record, const std::vector<std::string>& keys, const Version& version) {
   if (keys.empty()) return;
@@ -37,14 +41,55 @@ void write_undone(Record& record, const std::vector<std::string>& keys, const Ve
   record.extensions = std::move(marks);
 }
 
+/// The last request for a key: "=VALUE" or "-" for a patch, and no value for an undo.
+std::string request_name(std::string_view key) {
+  return mark_name(key) + ".request";
+}
+
+/// Like the mark of an undo, it says that a node has written the override by itself.
+std::string correction_name(std::string_view key) {
+  return mark_name(key) + ".corrected";
+}
+
+bool is_correction(const Record& record, std::string_view key, const MetadataOverride& entry) {
+  const MetadataOverride* mark = find_extension(record, correction_name(key));
+  return mark != nullptr && mark->version == entry.version && mark->value == mark_value(entry);
+}
+
+/// The patch that should show, or nothing if the key is undone. A correction has a new version, so it may have replaced
+/// a later patch.
+std::optional<MetadataOverride> wanted_patch(const Record& record, std::string_view key,
+                                             const MetadataOverride& entry) {
+  const MetadataOverride* request = find_extension(record, request_name(key));
+  MetadataOverride patch = entry;
+  if (request != nullptr && (request->version > entry.version || is_correction(record, key, entry))) {
+    if (!request->value) return std::nullopt;
+    patch = {request->version,
+             request->value->starts_with('=') ? std::optional(request->value->substr(1)) : std::nullopt};
+  } else if (is_undone(record, key, entry)) {
+    return std::nullopt;
+  }
+  const MetadataOverride* all_undone = find_extension(record, all_undone_mark);
+  return all_undone != nullptr && all_undone->version > patch.version ? std::nullopt : std::optional(patch);
+}
+
 std::vector<std::string> outdated_keys(const Record& record) {
   std::vector<std::string> keys;
   if (!record.metadata_overrides || !record.extensions) return keys;
   model::PayloadView payload;
   model::unpack(*record.registration->payload, payload);
-  for (const auto& [key, entry] : *record.metadata_overrides)
-    if (entry.value != registered_value(payload, key) && is_undone(record, key, entry)) keys.push_back(key);
+  for (const auto& [key, entry] : *record.metadata_overrides) {
+    const auto patch = wanted_patch(record, key, entry);
+    const bool has_value = patch ? entry.value == patch->value : entry.value == registered_value(payload, key);
+    if (!has_value || is_undone(record, key, entry) == patch.has_value()) keys.push_back(key);
+  }
   return keys;
+}
+
+void add_marks(Record& record, model::Extensions marks) {
+  if (marks.empty()) return;
+  if (record.extensions) marks.insert(record.extensions->begin(), record.extensions->end());  // the new ones stay
+  record.extensions = std::make_shared<const model::Extensions>(std::move(marks));
 }
 
 }  // namespace
@@ -84,12 +129,54 @@ bool undo_metadata(Record& record, const std::set<std::string>& keys, const Vers
   return !changing.empty();
 }
 
+void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, const Version& version) {
+  constexpr std::size_t extensions_max = 256;
+  std::vector<std::string> known;
+  if (record.metadata_overrides)
+    for (const auto& [key, entry] : *record.metadata_overrides)
+      if (keys.empty() || keys.contains(key)) known.push_back(key);
+  write_undone(record, known, version);
+  model::Extensions marks;
+  if (keys.empty()) marks[std::string(all_undone_mark)].version = version;
+  for (const std::string& key : keys)
+    if (marks.size() + (record.extensions ? record.extensions->size() : 0) < extensions_max)
+      marks[request_name(key)].version = version;
+  for (const std::string& key : known) marks[request_name(key)].version = version;
+  add_marks(record, std::move(marks));
+}
+
+void note_patches(Record& record, const Version& version) {
+  model::Extensions marks;
+  for (const auto& [key, entry] : *record.metadata_overrides)
+    if (entry.version == version) marks[request_name(key)] = {version, entry.value ? "=" + *entry.value : "-"};
+  add_marks(record, std::move(marks));
+}
+
 bool has_outdated_undo(const Record& record) {
   return !outdated_keys(record).empty();
 }
 
 void update_undone(Record& record, const Version& version) {
-  write_undone(record, outdated_keys(record), version);
+  const std::vector<std::string> keys = outdated_keys(record);
+  if (keys.empty()) return;
+  auto entries = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
+  std::vector<std::string> undone;
+  model::Extensions marks;
+  for (const std::string& key : keys) {
+    MetadataOverride& entry = entries->at(key);
+    const MetadataOverride* request = find_extension(record, request_name(key));
+    if (request != nullptr && request->value && request->version < entry.version && !is_correction(record, key, entry))
+      marks[request_name(key)].version = version;  // an earlier release has written since, and left no request
+    if (const auto patch = wanted_patch(record, key, entry))
+      entry = {version, patch->value};
+    else
+      undone.push_back(key);
+  }
+  record.metadata_overrides = std::move(entries);
+  write_undone(record, undone, version);
+  for (const std::string& key : keys)
+    marks[correction_name(key)] = {version, mark_value(record.metadata_overrides->at(key))};
+  add_marks(record, std::move(marks));
 }
 
 }  // namespace muster::core

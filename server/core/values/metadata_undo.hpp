@@ -12,6 +12,9 @@
 // override is written again whenever the registered value changes. Any other write of the override voids the mark.
 namespace muster::core {
 
+/// The names of the marks begin with this.
+inline constexpr std::string_view undone_prefix = "undone.";
+
 std::optional<std::string_view> registered_value(const model::PayloadView& payload, std::string_view key);
 
 /// Whether this metadata override of the record only stands for the registered value.
@@ -25,10 +28,17 @@ bool is_zone_restored(const Record& record);
 /// is none to undo. Precondition: there is a registration.
 bool undo_metadata(Record& record, const std::set<std::string>& keys, const Version& version);
 
-/// Whether an undone override has another value than the registration. Precondition: there is a registration.
+/// Makes that undo win over earlier patches that have not arrived yet.
+void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, const Version& version);
+
+/// Notes the patches of this version, so that they outlast a write of update_undone() at another node.
+void note_patches(Record& record, const Version& version);
+
+/// Whether an undone override has another value than the registration, or an override is not as its last request says.
+/// Precondition: there is a registration.
 bool has_outdated_undo(const Record& record);
 
-/// Gives those overrides the registered value, with a write of this version.
+/// Corrects those overrides, with a write of this version.
 void update_undone(Record& record, const Version& version);
 
 }  // namespace muster::core

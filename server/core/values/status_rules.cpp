@@ -70,4 +70,17 @@ bool lost_override_to_void_eviction(const Record& before, const Record& after) {
          !returned_since(after, first_set(lost));
 }
 
+void end_unseen_override(Record& record, std::string_view reason_prefix, const Version& version) {
+  set_extension(record, std::string(ended_prefix).append(reason_prefix), {version, std::nullopt});
+}
+
+bool has_ended_override(const Record& record) {
+  if (!record.extensions || !override_value(record)) return false;
+  return std::ranges::any_of(*record.extensions, [&](const auto& item) {
+    const std::string_view name = item.first;
+    return name.starts_with(ended_prefix) && item.second.version > first_set(*record.override_) &&
+           record.override_->reason.starts_with(name.substr(ended_prefix.size()));
+  });
+}
+
 }  // namespace muster::core

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 
 #include "server/core/values/record.hpp"
 
@@ -44,5 +45,12 @@ bool lost_override_to_void_eviction(const Record& before, const Record& after);
 inline std::optional<Status> replaced_status(const Record& record) {
   return is_reported_status_replaced(record) ? std::optional(record.registration->reported) : std::nullopt;
 }
+
+/// The name of an extension without a value. The beginning of a reason follows.
+inline constexpr std::string_view ended_prefix = "ended.";
+/// Ends earlier overrides whose reason begins with this text, when they arrive.
+void end_unseen_override(Record& record, std::string_view reason_prefix, const Version& version);
+/// Whether such an override has arrived.
+bool has_ended_override(const Record& record);
 
 }  // namespace muster::core

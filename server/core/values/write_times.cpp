@@ -136,8 +136,9 @@ void date_writes(Record& record, const Record& before, std::uint64_t written_unt
       auto [name, date] = date_of("override", version, time_of_write(before, version), last);
       set_extension(record, name, std::move(date));
     }
-    if (is_new(version) && is_live(before) && has_status_override(before) && has_status_override(record) &&
-        override_value(before) == override_value(record))
+    if (is_new(version) && is_live(before) && override_value(before) == override_value(record) &&
+        has_status_override(before) == has_status_override(record) &&
+        (has_status_override(record) || same_content(before, record)))
       set_extension(record, overridden_extension, {version, std::to_string(overridden_since(before))});
   }
   const Registration& registration = *record.registration;

@@ -150,6 +150,8 @@ inline std::vector<peer::Message> a_message_of_every_kind() {
       peer::CheckNotes{
           {{{"orders", "w1"},
             {peer::CheckStep::verdict, 1, 2, {model::CheckOutcome::http_status, 503, "10.0.0.5"}, 3, 4, 5}}}},
+      peer::StoreRequest{7, records},
+      peer::StoreResponse{7, true},
   };
 }
 
@@ -252,6 +254,12 @@ inline bool same(const peer::OpenPorts& a, const peer::OpenPorts& b) {
 }
 inline bool same(const peer::CheckNotes& a, const peer::CheckNotes& b) {
   return a.notes == b.notes;
+}
+inline bool same(const peer::StoreRequest& a, const peer::StoreRequest& b) {
+  return same(peer::Repair{a.id, a.records, {}}, peer::Repair{b.id, b.records, {}});
+}
+inline bool same(const peer::StoreResponse& a, const peer::StoreResponse& b) {
+  return a.id == b.id && a.stored == b.stored;
 }
 inline bool same(const peer::Message& a, const peer::Message& b) {
   return std::visit(

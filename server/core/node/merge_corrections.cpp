@@ -1,0 +1,68 @@
+#include "server/core/node/merge_corrections.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "server/core/base/rules.hpp"
+#include "server/core/values/owner_writes.hpp"
+#include "server/core/values/registration_parts.hpp"
+
+namespace muster::core {
+
+void MergeCorrections::apply(const Slot& slot, Record& record) {
+  if (!record.registration) return;
+  if (record.extensions) end_rewrite_of_removed(slot, record);
+  if (record.tombstone) undo_earlier_cancel(record);
+  if (!is_checked(record)) return;
+  if (!is_live(record)) undo_automatic_removal(slot, record);
+  if (!is_live(record)) return;
+  if (apply_parts(record)) rewrite_merged(record, records_.next_version(record));
+  // No check would ever end the failure of one that was removed at the same time.
+  if (is_unreachable(record) && !can_be_run(check_target_of(*record.registration->payload)))
+    set_check_passed(record, records_.next_version(record));
+}
+
+/// A node that has missed a removal may write a status or a result into the registration. If the removal is forgotten,
+/// that would register the instance again. It shows in that this node once knew the real registration, and no longer
+/// has it.
+void MergeCorrections::end_rewrite_of_removed(const Slot& slot, Record& record) {
+  const Version base = base_of_rewrite(record);
+  if (!base || !is_live(record) || !replication_.known().covers(base) || !applies(Rule::rewrites_do_not_register))
+    return;
+  Tombstone tombstone;
+  Record ended;
+  if (is_checked(record)) {
+    if (slot.entry->record.registration || is_dated(record) || !replication_.floors().covers(base)) return;
+    tombstone.cancelled = records_.next_version(record);
+    tombstone.fenced = std::max(record.registration->incarnation, record.registration->rank);
+    date_cancel(ended, tombstone.cancelled);
+  } else {
+    if (record.home.version) return;
+    tombstone.evicted = records_.next_version(record);
+    tombstone.evicted_home = base;
+  }
+  ended.tombstone = std::make_shared<const Tombstone>(std::move(tombstone));
+  record = merge(record, ended);
+}
+
+void MergeCorrections::undo_earlier_cancel(Record& record) {
+  if (!is_registered_after_cancel(record) || fenced(record) == model::incarnation_max) return;
+  record.registration->incarnation = std::max(record.registration->rank, fenced(record) + 1);
+  rewrite_merged(record, records_.next_version(record));
+}
+
+/// An eviction does not end an instance whose `Home` was written since.
+void MergeCorrections::undo_automatic_removal(const Slot& slot, Record& record) {
+  const Version removal = record.tombstone->evicted;
+  if (!removal || !applies(Rule::passes_defend)) return;
+  const bool has_passed = slot.live && is_checked(slot.entry->record) && checks_.passed_before_removal(slot, removal);
+  if (!has_passed && owners_version(record) < removal) return;
+  Record kept = record;
+  set_check_passed(kept, records_.next_version(kept));
+  const Record& last_seen = has_passed ? slot.entry->record : record;
+  if (is_unreachable(last_seen)) set_check_failed(kept, records_.next_version(kept), last_seen.unreachable->reason);
+  if (is_live(kept)) record = std::move(kept);
+}
+
+}  // namespace muster::core

@@ -1,0 +1,112 @@
+#include "server/core/values/owner_writes.hpp"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <charconv>
+
+#include "server/core/base/hybrid_clock.hpp"
+#include "server/core/base/rules.hpp"
+#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/status_rules.hpp"
+
+namespace muster::core {
+namespace {
+
+// The extensions are stored, so their form never changes.
+constexpr std::string_view owner_extension = "owner";                ///< the value is the rank
+constexpr std::string_view dated_cancel_extension = "owner.cancel";  ///< no value
+constexpr std::string_view rewrite_extension = "rewrite";            ///< the value is "CLOCK NODE BOOT" of the base
+
+}  // namespace
+
+bool is_durable(const Record& record) {
+  if (record.override_ || record.metadata_overrides || (record.registration && is_checked(record))) return true;
+  if (!record.extensions) return false;
+  // These end what another node may have.
+  return std::ranges::any_of(*record.extensions, [](const auto& item) {
+    const std::string& name = item.first;
+    return name == dated_cancel_extension || name.starts_with(undone_prefix) || name.starts_with(ended_prefix);
+  });
+}
+
+void date_registration(Record& record) {
+  if (!applies(Rule::owners_times_decide)) return;
+  Registration& registration = *record.registration;
+  registration.rank = std::max(registration.rank, HybridClock::physical_ms(registration.version));
+  set_extension(record, owner_extension, {registration.version, std::to_string(registration.rank)});
+}
+
+bool is_dated(const Record& record) {
+  const MetadataOverride* date = find_extension(record, owner_extension);
+  return date != nullptr && date->value == std::to_string(record.registration->rank);
+}
+
+Version owners_version(const Record& record) {
+  if (is_dated(record)) return find_extension(record, owner_extension)->version;
+  const Version base = base_of_rewrite(record);
+  return base ? base : record.registration->version;
+}
+
+bool is_ordered_by_time(const Record& record) {
+  if (!is_checked(record) || !applies(Rule::owners_times_decide)) return false;
+  // Earlier releases leave no date. But a client's incarnation is also its dirty timestamp, and only Consul's checks
+  // have ids.
+  const Registration& registration = *record.registration;
+  return is_dated(record) || static_cast<Incarnation>(registration.dirty_ms) != registration.incarnation ||
+         registration.incarnation == HybridClock::physical_ms(owners_version(record)) ||
+         std::ranges::any_of(checks_of(record), [](const model::Check& check) { return !check.id.empty(); });
+}
+
+void date_cancel(Record& record, const Version& version) {
+  set_extension(record, dated_cancel_extension, {version, std::nullopt});
+}
+
+Incarnation removed_ms(const Record& record) {
+  const MetadataOverride* date = record.tombstone ? find_extension(record, dated_cancel_extension) : nullptr;
+  return date != nullptr && date->version >= record.tombstone->cancelled ? fenced(record) : 0;
+}
+
+Incarnation cancelled_incarnation(const Record& record) {
+  if (find_extension(record, dated_cancel_extension) == nullptr) return fenced(record);
+  return std::min(fenced(record), record.registration ? record.registration->incarnation : 0);
+}
+
+bool is_registered_after_cancel(const Record& record) {
+  if (record.registration->incarnation > fenced(record) || !is_dated(record)) return false;
+  const Version said = owners_version(record);
+  return said > record.tombstone->cancelled ||
+         (removed_ms(record) != 0 && HybridClock::physical_ms(said) > removed_ms(record));
+}
+
+void mark_rewrite(Record& record, const Version& base) {
+  set_extension(record, rewrite_extension,
+                {record.registration->version, std::to_string(base.clock) + " " + std::to_string(base.origin.node) +
+                                                   " " + std::to_string(base.origin.boot)});
+}
+
+Version base_of_rewrite(const Record& record) {
+  const MetadataOverride* mark = find_extension(record, rewrite_extension);
+  if (mark == nullptr || !mark->value || mark->version != record.registration->version) return {};
+  Version base;
+  const char* at = mark->value->data();
+  const char* const end = at + mark->value->size();
+  for (std::uint64_t* number : {&base.clock, &base.origin.node, &base.origin.boot}) {
+    at = std::from_chars(at, end, *number).ptr;
+    if (at != end) ++at;
+  }
+  return base < mark->version ? base : Version{};
+}
+
+bool is_unmarked(const Record& record) {
+  const auto is_older = [&](std::string_view name) {
+    const MetadataOverride* mark = find_extension(record, name);
+    return mark == nullptr || mark->version < record.registration->version;
+  };
+  return is_older(owner_extension) && is_older(rewrite_extension);
+}
+
+}  // namespace muster::core
