@@ -4,6 +4,8 @@ add_library(muster_sim OBJECT
   cluster/chronicle.cpp
   cluster/cluster.cpp
   cluster/disk.cpp
+  cluster/durable/judge.cpp
+  cluster/durable/random_history.cpp
   cluster/effects_hash.cpp
   cluster/machine.cpp
   cluster/oracles/acknowledged_present.cpp
@@ -85,6 +87,8 @@ muster_test_program(sim_tests
     self_preservation_test.cpp
   BATCH
     cluster/start_test.cpp
+  BATCH
+    cluster/durable/durable_test.cpp
   BATCH
     cancel_test.cpp
     drain_test.cpp

@@ -38,6 +38,8 @@ void Disk::save(core::Node& node) {
   }
   for (const peer::KeyedRecord& item : records)
     if (item.record.extensions) generation.extensions[item.key] = item.record.extensions;
+  for (const auto& [origin, clock] : snapshot.known.clocks())
+    if (clock != model::VersionVector::settled) stored_in_snapshots_.raise(origin, clock);
   generation.known = peer::encode_vector(snapshot.known);
   generation.floors = peer::encode_vector(snapshot.floors);
   generations_.push_front(std::move(generation));
@@ -55,15 +57,14 @@ void Disk::suffer(DiskFate fate) {
       if (!generations_.empty()) generations_.front().floors.pop_back();  // cuts off the last byte of the snapshot
       break;
     case DiskFate::fresh:
-      served_ = false;
-      clock_mark_ = 0;
-      [[fallthrough]];
+      *this = {};
+      break;
     case DiskFate::lost:
       generations_.clear();
   }
 }
 
-bool Disk::load(core::Node& node, const Generation& generation) {
+bool Disk::load(core::Node& node, const Generation& generation) const {
   const auto known = peer::decode_vector(generation.known);
   const auto floors = peer::decode_vector(generation.floors);
   if (!std::holds_alternative<peer::VersionVector>(known) || !std::holds_alternative<peer::VersionVector>(floors))
@@ -80,22 +81,46 @@ bool Disk::load(core::Node& node, const Generation& generation) {
     if (generation.extensions.contains(item.key)) item.record.extensions = generation.extensions.at(item.key);
     node.restore(item);
   }
+  load_rows(node, std::get<peer::VersionVector>(known));
   node.restored(std::get<peer::VersionVector>(known), std::get<peer::VersionVector>(floors));
   return true;
 }
 
 void Disk::load(core::Node& node) {
   while (!generations_.empty() && !load(node, generations_.front())) generations_.pop_front();
+  if (generations_.empty()) load_rows(node, {});
 }
 
-void Disk::prepare(core::Settings& settings, Time now) const {
+void Disk::load_rows(core::Node& node, const model::VersionVector& known) const {
+  for (const auto& [key, record] : rows_)
+    if (const auto news = core::lacking(record, known)) node.restore({key, *news});
+}
+
+void Disk::put(const std::vector<core::EntryPtr>& entries) {
+  for (const core::EntryPtr& entry : entries) {
+    const core::Record& record = rows_[entry->key()] = entry->record;
+    if (record.registration) stored_in_rows_.insert(record.registration->version);
+    if (record.tombstone) stored_in_rows_.insert(record.tombstone->cancelled);
+    if (record.override_) stored_in_rows_.insert(record.override_->version);
+    for (const auto& members : {record.metadata_overrides, record.extensions})
+      if (members)
+        for (const auto& [name, member] : *members) stored_in_rows_.insert(member.version);
+  }
+}
+
+bool Disk::has_stored(const core::Version& version) const {
+  return stored_in_rows_.contains(version) || stored_in_snapshots_.covers(version);
+}
+
+void Disk::prepare(core::Settings& settings, Time now, core::WallMs wall_ms) const {
   settings.away = std::chrono::duration_cast<std::chrono::milliseconds>(now - ran_);
   settings.served_before = served_;
-  settings.clock_mark = clock_mark_;
+  settings.clock_mark = wall_ms < ran_ms_ ? clock_mark_ : 0;
 }
 
-void Disk::follow(const core::Node& node, Time now) {
+void Disk::follow(const core::Node& node, Time now, core::WallMs wall_ms) {
   ran_ = now;
+  ran_ms_ = wall_ms;
   served_ = true;
   if (node.clock() > clock_mark_) clock_mark_ = node.clock() + reserved_ahead;
 }

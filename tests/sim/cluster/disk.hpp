@@ -4,6 +4,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,20 +22,25 @@ enum class DiskFate : std::uint8_t {
   fresh,   ///< an empty disk
 };
 
-/// The data directory of a machine: the two newest snapshots, in the format of real files, and a stored clock. The
-/// stored clock is greater than every version that the node has seen.
+enum class DiskHealth : std::uint8_t { works, fails, hangs };
+
+/// The data directory of a machine: the two newest snapshots, in the format of real files, the durable records, and a
+/// stored clock. The stored clock is greater than every version that the node has seen.
 class Disk {
  public:
   void save(core::Node& node);
+  void put(const std::vector<core::EntryPtr>& entries);
+  /// Whether the disk has ever taken this write.
+  bool has_stored(const core::Version& version) const;
   void suffer(DiskFate fate);
   /// Restores the newest readable snapshot, and deletes damaged ones.
   void load(core::Node& node);
 
   /// Sets the stored values that the node needs at its start.
-  void prepare(core::Settings& settings, Time now) const;
+  void prepare(core::Settings& settings, Time now, core::WallMs wall_ms) const;
   /// Keeps the stored clock ahead of the node's clock. Call it after each step, and before the effects of the step are
   /// sent.
-  void follow(const core::Node& node, Time now);
+  void follow(const core::Node& node, Time now, core::WallMs wall_ms);
 
   bool has_snapshot() const { return !generations_.empty(); }
   std::size_t bytes() const;  ///< size of the newest snapshot
@@ -48,12 +54,17 @@ class Disk {
     std::string known;
     std::string floors;
   };
-  static bool load(core::Node& node, const Generation& generation);
+  bool load(core::Node& node, const Generation& generation) const;
+  void load_rows(core::Node& node, const model::VersionVector& known) const;
 
   std::deque<Generation> generations_;  ///< newest first
   std::uint64_t clock_mark_ = 0;
   bool served_ = false;
-  Time ran_{0};  ///< the time of the last step
+  std::map<core::Key, core::Record> rows_;
+  std::set<core::Version> stored_in_rows_;
+  model::VersionVector stored_in_snapshots_;
+  core::WallMs ran_ms_ = 0;  ///< the wall clock at the last step
+  Time ran_{0};              ///< the time of the last step
 };
 
 }  // namespace muster::sim

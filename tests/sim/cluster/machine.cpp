@@ -13,7 +13,7 @@ void Machine::start(DiskFate fate) {
   waiting_.clear();
   unanswered_.clear();
   disk_.suffer(fate);
-  disk_.prepare(settings_, schedule_.now());
+  disk_.prepare(settings_, schedule_.now(), now().wall_ms);
   node_ = std::make_unique<core::Node>(settings_, now(), ++seed_);
   disk_.load(*node_);
   handle(core::Timer{});
@@ -36,7 +36,7 @@ void Machine::save_later(std::uint64_t boot) {
   if (save_period_ == Time{0}) return;
   schedule_.after(save_period_, [this, boot] {
     if (!alive() || settings_.origin.boot != boot) return;
-    if (!paused_) save();
+    if (!paused_ && disk_health_ == DiskHealth::works) save();
     save_later(boot);
   });
 }
@@ -75,21 +75,32 @@ std::optional<core::Outcome> Machine::ask(core::Command command, core::CallerPtr
   return std::move(effects.replies.front().outcome);
 }
 
-void Machine::ask_confirmed(core::Command command, Answered answered) {
+void Machine::sync_later(const core::Save& entries, std::uint64_t boot) {
+  schedule_.after(disk_health_ == DiskHealth::hangs ? 100ms : 5ms, [this, entries, boot] {
+    if (!alive() || settings_.origin.boot != boot) return;
+    if (disk_health_ == DiskHealth::hangs) return sync_later(entries, boot);
+    if (disk_health_ == DiskHealth::fails) return deliver(core::DiskReport::not_saved);
+    disk_.put(*entries);
+    deliver(core::DiskReport::saved);
+  });
+}
+
+void Machine::ask_and_wait(core::Command command, Answered answered, bool confirm) {
   const core::RequestId id = ++requests_;
   if (alive()) unanswered_[id] = std::move(answered);
-  deliver(core::Request{id, nullptr, std::move(command), true});
+  deliver(core::Request{id, nullptr, std::move(command), confirm});
 }
 
 core::Effects Machine::handle(core::Event event) {
   core::Effects effects = node_->handle(std::move(event), now());
   effects_hash_.add(effects);
-  disk_.follow(*node_, schedule_.now());
+  disk_.follow(*node_, schedule_.now(), now().wall_ms);
   for (core::Change& change : effects.changes) changes_.push_back({schedule_.now(), std::move(change)});
   plan(effects.wake_up);
   for (core::Outgoing& message : std::exchange(effects.messages, {})) post_(*this, std::move(message));
   for (const core::Probe& each : effects.probes) probe(each, settings_.origin.boot);
   for (const core::CheckRun& each : effects.checks) check(each);
+  if (effects.save) sync_later(effects.save, settings_.origin.boot);
   for (const core::Reply& reply : effects.replies) {
     const auto waits = unanswered_.find(reply.id);
     if (waits == unanswered_.end()) continue;

@@ -48,6 +48,9 @@ class Machine {
   model::Origin origin() const { return settings_.origin; }
   SimClock& clock() { return clock_; }
   const Disk& disk() const { return disk_; }
+  void set_disk_health(DiskHealth health) { disk_health_ = health; }
+  /// Call it while the process is dead.
+  void replace_disk(Disk image) { disk_ = std::move(image); }
   core::Node& node() { return *node_; }
   const core::Settings& settings() const { return settings_; }
   core::Now now() const { return clock_.read(schedule_.now()); }
@@ -70,13 +73,18 @@ class Machine {
   std::optional<core::Outcome> ask(core::Command command, core::CallerPtr caller = nullptr);
   /// Like ask(), but responds only when a peer has confirmed the write, or when the time limit for this is over. Does
   /// not call `answered` if the process does not respond.
-  void ask_confirmed(core::Command command, Answered answered);
+  void ask_confirmed(core::Command command, Answered answered) {
+    ask_and_wait(std::move(command), std::move(answered), true);
+  }
+  /// Use it for durable writes if the settings have `has_disk`.
+  void ask_and_wait(core::Command command, Answered answered, bool confirm = false);
 
  private:
   core::Effects handle(core::Event event);
   void probe(const core::Probe& probe, std::uint64_t boot);
   void check(const core::CheckRun& run);
   void plan(core::Monotonic wake_up);
+  void sync_later(const core::Save& entries, std::uint64_t boot);
   void save_later(std::uint64_t boot);
 
   Schedule& schedule_;
@@ -87,6 +95,7 @@ class Machine {
   Connect connect_;
   Check check_;
   Disk disk_;
+  DiskHealth disk_health_ = DiskHealth::works;
   EffectsHash effects_hash_;
   Time save_period_{0};
   std::unique_ptr<core::Node> node_;

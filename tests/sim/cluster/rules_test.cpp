@@ -4,6 +4,7 @@
 #include <string>
 
 #include "server/core/base/hybrid_clock.hpp"
+#include "tests/sim/cluster/durable/scenarios.hpp"
 #include "tests/sim/cluster/program.hpp"
 #include "tests/sim/cluster/scenario.hpp"
 #include "tests/sim/rule_switches.hpp"
@@ -421,6 +422,13 @@ const Case cases[] = {
     {core::Rule::refused_twice, "refused_twice", a_firewall_rejects_one_node},
     {core::Rule::many_refusals_wait, "many_refusals_wait", a_firewall_rejects_many_instances},
     {core::Rule::finding_ends_with_home, "finding_ends_with_home", a_killed_program_returns_at_another_node},
+    {core::Rule::repeats_are_writes, "repeats_are_writes", durable::a_drain_is_repeated_in_a_partition},
+    {core::Rule::owners_times_decide, "owners_times_decide", durable::a_program_restarts_in_a_partition},
+    {core::Rule::parts_merge, "parts_merge", durable::two_sides_write_different_parts},
+    {core::Rule::passes_defend, "passes_defend", durable::one_side_removes_what_passes_at_the_other},
+    {core::Rule::removals_are_archived, "removals_are_archived", durable::a_partition_outlasts_the_tombstones},
+    {core::Rule::rewrites_do_not_register, "rewrites_do_not_register", durable::a_stale_node_writes_a_result},
+    {core::Rule::stored_before_reply, "stored_before_reply", durable::a_node_loses_power_after_its_reply},
 };
 
 }  // namespace

@@ -1,0 +1,257 @@
+// Goal: what was acknowledged is kept, and the later write wins. Method: random histories under a judge, and scenarios.
+#include <catch2/catch.hpp>
+
+#include "tests/sim/cluster/durable/judge.hpp"
+#include "tests/sim/cluster/durable/scenarios.hpp"
+#include "tests/sim/cluster/durable/writes.hpp"
+#include "tests/sim/cluster/scenario.hpp"
+#include "tests/sim/rule_switches.hpp"
+#include "tests/sim/seeds.hpp"
+
+namespace muster::sim::durable {
+namespace {
+
+/// Three nodes with disks, and the checked instance "db". A partition cuts off `c`.
+struct Trio : Fleet {
+  explicit Trio(ClusterOptions options = {}) : Fleet(with_disks(std::move(options))) {
+    write(a, checked(a, "db", "a", {lasting_check("x"), lasting_check("y")}));
+  }
+  static ClusterOptions with_disks(ClusterOptions options) {
+    options.settings.has_disk = true;
+    options.settings.checks.allow = {*model::parse_ip_network("10.0.0.0/8")};
+    return options;
+  }
+  /// Returns at the moment of the reply.
+  core::Outcome ask(Machine& at, core::Command command) {
+    std::optional<core::Outcome> out;
+    at.ask_and_wait(std::move(command), [&](const core::Outcome& outcome) { out = outcome; });
+    for (took = {}; !out && took < 10s; took += 1ms) cluster.run_for(1ms);
+    return out.value();
+  }
+  void write(Machine& at, core::Command command) {
+    require(core::executed(ask(at, std::move(command)).result), "a write has failed");
+    cluster.run_for(1s);
+  }
+  void split() { sim::cut_off(*this, 2); }
+  void heal() { cluster.heal_all(), cluster.run_for(20s); }
+  bool all_show(const std::string& part, const std::string& value) {
+    return std::ranges::all_of(cluster.members(),
+                               [&](std::size_t i) { return shown(cluster.node(i), "db", part) == value; });
+  }
+  void forget_tombstones() {
+    for (const char* id : {"1", "2"}) write(a, registration(id)), write(a, cancel(id));
+  }
+
+  Machine &a = cluster.machine(0), &b = cluster.machine(1), &c = cluster.machine(2);
+  Time took{0};
+};
+
+core::SetOverride draining(std::string reason) {
+  return {.key = key("db"), .reason = std::move(reason)};
+}
+
+}  // namespace
+
+void a_drain_is_repeated_in_a_partition() {
+  Trio all;
+  all.write(all.a, draining("why"));
+  all.split();
+  all.write(all.a, core::ClearOverride{key("db")});
+  all.write(all.c, draining("why"));
+  all.heal();
+  demand(all.all_show("drain", "why"), "an earlier end has won over a drain");
+}
+
+void a_program_restarts_in_a_partition() {
+  Trio all;
+  all.split();
+  all.write(all.a, cancel("db"));
+  all.write(all.c, checked(all.c, "db"));
+  all.heal();
+  demand(all.listed_by_all("db"), "an earlier cancel has won over a registration");
+}
+
+void two_sides_write_different_parts() {
+  Trio all;
+  all.split();
+  all.write(all.c, checked(all.c, "db", "moved"));
+  all.write(all.a, adding(all.a, "db", lasting_check("left")));
+  all.write(all.a, reporting("db", "x", model::CheckState::failing));
+  all.write(all.c, adding(all.c, "db", lasting_check("right")));
+  all.write(all.c, reporting("db", "y", model::CheckState::warning));
+  all.heal();
+  demand(all.all_show("zone", "moved") && all.all_show("left", "1") && all.all_show("right", "1") &&
+             all.all_show("status", "DOWN"),
+         "a write to one part has undone that to another");
+}
+
+void one_side_removes_what_passes_at_the_other() {
+  Trio all;
+  model::CheckOutcome at_majority = model::CheckOutcome::passed;
+  for (Machine* each : {&all.a, &all.b}) each->check_by([&](const auto&) { return model::CheckResult{at_majority}; });
+  all.c.check_by([](const auto&) { return model::CheckResult{model::CheckOutcome::passed}; });
+  all.write(all.a, checked(all.a, "web", "a", {{.kind = model::CheckKind::tcp, .remove_after_s = 60, .id = "port"}}));
+  all.split();
+  at_majority = model::CheckOutcome::refused;
+  all.cluster.run_for(2min);
+  require(!lists(all.a, key("web")), "the instance was not removed");
+  all.heal();
+  demand(all.listed_by_all("web"), "an instance that passes is removed");
+}
+
+void a_partition_outlasts_the_tombstones() {
+  Trio all(forgetful());
+  all.split();
+  all.write(all.c, checked(all.c, "db", "moved"));
+  all.write(all.a, cancel("db"));
+  all.forget_tombstones();
+  all.heal();
+  demand(all.listed_by_none("db"), "an earlier registration has won over a cancel");
+}
+
+void a_stale_node_writes_a_result() {
+  ClusterOptions options = forgetful();
+  options.settings.limits.archived_tombstones = 0;
+  Trio all(options);
+  all.write(all.a, registration("leased", 1, 600, 3000));
+  all.split();
+  all.write(all.a, cancel("db"));
+  all.write(all.a, cancel("leased"));
+  all.forget_tombstones();
+  all.write(all.c, reporting("db", "x", model::CheckState::failing));
+  all.write(all.c, core::SetStatus{key("leased"), model::Status::down});
+  all.heal();
+  demand(all.listed_by_none("db"), "a result has registered an instance again");
+  demand(all.listed_by_none("leased"), "a status has registered an instance again");
+}
+
+void a_node_loses_power_after_its_reply() {
+  Trio all;
+  all.split();
+  all.ask(all.c, draining("why"));
+  all.cluster.power_off(2);
+  all.c.start();
+  all.heal();
+  demand(all.all_show("drain", "why"), "a crash has undone a drain");
+}
+
+TEST_CASE("random durable writes are kept") {
+  Tally tally;
+  const std::uint64_t runs = for_seeds(100, [&](std::uint64_t seed) { run_random_history(seed, tally); });
+  WARN(runs << " histories, " << tally.acknowledged << " writes acknowledged. Exempt: " << tally.destroyed
+            << " with every copy destroyed, " << tally.warned << " with a warning, " << tally.within_skew
+            << " within the skew, " << tally.ended_with_instance << " ended with their instance");
+}
+
+TEST_CASE("durable: the judge fails under each rule of 0.3.0") {
+  using core::Rule;
+  const Rule rule = GENERATE(Rule::repeats_are_writes, Rule::owners_times_decide, Rule::parts_merge,
+                             Rule::removals_are_archived, Rule::stored_before_reply);
+  const auto run = [] {
+    Tally tally;
+    for (std::uint64_t seed = 1; seed <= 100; ++seed) run_random_history(seed, tally);
+  };
+  switched_off(rule) = true;
+  CHECK_THROWS_WITH(run(), Catch::Contains("shows"));
+  switched_off(rule) = false;
+}
+
+TEST_CASE("durable: a removal outlasts a partition after which the nodes have forgotten each other") {
+  Trio all;
+  all.split();
+  all.write(all.c, checked(all.c, "db", "moved"));
+  all.write(all.c, checked(all.c, "new"));
+  all.write(all.a, cancel("db"));
+  all.forget_tombstones();
+  all.b.kill();
+  all.c.kill();
+  all.cluster.run_for(25h);
+  all.b.start();
+  all.c.start();
+  all.heal();
+  CHECK(all.listed_by_none("db"));
+  CHECK(all.listed_by_all("new"));
+}
+
+TEST_CASE("durable: one disk is enough, and a node with its own waits for no other") {
+  Trio all;
+  const DiskHealth broken = GENERATE(DiskHealth::fails, DiskHealth::hangs);
+  all.a.set_disk_health(broken);
+  all.b.set_disk_health(broken);
+  CHECK(all.ask(all.c, checked(all.c, "own")).result == core::Result::created);
+  CHECK(all.took < 7ms);
+  const core::Outcome outcome = all.ask(all.a, checked(all.a, "other"));
+  REQUIRE(outcome.result == core::Result::created);
+  CHECK(all.c.disk().has_stored(outcome.state.entry->record.registration->version));
+}
+
+TEST_CASE("durable: without a disk, drains warn, removals fail until they are stored, and leases do not wait") {
+  Trio all;
+  const DiskHealth broken = GENERATE(DiskHealth::fails, DiskHealth::hangs);
+  for (Machine* each : {&all.a, &all.b, &all.c}) each->set_disk_health(broken);
+  const core::Outcome drained = all.ask(all.a, draining("why"));
+  CHECK((drained.result == core::Result::ok && drained.not_stored && all.took < 1s));
+  CHECK(all.all_show("drain", "why"));
+  for (const core::Command& command :
+       std::vector<core::Command>{registration("lease"), core::Renew{key("lease")}, cancel("lease"),
+                                  reporting("db", "x", model::CheckState::failing)}) {
+    CHECK(core::executed(all.ask(all.a, command).result));
+    CHECK(all.took == 0s);
+  }
+  CHECK(all.ask(all.a, checked(all.a, "new")).result == core::Result::check_refused);
+  for (Machine* each : {&all.a, &all.a, &all.b})
+    CHECK(all.ask(*each, cancel("db")).result == core::Result::check_refused);
+  all.cluster.run_for(100ms);
+  CHECK(all.listed_by_none("db"));
+  all.c.set_disk_health(DiskHealth::works);
+  all.cluster.run_for(1s);
+  CHECK(all.ask(all.a, cancel("db")).result == core::Result::unknown_instance);
+}
+
+TEST_CASE("durable: a repeated write wakes no reader") {
+  Trio all;
+  const auto write_all = [&] {
+    all.write(all.a, checked(all.a, "db"));
+    all.write(all.a, draining("why"));
+    all.write(all.a, core::PatchMetadata{key("db"), {{"weight", "0"}}});
+    return std::pair(all.a.node().revision(), all.b.node().revision());
+  };
+  const auto revisions = write_all();
+  CHECK(write_all() == revisions);
+}
+
+TEST_CASE("durable: a removal's time does not fence the incarnations of a client") {
+  Trio all;
+  all.write(all.a, cancel("db"));
+  all.cluster.run_for(12min);
+  for (const core::Incarnation incarnation : {1u, 2u}) {
+    all.write(all.a, registration("db", incarnation));
+    CHECK(all.listed_by_all("db"));
+    all.write(all.b, cancel("db"));
+    CHECK(all.listed_by_none("db"));
+    CHECK(all.ask(all.c, registration("db", incarnation)).result == core::Result::cancelled);
+  }
+}
+
+TEST_CASE("durable: the end of maintenance ends only maintenance at the other side") {
+  Trio all;
+  const std::string reason = GENERATE("maintenance: update", "operator");
+  all.split();
+  all.write(all.c, draining(reason));
+  all.write(all.a, core::ClearOverride{.key = key("db"), .reason_prefix = "maintenance"});
+  all.heal();
+  CHECK(all.all_show("drain", reason == "operator" ? reason : ""));
+}
+
+TEST_CASE("durable: checks that come and go do not grow a record") {
+  Trio all;
+  for (int i = 0; i < 100; ++i) {
+    all.write(all.a, adding(all.a, "db", lasting_check(std::to_string(i))));
+    all.write(all.b, removing(all.b, "db", std::to_string(i)));
+  }
+  const core::EntryPtr entry = all.c.node().instance(key("db")).entry;
+  CHECK(entry->record.extensions->size() < 40);
+  CHECK(core::checks_of(entry->record).size() == 2);
+}
+
+}  // namespace muster::sim::durable
