@@ -12,6 +12,7 @@ build_packages=(
   'libboost1.81-dev|libboost1.83-dev|libboost1.88-dev|libboost1.90-dev'
   nlohmann-json3-dev libspdlog-dev libssl-dev libpugixml-dev libtomlplusplus-dev libcli11-dev
   prometheus-cpp-dev libsimdjson-dev libdeflate-dev zlib1g-dev libxxhash-dev libnghttp2-dev libprotozero-dev
+  libsqlite3-dev
   libldns-dev
 )
 

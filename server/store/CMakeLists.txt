@@ -1,11 +1,13 @@
 add_library(muster_store STATIC
   clock_mark.cpp
+  damaged_files.cpp
   data_directory.cpp
+  database.cpp
   file.cpp
   snapshot_directory.cpp
   snapshot_format.cpp
   snapshot_read.cpp
   snapshot_write.cpp
 )
-target_link_libraries(muster_store PUBLIC muster_core PRIVATE PkgConfig::xxhash)
+target_link_libraries(muster_store PUBLIC muster_core PRIVATE PkgConfig::sqlite PkgConfig::xxhash)
 muster_batches(muster_store)

@@ -10,6 +10,7 @@
 #include <cstdio>
 
 #include "proto/model/version.hpp"
+#include "server/store/damaged_files.hpp"
 #include "server/store/snapshot_format.hpp"
 
 namespace muster::store {
@@ -67,6 +68,7 @@ ClockMark::Reading ClockMark::read() {
       reading.written_wall_ms = std::int64_t{status.st_mtim.tv_sec} * 1000 + status.st_mtim.tv_nsec / 1'000'000;
   } else {
     reading.problem = path_ + ": is damaged; it will be replaced";
+    ::rename(path_.c_str(), unused_damaged_path(path_).c_str());
   }
   return reading;
 }

@@ -19,6 +19,8 @@
 #include <string_view>
 #include <utility>
 
+#include "server/store/damaged_files.hpp"
+#include "server/store/database.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::store {
@@ -108,6 +110,7 @@ std::vector<std::string> needed_paths(const std::string& path) {
   std::error_code ignored;
   for (const char* name : {"/lock", "/node-id", "/boot", "/clock"})
     if (!std::filesystem::is_directory(path + name, ignored)) needed.push_back(path + name);
+  for (const std::string& file : database_files(path)) needed.push_back(file);
   return needed;
 }
 
@@ -206,9 +209,7 @@ void DataDirectory::drop_unfinished() {
 
 void DataDirectory::set_aside(const std::string& name, const std::string& reason) {
   const std::string path = path_ + "/" + name;
-  const std::string kept = path + ".damaged";
-  std::error_code ignored;
-  std::filesystem::remove_all(kept, ignored);  // it may exist since an earlier start
+  const std::string kept = unused_damaged_path(path);
   if (::rename(path.c_str(), kept.c_str()) != 0) refuse_with_errno(path, "renamed", errno);
   warnings_.push_back("data_dir: " + path + " is damaged (" + reason + ") and was renamed to " + kept);
 }

@@ -28,7 +28,8 @@ std::string generation_path(const std::string& directory, std::uint64_t generati
 std::string damaged_path(const std::string& directory, std::uint64_t generation);
 std::string unreadable_path(const std::string& directory, std::uint64_t generation);
 
-/// The directory of the checked instances that have changed since the last snapshot. Its files are snapshots too.
+/// The directory of the database. 0.3.0 keeps small snapshots there, with the checked instances that have changed
+/// lately.
 std::string checked_directory_of(const std::string& data_directory);
 
 /// Removes a file. Succeeds if there is none.

@@ -85,7 +85,7 @@ struct SnapshotReading {
 
 /// Delivers the newest generation that is complete and that the sink accepts. A file is verified completely before its
 /// first chunk is delivered, and again during delivery. Memory is limited by chunk_bytes_max, whatever the file
-/// contains. A refused file is renamed to `*.damaged`, and the newest of these is kept. A file that may not be opened
+/// contains. A refused file is renamed to `*.damaged`, and never removed. A file that may not be opened
 /// is not renamed. One that fails to be read for another reason is kept for good, as `*.unreadable`. It is normal if
 /// there is no snapshot or no directory.
 SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink);

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/store/damaged_files.hpp"
 #include "server/store/snapshot_directory.hpp"
 #include "server/store/snapshot_file.hpp"
 #include "server/store/snapshot_format.hpp"
@@ -117,13 +118,10 @@ Problem Pass::read_trailer() {
   return std::nullopt;
 }
 
-/// Renames a refused file, or deletes it if a newer damaged one is kept. Returns what became of it.
+/// Renames a refused file. Returns what became of it.
 std::string put_aside(const std::string& directory, std::uint64_t generation) {
   const std::string path = generation_path(directory, generation);
-  const std::vector<std::uint64_t> damaged = list_snapshots(directory).damaged;
-  if (!damaged.empty() && damaged.front() > generation)
-    return remove_file(path).value_or("it was deleted, because a newer damaged snapshot is kept");
-  const std::string aside = damaged_path(directory, generation);
+  const std::string aside = unused_damaged_path(path);
   if (::rename(path.c_str(), aside.c_str()) != 0) return failure("it", "renamed", errno);
   return "it is kept as " + aside;
 }
@@ -134,12 +132,6 @@ std::string keep_unreadable(const std::string& directory, std::uint64_t generati
   const std::string aside = unreadable_path(directory, generation);
   if (::rename(path.c_str(), aside.c_str()) != 0) return failure("it", "renamed", errno);
   return "it is kept as " + aside;
-}
-
-void keep_newest_damaged(const std::string& directory) {
-  const SnapshotListing listing = list_snapshots(directory);
-  for (std::size_t i = 1; i < listing.damaged.size(); ++i)
-    remove_if_readable(damaged_path(directory, listing.damaged[i]));
 }
 
 /// Returns true if this generation was delivered. If it was refused, returns false and adds the reason to `reading`.
@@ -186,7 +178,6 @@ SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink) 
     reading.unreadable.push_back(unreadable_path(directory, generation));
   for (const std::uint64_t generation : listing.generations)
     if (try_generation(directory, generation, sink, reading)) break;
-  if (!reading.refused.empty()) keep_newest_damaged(directory);
   return reading;
 }
 

@@ -30,7 +30,7 @@ Problem prune(const std::string& directory, const SnapshotListing& listing) {
   };
   for (std::size_t i = generations_kept - 1; i < listing.generations.size(); ++i)
     remove(generation_path(directory, listing.generations[i]));
-  for (std::size_t i = 1; i < listing.damaged.size(); ++i) remove(damaged_path(directory, listing.damaged[i]));
+
   return first;
 }
 

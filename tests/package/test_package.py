@@ -51,7 +51,7 @@ class Contents(unittest.TestCase):
 
     def test_the_package_depends_on_its_libraries(self):
         needs = packages.field("Depends")
-        for name in ("adduser", "openssl", "libc6", "libssl3", "libsimdjson14", "libnghttp2-14", "libldns3"):
+        for name in ("adduser", "openssl", "libc6", "libssl3", "libsimdjson14", "libnghttp2-14", "libldns3", "libsqlite3-0"):
             self.assertIn(name, needs)
         self.assertNotIn("-dev", needs)
 

@@ -1,0 +1,56 @@
+#include "server/store/damaged_files.hpp"
+
+#include <algorithm>
+
+#include <sys/stat.h>
+#include <filesystem>
+
+#include "server/store/file.hpp"
+#include "server/store/snapshot_directory.hpp"
+
+namespace muster::store {
+namespace {
+
+/// It has the file's time and size, so that it does not count for a later file of the same name.
+std::string recovery_mark_of(const std::filesystem::path& path) {
+  struct stat status {};
+  ::stat(path.c_str(), &status);
+  return path.parent_path() /
+         (".recovered-" + std::to_string(status.st_mtim.tv_sec) + "-" + std::to_string(status.st_size));
+}
+
+bool is_name_taken(const std::string& path) {
+  struct stat status {};
+  return ::lstat(path.c_str(), &status) == 0;
+}
+
+}  // namespace
+
+std::string unused_damaged_path(const std::string& path) {
+  std::string aside = path + ".damaged";
+  for (unsigned number = 2; is_name_taken(aside) || is_name_taken(aside + "-wal"); ++number)
+    aside = path + ".damaged." + std::to_string(number);
+  return aside;
+}
+
+std::vector<std::string> unrecovered_files(const std::string& data_directory) {
+  std::vector<std::string> out;
+  for (const std::string& directory : {data_directory, checked_directory_of(data_directory)}) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+         entry.increment(error)) {
+      const std::string name = entry->path().filename();
+      const bool has_records = name.starts_with("snapshot-") || name.starts_with("durable.db");
+      const bool is_set_aside = name.find(".damaged") != std::string::npos || name.ends_with(".unreadable");
+      if (has_records && is_set_aside && !is_name_taken(recovery_mark_of(entry->path()))) out.push_back(entry->path());
+    }
+  }
+  std::ranges::sort(out);
+  return out;
+}
+
+void mark_recovered(const std::string& path) {
+  create_file(recovery_mark_of(path));
+}
+
+}  // namespace muster::store

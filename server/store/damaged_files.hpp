@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+// A damaged file is never deleted. It gets another name, and stays until an operator removes it.
+namespace muster::store {
+
+/// Returns `PATH.damaged`, with a number after it if that name is taken.
+std::string unused_damaged_path(const std::string& path);
+
+/// The snapshots and databases that were set aside, and whose content no peer has supplied. They are ordered.
+std::vector<std::string> unrecovered_files(const std::string& data_directory);
+
+/// Notes that a peer has supplied the content, in an empty file beside it.
+void mark_recovered(const std::string& path);
+
+}  // namespace muster::store

@@ -1,0 +1,233 @@
+#include "server/store/database.hpp"
+
+#include <cstdint>
+#include <optional>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <tuple>
+
+#include "proto/model/hex.hpp"
+#include "server/store/damaged_files.hpp"
+#include "server/store/snapshot_directory.hpp"
+#include "server/store/snapshot_format.hpp"
+#include "server/store/sqlite.hpp"
+
+namespace muster::store {
+namespace {
+
+constexpr std::int64_t database_format = 1;
+constexpr std::uint64_t room_bytes_min = std::uint64_t{64} << 10;
+
+// With an exclusive lock, the WAL needs no file of shared memory, for which a full disk would have no room.
+constexpr const char* lock_sql = "PRAGMA locking_mode = EXCLUSIVE";
+constexpr const char* schema_sql = R"(
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = FULL;
+  PRAGMA journal_size_limit = 8388608;
+  BEGIN;
+  CREATE TABLE IF NOT EXISTS records (service TEXT, id TEXT, record BLOB, checksum INTEGER, PRIMARY KEY (service, id));
+  CREATE TABLE IF NOT EXISTS commits AS SELECT 0 AS count;
+  PRAGMA user_version = 1;
+  COMMIT)";
+constexpr const char* put_sql = R"(
+  INSERT INTO records VALUES (CAST(?1 AS TEXT), CAST(?2 AS TEXT), ?3, ?4)
+  ON CONFLICT (service, id) DO UPDATE SET record = ?3, checksum = ?4 WHERE record IS NOT ?3)";
+
+std::int64_t checksum_of(const Row& row) {
+  return static_cast<std::int64_t>(checksum(row.bytes, checksum(row.key.id, checksum(row.key.service, 0))));
+}
+
+std::int64_t number_from(const sqlite::Connection& connection, const char* sql) {
+  sqlite::Statement query(connection, sql);
+  return query.next() ? query.number(0) : 0;
+}
+
+std::uintmax_t size_of_file(const std::string& path) {
+  std::error_code missing;
+  const std::uintmax_t size = std::filesystem::file_size(path, missing);
+  return missing ? 0 : size;
+}
+
+std::int64_t counted_commits(const std::string& path) {
+  std::int64_t count = 0;
+  std::ifstream(path) >> count;
+  return count;
+}
+
+/// A damaged page ends a pass over the table. A second pass from the other end finds the rows behind it.
+void read_rows(const sqlite::Connection& connection, DatabaseReading& out) {
+  for (const char* sql : {"SELECT * FROM records ORDER BY rowid", "SELECT * FROM records ORDER BY rowid DESC"}) {
+    try {
+      for (sqlite::Statement query(connection, sql); query.next();) {
+        Row row{{std::string(query.bytes(0)), std::string(query.bytes(1))}, std::string(query.bytes(2))};
+        if (checksum_of(row) == query.number(3))
+          out.rows.push_back(std::move(row));
+        else
+          out.damage = "a record has a wrong checksum";
+      }
+      return;
+    } catch (const sqlite::Error& error) {
+      out.damage = error.what();
+    }
+  }
+}
+
+/// Without a WAL, SQLite is told not to create one.
+sqlite::Connection open_for_reading(const std::string& path, bool has_wal) {
+  std::string uri = "file:";
+  for (const char c : path) model::append_hex(uri += '%', static_cast<std::uint8_t>(c), 2);
+  sqlite::Connection connection(has_wal ? uri : uri + "?immutable=1",
+                                SQLITE_OPEN_URI | (has_wal ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY));
+  sqlite3_db_config(connection.handle(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  connection.execute(lock_sql);
+  return connection;
+}
+
+/// Returns the number of commits.
+std::int64_t read_content(const sqlite::Connection& connection, DatabaseReading& out) {
+  const std::int64_t format = number_from(connection, "PRAGMA user_version");
+  if (format == 0 && number_from(connection, "SELECT count(*) FROM sqlite_master") == 0)
+    return 0;  // its creation was interrupted
+  read_rows(connection, out);
+  if (format != database_format) out.damage = "its format is unknown";
+  sqlite::Statement check(connection, "PRAGMA integrity_check(1)");
+  if (!check.next() || check.bytes(0) != "ok") out.damage = "its pages do not fit together";
+  return number_from(connection, "SELECT count FROM commits");
+}
+
+ino_t inode_of(const std::string& path) {
+  struct stat status {};
+  return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+}
+
+}  // namespace
+
+std::array<std::string, 3> database_files(const std::string& data_directory) {
+  // Here, the commands with which 0.3.0 restores a backup remove them too.
+  const std::string path = checked_directory_of(data_directory) + "/durable.db";
+  return {path, path + "-wal", path + "-commits"};
+}
+
+DatabaseReading read_database(const std::string& data_directory) {
+  const auto [path, wal, counter] = database_files(data_directory);
+  DatabaseReading out;
+  try {
+    const bool has_wal = size_of_file(wal) > 0, exists = size_of_file(path) > 0;
+    const std::int64_t commits = exists ? read_content(open_for_reading(path, has_wal), out) : 0;
+    if (!out.damage && (commits < counted_commits(counter) || (has_wal && !exists)))
+      out.damage = "some of its writes are missing";
+  } catch (const sqlite::Error& error) {
+    if (error.code == SQLITE_BUSY)
+      out.inaccessible = path + ": another program has it open; end that program";
+    else if (error.code == SQLITE_NOMEM || error.code == SQLITE_CANTOPEN)
+      out.inaccessible = path + ": cannot be read: " + error.what();
+    else
+      out.damage = error.what();
+  }
+  if (out.damage) out.damage = path + ": is damaged: " + *out.damage;
+  return out;
+}
+
+struct Database::Open {
+  sqlite::Connection connection;
+  FileDescriptor counter;
+  ino_t inode;
+  sqlite::Statement put{connection, put_sql};
+  sqlite::Statement count{connection, "UPDATE commits SET count = ?"};
+  std::int64_t commits = number_from(connection, "SELECT count FROM commits");
+};
+
+Database::Database(std::string data_directory, bool is_damaged)
+    : data_directory_(std::move(data_directory)), files_(database_files(data_directory_)), is_damaged_(is_damaged) {
+  set_aside_if_damaged();
+}
+
+Database::~Database() = default;
+
+Problem Database::put(const std::vector<Row>& rows) {
+  return transact([&] {
+    for (const Row& row : rows) open_->put.run(row.key.service, row.key.id, row.bytes, checksum_of(row));
+  });
+}
+
+Problem Database::erase_if(const std::function<bool(const model::Key&, std::string_view)>& is_obsolete) {
+  if (size_of_file(files_[0]) == 0) return std::nullopt;
+  return transact([&] {
+    std::vector<std::int64_t> obsolete;
+    for (sqlite::Statement query(open_->connection, "SELECT service, id, record, rowid FROM records"); query.next();)
+      if (is_obsolete({std::string(query.bytes(0)), std::string(query.bytes(1))}, query.bytes(2)))
+        obsolete.push_back(query.number(3));
+    sqlite::Statement erase(open_->connection, "DELETE FROM records WHERE rowid = ?");
+    for (const std::int64_t row : obsolete) erase.run(row);
+  });
+}
+
+Problem Database::check_room() const {
+  struct statvfs disk {};
+  const std::string directory = checked_directory_of(data_directory_);
+  if (::statvfs(directory.c_str(), &disk) != 0 && ::statvfs(data_directory_.c_str(), &disk) != 0) return std::nullopt;
+  if (disk.f_blocks == 0 || std::uint64_t{disk.f_bavail} * disk.f_frsize >= room_bytes_min) return std::nullopt;
+  return failure(files_[0], "written", ENOSPC);
+}
+
+Problem Database::open() {
+  const std::string directory = checked_directory_of(data_directory_);
+  if (Problem problem = set_aside_if_damaged()) return problem;
+  if (Problem problem = create_directory(directory, data_directory_)) return problem;
+  // Records may have secrets. SQLite would let all users read the file, and gives the WAL the same rights.
+  const auto open_private = [](const std::string& path) {
+    return FileDescriptor(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  };
+  if (!open_private(files_[0]).is_open()) return failure(files_[0], "written", errno);
+  sqlite::Connection connection(std::filesystem::absolute(files_[0]), SQLITE_OPEN_READWRITE);
+  connection.execute(lock_sql);
+  connection.execute(schema_sql);
+  open_.reset(
+      new Open{std::move(connection), open_private(files_[2]), inode_of(files_[0])});  // NOLINT(modernize-make-unique)
+  return std::nullopt;
+}
+
+Problem Database::set_aside_if_damaged() {
+  if (!is_damaged_) return std::nullopt;
+  // SQLite finds a WAL by the name of its database. The count goes last: until then, each start notices the damage.
+  const std::string aside = unused_damaged_path(files_[0]);
+  for (const std::string& file : files_)
+    if (::rename(file.c_str(), (aside + file.substr(files_[0].size())).c_str()) != 0 && errno != ENOENT)
+      return failure(file, "renamed", errno);
+  is_damaged_ = false;
+  return std::nullopt;
+}
+
+Problem Database::transact(const std::function<void()>& write) {
+  if (open_ && inode_of(files_[0]) != open_->inode) {  // writes to a removed file would succeed
+    open_.reset();
+    is_damaged_ = found_damage_ = true;
+    return files_[0] + ": was removed or replaced while the node was running";
+  }
+  if (check_room()) open_.reset();  // this frees the room of the WAL, if its pages fit into the database
+  if (Problem problem = check_room()) return problem;
+  try {
+    if (Problem problem = open_ ? std::nullopt : open()) return problem;
+    open_->connection.execute("BEGIN");
+    write();
+    open_->count.run(++open_->commits);
+    open_->connection.execute("COMMIT");
+  } catch (const sqlite::Error& error) {
+    open_.reset();
+    if (error.code == SQLITE_CORRUPT || error.code == SQLITE_NOTADB) is_damaged_ = found_damage_ = true;
+    if (error.code == SQLITE_FULL) return failure(files_[0], "written", ENOSPC);
+    if (error.code == SQLITE_IOERR && error.system_error != 0) return failure(files_[0], "written", error.system_error);
+    return files_[0] + ": cannot be written: " + error.what();
+  }
+  const std::string count = std::to_string(open_->commits) + '\n';
+  std::ignore = ::pwrite(open_->counter.get(), count.data(), count.size(), 0);
+  return std::nullopt;
+}
+
+}  // namespace muster::store

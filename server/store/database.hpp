@@ -1,0 +1,67 @@
+#pragma once
+
+#include <array>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <memory>
+
+#include "proto/model/record.hpp"
+#include "server/store/file.hpp"
+
+// The SQLite database of the durable records. All functions block on the disk.
+//
+// SQLite has no checksums in its pages, so each row has one. And it takes a damaged WAL for one that ends early. So the
+// commits are counted twice: in the database, and afterwards in a small file. That file is not synced and may lag, but
+// if it is ahead, commits are lost.
+namespace muster::store {
+
+struct Row {
+  model::Key key;
+  std::string bytes;  ///< only the caller interprets them
+};
+
+/// The database, its WAL, and the count of its commits. Some may not exist.
+std::array<std::string, 3> database_files(const std::string& data_directory);
+
+struct DatabaseReading {
+  std::vector<Row> rows;  ///< after damage, those that could still be read
+  Problem damage;
+  Problem inaccessible;  ///< the files may be sound, but this process cannot use them
+};
+
+/// Changes no content, and works on a full disk. It is normal if there is no database.
+DatabaseReading read_database(const std::string& data_directory);
+
+/// Opens or creates the database at the first write, and again after each failure. Use it on one thread at a time.
+class Database {
+ public:
+  /// If `is_damaged`, the files are set aside, and nothing is written until that has succeeded.
+  Database(std::string data_directory, bool is_damaged);
+  ~Database();
+
+  /// Replaces these rows in one transaction, and syncs it.
+  Problem put(const std::vector<Row>& rows);
+  Problem erase_if(const std::function<bool(const model::Key&, std::string_view bytes)>& is_obsolete);
+  /// Fails if the disk is full. It writes nothing.
+  Problem check_room() const;
+  /// Whether the files were found damaged since the last call. All rows must then be put again.
+  bool take_damage() { return std::exchange(found_damage_, false); }
+
+ private:
+  struct Open;
+  Problem open();
+  Problem set_aside_if_damaged();
+  Problem transact(const std::function<void()>& write);
+
+  const std::string data_directory_;
+  const std::array<std::string, 3> files_;
+  bool is_damaged_;
+  bool found_damage_ = false;
+  std::unique_ptr<Open> open_;
+};
+
+}  // namespace muster::store

@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include <sqlite3.h>
+#include <memory>
+#include <stdexcept>
+
+// Owners of SQLite's handles. Their errors are exceptions, which never leave this folder.
+namespace muster::store::sqlite {
+
+struct Error : std::runtime_error {
+  explicit Error(sqlite3* connection)
+      : std::runtime_error(sqlite3_errmsg(connection)),
+        code(sqlite3_errcode(connection)),
+        system_error(sqlite3_system_errno(connection)) {}
+  int code;
+  int system_error;  ///< an errno, which may be of an earlier call
+};
+
+class Connection {
+ public:
+  Connection(const std::string& path, int flags) {
+    sqlite3* opened = nullptr;
+    const int code = sqlite3_open_v2(path.c_str(), &opened, flags | SQLITE_OPEN_NOMUTEX, nullptr);
+    handle_.reset(opened);
+    if (code != SQLITE_OK) throw Error(opened);
+  }
+  sqlite3* handle() const { return handle_.get(); }
+  void execute(const char* sql) const {
+    if (sqlite3_exec(handle(), sql, nullptr, nullptr, nullptr) != SQLITE_OK) throw Error(handle());
+  }
+
+ private:
+  std::unique_ptr<sqlite3, decltype(&sqlite3_close_v2)> handle_{nullptr, sqlite3_close_v2};
+};
+
+class Statement {
+ public:
+  Statement(const Connection& connection, const char* sql) {
+    sqlite3_stmt* prepared = nullptr;
+    if (sqlite3_prepare_v2(connection.handle(), sql, -1, &prepared, nullptr) != SQLITE_OK)
+      throw Error(connection.handle());
+    handle_.reset(prepared);
+  }
+
+  /// Executes a statement that returns no rows.
+  template <class... Values>
+  void run(const Values&... values) {
+    int place = 0;
+    (bind(++place, values), ...);
+    next();
+    sqlite3_reset(handle_.get());
+  }
+
+  /// Moves to the next row. Returns false if there is none.
+  bool next() {
+    const int code = sqlite3_step(handle_.get());
+    if (code != SQLITE_ROW && code != SQLITE_DONE) throw Error(sqlite3_db_handle(handle_.get()));
+    return code == SQLITE_ROW;
+  }
+  std::int64_t number(int column) const { return sqlite3_column_int64(handle_.get(), column); }
+  /// Valid until the next row.
+  std::string_view bytes(int column) const {
+    const auto* first = static_cast<const char*>(sqlite3_column_blob(handle_.get(), column));
+    return {first, static_cast<std::size_t>(sqlite3_column_bytes(handle_.get(), column))};
+  }
+
+ private:
+  void bind(int place, std::int64_t number) { sqlite3_bind_int64(handle_.get(), place, number); }
+  void bind(int place, const std::string& bytes) {
+    sqlite3_bind_blob64(handle_.get(), place, bytes.c_str(), bytes.size(), nullptr);
+  }
+
+  std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_finalize)> handle_{nullptr, sqlite3_finalize};
+};
+
+}  // namespace muster::store::sqlite
