@@ -42,6 +42,8 @@ class Forward(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
         is_list = self.path.partition("?")[0].endswith("/apps/")
         chosen = relay.next_lists_from.pop() if is_list and relay.next_lists_from else relay.test.node
+        if self.command == "POST" and relay.registers_at:
+            chosen = relay.registers_at
         node = http.client.HTTPConnection("127.0.0.1", chosen.port, source_address=(relay.source, 0))
         with closing(node):
             node.request(self.command, self.path, body or None, dict(self.headers) | relay.added)
@@ -88,13 +90,14 @@ class Program(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Forward)
         self.test, self.registers, self.reads = test, registers, 0
         self.source = f"127.0.1.{len(test.programs) + 1}"
-        self.next_lists_from = []
+        self.next_lists_from, self.registers_at = [], None
         self.added = PROXY_HEADERS if proxied else {}
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
         url = f"http://python:{token}@127.0.0.1:{self.server_port}/eureka"
         settings = {"eureka_server": f"{url},{url}/v2" if registers == proxied else url, "should_register": registers,
                     "instance_port": self.server_port, **more}
         if next_node:
+            self.added = {"Host": f"127.0.0.1:{test.node.port}"}  # as without a relay
             settings["eureka_server"] = f"{url},http://python:{token}@127.0.0.1:{next_node.port}/eureka"
         self.pipe, far = multiprocessing.Pipe()
         self.process = multiprocessing.get_context("spawn").Process(target=run_client, args=(far, settings))
@@ -238,6 +241,26 @@ class Refusals(unittest.TestCase):
         self.node, other = self.filled_node(f"[limits]\ninstances = {INSTANCES}\n"), self.filled_node()
         program = Program(self, self.token, registers=True, proxied=False, next_node=other)
         self.assertEqual(program.ask("PYTHON"), (1, 0))
+
+    def test_a_reader_shares_its_address_with_a_program_that_has_just_registered(self):
+        self.node = self.unready_node()
+        writer = Program(self, self.token, registers=True, proxied=False, should_discover=False)
+        writer.ask("SHOP")
+        self.programs.append(Program(self, self.token, registers=False, proxied=False))
+        self.assertEqual(self.programs[0].source, writer.source)
+        self.all_poll()
+        self.node = self.filled_node()
+        self.all_go_on()
+
+    def test_a_tcp_balancer_gives_only_the_registration_to_a_node_that_refuses_it(self):
+        self.node, other = self.filled_node(), self.filled_node()
+        full = self.start_node("--peer", f"127.0.0.1:{other.port}", config="[limits]\ninstances = 1\n")
+        eventually(PATIENCE_S, lambda: self.assertEqual(full.get("/readyz").status, 200))
+        self.programs.append(Program(self, self.token, registers=True, proxied=False))
+        self.all_know("PYTHON", 1)
+        self.programs[0].registers_at, self.node = full, other
+        self.all_poll()
+        self.all_go_on()
 
     def test_a_registration_that_is_too_large_is_reported_at_the_start(self):
         self.node = self.filled_node("[http]\nbody_bytes = 65536\n")

@@ -140,7 +140,10 @@ class EurekaApi::Impl {
         reads_(registry, background, settings_, [] { return std::chrono::steady_clock::now(); }),
         writes_(registry, access, send_away, settings_),
         batches_(registry, access, settings_),
-        status_page_(settings_, std::move(replicas), registry.wall_ms()) {}
+        status_page_(settings_, replicas, registry.wall_ms()),
+        python_refusals_([this, now = std::move(replicas)](std::string_view host) {
+          return registry_.core().refill().single || (now && std::ranges::count(now().own, host) > 0);
+        }) {}
 
   void handle(const Request& request, Responder& responder);
   void reconfigure(Settings settings);
@@ -200,8 +203,8 @@ void EurekaApi::Impl::handle(const Request& request, Responder& responder) {
   if (const auto problem = access_.admit(exchange.request, route->role, traffic_of(*route), Overload::delay))
     return respond_error(exchange, problem->status, problem->detail);
   if (route->handler == RouteHandler(&Writes::renew)) request.connection->renews = true;
-  if (request.method == Method::post && !registry_.ready())
-    python_refusals_.note_registration_while_not_ready(request, registry_.monotonic());
+  exchange.sends_to_next_url =
+      request.method == Method::post && !registry_.ready() && python_refusals_.would_keep_status(request);
   if (std::holds_alternative<ReadHandler>(route->handler) && !registry_.ready())
     return respond_not_ready(responder, exchange.error_format);
 

@@ -21,37 +21,30 @@ bool redirect_to_same_url(const Request& request, Response& refusal) {
   return true;
 }
 
+std::size_t hash_of_client(const Request& request) {
+  constexpr std::string_view apps = "/apps/";
+  const std::size_t at = request.path().find(apps);
+  const std::string_view rest = at == std::string_view::npos ? "" : request.path().substr(at + apps.size());
+  return std::hash<std::string>{}(request.caller->address + " " + std::string(rest.substr(0, rest.find('/'))));
+}
+
 }  // namespace
 
-PythonRefusals::Address* PythonRefusals::remember(const Request& request, core::Monotonic now) {
+/// Each registration but the first follows a refused heartbeat or registration.
+bool PythonRefusals::would_keep_status(const Request& request) const {
+  const ClientKind kind = client_kind(request);
+  return kind.py_eureka_client && !kind.proxied && request.caller && last_refused_.size() < clients_max &&
+         !last_refused_.contains(hash_of_client(request)) && is_own_host_(request.header("Host"));
+}
+
+void PythonRefusals::note_refused_write(const Request& request, core::Monotonic now) {
   constexpr std::chrono::minutes memory{10};  // longer than any usual interval between heartbeats
   if (now >= next_sweep_) {
-    std::erase_if(by_address_, [&](const auto& item) { return now - item.second.seen > memory; });
+    std::erase_if(last_refused_, [&](const auto& item) { return now - item.second > memory; });
     next_sweep_ = now + std::chrono::minutes(1);
   }
-  if (!request.caller || (by_address_.size() >= addresses_max && !by_address_.contains(request.caller->address)))
-    return nullptr;
-  Address& address = by_address_[request.caller->address];
-  address.seen = now;
-  return &address;
-}
-
-/// Keeps the exception short, since a client that only reads may share the address.
-void PythonRefusals::note_registration_while_not_ready(const Request& request, core::Monotonic now) {
-  Address* const address = client_kind(request).py_eureka_client ? remember(request, now) : nullptr;
-  if (address == nullptr) return;
-  address->lists_may_fail_until = now + std::chrono::seconds(3);
-  address->lists_that_may_fail = 2;  // It asks its last server, and then begins with the first of its list.
-}
-
-bool PythonRefusals::may_keep_status(const Request& request, core::Monotonic now) {
-  Address* const address = remember(request, now);
-  if (address == nullptr) return false;
-  // Each registration but the first follows a refused heartbeat or registration.
-  if (request.method != Method::get) return !std::exchange(address->had_write_refused, true);
-  if (now >= address->lists_may_fail_until || address->lists_that_may_fail == 0) return false;
-  --address->lists_that_may_fail;
-  return true;
+  if (request.caller && (last_refused_.size() < clients_max || last_refused_.contains(hash_of_client(request))))
+    last_refused_[hash_of_client(request)] = now;
 }
 
 void PythonRefusals::adapt(const Request& request, Response& refusal, core::Monotonic now) {
@@ -63,7 +56,11 @@ void PythonRefusals::adapt(const Request& request, Response& refusal, core::Mono
       kind.async_python && is_delta && refusal.status >= 500 && request.header("Accept") == "*/*";
   if (!kind.py_eureka_client && !may_be_that_client) return;
   if (reads && !is_delta && !request.path().ends_with("/apps/")) return;
-  if (!is_delta && !kind.proxied && may_keep_status(request, now)) return;
+  if (!reads) {
+    const bool keeps_status = would_keep_status(request);
+    note_refused_write(request, now);
+    if (keeps_status) return;
+  }
   // With a wrong path, the client can only gain by trying its next URL.
   if (refusal.status == 404 || refusal.status == 405 || (!reads && request.method != Method::post)) return;
   refusal.add_header("X-Muster-Status", std::to_string(refusal.status)).add_header("Cache-Control", "no-store");

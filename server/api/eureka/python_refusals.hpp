@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -21,30 +22,26 @@ namespace muster::api::eureka {
 /// * A registration gets 202 in place of 204. The next heartbeat fails, which the client reports, and it registers
 ///   again. Heartbeats may fail, since a registration always follows them.
 ///
-/// But only an error status makes the client try its next URL. So two refusals keep theirs, because the client will
-/// register, and thereby find a server, before its next poll: that of its first registration, and that of the list
-/// which it reads after it has registered at a node that is not ready. Behind a proxy, a node sees too little to tell
-/// these.
+/// But only an error status makes the client try its next URL. So the refusal of its first registration keeps its
+/// status: the client will register again, and thereby find a server, before its next poll. A node can tell the first
+/// from the others only if it sees all of the client's refusals, which it may not behind a balancer.
 class PythonRefusals {
  public:
+  /// `is_own_host` tells whether a Host header leads to this node alone.
+  explicit PythonRefusals(std::function<bool(std::string_view)> is_own_host) : is_own_host_(std::move(is_own_host)) {}
+
   void adapt(const Request& request, Response& refusal, core::Monotonic now);
-  void note_registration_while_not_ready(const Request& request, core::Monotonic now);
+  /// Whether this write is that client's, and its refusal would keep its status.
+  bool would_keep_status(const Request& request) const;
 
  private:
   /// Further clients get a status of success, until one of these is forgotten.
-  static constexpr std::size_t addresses_max = 10'000;
+  static constexpr std::size_t clients_max = 10'000;
 
-  struct Address {
-    core::Monotonic seen{0};
-    bool had_write_refused = false;
-    core::Monotonic lists_may_fail_until{0};
-    unsigned lists_that_may_fail = 0;
-  };
+  void note_refused_write(const Request& request, core::Monotonic now);
 
-  Address* remember(const Request& request, core::Monotonic now);
-  bool may_keep_status(const Request& request, core::Monotonic now);
-
-  std::map<std::string, Address> by_address_;
+  const std::function<bool(std::string_view)> is_own_host_;
+  std::map<std::size_t, core::Monotonic> last_refused_;  ///< by a hash of the address and the application
   core::Monotonic next_sweep_{0};
 };
 
