@@ -1,6 +1,7 @@
 #include "client/cli/change/batch.hpp"
 
 #include <optional>
+#include <utility>
 
 #include "client/cli/output.hpp"
 #include "client/cli/sentences.hpp"
@@ -18,6 +19,7 @@ struct BatchResult {
   std::int64_t done = 0;
   std::int64_t unconfirmed = 0;
   std::int64_t isolated = 0;
+  std::string last_warning;
 };
 
 Document write_one(Session& session, const Batch& batch, const Document& row, BatchResult& result) {
@@ -36,6 +38,8 @@ Document write_one(Session& session, const Batch& batch, const Document& row, Ba
   }
   session.heard(response->node, response->isolated);
   ++result.done;
+  if (!response->warning.empty() && std::exchange(result.last_warning, response->warning) != response->warning)
+    note("warning: " + response->warning);
   if (response->isolated) ++result.isolated;
   if (response->acknowledged.find("no peer in time") != std::string::npos) ++result.unconfirmed;
   return row.with("result", "done")

@@ -27,6 +27,7 @@ int run_retire(const Arguments& arguments) {
     print_line("Retired the " + retired["kind"].text() + " " + shown_service(retired["name"].text()) +
                ". If it returns, it counts again.");
   }
+  if (!response->warning.empty()) note("warning: " + response->warning);
   if (retired["known"].is_false())
     note("warning: " + session.node() + " does not remember this node; check that Prometheus calls it so");
   if (const std::string earlier = joined(retired["earlier_releases"]); !earlier.empty())

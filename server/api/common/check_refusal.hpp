@@ -21,8 +21,8 @@ inline std::string check_refusal_text(const core::Outcome& outcome) {
     case core::CheckRefusal::not_saved:
       break;
   }
-  return "the node cannot save checked instances, so they would not survive a crash; its log names the cause, such as "
-         "a full disk in data_dir. Repeat the request, even if the instance is listed";
+  return "the node cannot save checked instances, and no peer can, so the change would not survive a crash; its log "
+         "names the cause, such as a full disk in data_dir. Repeat the request, even if it seems to have worked";
 }
 
 }  // namespace muster::api

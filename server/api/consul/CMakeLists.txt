@@ -5,5 +5,6 @@ target_sources(muster_api PRIVATE
   listed.cpp
   lists.cpp
   reads.cpp
+  unknown_removals.cpp
   writes.cpp
 )

@@ -12,6 +12,7 @@
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/http/content.hpp"
+#include "server/api/http/warning.hpp"
 
 namespace muster::api::consul {
 namespace {
@@ -32,12 +33,10 @@ void refuse_field(const Exchange& exchange, const model::FieldError& error) {
   exchange.fail(400, "Invalid request: " + cut_to(error.field, shown_bytes_max) + " " + error.message);
 }
 
-/// Whether the instance has registered itself, with an id that the instances on other hosts get too.
-bool has_id_of_its_host(const core::Entry& entry) {
-  const wire::Service service = registered_service(entry);
-  const bool is_default = model::equal_ignoring_case(service.id, service.name) ||
-                          model::equal_ignoring_case(service.id, service.name + "-" + std::to_string(service.port));
-  return is_default && service.agent == model::addresses_in(*entry.record.registration->payload).address;
+/// Maintenance ends with the instance, unlike an operator's drain.
+std::vector<core::Command> removal_of(const core::Entry& entry) {
+  if (is_in_maintenance(entry.record)) return {core::Cancel{entry.key()}, core::ClearOverride{entry.key()}};
+  return {core::Cancel{entry.key()}};
 }
 
 /// Replaces the check with the same id, which keeps its state, or adds it.
@@ -67,7 +66,12 @@ bool Writes::read_body(const Exchange& exchange, Read read, Value& out) const {
 std::function<void(core::Outcome)> Writes::responding(const ExchangePtr& exchange) {
   return [this, exchange](const core::Outcome& outcome) {
     using core::CheckRefusal, core::Result;
-    if (core::executed(outcome.result)) return exchange->respond({});
+    if (core::executed(outcome.result)) {
+      Response response;
+      if (outcome.not_stored) add_warning(response, not_stored_warning);
+      return exchange->respond(std::move(response));
+    }
+    if (outcome.not_stored) return exchange->fail(503, "Not confirmed: " + check_refusal_text(outcome));
     if (outcome.result == Result::not_ready) return exchange->fail(503, starting);
     if (outcome.result == Result::limit_reached)
       return exchange->fail(503, "The registry is full: see the setting " + outcome.limit);
@@ -84,6 +88,9 @@ std::function<void(core::Outcome)> Writes::responding(const ExchangePtr& exchang
 // --- finding the instance
 
 void Writes::find(Search search) {
+  if (search.may_be_unknown)
+    search.asked_ms = core::HybridClock::physical_ms(
+        {std::max(registry_.core().clock(), core::HybridClock::clock_at(registry_.wall_ms())), {}});
   const Agents::Match first = match(search);
   if ((first.entry && first.is_own) || registry_.core().refill().single) return finish(search, first);
   Delayed& delayed = delayed_.emplace_back(*this, std::move(search));
@@ -120,8 +127,46 @@ void Writes::finish(const Search& search, const Agents::Match& match) {
   if (!registry_.ready()) return exchange.fail(503, starting);
   if (search.may_be_unknown && registry_.core().gauges().isolated)
     return exchange.fail(503, "This node is cut off from its peers, which may know the ID. Use another node.");
-  if (search.may_be_unknown) return exchange.respond({});
+  if (search.may_be_unknown) return remove_unknown(search);
   exchange.fail(404, (search.by == By::check_id ? "Unknown check ID " : "Unknown service ID ") + in_quotes(search.id));
+}
+
+/// See UnknownRemovals. Only a caller that may change every service can leave a request for an unknown one.
+void Writes::remove_unknown(const Search& search) {
+  const Request& request = search.exchange->request;
+  const std::vector<core::Key> known = agents_.keys(search.by, search.id);
+  std::vector<core::Command> commands;
+  const auto remove = [&](core::Key key) {
+    commands.emplace_back(core::Cancel{.key = std::move(key), .even_if_unknown = true, .as_of_ms = search.asked_ms});
+  };
+  for (const core::Key& key : known)
+    if (search.by == By::service_id && registry_.core().ended(key) &&
+        agents_.choose({key}, request.caller->address).is_own && access_.has_role(request, search.role, key.service))
+      remove(key);
+  if (access_.has_role(request, search.role, "*")) {
+    if (commands.empty()) remove(UnknownRemovals::key_of(search.by, search.id, ""));
+    remove(UnknownRemovals::key_of(search.by, search.id, request.caller->address));
+  } else if (commands.empty() && !registry_.core().hears_all_peers()) {
+    return search.exchange->fail(404,
+                                 "Unknown ID " + in_quotes(search.id) + ". A node that cannot be reached may know it.");
+  }
+  execute_all(search.exchange, nullptr, std::move(commands));
+}
+
+/// Responds when all are done. It is no error if an instance is gone already.
+void Writes::execute_all(const ExchangePtr& exchange, const core::CallerPtr& caller,
+                         std::vector<core::Command> commands) {
+  if (commands.empty()) return exchange->respond({});
+  struct Progress {
+    std::size_t open = 0;
+    core::Outcome worst;
+  };
+  const auto progress = std::make_shared<Progress>(Progress{commands.size(), {}});
+  for (core::Command& command : commands)
+    registry_.execute(caller, std::move(command), /*confirm=*/true, [this, exchange, progress](core::Outcome outcome) {
+      if (outcome.not_stored && core::executed(progress->worst.result)) progress->worst = std::move(outcome);
+      if (--progress->open == 0) responding(exchange)(progress->worst);
+    });
 }
 
 Writes::Delayed::Delayed(Writes& writes, Search search)
@@ -159,22 +204,27 @@ void Writes::register_service(const ExchangePtr& exchange) {
 }
 
 void Writes::put_with_known_checks(const ExchangePtr& exchange, wire::Service service) {
+  const bool replaces =
+      wire::parse_flag(exchange->target.parameter("replace-existing-checks").value_or("0")).value_or(false);
+  const auto edit = std::make_shared<core::CheckEdit>();
+  for (const model::Check& check : service.checks) edit->ids.push_back(check.id);
   if (const core::EntryPtr known = registry_.core().instance(wire::key_of(service)).entry) {
     // As in Consul, checks that the request does not name stay, unless it asks otherwise.
     const auto given = std::exchange(service.checks, registered_service(*known).checks);
-    if (wire::parse_flag(exchange->target.parameter("replace-existing-checks").value_or("0")).value_or(false))
+    if (replaces)
       std::erase_if(service.checks,
                     [&](const auto& check) { return std::ranges::count(given, check.id, &model::Check::id) == 0; });
     for (const model::Check& check : given) put_check(service, check);
   }
-  put(exchange, std::move(service));
+  put(exchange, std::move(service), replaces ? nullptr : edit);
 }
 
-void Writes::put(const ExchangePtr& exchange, wire::Service service) {
+void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit) {
   model::Instance instance;
   if (const auto error = wire::to_instance(service, settings_.instance, instance))
     return refuse_field(*exchange, *error);
   core::Register command{wire::key_of(service), model::pack(instance), model::reported_by(service.checks)};
+  command.check_edit = std::move(edit);
   // The nodes write the states of the checks into the registration. Such a write must not undo a newer registration.
   const core::EntryPtr known = registry_.core().instance(command.key).entry;
   // And a program that has restarted gets the whole time of its checks again.
@@ -184,29 +234,23 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service) {
   command.new_incarnation =
       known && (registered_service(*known) != service || std::ranges::any_of(service.checks, has_timer));
   const auto done = [this, exchange, key = command.key](core::Outcome outcome) {
+    if (!core::executed(outcome.result)) return responding(exchange)(std::move(outcome));
     // The same id on the same host was of another service until now.
+    std::vector<core::Command> commands;
     for (const core::Key& other : agents_.keys(By::service_id, key.id)) {
       const core::EntryPtr entry = registry_.core().instance(other).entry;
-      if (core::executed(outcome.result) && entry && other.id == key.id && other != key &&
+      if (entry && other.id == key.id && other != key &&
           access_.has_role(exchange->request, Role::register_, other.service))
-        cancel(exchange->request.caller, *entry, [](const core::Outcome&) {});
+        std::ranges::move(removal_of(*entry), std::back_inserter(commands));
     }
-    responding(exchange)(std::move(outcome));
+    execute_all(exchange, exchange->request.caller, std::move(commands));
   };
   registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, done);
 }
 
-/// Maintenance ends with the instance, unlike an operator's drain.
-void Writes::cancel(const core::CallerPtr& caller, const core::Entry& entry, std::function<void(core::Outcome)> done) {
-  const core::Key key = entry.key();
-  const bool in_maintenance = is_in_maintenance(entry.record);
-  registry_.execute(caller, core::Cancel{key}, /*confirm=*/true, std::move(done));
-  if (in_maintenance) registry_.execute(caller, core::ClearOverride{key}, [](const core::Outcome&) {});
-}
-
 void Writes::deregister_service(const ExchangePtr& exchange) {
   const auto found = [this, exchange](const core::Entry& entry) {
-    cancel(exchange->request.caller, entry, responding(exchange));
+    execute_all(exchange, exchange->request.caller, removal_of(entry));
   };
   find({exchange, By::service_id, exchange->name, Role::register_or_operate, found, /*may_be_unknown=*/true});
 }
@@ -218,12 +262,18 @@ void Writes::maintenance(const ExchangePtr& exchange) {
   if (!enable) return exchange->fail(400, "enable must be true or false");
   const auto found = [this, exchange, enables = *enable](const core::Entry& entry) {
     const bool is_kept_away = core::override_value(entry.record).value_or(core::Status::up) != core::Status::up;
-    if (enables ? is_kept_away : !is_in_maintenance(entry.record)) return exchange->respond({});
+    const bool in_maintenance = is_in_maintenance(entry.record);
+    if (!in_maintenance && (enables ? is_kept_away : core::override_value(entry.record).has_value()))
+      return exchange->respond({});
     std::string reason = cut_to(exchange->target.parameter("reason").value_or(""), maintenance_reason_bytes_max);
     std::ranges::replace_if(
         reason, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
-    core::Command command = core::ClearOverride{entry.key()};
-    if (enables)
+    // A request that changes nothing here is written too, since another node may have an earlier one.
+    core::Command command = core::ClearOverride{.key = entry.key(), .reason_prefix = std::string(maintenance_prefix)};
+    if (enables && in_maintenance)
+      command = core::SetOverride{
+          .key = entry.key(), .reason = entry.record.override_->reason, .by = entry.record.override_->by};
+    else if (enables)
       command = core::SetOverride{.key = entry.key(),
                                   .reason = std::string(maintenance_prefix) + (reason.empty() ? "no reason" : reason)};
     registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, responding(exchange));
@@ -233,14 +283,15 @@ void Writes::maintenance(const ExchangePtr& exchange) {
 
 // --- checks
 
-void Writes::change_checks(const ExchangePtr& exchange, const core::Key& key,
+void Writes::change_checks(const ExchangePtr& exchange, const core::Key& key, const std::string& check_id,
                            const std::function<void(wire::Service&)>& change) {
-  registry_.after_earlier_writes(key, [this, exchange, key, change] {
+  registry_.after_earlier_writes(key, [this, exchange, key, check_id, change] {
     const core::EntryPtr entry = registry_.core().instance(key).entry;
     if (!entry) return responding(exchange)({.result = core::Result::unknown_instance});
     wire::Service service = registered_service(*entry);
     change(service);
-    put(exchange, std::move(service));
+    put(exchange, std::move(service),
+        std::make_shared<const core::CheckEdit>(core::CheckEdit{{check_id}, /*only_checks=*/true}));
   });
 }
 
@@ -248,7 +299,7 @@ void Writes::register_check(const ExchangePtr& exchange) {
   wire::AddedCheck added;
   if (!read_body(*exchange, wire::read_added_check, added)) return;
   const auto found = [this, exchange, check = added.check](const core::Entry& entry) {
-    change_checks(exchange, entry.key(), [check](wire::Service& service) {
+    change_checks(exchange, entry.key(), check.id, [check](wire::Service& service) {
       put_check(service, check);
       wire::normalize(service);
     });
@@ -258,7 +309,7 @@ void Writes::register_check(const ExchangePtr& exchange) {
 
 void Writes::deregister_check(const ExchangePtr& exchange) {
   const auto found = [this, exchange](const core::Entry& entry) {
-    change_checks(exchange, entry.key(), [exchange](wire::Service& service) {
+    change_checks(exchange, entry.key(), exchange->name, [exchange](wire::Service& service) {
       std::erase_if(service.checks, [&](const model::Check& check) { return check.id == exchange->name; });
     });
   };

@@ -6,6 +6,7 @@
 
 #include "server/api/access/access.hpp"
 #include "server/api/consul/agents.hpp"
+#include "server/api/consul/unknown_removals.hpp"
 #include "server/api/watch/watch_hub.hpp"
 
 namespace muster::api::consul {
@@ -36,7 +37,8 @@ class Writes {
     std::string id;
     Role role;
     std::function<void(const core::Entry&)> found;
-    bool may_be_unknown = false;  ///< the response is then 200, and not 404
+    bool may_be_unknown = false;     ///< the response is then 200, and not 404
+    core::Incarnation asked_ms = 0;  ///< on the scale of versions
   };
 
   /// Waits for a registration that may be on its way from another node.
@@ -55,13 +57,14 @@ class Writes {
   void find(Search search);
   Agents::Match match(const Search& search);
   void finish(const Search& search, const Agents::Match& match);
+  void remove_unknown(const Search& search);
+  void execute_all(const ExchangePtr& exchange, const core::CallerPtr& caller, std::vector<core::Command> commands);
   template <class Read, class Value>
   bool read_body(const Exchange& exchange, Read read, Value& out) const;
   void put_with_known_checks(const ExchangePtr& exchange, wire::Service service);
-  void change_checks(const ExchangePtr& exchange, const core::Key& key,
+  void change_checks(const ExchangePtr& exchange, const core::Key& key, const std::string& check_id,
                      const std::function<void(wire::Service&)>& change);
-  void put(const ExchangePtr& exchange, wire::Service service);
-  void cancel(const core::CallerPtr& caller, const core::Entry& entry, std::function<void(core::Outcome)> done);
+  void put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit);
   void report(const ExchangePtr& exchange, model::CheckState state, std::string_view note);
   std::function<void(core::Outcome)> responding(const ExchangePtr& exchange);
 
@@ -70,6 +73,7 @@ class Writes {
   WatchHub& hub_;
   const Agents& agents_;
   const Settings& settings_;
+  UnknownRemovals unknown_removals_{registry_, agents_};
   std::list<Delayed> delayed_;  ///< at most one for each connection
 };
 

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "proto/model/status.hpp"
+#include "server/api/common/check_refusal.hpp"
 #include "server/api/common/client_kind.hpp"
 #include "server/api/common/conflict.hpp"
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/reads.hpp"
+#include "server/api/http/warning.hpp"
 
 namespace muster::api::eureka {
 namespace {
@@ -39,8 +41,9 @@ auto outcome_callback(const Exchange& exchange) {
       case core::Result::client_is_newer:
       case core::Result::cancelled:
       case core::Result::unknown_preservation:
-      case core::Result::check_refused:
         return respond_empty(*responder, 404);
+      case core::Result::check_refused:
+        return respond_error(*responder, 503, check_refusal_text(outcome), format);
       case core::Result::not_ready:
         return respond_not_ready(*responder, format);
     }
@@ -66,6 +69,7 @@ void respond_done(Responder& responder, unsigned status, const core::Outcome& ou
   Response response;
   response.status = status;
   warn_of_conflict(response, outcome, may_read);
+  if (outcome.not_stored) add_warning(response, not_stored_warning);
   responder.respond(std::move(response));
 }
 

@@ -83,7 +83,8 @@ struct HttpCall : Exchange {
  private:
   std::optional<wire::ServiceName> service_to_write(Role role) const;
   std::optional<core::Register> registration(const wire::ServiceName& service, wire::Host host) const;
-  Done respond_when_done(std::string json = {}) const;
+  Done respond_when_done() const;
+  void write_marks(std::vector<core::Command> commands, std::string json = {}) const;
   void update_instance(MarkUpdate::Kind kind);
   void update_metadata(MarkUpdate::Kind kind);
   void renew(wire::Host host, bool describes);

@@ -52,13 +52,12 @@ void HttpCall::set_health() {
         wire::Failure{wire::Code::invalid,
                       "health can be set only for a persistent instance whose cluster has the health checker NONE"}));
   const core::Registration& before = *entry->record.registration;
-  core::Register command{entry->key(), before.payload, healthy ? core::Status::up : core::Status::down};
+  const core::Status status = healthy ? core::Status::up : core::Status::down;
+  if (before.reported != core::Status::out_of_service) return write_marks({core::SetStatus{entry->key(), status}});
   // There is one reported status. An instance that has registered as disabled must stay so.
-  if (before.reported == core::Status::out_of_service) {
-    if (healthy) return respond_when_done()(std::nullopt);
-    command.override_ = before.reported;
-  }
-  naming.execute_all(request.caller, {std::move(command)}, respond_when_done());
+  if (healthy) return respond_when_done()(std::nullopt);
+  write_marks({core::Register{
+      .key = entry->key(), .payload = before.payload, .reported = status, .override_ = before.reported}});
 }
 
 }  // namespace muster::api::nacos

@@ -5,6 +5,7 @@
 #include "proto/nacos/read.hpp"
 #include "server/api/common/client_kind.hpp"
 #include "server/api/common/cut_off.hpp"
+#include "server/api/http/warning.hpp"
 #include "server/api/nacos/http_call.hpp"
 #include "server/core/values/checked_record.hpp"
 
@@ -47,13 +48,22 @@ std::optional<core::Register> HttpCall::registration(const wire::ServiceName& se
   return command;
 }
 
-/// Without `json`, a success is "ok".
-Done HttpCall::respond_when_done(std::string json) const {
-  return [&shared = naming, &to = *responder, as = edition,
-          data = std::move(json)](const std::optional<wire::Failure>& failure) {
-    if (failure) return to.respond(failure_response(shared, as, *failure));
-    to.respond(data.empty() ? ok_response(as) : result_response(as, data));
+Done HttpCall::respond_when_done() const {
+  return [&shared = naming, &to = *responder, as = edition](const std::optional<wire::Failure>& failure) {
+    to.respond(failure ? failure_response(shared, as, *failure) : ok_response(as));
   };
+}
+
+/// Without `json`, a success is "ok".
+void HttpCall::write_marks(std::vector<core::Command> commands, std::string json) const {
+  auto done = [&shared = naming, &to = *responder, as = edition, data = std::move(json)](
+                  const std::optional<wire::Failure>& failure, bool stored) {
+    if (failure) return to.respond(failure_response(shared, as, *failure));
+    Response response = data.empty() ? ok_response(as) : result_response(as, data);
+    if (!stored) add_warning(response, not_stored_warning);
+    to.respond(std::move(response));
+  };
+  naming.write_marks(request.caller, std::move(commands), std::move(done));
 }
 
 void HttpCall::register_instance() {
@@ -97,7 +107,7 @@ void HttpCall::update_instance(MarkUpdate::Kind kind) {
     if (const auto failure =
             update_mark(*entry, *naming.lists.describe(*entry, *service), update, naming.settings.instance, commands))
       return fail(*failure);
-  naming.execute_all(request.caller, std::move(commands), respond_when_done());
+  write_marks(std::move(commands));
 }
 
 void HttpCall::add_metadata() {
@@ -133,7 +143,7 @@ void HttpCall::update_metadata(MarkUpdate::Kind kind) {
   });
   out.close_array().close_object();
   if (failure) return fail(*failure);
-  naming.execute_all(request.caller, std::move(commands), respond_when_done(std::move(json)));
+  write_marks(std::move(commands), std::move(json));
 }
 
 void HttpCall::cancel_instance() {

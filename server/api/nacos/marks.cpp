@@ -45,8 +45,10 @@ bool has_marked_weight(const core::Record& record) {
   return exact && overridden_value(record, wire::weight_key) == wire::scaled_weight(wire::exact_weight(*exact));
 }
 
+constexpr const char* disabled_reason = "disabled through Nacos's API";
+
 core::SetOverride disabling(const core::Entry& entry) {
-  return {.key = entry.key(), .reason = "disabled through Nacos's API", .kind = core::OverrideKind::status};
+  return {.key = entry.key(), .reason = disabled_reason, .kind = core::OverrideKind::status};
 }
 
 /// Nobody registers a checked instance again, so its reported status must not get lost under an override. And an
@@ -77,6 +79,10 @@ void add_status_command(const core::Entry& entry, bool of_nacos, std::optional<b
   const core::Record& record = entry.record;
   const auto overridden = core::override_value(record);
   const bool is_marked = core::has_status_override(record) && overridden_value(record, wire::enabled_key) == "false";
+  // Another node may have disabled it.
+  if (!overridden && enabled != false)
+    commands.emplace_back(
+        core::ClearOverride{.key = entry.key(), .kind = kind, .reason_prefix = enabled ? "" : disabled_reason});
   if (!enabled && !is_marked && (overridden || !of_nacos)) return;
   if (core::is_checked(record)) return add_status_command_of_checked(entry, enabled.value_or(true), commands);
   if (enabled == false)

@@ -165,8 +165,13 @@ void Naming::register_program(const Request& request, const wire::ServiceName& s
 void Naming::cancel_program(const core::CallerPtr& caller, const wire::ServiceName& service, const wire::Host& address,
                             Done done) {
   core::EntryPtr own = instance_of_program(service, address);
-  cancel(caller, own ? std::vector{std::move(own)} : lists.named_by(service, address), address.ephemeral,
-         std::move(done));
+  const std::vector<core::EntryPtr> entries = own ? std::vector{std::move(own)} : lists.named_by(service, address);
+  const core::Key key{service.key, wire::instance_id(address)};
+  // The response is a success in any case, so it must also hold for a registration that has not arrived here yet.
+  if (!address.ephemeral && entries.empty() && !registry.core().instance(key).entry &&
+      !model::check_instance_id(key.id, settings.instance))
+    return execute_all(caller, {core::Cancel{.key = key, .even_if_unknown = true}}, std::move(done));
+  cancel(caller, entries, address.ephemeral, std::move(done));
 }
 
 /// An instance with heartbeats can ask for the same terms, but only with its metadata.
@@ -212,6 +217,17 @@ core::WallMs Naming::removal_ms(const core::Entry& ended) {
 void Naming::execute_all(const core::CallerPtr& caller, std::vector<core::Command> commands, Done done) {
   OpenCommands open(std::move(done));
   for (core::Command& command : commands) registry.execute(caller, std::move(command), open.one_more());
+  open.close();
+}
+
+void Naming::write_marks(const core::CallerPtr& caller, std::vector<core::Command> commands, MarksDone done) {
+  const auto stored = std::make_shared<bool>(true);
+  OpenCommands open([stored, finish = std::move(done)](auto failure) { finish(std::move(failure), *stored); });
+  for (core::Command& command : commands)
+    registry.execute(caller, std::move(command), [stored, next = open.one_more()](core::Outcome outcome) {
+      *stored = *stored && !outcome.not_stored;
+      next(std::move(outcome));
+    });
   open.close();
 }
 
@@ -277,8 +293,10 @@ std::optional<wire::Failure> write_failure(const core::Outcome& outcome) {
   if (outcome.result == core::Result::check_refused) {
     const bool may_pass_later = outcome.check_refusal == core::CheckRefusal::earlier_release ||
                                 outcome.check_refusal == core::CheckRefusal::not_saved;
-    return wire::Failure{may_pass_later ? wire::Code::over_limit : wire::Code::invalid,
-                         "The persistent instance is refused: " + check_refusal_text(outcome) + "."};
+    return wire::Failure{
+        may_pass_later ? wire::Code::over_limit : wire::Code::invalid,
+        (outcome.not_stored ? "The change is not confirmed: " : "The persistent instance is refused: ") +
+            check_refusal_text(outcome) + "."};
   }
   if (outcome.result != core::Result::limit_reached) return std::nullopt;
   return wire::Failure{wire::Code::over_limit, "A limit is reached. An operator can raise " + outcome.limit + "."};

@@ -86,6 +86,9 @@ class Naming {
   /// When Nacos would have removed an instance that has ended here, by the wall clock.
   core::WallMs removal_ms(const core::Entry& ended);
   void execute_all(const core::CallerPtr& caller, std::vector<core::Command> commands, Done done);
+  /// Also tells whether a disk has them.
+  using MarksDone = std::function<void(std::optional<wire::Failure>, bool stored)>;
+  void write_marks(const core::CallerPtr& caller, std::vector<core::Command> commands, MarksDone done);
   /// To find no instance is a success, unless this node has yet to hear from its peers. An instance stays if a
   /// connection holds it whose client still runs; only a caller over gRPC waits to learn that. As in Nacos, it also
   /// stays if the request is wrong about whether it is ephemeral.

@@ -25,6 +25,8 @@ using GoneServices = std::function<std::vector<GoneService>()>;
 using Retired = std::variant<std::string, Problem>;
 using Retire = std::function<Retired(peer::RetiredKind kind, std::string name, const core::Caller& caller)>;
 
+using StoreRetirements = std::function<void(std::function<void(bool stored)>)>;
+
 /// Functions of `server/app` that write these documents, or know a part of one. Called on the loop.
 struct Documents {
   std::function<std::string()> node;   ///< GET /v1/node: identity, start, effective configuration
@@ -36,6 +38,7 @@ struct Documents {
   std::function<std::int64_t()> certificate_expiry = [] { return 0; };     ///< in milliseconds; 0 without TLS
   std::function<std::string()> alerts = {};                                ///< GET /v1/alerts
   Retire retire = {};
+  StoreRetirements store_retirements = [](const auto& done) { done(true); };
 };
 
 }  // namespace muster::api::v1

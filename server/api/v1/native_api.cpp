@@ -105,7 +105,7 @@ class NativeApi::Impl {
         settings_(std::move(settings)),
         watches_(registry, background, settings_.watch, settings_.instance),
         reads_(registry, background, access, watches_, documents),
-        writes_(registry, access, settings_, std::move(documents.retire)) {}
+        writes_(registry, access, settings_, std::move(documents.retire), std::move(documents.store_retirements)) {}
 
   void handle(const Request& request, Responder& responder);
   void reconfigure(Settings settings) { settings_ = std::move(settings); }

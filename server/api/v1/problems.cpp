@@ -23,7 +23,8 @@ Problem check_problem(const core::Outcome& outcome) {
     case core::CheckRefusal::not_saved:
       break;
   }
-  return make(507, "not-saved", "The node cannot write to its disk", "It is refused: " + detail + ".");
+  return make(507, "not-saved", "The node cannot write to its disk",
+              (outcome.not_stored ? "It is not confirmed: " : "It is refused: ") + detail + ".");
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "server/api/http/client_address.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
+#include "server/api/http/warning.hpp"
 #include "server/api/v1/deprecated_fields.hpp"
 #include "server/api/v1/dry_run.hpp"
 #include "server/api/v1/instance_document.hpp"
@@ -60,6 +61,7 @@ Response instance_response(const Request& request, unsigned status, const core::
       document.write_receipt(out, state, now_ms, warnings, sent);
   }
   response.add_header(acknowledged_header, acknowledged(options, outcome));
+  if (outcome.not_stored) add_warning(response, not_stored_warning);
   return response;
 }
 
@@ -364,10 +366,13 @@ void Writes::retire(const ExchangePtr& exchange) {
                         ? retire_(peer::RetiredKind::node, exchange->target.segments.back(), caller)
                         : retire_(peer::RetiredKind::service, exchange->key.service, caller);
   if (const auto* problem = std::get_if<Problem>(&retired)) return refuse(*exchange, *problem);
-  Response response;
-  response.content_type = json_type;
-  response.text = std::get<std::string>(std::move(retired));
-  exchange->respond(std::move(response));
+  store_retirements_([exchange, text = std::get<std::string>(std::move(retired))](bool stored) {
+    Response response;
+    response.content_type = json_type;
+    response.text = text;
+    if (!stored) add_warning(response, not_stored_warning);
+    exchange->respond(std::move(response));
+  });
 }
 
 }  // namespace muster::api::v1

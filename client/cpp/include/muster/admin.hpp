@@ -55,6 +55,7 @@ class Admin {
     bool isolated = false;
     /// The header Muster-Acknowledged of a write: `w=2` if a second node has it, or else `w=1`, perhaps with a reason.
     std::string acknowledged = {};
+    std::string warning = {};  ///< The header Muster-Warning, for example that no disk has the write.
   };
 
   struct Drain {

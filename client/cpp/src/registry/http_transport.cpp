@@ -92,6 +92,7 @@ asio::awaitable<Result<HttpResponse>> HttpTransport::send(const HttpRequest& req
   response.retry_after = received.header("Retry-After");
   response.isolated = received.header("Muster-Isolated");
   response.acknowledged = received.header("Muster-Acknowledged");
+  response.warning = received.header("Muster-Warning");
   response.body = std::move(received.body);
   co_return response;
 }

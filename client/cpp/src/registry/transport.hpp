@@ -30,6 +30,7 @@ struct HttpResponse {
   std::string retry_after;
   std::string isolated;           ///< The header Muster-Isolated.
   std::string acknowledged = {};  ///< The header Muster-Acknowledged.
+  std::string warning = {};       ///< The header Muster-Warning.
 };
 
 inline constexpr std::size_t response_bytes_max = 64 << 20;

@@ -113,6 +113,7 @@ boost::asio::awaitable<Result<Admin::Response>> AdminChannel::ask(const Admin::R
   response.isolated = reply->isolated;
   response.body = std::move(responses[reply->node].body);
   response.acknowledged = printable(responses[reply->node].acknowledged);
+  response.warning = printable(responses[reply->node].warning);
   co_return response;
 }
 

@@ -1,0 +1,94 @@
+#include "server/api/consul/unknown_removals.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include <xxhash.h>
+
+#include "proto/model/ascii.hpp"
+#include "server/api/consul/listed.hpp"
+#include "server/core/base/hybrid_clock.hpp"
+#include "server/core/values/owner_writes.hpp"
+#include "server/core/values/registration_parts.hpp"
+
+namespace muster::api::consul {
+
+bool has_id_of_its_host(const core::Entry& entry) {
+  const wire::Service service = registered_service(entry);
+  const bool is_default = model::equal_ignoring_case(service.id, service.name) ||
+                          model::equal_ignoring_case(service.id, service.name + "-" + std::to_string(service.port));
+  return is_default && service.agent == model::addresses_in(*entry.record.registration->payload).address;
+}
+
+UnknownRemovals::UnknownRemovals(Registry& registry, const Agents& agents)
+    : registry_(registry), agents_(agents), subscription_(registry.subscribe(*this, nullptr)) {
+  const core::RegistryViewPtr restored = registry.registry();
+  for (const core::SegmentPtr& segment : restored->segments)
+    for (const core::EntryPtr& entry : segment->entries)
+      if (core::is_checked(entry->record)) changed_.insert(entry->key());
+  subscription_->wake_at(registry_.monotonic());
+}
+
+/// The form is stored. It has a hash, since the request's id may be no valid one.
+core::Key UnknownRemovals::key_of(Agents::By by, const std::string& id, const std::string& agent) {
+  const std::string text = agent + " " + id;
+  return {reserved_service,
+          (by == Agents::By::check_id ? "check-" : "service-") + std::to_string(XXH3_64bits(text.data(), text.size()))};
+}
+
+void UnknownRemovals::on_changes(const std::vector<core::Change>& changes) {
+  for (const core::Change& change : changes)
+    if (change.entry->record.registration && core::is_checked(change.entry->record))
+      changed_.insert(change.entry->key());
+  if (!changed_.empty()) subscription_->wake_at(registry_.monotonic());
+}
+
+void UnknownRemovals::on_time() {
+  if (!registry_.ready() && !changed_.empty())
+    return subscription_->wake_at(registry_.monotonic() + std::chrono::milliseconds(100));
+  for (const core::Key& key : std::exchange(changed_, {}))
+    if (const core::EntryPtr entry = registry_.core().instance(key).entry) apply_to(*entry);
+}
+
+void UnknownRemovals::apply_to(const core::Entry& entry) {
+  const wire::Service service = registered_service(entry);
+  if (service.agent.empty()) return;
+  const core::Node& node = registry_.core();
+  const auto removed_ms = [&](Agents::By by, const std::string& id) {
+    const core::Incarnation by_own_host = node.removed_ms(key_of(by, id, service.agent)),
+                            by_any = node.removed_ms(key_of(by, id, ""));
+    const bool means_it =
+        by_any > by_own_host && (id == entry.id || !has_id_of_its_host(entry)) && agents_.keys(by, id).size() == 1;
+    return means_it ? by_any : by_own_host;
+  };
+  const auto ignore = [](const core::Outcome&) {};
+
+  const core::Incarnation service_ms =
+      std::max(removed_ms(Agents::By::service_id, service.id), removed_ms(Agents::By::service_id, entry.id));
+  if (service_ms > core::HybridClock::physical_ms(core::owners_version(entry.record))) {
+    registry_.execute(nullptr, core::Cancel{.key = entry.key(), .as_of_ms = service_ms}, ignore);
+    if (is_in_maintenance(entry.record)) registry_.execute(nullptr, core::ClearOverride{entry.key()}, ignore);
+    return;
+  }
+  core::CheckEdit edit{.ids = {}, .only_checks = true};
+  std::vector<model::Check> kept;
+  for (const model::Check& check : core::checks_of(entry.record)) {
+    const core::Incarnation check_ms = removed_ms(Agents::By::check_id, check.id);
+    if (check_ms != 0 && check_ms > core::HybridClock::physical_ms(core::version_of_check(entry.record, check.id)))
+      edit.ids.push_back(check.id);
+    else
+      kept.push_back(check);
+  }
+  if (edit.ids.empty()) return;
+  if (kept.empty()) kept.emplace_back();
+  registry_.execute(
+      nullptr,
+      core::Register{.key = entry.key(),
+                     .payload = model::with_check(*entry.record.registration->payload, model::stored_checks(kept)),
+                     .reported = model::reported_by(kept),
+                     .check_edit = std::make_shared<const core::CheckEdit>(std::move(edit))},
+      ignore);
+}
+
+}  // namespace muster::api::consul

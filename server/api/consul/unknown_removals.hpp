@@ -1,0 +1,41 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include <memory>
+
+#include "server/api/common/registry.hpp"
+#include "server/api/consul/agents.hpp"
+
+namespace muster::api::consul {
+
+/// To deregister an unknown id is a success, and some programs do that at each start. But in a partition another node
+/// may know the id, and the request does not name its service. So the request is stored as a tombstone of a reserved
+/// service, and this class applies it when an earlier registration with that id arrives.
+class UnknownRemovals final : Follower {
+ public:
+  static constexpr const char* reserved_service = "muster-consul-deregistrations";
+
+  /// The references must outlive this object.
+  UnknownRemovals(Registry& registry, const Agents& agents);
+
+  /// `agent` is the caller's address, or empty if the instance of any host is meant.
+  static core::Key key_of(Agents::By by, const std::string& id, const std::string& agent);
+
+ private:
+  void on_changes(const std::vector<core::Change>& changes) override;
+  void on_time() override;
+  void apply_to(const core::Entry& entry);
+
+  Registry& registry_;
+  const Agents& agents_;
+  std::set<core::Key> changed_;
+  const std::unique_ptr<Subscription> subscription_;
+};
+
+/// Whether the instance has registered itself, with an id that the instances on other hosts get too.
+bool has_id_of_its_host(const core::Entry& entry);
+
+}  // namespace muster::api::consul
