@@ -141,6 +141,16 @@ groups:
           description: "`muster status` names the limits. Raise them, so that one node can take all clients."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-a-node-full'
 
+      # A node that starts needs a moment to get the data from its peers.
+      - alert: MusterDataDamaged
+        expr: muster_damaged_files > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Node {{ $labels.instance }} has damaged data that no peer could supply."
+          description: "Checked instances and drains may be lost. `muster status` names the files."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#what-if-data-is-damaged'
+
       - alert: MusterSnapshotsFail
         expr: increase(muster_snapshot_failures_total[10m]) > 0
         labels: {severity: warning}

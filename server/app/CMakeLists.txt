@@ -34,8 +34,8 @@ target_sources(muster_app PRIVATE
   process/memory_keeper.cpp
   process/process.cpp
   process/signals.cpp
-  registry/checked_file.cpp
   registry/checked_instances.cpp
+  registry/durable_store.cpp
   registry/registry_loop.cpp
   registry/retirements.cpp
   registry/saved_state.cpp
@@ -52,6 +52,7 @@ target_sources(muster_app PRIVATE
   settings/settings_map.cpp
   status/alerts.cpp
   status/alerts_document.cpp
+  status/damaged_data.cpp
   status/deprecated_metrics.cpp
   status/metrics.cpp
   status/metrics_page.cpp

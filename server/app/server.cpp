@@ -43,13 +43,6 @@ std::optional<SavedState> saved_state_in(const std::optional<store::DataDirector
   return read_saved_state(path, Clock::wall_ms(), log);
 }
 
-std::vector<core::Key> checked_keys_in(const std::optional<SavedState>& saved) {
-  std::vector<core::Key> keys;
-  if (saved)
-    for (const core::KeyedRecord& item : saved->checked) keys.push_back(item.key);
-  return keys;
-}
-
 std::uint64_t random_seed() {
   std::random_device device;
   return std::uint64_t{device()} << 32 | device();
@@ -90,7 +83,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
                 [this](core::Node& node) {
                   if (!saved_) return;
                   for (const core::KeyedRecord& item : saved_->records) node.restore(item);
-                  for (const core::KeyedRecord& item : saved_->checked) node.restore(item);
+                  for (const core::KeyedRecord& item : saved_->later_writes) node.restore(item);
                   if (saved_->found) node.restored(saved_->known, saved_->floors);
                 }),
       prober_(loop_),
@@ -103,8 +96,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
       watch_(loop_),
       memory_(
           loop_, [this] { return registry_.gauges(); }, [this] { return apis_.drop_idle(); }),
-      checked_(loop_, log_, registry_, configuration_.settings.data_dir, checked_keys_in(saved_),
-               [this] { return snapshots_ ? snapshots_->revision() : 0; }) {
+      store_(loop_, log_, registry_, configuration_.settings.data_dir, saved_ && saved_->has_damaged_database) {
   if (saved_) retirements_.merge(saved_->retirements, Clock::wall_ms());
   saved_.reset();
   checked_.configure(core_settings_now().checks);
@@ -197,14 +189,16 @@ void Server::join_cluster() {
   cluster_->share_settings(settings, credentials_.state().tokens.value.get());
   cluster_->list().configure(settings.cluster);
   if (data_directory_)
-    snapshots_.emplace(loop_, settings.data_dir, settings.snapshot.period, registry_, retirements_, log_);
+    snapshots_.emplace(loop_, settings.data_dir, settings.snapshot.period, registry_, retirements_, log_)
+        .on_written([this](auto snapshot) { store_.drop_obsolete(std::move(snapshot)); });
 }
 
 void Server::start_reporting() {
   const Snapshots* snapshots = snapshots_ ? &*snapshots_ : nullptr;
+  damaged_data_.emplace(loop_, log_, registry_, cluster_->notices(), configuration_.settings.data_dir);
   // Their warnings are shown in this order.
-  const NodeStatus::Reporters reporters{&credentials_,  &secrets_, &cluster_->settings(), &parts_, &checked_,
-                                        &audit_report_, snapshots};
+  const NodeStatus::Reporters reporters{&credentials_, &secrets_,       &cluster_->settings(), &parts_,  &checked_,
+                                        &store_,       &*damaged_data_, &audit_report_,        snapshots};
   const ThisNode self{.origin = origin_,
                       .started_ms = started_ms_,
                       .started = started_,
@@ -280,6 +274,7 @@ void Server::log_exposure() {
 
 core::Settings Server::core_settings_now() const {
   core::Settings out = core_settings(configuration_.settings, origin_);
+  out.has_disk = data_directory_.has_value();
   out.crash_detection.loopback = inputs_.exposed_by.empty();
   return out;
 }
@@ -293,8 +288,15 @@ core::Settings Server::core_settings_at_start(const SavedState& saved) const {
   return out;
 }
 
+api::eureka::Replicas Server::replicas() const {
+  api::eureka::Replicas out = cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{};
+  out.own.push_back(registry_.address_of(origin_.node));
+  for (const char* host : {"localhost:", "127.0.0.1:"}) out.own.push_back(host + std::to_string(net_.port()));
+  return out;
+}
+
 api::Apis::Sources Server::api_sources() {
-  return {.replicas = [this] { return cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{}; },
+  return {.replicas = [this] { return replicas(); },
           .documents = {.node = [this] { return status_->node_document(); },
                         .peers = [this] { return status_->peers_document(); },
                         .diff = [this] { return diff_document(status_->cluster_facts()); },
@@ -307,7 +309,8 @@ api::Apis::Sources Server::api_sources() {
                         .retire =
                             [this](peer::RetiredKind kind, std::string name, const core::Caller& caller) {
                               return retire_requests_->retire(kind, std::move(name), caller);
-                            }},
+                            },
+                        .store_retirements = [this](auto done) { store_.save(retirements_, std::move(done)); }},
           .operations = {.ready = [this] { return status_->ready(); },
                          .not_ready_reason = [this] { return status_->not_ready_reason(); },
                          .metrics = [this](const auto& done) { metrics_->send(done); }}};

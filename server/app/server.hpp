@@ -24,6 +24,7 @@
 #include "server/app/registry/snapshots.hpp"
 #include "server/app/start_inputs.hpp"
 #include "server/app/status/alerts.hpp"
+#include "server/app/status/damaged_data.hpp"
 #include "server/app/status/metrics_page.hpp"
 #include "server/app/status/node_status.hpp"
 #include "server/app/status/retire_requests.hpp"
@@ -58,6 +59,7 @@ class Server {
   void apply_credentials();
   void log_exposure();
   std::string scheme() const { return credentials_.scheme(configuration_.settings.tls); }
+  api::eureka::Replicas replicas() const;
   api::Apis::Sources api_sources();
   WatcherCensus::Sources census_sources();
   parts::Surroundings surroundings();
@@ -99,11 +101,13 @@ class Server {
   MemoryKeeper memory_;
   Retirements retirements_;
   std::optional<Snapshots> snapshots_;
-  CheckedInstances checked_;
+  DurableStore store_;
+  CheckedInstances checked_{loop_, log_, registry_, store_};
   std::optional<Cluster> cluster_;
   WatcherCensus census_{loop_, census_sources()};
   parts::Parts parts_{surroundings()};
   // These need the port and the cluster. They exist before the loop serves the first request.
+  std::optional<DamagedData> damaged_data_;
   std::optional<NodeStatus> status_;
   std::optional<Alerts> alerts_;
   std::optional<RetireRequests> retire_requests_;

@@ -133,4 +133,14 @@ def of_a_removed_node():
         yield Scene(nodes[0], ["MusterNodesMissing", "The cluster has 1 of the 2 nodes"])
 
 
-ALL = (of_one_node, of_services, of_a_full_node, of_a_cluster, of_a_removed_node)
+def of_damaged_data():
+    with cluster.Cluster(1) as (node,):
+        register(node, "orders", "o1")
+        node.stop()
+        newest = max(Path(node.data_dir).glob("snapshot-*[0-9]"))
+        newest.write_bytes(b"damaged")
+        node.restart(wait_ready=False)
+        yield Scene(node, ["MusterDataDamaged", f"{newest.name}.damaged"])
+
+
+ALL = (of_one_node, of_services, of_a_full_node, of_a_cluster, of_a_removed_node, of_damaged_data)

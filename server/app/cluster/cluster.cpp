@@ -19,6 +19,7 @@ constexpr std::string_view lasting_capability = "lasting";  ///< the node has a 
 
 net::PeerIdentity with_capabilities(net::PeerIdentity identity, bool lasting) {
   if (lasting) identity.capabilities.emplace_back(lasting_capability);
+  if (lasting) identity.capabilities.emplace_back(peer::stores_capability);
   identity.capabilities.emplace_back(peer::extensions_capability);
   identity.capabilities.emplace_back(peer::settings_capability);
   identity.capabilities.emplace_back(peer::watchers_capability);
@@ -136,8 +137,8 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
   else
     settings_.link_up_without_digests(peer.origin, peer.address);
   send_settings();
-  registry_.notify(
-      core::PeerUp{peer.origin, has(lasting_capability), peer.address, peer.dialect, has(peer::checks_capability)});
+  registry_.notify(core::PeerUp{peer.origin, has(lasting_capability), peer.address, peer.dialect,
+                                has(peer::checks_capability), has(peer::stores_capability)});
 }
 
 void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) {

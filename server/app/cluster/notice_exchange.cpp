@@ -19,7 +19,10 @@ void NoticeExchange::send_notices(bool changed, const std::function<peer::Notice
 
 void NoticeExchange::receive(const model::Origin& from, peer::Notices notices) {
   if (receive_notices_) receive_notices_(notices);
-  if (const auto link = links_.find(from); link != links_.end()) link->second.faults = std::move(notices.faults);
+  if (const auto link = links_.find(from); link != links_.end()) {
+    link->second.faults = std::move(notices.faults);
+    link->second.has_reported = true;
+  }
 }
 
 std::map<model::Origin, std::vector<peer::Fault>> NoticeExchange::faults_of_peers() const {

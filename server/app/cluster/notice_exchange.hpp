@@ -28,6 +28,11 @@ class NoticeExchange {
   using NoticesReceiver = std::function<void(const peer::Notices&)>;
   void on_notices(NoticesReceiver receiver) { receive_notices_ = std::move(receiver); }
   std::map<model::Origin, std::vector<peer::Fault>> faults_of_peers() const;
+  /// Whether the peer is linked, and has reported its faults if its release does that.
+  bool has_heard_from(const model::Origin& peer) const {
+    const auto link = links_.find(peer);
+    return link != links_.end() && (link->second.has_reported || !link->second.reads_notices);
+  }
   /// The addresses of the linked nodes whose release knows no notices.
   std::vector<std::string> peers_without_notices() const;
 
@@ -35,6 +40,7 @@ class NoticeExchange {
   struct Link {
     bool reads_notices = false;
     bool notices_due = true;
+    bool has_reported = false;
     std::vector<peer::Fault> faults = {};  ///< as the peer has reported them
   };
 

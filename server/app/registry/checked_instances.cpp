@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/app/process/file_reports.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::app {
@@ -13,19 +12,11 @@ constexpr std::string_view only_in_memory =
     "this node has checked instances, but no data_dir; if all nodes restart, they are lost, since nobody registers "
     "them again";
 
-std::string not_saved_warning(const std::string& problem) {
-  return "checked instances are refused until they can be saved: " + problem;
-}
-
 }  // namespace
 
-CheckedInstances::CheckedInstances(boost::asio::io_context& loop, Log& log, RegistryLoop& registry,
-                                   const std::string& data_directory, const std::vector<core::Key>& restored,
-                                   std::function<std::uint64_t()> snapshot_revision)
-    : loop_(loop), log_(log), registry_(registry) {
+CheckedInstances::CheckedInstances(boost::asio::io_context& loop, Log& log, RegistryLoop& registry, DurableStore& store)
+    : loop_(loop), log_(log), registry_(registry), store_(store) {
   configure({});
-  if (!data_directory.empty())
-    file_.emplace(loop, log, registry, data_directory, restored, std::move(snapshot_revision));
   registry_.set_check_handler(this);
 }
 
@@ -48,11 +39,7 @@ void CheckedInstances::execute(CheckedWrite write) {
   if (holds(key))
     return after_earlier_writes(
         key, [this, write] { registry_.execute(write.caller, write.command, write.confirm, write.done); });
-  const auto* const registration = std::get_if<core::Register>(&write.command);
-  if (registration == nullptr) return execute_and_save(std::move(write));
-  if (file_ && file_->problem())
-    return write.done(core::refused_check(core::CheckRefusal::not_saved, *file_->problem()));
-  const core::CheckTarget target = core::check_target_of(*registration->payload);
+  const core::CheckTarget target = core::check_target_of(*std::get<core::Register>(write.command).payload);
   if (target.check.resolve && allow_->empty() && !target.stands_in)
     return write.done(core::refused_check(core::CheckRefusal::not_allowed, target.host_name));
   held_.try_emplace(key);
@@ -84,56 +71,35 @@ void CheckedInstances::register_at_one_of(CheckedWrite write, const std::vector<
 }
 
 void CheckedInstances::await_room(CheckedWrite write) {
-  if (!file_) return release(std::move(write));
-  const std::size_t bytes = (*std::get<core::Register>(write.command).payload).size();
-  file_->find_room(bytes, [this, waiting = std::move(write)](const store::Problem& problem) {
-    release(waiting,
-            problem ? std::optional(core::refused_check(core::CheckRefusal::not_saved, *problem)) : std::nullopt);
-  });
+  store_.check_room([this, waiting = std::move(write)] { release(waiting); });
 }
 
 /// Executes or refuses a registration that was held, and then the commands behind it.
 void CheckedInstances::release(CheckedWrite write, std::optional<core::Outcome> refusal) {
   const auto behind = held_.extract(core::key_of_command(write.command));
-  refusal ? write.done(std::move(*refusal)) : execute_and_save(std::move(write));
+  refusal ? write.done(std::move(*refusal)) : pass_on(std::move(write));
   for (const auto& next : behind.mapped()) after_earlier_writes(behind.key(), next);
 }
 
-/// A disk that fails refuses only registrations. One that was executed is not undone: its caller may have repeated it
-/// at another node, which has acknowledged it.
-void CheckedInstances::execute_and_save(CheckedWrite write) {
-  const bool registers = std::holds_alternative<core::Register>(write.command);
-  write.done = [this, registers, done = std::move(write.done)](core::Outcome outcome) {
-    if (!core::executed(outcome.result)) return done(std::move(outcome));
-    if (!file_) {
-      if (!std::exchange(has_warned_, true)) log_->warn("{}", only_in_memory);
-      outcome.only_in_memory = true;
-      return done(std::move(outcome));
-    }
-    file_->save([this, registers, done, outcome](const store::Problem& problem) {
-      if (!problem || !registers) return done(outcome);
-      done(core::refused_check(core::CheckRefusal::not_saved, *problem));
-    });
-  };
+void CheckedInstances::pass_on(CheckedWrite write) {
+  if (!store_.has_disk())
+    write.done = [this, done = std::move(write.done)](core::Outcome outcome) {
+      outcome.only_in_memory = core::executed(outcome.result);
+      if (outcome.only_in_memory && !std::exchange(has_warned_, true)) log_->warn("{}", only_in_memory);
+      done(std::move(outcome));
+    };
   registry_.execute_now(std::move(write.caller), std::move(write.command), write.confirm, std::move(write.done));
 }
 
 std::vector<std::string> CheckedInstances::warnings() const {
-  if (!file_ && registry_.gauges().checked_instances > 0) return {std::string(only_in_memory)};
-  if (file_ && file_->problem()) return {not_saved_warning(*file_->problem())};
+  if (!store_.has_disk() && registry_.gauges().checked_instances > 0) return {std::string(only_in_memory)};
   return {};
 }
 
 std::vector<parts::Metric> CheckedInstances::metrics() const {
   return {parts::single_metric("muster_checked_instances", "Instances that have a check in place of a lease.",
                                registry_.gauges().checked_instances),
-          parts::single_metric("muster_checks_total", "Checks that this node has run.", registry_.counters().checks),
-          file_error_metric("checked", file_ && file_->problem())};
-}
-
-std::vector<peer::Fault> CheckedInstances::faults() const {
-  if (!file_ || !file_->problem()) return {};
-  return {unusable_file_fault("checked", not_saved_warning(*file_->problem()))};
+          parts::single_metric("muster_checks_total", "Checks that this node has run.", registry_.counters().checks)};
 }
 
 }  // namespace muster::app

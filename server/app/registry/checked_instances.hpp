@@ -7,21 +7,19 @@
 #include <string>
 #include <vector>
 
-#include "server/app/registry/checked_file.hpp"
+#include "server/app/registry/durable_store.hpp"
 #include "server/app/registry/registry_loop.hpp"
 #include "server/net/checks/checker.hpp"
 #include "server/parts/interface/reporter.hpp"
 
 namespace muster::app {
 
-/// What checked instances need beside the core: their checks are run, their host names are resolved, and a write is
-/// acknowledged only when it is on disk. Without such instances it has no thread. Call every member on the registry
-/// loop.
+/// What checked instances need beside the core: their checks are run, and their host names are resolved. Without such
+/// instances it has no thread. Call every member on the registry loop.
 class CheckedInstances final : public parts::Reporter, CheckHandler {
  public:
-  /// The references must outlive this object. `data_directory` may be empty. See CheckedFile for the last two.
-  CheckedInstances(boost::asio::io_context& loop, Log& log, RegistryLoop& registry, const std::string& data_directory,
-                   const std::vector<core::Key>& restored, std::function<std::uint64_t()> snapshot_revision);
+  /// The references must outlive this object.
+  CheckedInstances(boost::asio::io_context& loop, Log& log, RegistryLoop& registry, DurableStore& store);
   ~CheckedInstances() override { registry_.set_check_handler(nullptr); }
   CheckedInstances(const CheckedInstances&) = delete;
   CheckedInstances& operator=(const CheckedInstances&) = delete;
@@ -30,7 +28,6 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
 
   std::vector<parts::Metric> metrics() const override;
   std::vector<std::string> warnings() const override;
-  std::vector<peer::Fault> faults() const override;
 
  private:
   void run(std::vector<core::CheckRun> runs) override { checker().run(std::move(runs), allow_); }
@@ -40,17 +37,17 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   void register_at_one_of(CheckedWrite write, const std::vector<model::IpAddress>& addresses);
   void await_room(CheckedWrite write);
   void release(CheckedWrite write, std::optional<core::Outcome> refusal = {});
-  void execute_and_save(CheckedWrite write);
+  void pass_on(CheckedWrite write);
   net::Checker& checker();
 
   boost::asio::io_context& loop_;
   Log& log_;
   RegistryLoop& registry_;
+  DurableStore& store_;
   net::Checker::Networks allow_;
   bool has_warned_ = false;
   /// For each registration that waits for its name or for the disk, the commands for that instance that came later.
   std::map<core::Key, std::vector<std::function<void()>>> held_;
-  std::optional<CheckedFile> file_;
   std::optional<net::Checker> checker_;
 };
 

@@ -21,19 +21,15 @@ bool waits_for_a_peer(const core::Command& command) {
 }
 
 bool is_for_check_handler(const core::Command& command, const core::Node& node, const CheckHandler& checks) {
-  const auto is_one = [&]<class Command>(const Command& each) {
-    if constexpr (requires { each.key; })
-      if (checks.holds(each.key)) return true;
-    if constexpr (std::is_same_v<Command, core::Register>) {
-      return model::has_check(*each.payload);
-    } else if constexpr (requires { each.key; } && !std::is_same_v<Command, core::ReadInstance>) {
-      const core::EntryPtr entry = node.instance(each.key).entry;
-      return entry && core::is_checked(entry->record);
-    } else {
-      return false;
-    }
-  };
-  return std::visit(is_one, command);
+  const core::Key& key = core::key_of_command(command);
+  if (const auto* registration = std::get_if<core::Register>(&command))
+    return model::has_check(*registration->payload) || checks.holds(key);
+  if (!checks.holds(key)) return false;
+  // An operator must not wait for a name server.
+  const bool overrides =
+      std::holds_alternative<core::SetOverride>(command) || std::holds_alternative<core::ClearOverride>(command) ||
+      std::holds_alternative<core::PatchMetadata>(command) || std::holds_alternative<core::UndoMetadata>(command);
+  return !overrides || !node.instance(key).entry;
 }
 
 bool has_a_write(const std::vector<core::Outgoing>& messages) {
@@ -108,7 +104,8 @@ void RegistryLoop::execute_now(core::CallerPtr&& caller, core::Command&& command
 RegistryLoop::Done RegistryLoop::with_reports(const core::CallerPtr& caller, const core::Command& command,
                                               core::WallMs at_ms, Done done) {
   return [this, caller, command, at_ms, next = std::move(done)](core::Outcome outcome) {
-    if (audit_ != nullptr && is_audited(command)) audit_->add(command, *caller, outcome.result, at_ms);
+    if (audit_ != nullptr && is_audited(command))
+      audit_->add(command, *caller, outcome.not_stored ? core::Result::ok : outcome.result, at_ms);
     for (const Subscriber* subscriber : subscribers_)
       if (subscriber->commands != nullptr) subscriber->commands->on_executed(*caller, command, outcome);
     next(std::move(outcome));
@@ -129,6 +126,11 @@ void RegistryLoop::notify(core::Event event) {
   if (refill_changed_ && node_.refill().may_lack != may_lack_) refill_changed_(may_lack_ = !may_lack_);
   apply(effects, now.wall_ms);
   for (core::Reply& reply : effects.replies) complete(std::move(reply));
+}
+
+void RegistryLoop::on_save(std::function<void(core::Save)> save) {
+  save_ = std::move(save);
+  if (first_save_) save_(std::move(first_save_));
 }
 
 void RegistryLoop::on_refill(std::function<void(bool)> changed) {
@@ -161,6 +163,7 @@ void RegistryLoop::apply(core::Effects& effects, core::WallMs at_ms) {
   for (const core::PreservationChange& preservation : effects.preservations) events_.add(preservation, at_ms);
   for (const core::NodeChange& node : effects.nodes) events_.add(node);
   if (transport_ && !effects.messages.empty()) transport_->send(std::move(effects.messages));
+  if (effects.save) save_(std::move(effects.save));
   if (probe_)
     for (const core::Probe& probe : effects.probes) probe_(probe);
   if (!effects.checks.empty() && checks_ != nullptr) checks_->run(std::move(effects.checks));

@@ -28,7 +28,8 @@ class PeerTransport {
   ~PeerTransport() = default;
 };
 
-/// A command that registers or changes a checked instance, with the other arguments of api::Registry::execute().
+/// A command that registers a checked instance or has to wait for such a one, with the other arguments of
+/// api::Registry::execute().
 struct CheckedWrite {
   core::CallerPtr caller;
   core::Command command;
@@ -72,6 +73,8 @@ class RegistryLoop final : public api::Registry {
   void set_audit(Audit& audit) { audit_ = &audit; }
   /// Sets the function that connects to instances. It must later pass a core::Probed to notify().
   void on_probe(std::function<void(const core::Probe&)> probe) { probe_ = std::move(probe); }
+  /// Sets the function that writes to the disk. It must later pass a core::DiskReport to notify().
+  void on_save(std::function<void(core::Save)> save);
   /// Sets the function to call when the state of the node has changed.
   void on_state(std::function<void(core::NodeState)> changed) { state_changed_ = std::move(changed); }
   /// Sets the function to call with core::RefillView::may_lack, now and whenever that has changed.
@@ -144,6 +147,8 @@ class RegistryLoop final : public api::Registry {
   std::function<void(const core::Probe&)> probe_;
   std::function<void(core::NodeState)> state_changed_;
   std::function<void(bool)> refill_changed_;
+  core::Save first_save_;  ///< of the restored records, until on_save() is called
+  std::function<void(core::Save)> save_ = [this](core::Save entries) { first_save_ = std::move(entries); };
   bool may_lack_ = false;
   core::NodeState state_ = core::NodeState::cold;
   std::vector<Subscriber*> subscribers_;

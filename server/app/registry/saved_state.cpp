@@ -1,6 +1,7 @@
 #include "server/app/registry/saved_state.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <span>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "server/app/settings/settings_map.hpp"
 #include "server/parts/interface/start_refused.hpp"
 #include "server/store/clock_mark.hpp"
+#include "server/store/damaged_files.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::app {
@@ -35,6 +37,7 @@ constexpr char later_chunk = 'L';
 constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements; earlier releases skip it
 constexpr peer::Dialect records_dialect = peer::Dialect::unicode_services;
 constexpr std::size_t records_per_chunk = 256;
+constexpr core::WallMs clock_setback_min_ms = 1'000;
 
 class ChunkReader final : public store::SnapshotSink {
  public:
@@ -184,7 +187,7 @@ class ChunkWriter {
   std::uint64_t bytes_written_ = 0;
 };
 
-/// Leaves out the writes that the snapshot knows: it has them, or they were deleted.
+/// Reads what 0.3.0 has left. Leaves out the writes that the snapshot knows: it has them, or they were deleted.
 std::vector<core::KeyedRecord> read_checked(const std::string& directory, const model::VersionVector& known, Log& log) {
   SavedState checked;
   ChunkReader reader(checked);
@@ -198,13 +201,42 @@ std::vector<core::KeyedRecord> read_checked(const std::string& directory, const 
   return out;
 }
 
+/// After a rollback the snapshot may be newer than the rows, so they are filtered in the same way.
+void add_database(const std::string& directory, core::WallMs now_ms, SavedState& saved, Log& log) {
+  store::DatabaseReading read = store::read_database(directory);
+  if (read.inaccessible) throw parts::StartRefused("data_dir: " + *read.inaccessible);
+  const std::string file = store::database_files(directory).front();
+  for (const store::Row& row : read.rows) {
+    if (row.key.service.empty()) {
+      core::WallMs written_ms = now_ms;
+      const std::size_t line_end = row.bytes.find('\n');
+      std::from_chars(row.bytes.data(), row.bytes.data() + row.bytes.size(), written_ms);
+      const peer::Notices notices = peer::decode_notices(row.bytes.substr(line_end + 1)).value_or(peer::Notices{});
+      for (const peer::Retirement& one : notices.retirements)
+        saved.retirements.emplace_back(one).age_ms += std::max<core::WallMs>(now_ms - written_ms, 0);
+    } else if (const auto item = record_of_row(row.bytes)) {
+      if (auto news = core::lacking(item->record, saved.known))
+        saved.later_writes.push_back({item->key, std::move(*news)});
+    } else {
+      read.damage = file + ": has a record that this release cannot use";
+    }
+  }
+  saved.has_damaged_database = read.damage.has_value();
+  if (read.damage)
+    log->error("{}. All readable records are restored, and peers may have the others; the file is kept as {}",
+               *read.damage, store::unused_damaged_path(file));
+  if (!saved.later_writes.empty() && !read.rows.empty())
+    log->info("restored file={} records={}", file, saved.later_writes.size());
+}
+
 }  // namespace
 
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log) {
   SavedState saved;
   const auto mark = store::ClockMark(directory).read();
   if (mark.problem) log->warn("{}", *mark.problem);
-  saved.clock_mark = mark.value.value_or(0);
+  // The mark is minutes ahead. With it, the writes of this node would win over later ones of its peers.
+  if (mark.written_wall_ms > now_ms + clock_setback_min_ms) saved.clock_mark = mark.value.value_or(0);
   ChunkReader reader(saved);
   const store::SnapshotReading read = store::read_snapshot(directory, reader);
   report_problems(read, log);
@@ -219,7 +251,7 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
     log->error("{}: {}. All other records are restored, and peers may have these; {}", read.file,
                peer::to_string(unusable), store::keep_as_damaged(directory, *read.generation));
   }
-  saved.checked = read_checked(directory, saved.known, log);
+  saved.later_writes = read_checked(directory, saved.known, log);
   saved.served_before = !saved.found && (mark.value || mark.problem || !read.refused.empty());
   if (saved.found) {
     const core::WallMs ran_ms = std::max<core::WallMs>(read.written_wall_ms, mark.written_wall_ms);
@@ -232,6 +264,7 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
               std::max<core::WallMs>(now_ms - read.written_wall_ms, 0) / 1000, saved.records.size(), read.bytes);
   else if (saved.served_before)
     log->warn("this data directory has been used before but has no valid snapshot: starting with an empty registry");
+  add_database(directory, now_ms, saved, log);
   return saved;
 }
 
@@ -246,6 +279,22 @@ std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotW
   for (const core::EntryPtr& entry : snapshot.state.dead) good = good && writer.add(entry);
   if (good) writer.flush();
   return writer.bytes_written();
+}
+
+store::Row row_of(const core::Entry& entry) {
+  return {entry.key(), peer::encode(peer::Repair{0, {{entry.key(), entry.record}}, {}})};
+}
+
+/// It has the empty key. A line with the time comes first, since the message has only ages.
+store::Row row_of(const std::vector<peer::Retirement>& retirements, core::WallMs now_ms) {
+  return {{}, std::to_string(now_ms) + '\n' + peer::encode_notices({{}, retirements})};
+}
+
+std::optional<core::KeyedRecord> record_of_row(std::string_view bytes) {
+  peer::Decoded read = peer::decode(bytes, widest_limits());
+  auto* repair = std::get_if<peer::Repair>(std::get_if<peer::Message>(&read));
+  if (repair == nullptr || repair->records.size() != 1) return std::nullopt;
+  return std::move(repair->records.front());
 }
 
 }  // namespace muster::app

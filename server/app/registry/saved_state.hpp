@@ -8,6 +8,7 @@
 #include "proto/peer/notices.hpp"
 #include "server/app/process/log.hpp"
 #include "server/core/node.hpp"
+#include "server/store/database.hpp"
 #include "server/store/snapshot_file.hpp"
 
 // The chunks of a snapshot file: what a node writes into them, and reads at its next start.
@@ -16,13 +17,14 @@ namespace muster::app {
 /// The state that was found on disk at the start.
 struct SavedState {
   std::vector<core::KeyedRecord> records;
-  std::vector<core::KeyedRecord> checked;  ///< writes to checked instances that the snapshot lacks
+  std::vector<core::KeyedRecord> later_writes;  ///< durable writes that the snapshot lacks
+  bool has_damaged_database = false;
   std::vector<peer::Retirement> retirements;
   model::VersionVector known;
   model::VersionVector floors;
-  bool found = false;          ///< there was a valid snapshot
-  bool served_before = false;  ///< the directory was used before, but its snapshot is lost or damaged
-  std::uint64_t clock_mark = 0;
+  bool found = false;                 ///< there was a valid snapshot
+  bool served_before = false;         ///< the directory was used before, but its snapshot is lost or damaged
+  std::uint64_t clock_mark = 0;       ///< 0 unless the wall clock has gone back
   std::uint64_t unusable = 0;         ///< records that were left out
   std::chrono::milliseconds away{0};  ///< time since the earlier boot was last known to run
 };
@@ -34,5 +36,11 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
 /// Adds the chunks of the snapshot to the file. Returns their size in bytes. The file reports errors at its commit.
 std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file,
                                 const std::vector<peer::Retirement>& retirements = {});
+
+// The rows of the database. Each is a message of the peer protocol.
+store::Row row_of(const core::Entry& entry);
+store::Row row_of(const std::vector<peer::Retirement>& retirements, core::WallMs now_ms);
+/// Nothing for the row of the retirements, and for an unusable one.
+std::optional<core::KeyedRecord> record_of_row(std::string_view bytes);
 
 }  // namespace muster::app

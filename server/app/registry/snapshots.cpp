@@ -82,6 +82,7 @@ void Snapshots::write() {
       known_written_ = snapshot->known;
       content_written_ = content;
       revision_written_ = revision;
+      if (written_) written_(snapshot);
       retirements_written_ = retirements;
       dead_written_ = snapshot->state.dead.size();
     }

@@ -42,6 +42,9 @@ class Snapshots final : public parts::Reporter {
   const SnapshotFigures& figures() const { return figures_; }
   /// The revision of the registry that the last snapshot of this boot contains, or 0.
   std::uint64_t revision() const { return revision_written_; }
+  using Written = std::function<void(std::shared_ptr<const core::Snapshot>)>;
+  /// Sets the function to call when a periodic snapshot is on the disk.
+  void on_written(Written written) { written_ = std::move(written); }
   /// Why the last snapshot could not be written. Empty if it was.
   const std::string& problem() const { return problem_; }
 
@@ -71,6 +74,7 @@ class Snapshots final : public parts::Reporter {
   store::ClockMark mark_;  ///< the other thread uses it while a snapshot is being written
   SnapshotFigures figures_;
   std::uint64_t content_written_ = 0;
+  Written written_;
   std::uint64_t revision_written_ = 0;
   std::uint64_t retirements_written_ = 0;  ///< their revision
   std::size_t dead_written_ = 0;           ///< forgetting a tombstone is no write, and changes no content

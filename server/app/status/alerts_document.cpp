@@ -34,6 +34,8 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
     {"MusterLinkMissing", false, about_nodes, "Check the network and the firewalls between the two."},
     {"MusterCertificateExpires", false, "what-if-a-certificate-expires",
      "Overwrite tls.certificate_file and tls.key_file; that needs no restart."},
+    {"MusterDataDamaged", true, "what-if-data-is-damaged",
+     "Check the checked instances and the drains, or restore a backup. Then remove the damaged files."},
     {"MusterSnapshotsFail", false, "why-can-a-node-not-use-a-file",
      "Check the free space and the rights of data_dir; the node tries again by itself."},
     {"MusterFileUnusable", false, "why-can-a-node-not-use-a-file",

@@ -153,6 +153,7 @@ class WithNodes(unittest.TestCase):
             (healthy().set("muster_http_connections_refused_total", lambda step: step), "NodeFull"),
             (healthy().set("muster_watchers_refused_total", lambda step: step), "NodeFull"),
             (healthy().set("muster_snapshot_failures_total", 1), "SnapshotsFail"),
+            (healthy().set("muster_damaged_files", 1), "DataDamaged"),
             (healthy().set("muster_file_error.*tokens", 1), "FileUnusable"),
             (healthy().set("muster_tls_certificate_expiry_seconds", 13 * 86400), "CertificateExpires"),
             (healthy().set("muster_access_refused_total", lambda step: step * STEP_S * 2), "RequestsRefused"),

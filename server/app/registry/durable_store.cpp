@@ -1,0 +1,186 @@
+#include "server/app/registry/durable_store.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include <limits>
+
+#include "server/app/process/file_reports.hpp"
+#include "server/app/registry/saved_state.hpp"
+#include "server/core/node/durable_writes.hpp"
+#include "server/core/values/owner_writes.hpp"
+#include "server/store/snapshot_directory.hpp"
+
+namespace muster::app {
+namespace {
+
+constexpr std::chrono::seconds save_time_max{4};
+constexpr std::chrono::milliseconds room_memory{2};
+constexpr std::chrono::milliseconds room_patience{100};
+constexpr std::chrono::minutes cleanup_period{10};
+constexpr std::size_t store_jobs_max = 1'000;
+
+std::vector<core::EntryPtr> durable_entries(const core::Snapshot& snapshot) {
+  std::vector<core::EntryPtr> out;
+  const auto is_durable = [](const core::EntryPtr& entry) { return core::is_durable(entry->record); };
+  for (const core::SegmentPtr& segment : snapshot.state.live->segments)
+    std::ranges::copy_if(segment->entries, std::back_inserter(out), is_durable);
+  std::ranges::copy_if(snapshot.state.dead, std::back_inserter(out), is_durable);
+  return out;
+}
+
+/// Returns a function that passes its argument on to `done`. If it is not called in time, `done` gets false instead.
+std::function<void(bool)> with_deadline(boost::asio::io_context& loop, core::Monotonic patience,
+                                        std::function<void(bool)> done) {
+  const auto timer = std::make_shared<boost::asio::steady_timer>(loop, patience);
+  const auto pending = std::make_shared<std::function<void(bool)>>(std::move(done));
+  auto once = [timer, pending](bool succeeded) {
+    timer->cancel();
+    if (*pending) std::exchange(*pending, nullptr)(succeeded);
+  };
+  timer->async_wait([once](const boost::system::error_code&) { once(false); });
+  return once;
+}
+
+std::string not_stored_text(const std::string& problem) {
+  return "this node cannot store checked instances, drains and weights, and depends on the disks of its peers: " +
+         problem;
+}
+
+}  // namespace
+
+DurableStore::DurableStore(boost::asio::io_context& loop, Log& log, RegistryLoop& registry,
+                           const std::string& data_directory, bool is_damaged)
+    : loop_(loop), log_(log), registry_(registry), data_directory_(data_directory), hang_alarm_(loop) {
+  if (data_directory.empty()) return;
+  database_.emplace(data_directory, is_damaged);
+  registry_.on_save([this](core::Save entries) { save_records(std::move(entries)); });
+}
+
+void DurableStore::check_room(std::function<void()> done) {
+  // A job that is under way has just looked, or hangs.
+  const bool is_known =
+      problem_ || (background_ && background_->jobs() > 0) || registry_.monotonic() < room_seen_at_ + room_memory;
+  if (!database_ || is_known) return done();
+  const auto once = with_deadline(loop_, room_patience, [go_on = std::move(done)](bool) { go_on(); });
+  run([this] { return database_->check_room(); },
+      [this, once](const store::Problem& problem) {
+        report_unusable(problem);
+        once(true);
+      });
+}
+
+void DurableStore::save(const Retirements& retirements, std::function<void(bool)> done) {
+  if (!database_) return done(true);
+  if (background_ && background_->jobs() >= store_jobs_max) return done(false);
+  const auto once = with_deadline(loop_, core::DurableWrites::warning_after, std::move(done));
+  const core::WallMs now_ms = registry_.wall_ms();
+  run([this, row = row_of(retirements.list(now_ms), now_ms)] { return database_->put({row}); },
+      [this, once](const store::Problem& problem) {
+        report_unusable(problem);
+        once(!problem);
+      });
+}
+
+void DurableStore::drop_obsolete(std::shared_ptr<const core::Snapshot> snapshot) {
+  if (problem_ || registry_.monotonic() < next_cleanup_) return;
+  next_cleanup_ = registry_.monotonic() + cleanup_period;
+  const auto job = [this, written = std::move(snapshot)] {
+    std::set<core::Key> needed;
+    for (const core::EntryPtr& entry : durable_entries(*written)) needed.insert(entry->key());
+    return database_->erase_if([&](const core::Key& key, std::string_view bytes) {
+      const auto item = needed.contains(key) ? std::nullopt : record_of_row(bytes);
+      return item && !core::lacking(item->record, written->known);
+    });
+  };
+  run(job, [this](const store::Problem& problem) { report_unusable(problem); });
+}
+
+void DurableStore::run(std::function<store::Problem()> job, Finished finished) {
+  struct Result {
+    store::Problem problem = "the records could not be encoded";
+    bool found_damage = false;
+  };
+  const auto result = std::make_shared<Result>();
+  if (!background_) background_.emplace(loop_, log_, std::numeric_limits<std::size_t>::max());
+  background_->run(
+      [this, result, work = std::move(job)] {
+        *result = {work(), database_->take_damage()};
+      },
+      [this, result, finish = std::move(finished)] {
+        must_rewrite_all_ = must_rewrite_all_ || result->found_damage;
+        if (!result->problem) room_seen_at_ = registry_.monotonic();
+        finish(result->problem);
+      });
+}
+
+void DurableStore::save_records(core::Save entries) {
+  hang_alarm_.set(net::Alarm::Clock::now() + save_time_max, [this] {
+    report_unusable(store::checked_directory_of(data_directory_) + ": the disk has not finished a write for " +
+                    std::to_string(save_time_max.count()) + " s");
+  });
+  if (must_rewrite_all_) {
+    std::vector<core::EntryPtr> all = *entries;
+    std::ranges::move(durable_entries(registry_.snapshot()), std::back_inserter(all));
+    entries = std::make_shared<const std::vector<core::EntryPtr>>(std::move(all));
+  }
+  run([this, entries] { return write(*entries); },
+      [this, has_all = std::exchange(must_rewrite_all_, false)](const store::Problem& problem) {
+        hang_alarm_.cancel();
+        must_rewrite_all_ = must_rewrite_all_ || (has_all && problem);
+        set_problem(problem);
+        registry_.notify(problem ? core::DiskReport::not_saved : core::DiskReport::saved);
+      });
+}
+
+/// Runs on the other thread.
+store::Problem DurableStore::write(const std::vector<core::EntryPtr>& entries) {
+  if (database_->check_room())  // a full disk is tried again and again, so nothing is encoded in vain
+    if (store::Problem problem = database_->put({})) return problem;
+  std::vector<store::Row> rows;
+  rows.reserve(entries.size());
+  for (const core::EntryPtr& entry : entries) rows.push_back(row_of(*entry));
+  if (store::Problem problem = database_->put(rows)) return problem;
+  // The first save has all that was restored, so the files of 0.3.0 are no longer needed.
+  if (!std::exchange(has_imported_, true)) {
+    const std::string directory = store::checked_directory_of(data_directory_);
+    for (const std::uint64_t generation : store::list_snapshots(directory).generations)
+      store::remove_if_readable(store::generation_path(directory, generation));
+  }
+  return std::nullopt;
+}
+
+void DurableStore::set_problem(const store::Problem& problem) {
+  if (problem && !problem_) log_->error("{}", not_stored_text(*problem));
+  if (!problem && problem_) log_->info("checked instances can be saved again");
+  problem_ = problem;
+}
+
+/// The core then tries the disk until it works again.
+void DurableStore::report_unusable(const store::Problem& problem) {
+  if (!problem) return;
+  set_problem(problem);
+  registry_.notify(core::DiskReport::unusable);
+}
+
+std::vector<parts::Metric> DurableStore::metrics() const {
+  return {file_error_metric("checked", problem_.has_value())};
+}
+
+std::vector<std::string> DurableStore::warnings() const {
+  if (!problem_) return {};
+  return {not_stored_text(*problem_)};
+}
+
+std::vector<peer::Fault> DurableStore::faults() const {
+  if (!problem_) return {};
+  return {unusable_file_fault("checked", not_stored_text(*problem_))};
+}
+
+}  // namespace muster::app

@@ -1,0 +1,68 @@
+#include "server/app/status/damaged_data.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "server/store/damaged_files.hpp"
+
+namespace muster::app {
+namespace {
+
+constexpr std::string_view damage_alert = "MusterDataDamaged";
+constexpr std::chrono::milliseconds damage_review_period{500};
+
+}  // namespace
+
+DamagedData::DamagedData(boost::asio::io_context& loop, Log& log, const RegistryLoop& registry,
+                         const NoticeExchange& notices, std::string data_directory)
+    : log_(log), registry_(registry), notices_(notices), data_directory_(std::move(data_directory)), alarm_(loop) {
+  if (!data_directory_.empty()) files_ = store::unrecovered_files(data_directory_);
+  if (files_.empty()) return;
+  background_.emplace(loop, log, 1);
+  review_later();
+}
+
+void DamagedData::review_later() {
+  alarm_.set(net::Alarm::Clock::now() + damage_review_period, [this] { review(); });
+}
+
+void DamagedData::review() {
+  if (has_data_of_sound_peer()) {
+    log_->info("a peer has supplied the registry, so {} can be removed", files_.front());
+    background_->run([files = std::exchange(files_, {})] { std::ranges::for_each(files, store::mark_recovered); },
+                     [] {});
+    return;
+  }
+  const auto left = std::make_shared<std::vector<std::string>>(files_);
+  background_->run([this, left] { *left = store::unrecovered_files(data_directory_); },
+                   [this, left] {
+                     files_ = *left;
+                     if (!files_.empty()) review_later();
+                   });
+}
+
+/// A peer that has started empty, or with damage of its own, has nothing to supply.
+bool DamagedData::has_data_of_sound_peer() const {
+  const auto faults = notices_.faults_of_peers();
+  return std::ranges::any_of(registry_.peers_now(), [&](const core::PeerView& peer) {
+    return peer.linked && peer.merged && peer.came_with_data && notices_.has_heard_from(peer.origin) &&
+           std::ranges::count(faults.at(peer.origin), damage_alert, &peer::Fault::alert) == 0;
+  });
+}
+
+std::vector<parts::Metric> DamagedData::metrics() const {
+  return {parts::single_metric("muster_damaged_files", "Damaged files in data_dir whose content no peer has supplied.",
+                               files_.size())};
+}
+
+std::vector<peer::Fault> DamagedData::faults() const {
+  if (files_.empty()) return {};
+  std::string names;
+  for (const std::string& file : files_) names.append(names.empty() ? "" : ", ").append(file);
+  return {{std::string(damage_alert), "has damaged data that no peer could supply", "it has set aside " + names}};
+}
+
+}  // namespace muster::app
