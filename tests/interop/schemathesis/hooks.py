@@ -64,6 +64,15 @@ def fit_page(query):
             query[name] = values[:5] + values[-5:]
 
 
+def with_allowed_check(body):
+    """A check excludes a lease. And checks.allow is empty here, so the node accepts only a check for which it neither
+    connects nor resolves a name."""
+    body = {name: value for name, value in body.items() if name != "lease"} | {"check": {"kind": "none"}}
+    if body.get("host_name") is not None and body.get("address") is None:
+        body["address"] = "127.0.0.1"
+    return body
+
+
 @schemathesis.hook
 def before_call(context, case, kwargs):
     """If a body repeats the names of its path, they must be the same. OpenAPI cannot express this."""
@@ -78,9 +87,8 @@ def before_call(context, case, kwargs):
         case.body = within_limits(case.body)
     if case.operation.definition.raw.get("operationId") not in ("register", "registerNew") or not isinstance(case.body, dict):
         return
-    # A check excludes a lease. Which checks a node accepts depends on its checks.allow, which is empty here.
     if case.body.get("check") and case.meta and case.meta.generation.mode.is_positive:
-        case.body = {name: value for name, value in case.body.items() if name != "lease"} | {"check": {"kind": "none"}}
+        case.body = with_allowed_check(case.body)
     # Names that the description forbids stay: they are to be refused.
     fitting = [name for name, length in LENGTHS.items()
                if isinstance(case.body.get(name), str) and len(case.body[name]) <= length]
