@@ -1,0 +1,65 @@
+"""Disks that a test can fill, break and repair while a daemon uses them."""
+import atexit
+import errno
+import functools
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+FULL = "full"
+FAILING = "failing"    # writes and syncs end with EIO
+UNSYNCED = "unsynced"  # writes succeed, but syncs end with EIO
+HANGING = "hanging"    # syncs return only after the repair
+
+
+def use_own_mounts():
+    """Starts this program again in a mount namespace, where it may mount disks without root."""
+    if not os.environ.get("HAS_OWN_MOUNTS"):
+        as_root = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
+        os.execvpe("unshare", ["unshare", *as_root, "--mount", sys.executable, *sys.orig_argv[1:]],
+                   {**os.environ, "HAS_OWN_MOUNTS": "1"})
+
+
+@functools.cache
+def library():
+    folder = tempfile.mkdtemp(prefix="muster-disk-")
+    atexit.register(shutil.rmtree, folder)
+    path = f"{folder}/faulty_disk.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", path, Path(__file__).with_suffix(".c")], check=True)
+    return path
+
+
+class Disk:
+    """A small file system at `folder`. A program needs `environment()` to see other faults than FULL."""
+
+    def __init__(self, folder, megabytes=16):
+        self.folder = Path(folder)
+        self.ballast, self.link = self.folder / "ballast", self.folder / "fault"
+        self.folder.mkdir(parents=True)
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "tmpfs", folder], check=True)
+
+    def environment(self):
+        return {"LD_PRELOAD": library(), "DISK_FAULT": str(self.link),
+                "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+    def cause(self, fault):
+        if fault != FULL:
+            self.link.symlink_to(fault)
+            return
+        with self.ballast.open("ab", buffering=0) as file:
+            try:
+                while file.write(bytes(65536)):
+                    pass
+            except OSError as error:
+                if error.errno != errno.ENOSPC:
+                    raise
+
+    def repair(self):
+        self.ballast.unlink(missing_ok=True)
+        self.link.unlink(missing_ok=True)
+
+    def unmount(self):
+        subprocess.run(["umount", "--lazy", self.folder], check=True)
