@@ -174,8 +174,8 @@ def trial(options, folder):
             keep_logs(nodes, options.keep_logs)
 
 
-def main():
-    options = arguments()
+def in_namespaces(run_trial, options):
+    """Returns the exit code of `run_trial(options, folder)`."""
     sys.setswitchinterval(0.001)  # so that the thread that carries the packets runs often enough
     if not os.environ.get("MUSTERD"):
         raise SystemExit("Set MUSTERD to the musterd program to test, for example build/release/bin/musterd.")
@@ -183,7 +183,7 @@ def main():
     try:
         world.enter(folder, 256)
         print(f"seed {options.seed}, {options.seconds:.0f} s of faults", flush=True)
-        return trial(options, folder)
+        return run_trial(options, folder)
     except world.Impossible as problem:
         print(f"This machine cannot run it: {problem}", file=sys.stderr)
         return 3
@@ -192,4 +192,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(in_namespaces(trial, arguments()))

@@ -1,18 +1,23 @@
 """Runs real musterd processes. Each has its own network namespace and its own disk."""
+import contextlib
 import http.client
 import json
 import os
 import re
 import signal
 import subprocess
+import sys
 import time
+from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
+
+import faulty_disk
 import world
 
 PORT = 8761
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 FAULT = re.compile(r"(Address|Thread|Leak|Memory)Sanitizer|runtime error:|terminate called|Assertion .* failed")
-DISK_MEGABYTES = 16
 CONFIG = """
 [snapshot]
 period_ms = 500
@@ -26,12 +31,12 @@ level = "debug"
 
 
 class Node:
-    def __init__(self, number, folder, addresses):
+    def __init__(self, number, folder, addresses, config=CONFIG):
         self.number, self.address = number, addresses[number]
         self.place = world.Place(self.address)
         os.makedirs(folder, exist_ok=True)
         self.folder = os.path.join(folder, f"node{number}")
-        world.mount_disk(self.folder, DISK_MEGABYTES)
+        self.disk = faulty_disk.Disk(self.folder)
         self.data = os.path.join(self.folder, "data")
         self.log_path = os.path.join(folder, f"node{number}.log")
         self.clock_path = os.path.join(folder, f"node{number}.clock")
@@ -40,15 +45,15 @@ class Node:
         self.process, self.boots = None, 0
         self.set_clock(0)
         with open(self.config_path, "w", encoding="utf-8") as file:
-            file.write(CONFIG)
+            file.write(config)
 
     # ---------------------------------------------------------------------------------------------- process
 
     def start(self):
         environment = {name: value for name, value in os.environ.items() if not name.startswith("MUSTER")}
-        environment.update(LD_PRELOAD=FAKETIME, DONT_FAKE_MONOTONIC="1", FAKETIME_TIMESTAMP_FILE=self.clock_path,
-                           FAKETIME_CACHE_DURATION="1", FAKETIME_DONT_RESET="1",
-                           ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+        environment.update(self.disk.environment(), DONT_FAKE_MONOTONIC="1", FAKETIME_TIMESTAMP_FILE=self.clock_path,
+                           FAKETIME_CACHE_DURATION="1", FAKETIME_DONT_RESET="1")
+        environment["LD_PRELOAD"] += f":{FAKETIME}"
         command = ["setpriv", "--pdeathsig", "KILL", "nsenter", f"--net=/proc/self/fd/{self.place.namespace}",
                    os.environ["MUSTERD"], "--listen", f"{self.address}:{PORT}", "--insecure", "--data-dir", self.data,
                    "--config", self.config_path]
@@ -80,21 +85,24 @@ class Node:
     def thaw(self):
         self.process.send_signal(signal.SIGCONT)
 
+    @contextlib.contextmanager
+    def standing_still(self):
+        """Begins when all its threads have stopped."""
+        self.freeze()
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+        yield
+        self.thaw()
+
     def set_clock(self, seconds):
         with open(self.clock_path + ".new", "w", encoding="ascii") as file:
             file.write(f"{seconds:+d}\n")
         os.replace(self.clock_path + ".new", self.clock_path)
 
     def fill_disk(self):
-        with open(os.path.join(self.folder, "ballast"), "wb", buffering=0) as file:
-            try:
-                while file.write(b"x" * 65536):
-                    pass
-            except OSError:
-                pass
+        self.disk.cause(faulty_disk.FULL)
 
     def free_disk(self):
-        os.unlink(os.path.join(self.folder, "ballast"))
+        self.disk.repair()
 
     def faults(self):
         """The log lines that report an error in musterd itself."""
@@ -107,15 +115,15 @@ class Node:
 
     # ---------------------------------------------------------------------------------------------- requests
 
-    def ask(self, method, target, body=None, timeout=2.0):
+    def ask(self, method, target, body=None, timeout=2.0, port=PORT):
         """Returns (status, headers, document). The status is None if no response came; the node may still have executed
         the request."""
-        connection = http.client.HTTPConnection(self.address, PORT, timeout=timeout)
+        connection = http.client.HTTPConnection(self.address, port, timeout=timeout)
         try:
             connection.request(method, target, None if body is None else json.dumps(body))
             reply = connection.getresponse()
             text = reply.read()
-            found = json.loads(text) if "json" in (reply.getheader("Content-Type") or "") else None
+            found = json.loads(text) if text and "json" in (reply.getheader("Content-Type") or "") else None
             return reply.status, reply.headers, found
         except (OSError, http.client.HTTPException, ValueError):
             return None, {}, None

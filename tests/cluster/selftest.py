@@ -6,6 +6,7 @@ import unittest
 
 from clients import Client, LONG, SHORT
 from history import History, Key, check_end
+from last_write import DESTROYED, EXPIRED, REGISTRATION, TOO_CLOSE, UNACKNOWLEDGED, WARNED, Write, allowed
 
 
 class FakeNode:
@@ -101,6 +102,48 @@ class WhileItHappens(unittest.TestCase):
         self.assertEqual(self.renewal(410, incarnation=2), ["fenced"])
         self.assertEqual(self.renewal(410, granted_at=(1, 1), fault_ago=30, incarnation=2), ["fenced"])
         self.assertEqual(self.renewal(410, granted_at=(1, 1), fault_ago=2, incarnation=2), [])
+
+
+def write(value, at, part="weight", node=0, excuse=None, takes=0.001):
+    return Write(part, value, node, at, at + takes, excuse)
+
+
+class LastWrite(unittest.TestCase):
+    def verdict(self, *writes, ends_with_instance=True):
+        return allowed([write("1", 0, REGISTRATION), *writes], "weight", ends_with_instance)
+
+    def test_only_the_last_acknowledged_value_is_allowed(self):
+        self.assertEqual(self.verdict(), ({None}, None))
+        self.assertEqual(self.verdict(write("a", 1), write(None, 2, node=1)), ({None}, None))
+        self.assertEqual(self.verdict(write("a", 1), write(None, 2, node=1), write("a", 3)), ({"a"}, None))
+
+    def test_writes_to_other_parts_excuse_nothing(self):
+        self.assertEqual(self.verdict(write("a", 1), write("b", 1, "drain"), write("2", 2, REGISTRATION)),
+                         ({"a"}, None))
+
+    def test_a_failed_write_may_count_until_the_next_one_and_a_hanging_one_for_ever(self):
+        failed = write("b", 2, excuse=UNACKNOWLEDGED)
+        self.assertEqual(self.verdict(write("a", 1), failed), ({"a", "b"}, None))
+        self.assertEqual(self.verdict(failed, write("c", 3)), ({"c"}, None))
+        failed.ended = float("inf")
+        self.assertEqual(self.verdict(failed, write("c", 3)), ({"b", "c"}, None))
+
+    def test_an_exempt_write_does_not_excuse_the_one_before(self):
+        for excuse in (WARNED, DESTROYED):
+            self.assertEqual(self.verdict(write("a", 1), write("b", 2), write("c", 3, excuse=excuse)),
+                             ({"b", "c"}, excuse))
+
+    def test_skew_counts_only_between_nodes(self):
+        self.assertEqual(self.verdict(write("a", 1), write("b", 1.04, node=1)), ({"a", "b"}, TOO_CLOSE))
+        self.assertEqual(self.verdict(write("a", 1), write("b", 1.06, node=1)), ({"b"}, None))
+        self.assertEqual(self.verdict(write("a", 1), write("b", 1.01)), ({"b"}, None))
+
+    def test_a_part_ends_only_with_its_own_instance(self):
+        removal, again = write(None, 2, REGISTRATION), write("1", 4, REGISTRATION)
+        self.assertEqual(self.verdict(write("a", 1), removal, again), ({"a", None}, EXPIRED))
+        self.assertEqual(self.verdict(removal, write("a", 3), again), ({"a", None}, EXPIRED))
+        self.assertEqual(self.verdict(removal, again, write("a", 5)), ({"a"}, None))
+        self.assertEqual(self.verdict(write("a", 1), removal, again, ends_with_instance=False), ({"a"}, None))
 
 
 if __name__ == "__main__":

@@ -51,11 +51,6 @@ def enter(folder, megabytes):
     run("ip", "link", "set", "lo", "up")
 
 
-def mount_disk(folder, megabytes):
-    os.makedirs(folder)
-    run("mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "tmpfs", folder)
-
-
 class Place:
     """A network namespace with one address."""
 

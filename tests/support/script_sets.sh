@@ -75,6 +75,7 @@ run_cluster() {
   step "cluster self-test" python3 tests/cluster/selftest.py
   step "cluster scenes" python3 tests/cluster/scenes.py
   step "cluster faults" python3 tests/cluster/faults.py "$@"
+  step "cluster durable data" python3 tests/cluster/durable.py "$@"
   finish cluster
 }
 
