@@ -148,6 +148,19 @@ class Stored:
 
 
 class StoredWithDefaults(Stored):
+    def test_further_writes_survive_a_kill_beside_what_the_release_stored(self):
+        daemon = self.start()
+        killed.register(daemon, "new")
+        self.expect(daemon.put(native_path("orders", "plain") + "/drain", {}), 200)
+        daemon.kill()
+        daemon = self.start()
+        found = native_instances(daemon)
+        self.assertEqual(found.pop(("db", "new"))["status"], "UP")
+        self.assertEqual(found.pop(("orders", "plain"))["status"], "OUT_OF_SERVICE")
+        del self.instances["orders", "plain"]
+        self.assert_instances(found)
+        self.assertCountEqual(daemon.get("/v1/overrides").json()["overrides"], self.shown["overrides"])
+
     def test_tombstones_and_orphaned_drains_still_act(self):
         daemon = self.start()
         incarnation, = (one[2] for one in self.shown["cancelled"] if one[:2] == ["orders", "cancelled"])
@@ -313,16 +326,21 @@ class Killed:
     def assert_whole(self, daemon):
         for name, found in killed.shown(daemon).items():
             self.assertEqual(within(found, self.shown[name]), self.shown[name], name)
-        self.assertEqual(list(self.data.rglob("*.damaged")), [])
+        self.assertEqual(list(self.data.rglob("*.damaged*")), [])
 
     def test_all_is_there_also_after_another_kill_and_after_a_stop(self):
         for end in (musterd.Daemon.kill, musterd.Daemon.stop):
             daemon = self.start()
             self.assert_whole(daemon)
-            # These writes replace the files in checked/.
             killed.register(daemon, "new")
             self.assertEqual(daemon.delete(native_path("db", "new")).status, 204)
             end(daemon)
+        self.assert_whole(self.start())
+
+    def test_its_files_go_only_when_the_database_has_their_content(self):
+        daemon = self.start()
+        musterd.eventually(10, lambda: self.assertEqual(list(self.data.glob("checked/snapshot-*")), []), "the import")
+        daemon.kill()
         self.assert_whole(self.start())
 
     def test_all_is_there_with_the_lowest_limits(self):
