@@ -139,7 +139,7 @@ void Node::Impl::on(Request&& request) {
   const Caller* caller = request.caller.get();
   Reply done{request.id, commands.run(request.command, caller)};
   Outcome& outcome = done.outcome;
-  if (refill.phase() != RefillPhase::complete) readiness.detect_lost_data(request.command, outcome, is_gateway(caller));
+  if (readiness.may_show_lost_data(outcome)) readiness.detect_lost_data(request.command, outcome, is_gateway(caller));
   if (!outcome.unanswered.empty())
     cluster_preservation.await(request.id, std::move(outcome));
   else if (request.confirm && executed(outcome.result) && membership.any_linked())
@@ -485,7 +485,7 @@ bool Node::is_behind(const VersionVector& known) const {
 
 RefillView Node::refill() const {
   return {impl_->refill.phase(), impl_->refill.may_lack(impl_->time.running()), impl_->records.catalog().live() == 0,
-          impl_->settings.peers == 0 && !impl_->membership.any_linked()};
+          impl_->settings.peers == 0 && !impl_->membership.any_linked(), impl_->refill.saw_sign()};
 }
 
 WallMs Node::trusted_ms() const {

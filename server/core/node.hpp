@@ -66,6 +66,7 @@ struct RefillView {
   bool may_lack = false;  ///< lists may lack instances that have not registered again yet
   bool empty = false;     ///< there is no live instance
   bool single = false;    ///< the node neither has nor expects a peer
+  bool saw_sign = false;  ///< see Refill::saw_sign()
 };
 
 /// Which readers a delta brings up to date.

@@ -26,6 +26,8 @@ struct PeerView {
   Monotonic last_message{0};
   Withheld withheld;                     ///< `equal` leaves these out
   std::optional<Comparison> comparison;  ///< the last comparison; `at` is the time since then
+  /// As its last beacon has said.
+  std::optional<peer::RefillPhase> refill = {};
 };
 
 }  // namespace muster::core

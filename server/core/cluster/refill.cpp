@@ -29,6 +29,7 @@ void Refill::gave_list() {
 }
 
 void Refill::sign(Monotonic now) {
+  saw_sign_ = true;
   if (phase_ == RefillPhase::complete || phase_ == RefillPhase::refilling) return;
   phase_ = RefillPhase::refilling;
   since_ = now;

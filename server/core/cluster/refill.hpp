@@ -39,6 +39,8 @@ class Refill {
   void hear(const peer::BeaconNotes& notes, Monotonic now);
 
   RefillPhase phase() const { return phase_; }
+  /// Whether this node has seen a sign, even when it was complete: its snapshot may be that of an empty start.
+  bool saw_sign() const { return saw_sign_; }
   std::uint64_t seconds_left(Monotonic now) const;
   /// Whether to warn readers that lists may be incomplete. Without a sign, that ends after `span_max`.
   bool may_lack(Monotonic now) const;
@@ -47,6 +49,7 @@ class Refill {
   static Monotonic span_of(std::uint64_t interval_s);
 
   RefillPhase phase_ = RefillPhase::unread;
+  bool saw_sign_ = false;
   Monotonic span_;
   Monotonic began_;
   std::optional<Monotonic> since_;  ///< the first sign; without one, the first instance

@@ -33,6 +33,7 @@ std::vector<PeerView> PeerReport::peers(Now now) const {
     view.ready = view.reachable && !member.left && member.ready;
     view.merged = replication_.merged(member.origin);
     view.leases = member.leases.count;
+    view.refill = member.refill;
     view.last_message = running - member.last_message;
     for (const auto& [origin, clock] : replication_.known().clocks())
       view.lacks += member.known.at(origin) < clock ? 1 : 0;

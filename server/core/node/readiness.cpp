@@ -30,6 +30,7 @@ void Readiness::detect_lost_data(const Command& command, const Outcome& outcome,
   const RefillPhase before = refill_.phase();
   const auto renewed = [&](const Key& key, Result result) {
     if (result != Result::unknown_instance || via_gateway || records_.find(key)) return;
+    if (settings_.import == Import::done) return;  // the instance may come from the other registry
     const auto is_heard = [this](const auto& member) {
       return membership_.is_reachable(member.first, time_.running());
     };

@@ -33,6 +33,11 @@ class Readiness {
   /// Another registry also passes on heartbeats of instances that this cluster never had, so these are no sign. Nor is
   /// a heartbeat while a node is silent, since the instance may have registered there.
   void detect_lost_data(const Command& command, const Outcome& outcome, bool via_gateway);
+  /// Spares an ordinary heartbeat the call of detect_lost_data().
+  bool may_show_lost_data(const Outcome& outcome) const {
+    return refill_.phase() != RefillPhase::complete || outcome.result == Result::unknown_instance ||
+           !outcome.items.empty();
+  }
   void notice(Reader reader);
   /// Call it when the node has loaded a snapshot.
   void restored() {
