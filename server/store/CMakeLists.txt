@@ -1,7 +1,10 @@
 add_library(muster_store STATIC
   clock_mark.cpp
   data_directory.cpp
+  empty_mark.cpp
   file.cpp
+  restore.cpp
+  snapshot_bytes.cpp
   snapshot_directory.cpp
   snapshot_format.cpp
   snapshot_read.cpp

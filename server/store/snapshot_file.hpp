@@ -23,18 +23,26 @@ class RunningChecksum;
 /// Size limit of a chunk. A reader needs memory for one chunk.
 inline constexpr std::size_t chunk_bytes_max = std::size_t{4} << 20;
 
+/// Takes the chunks of a new snapshot.
+class SnapshotOutput {
+ public:
+  virtual ~SnapshotOutput() = default;
+  /// Returns false if writing has failed.
+  virtual bool add(std::string_view chunk) = 0;
+};
+
 /// Writes a new generation, which becomes visible with commit(). If the writer is destroyed before that, nothing is
 /// left of it. After the first failure nothing more is written, and commit() returns that problem. The earlier
 /// generations are kept in that case.
-class SnapshotWriter {
+class SnapshotWriter final : public SnapshotOutput {
  public:
   explicit SnapshotWriter(std::string directory);
-  ~SnapshotWriter();
+  ~SnapshotWriter() override;
   SnapshotWriter(const SnapshotWriter&) = delete;
   SnapshotWriter& operator=(const SnapshotWriter&) = delete;
 
   /// Adds a chunk of at most chunk_bytes_max bytes; it may be empty. Returns false if writing has failed. Then stop.
-  bool add(std::string_view chunk);
+  bool add(std::string_view chunk) override;
 
   /// Makes the generation durable, then removes all but one of the older ones. If only the removal fails, the returned
   /// problem says that the snapshot is written.
@@ -89,6 +97,9 @@ struct SnapshotReading {
 /// is not renamed. One that fails to be read for another reason is kept for good, as `*.unreadable`. It is normal if
 /// there is no snapshot or no directory.
 SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink);
+
+/// Verifies and delivers one file of any name, such as a backup. Never renames it.
+Problem read_snapshot_file(const std::string& path, SnapshotSink& sink);
 
 /// Keeps a generation as `*.damaged` too, so that later snapshots do not remove it. Use it if a part of its content
 /// could not be used. Returns what became of the file, as the second half of a sentence.

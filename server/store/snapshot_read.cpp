@@ -190,6 +190,16 @@ SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink) 
   return reading;
 }
 
+Problem read_snapshot_file(const std::string& path, SnapshotSink& sink) {
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  struct stat status {};
+  if (!file.is_open() || ::fstat(file.get(), &status) != 0)
+    return path + ": cannot be read: " + std::generic_category().message(errno);
+  if (!S_ISREG(status.st_mode)) return path + ": is not a regular file";
+  const Problem problem = Pass(file, static_cast<std::uint64_t>(status.st_size)).run(&sink);
+  return problem ? Problem(path + ": " + *problem) : std::nullopt;
+}
+
 std::string keep_as_damaged(const std::string& directory, std::uint64_t generation) {
   const std::string path = generation_path(directory, generation);
   const std::string copy = damaged_path(directory, generation);

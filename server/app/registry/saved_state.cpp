@@ -142,7 +142,7 @@ class ChunkReader final : public store::SnapshotSink {
 /// Collects records and writes them in chunks.
 class ChunkWriter {
  public:
-  explicit ChunkWriter(store::SnapshotWriter& file) : file_(file) {}
+  explicit ChunkWriter(store::SnapshotOutput& file) : file_(file) {}
 
   bool add(const core::EntryPtr& entry) {
     if (!peer::reads_key(records_dialect, *entry->service, entry->id)) {
@@ -177,7 +177,7 @@ class ChunkWriter {
            add(unreachable_chunk, peer::encode_unreachable(run));
   }
 
-  store::SnapshotWriter& file_;
+  store::SnapshotOutput& file_;
   std::vector<peer::KeyedRecord> records_;
   std::vector<peer::KeyedRecord> later_;
   std::size_t bytes_ = 0;
@@ -235,7 +235,14 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   return saved;
 }
 
-std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file,
+store::Problem read_saved_file(const std::string& path, SavedState& saved) {
+  ChunkReader reader(saved);
+  if (store::Problem problem = store::read_snapshot_file(path, reader)) return problem;
+  if (reader.unusable().count > 0) return path + ": " + peer::to_string(reader.unusable());
+  return std::nullopt;
+}
+
+std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotOutput& file,
                                 const std::vector<peer::Retirement>& retirements) {
   ChunkWriter writer(file);
   bool good = writer.add(known_chunk, peer::encode_vector(snapshot.known)) &&

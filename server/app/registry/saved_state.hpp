@@ -31,8 +31,11 @@ struct SavedState {
 /// parts::StartRefused if the process lacks the right or the resources to open one.
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log);
 
+/// Reads one snapshot file, such as a backup. A record that cannot be used is a problem too. Blocks.
+store::Problem read_saved_file(const std::string& path, SavedState& saved);
+
 /// Adds the chunks of the snapshot to the file. Returns their size in bytes. The file reports errors at its commit.
-std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotWriter& file,
+std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotOutput& file,
                                 const std::vector<peer::Retirement>& retirements = {});
 
 }  // namespace muster::app

@@ -1,0 +1,48 @@
+#include "server/store/empty_mark.hpp"
+
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "proto/model/version.hpp"
+#include "server/store/snapshot_directory.hpp"
+
+namespace muster::store {
+namespace {
+
+// The first line is one of these. Each further line has the id of a node.
+constexpr const char* with_evidence = "earlier-cluster";
+constexpr const char* without_evidence = "no-evidence";
+
+std::string empty_mark_path(const std::string& data_directory) {
+  return checked_directory_of(data_directory) + "/started-empty";
+}
+
+}  // namespace
+
+std::optional<EmptyMark> read_empty_mark(const std::string& data_directory) {
+  const std::string path = empty_mark_path(data_directory);
+  if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) return std::nullopt;
+  std::ifstream file(path);
+  std::string first;
+  file >> first;
+  EmptyMark mark{.has_evidence = first != without_evidence};
+  for (std::uint64_t node = 0; file >> std::hex >> node;) mark.empty_nodes.insert(node);
+  return mark;
+}
+
+Problem write_empty_mark(const std::string& data_directory, const std::optional<EmptyMark>& mark) {
+  const std::string path = empty_mark_path(data_directory);
+  if (!mark) return remove_file(path);
+  std::string text = mark->has_evidence ? with_evidence : without_evidence;
+  for (const std::uint64_t node : mark->empty_nodes) text.append("\n").append(model::node_name(node));
+  const std::string directory = checked_directory_of(data_directory);
+  if (Problem problem = create_directory(directory, data_directory)) return problem;
+  const std::string temporary = path + ".new";
+  FileDescriptor file = create_file(temporary);
+  if (const int error = file.is_open() ? write_all(file, text + '\n') : errno) return failure(path, "written", error);
+  return publish(file, temporary, path, directory);
+}
+
+}  // namespace muster::store
