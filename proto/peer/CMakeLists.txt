@@ -1,6 +1,7 @@
 target_sources(muster_proto PRIVATE
   beacon_state.cpp
   cbor_reader.cpp
+  data_report.cpp
   decode.cpp
   dialect.cpp
   encode.cpp

@@ -27,9 +27,10 @@ enum class Kind : std::uint8_t {
 };
 
 /// Kinds that are no Message, so decode() reports them as unknown: see watchers.hpp and notices.hpp.
-/// The next kind is 22.
+/// The next kind is 25.
 inline constexpr std::uint8_t watchers_request_kind = 17;
 inline constexpr std::uint8_t watchers_response_kind = 18;
 inline constexpr std::uint8_t notices_kind = 20;
+inline constexpr std::uint8_t data_report_kind = 24;
 
 }  // namespace muster::peer
