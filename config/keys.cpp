@@ -95,6 +95,7 @@ constexpr Key table[] = {
     key<&S::cluster, &Cluster::accepted_secret_file>("cluster.accepted_secret_file", yes, {0, path_bytes},
                                                      refuse_control),
     key<&S::cluster, &Cluster::advertise_url>("cluster.advertise_url", no, {0, 300}, refuse_node_url),
+    key<&S::cluster, &Cluster::wait_for_data>("cluster.wait_for_data", yes, {}),
 
     key<&S::tls, &Tls::certificate_file>("tls.certificate_file", no, {0, path_bytes}, refuse_control),
     key<&S::tls, &Tls::key_file>("tls.key_file", no, {0, path_bytes}, refuse_control),

@@ -23,6 +23,7 @@ struct Cluster {
   std::string accepted_secret;
   std::string accepted_secret_file;
   std::string advertise_url;
+  bool wait_for_data = true;
 };
 
 struct Tls {

@@ -12,6 +12,9 @@ target_sources(muster_app PRIVATE
   cluster/active_secrets.cpp
   cluster/cluster.cpp
   cluster/cluster_size.cpp
+  cluster/data_reports.cpp
+  cluster/data_wait.cpp
+  cluster/empty_start.cpp
   cluster/flush_waits.cpp
   cluster/isolation.cpp
   cluster/link_log.cpp
@@ -62,9 +65,11 @@ target_sources(muster_app PRIVATE
   status/own_faults.cpp
   status/peers_document.cpp
   status/retire_requests.cpp
+  status/snapshot_requests.cpp
   command_line.cpp
   run_daemon.cpp
   server.cpp
+  snapshot_commands.cpp
   start_inputs.cpp
   token_command.cpp
   ${PROJECT_BINARY_DIR}/generated/server/app/version.cpp

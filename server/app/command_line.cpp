@@ -12,6 +12,7 @@
 #include "config/as_meant.hpp"
 #include "config/printable.hpp"
 #include "server/app/process/version.hpp"
+#include "server/app/snapshot_commands.hpp"
 #include "server/app/token_command.hpp"
 #include "server/parts/interface/all_keys.hpp"
 #include "server/parts/parts.hpp"
@@ -28,7 +29,7 @@ constexpr const char* footer =
     "Exit codes:\n"
     "  0  musterd stopped normally, or only printed something\n"
     "  1  it stopped without saving its state, because of a second signal, a failing disk or a bug;\n"
-    "     or --check-config found problems\n"
+    "     or --check-config found problems, or a snapshot command failed\n"
     "  2  it could not start; the last line of its output says why";
 
 /// What was given for a flag of an optional part: `text`, or `list` if its key is a list.
@@ -126,6 +127,26 @@ const CLI::App& define_token_new(CLI::App& app, NewToken& wanted) {
   return command;
 }
 
+struct SnapshotArguments {
+  std::string file;
+  std::string data_dir;
+};
+
+const CLI::App& define_snapshot(CLI::App& app, SnapshotArguments& given) {
+  CLI::App& group = *app.add_subcommand("snapshot", "Inspect or restore a backup")->require_subcommand(1);
+  group.footer("`muster snapshot save FILE` makes a backup.");
+  CLI::App& inspect = *group.add_subcommand("inspect", "Verify a backup, and print what it contains");
+  CLI::App& restore = *group.add_subcommand("restore", "Verify a backup, and make it the data of a stopped node");
+  restore.footer("Stop all nodes first, and restore at each. The replaced files are kept in DIR/replaced-N.");
+  for (CLI::App* const command : {&inspect, &restore})
+    command->add_option("FILE", given.file, "The backup")->required();
+  restore.add_option("--data-dir", given.data_dir, "The data directory of the node")
+      ->type_name("DIR")
+      ->check([](const std::string& path) { return std::string(path.empty() ? "its value is empty" : ""); })
+      ->required();
+  return group;
+}
+
 CommandLine command_line_of(Parsed parsed) {
   CommandLine out;
   out.config_path = std::move(parsed.config);
@@ -173,6 +194,8 @@ std::variant<CommandLine, ExitCode> parse_command_line(int argc, const char* con
   define(app, parsed);
   NewToken wanted;
   const CLI::App& token_new = define_token_new(app, wanted);
+  SnapshotArguments backup;
+  const CLI::App& snapshot = define_snapshot(app, backup);
   refuse_flags_as_values(app);
   try {
     app.parse(argc, argv);
@@ -182,6 +205,8 @@ std::variant<CommandLine, ExitCode> parse_command_line(int argc, const char* con
     return exit_refused;
   }
   if (token_new.parsed()) return make_token(wanted);
+  if (snapshot.got_subcommand("inspect")) return inspect_backup(backup.file);
+  if (snapshot.got_subcommand("restore")) return restore_backup(backup.file, backup.data_dir);
   return command_line_of(std::move(parsed));
 }
 

@@ -15,7 +15,7 @@ struct CommandLine {
   std::vector<config::Inputs::Flag> flags;
 };
 
-/// Parses the arguments. Executes `token new`, prints the text for --help, --version and mistakes, and returns the exit
+/// Parses the arguments. Executes subcommands, prints the text for --help, --version and mistakes, and returns the exit
 /// code for them.
 std::variant<CommandLine, ExitCode> parse_command_line(int argc, const char* const* argv);
 

@@ -201,10 +201,11 @@ void Server::join_cluster() {
 }
 
 void Server::start_reporting() {
+  data_wait_.emplace(loop_, empty_mark_, configuration_.settings, registry_, *cluster_, snapshots_, audit_, log_);
   const Snapshots* snapshots = snapshots_ ? &*snapshots_ : nullptr;
   // Their warnings are shown in this order.
   const NodeStatus::Reporters reporters{&credentials_,  &secrets_, &cluster_->settings(), &parts_, &checked_,
-                                        &audit_report_, snapshots};
+                                        &audit_report_, snapshots, &*data_wait_};
   const ThisNode self{.origin = origin_,
                       .started_ms = started_ms_,
                       .started = started_,
@@ -222,9 +223,11 @@ void Server::start_reporting() {
                 .clients_sent_away = apis_.send_away().sent_away(),
                 .loop_lag = watch_.lag()};
   };
-  status_.emplace(self, reporters, configuration_, registry_, *cluster_, credentials_, retirements_, events_, parts_);
+  status_.emplace(self, reporters, configuration_, registry_, *cluster_, credentials_, retirements_, events_, parts_,
+                  *data_wait_);
   alerts_.emplace(loop_, *status_, load, snapshots, registry_, cluster_->notices(), retirements_, events_, log_);
   retire_requests_.emplace(*status_, *alerts_, retirements_, registry_, events_, cluster_->notices(), audit_, log_);
+  snapshot_requests_.emplace(*status_, registry_, retirements_, background_, audit_);
   metrics_.emplace(*status_, load, configuration_.settings, registry_, events_, *cluster_, credentials_, retirements_,
                    alerts_->missing_nodes(), background_);
 }
@@ -307,10 +310,17 @@ api::Apis::Sources Server::api_sources() {
                         .retire =
                             [this](peer::RetiredKind kind, std::string name, const core::Caller& caller) {
                               return retire_requests_->retire(kind, std::move(name), caller);
-                            }},
+                            },
+                        .recovery = recovery_actions()},
           .operations = {.ready = [this] { return status_->ready(); },
-                         .not_ready_reason = [this] { return status_->not_ready_reason(); },
-                         .metrics = [this](const auto& done) { metrics_->send(done); }}};
+                         .not_ready_reason = [this] { return status_->readyz_refusal(); },
+                         .metrics = [this](const auto& done) { metrics_->send(done); },
+                         .waits_for_data = [this] { return !data_wait_->reason().empty(); }}};
+}
+
+api::v1::RecoveryActions Server::recovery_actions() {
+  return {.snapshot = [this](const auto& caller, const auto& done) { snapshot_requests_->encode(caller, done); },
+          .stop_waiting = [this](const core::Caller& caller) { return data_wait_->end(caller); }};
 }
 
 WatcherCensus::Sources Server::census_sources() {
@@ -373,6 +383,7 @@ void Server::on_stop(int signal) {
   const auto deadline = configuration_.settings.shutdown.drain_deadline;
   log_->info("draining signal={} connections={} deadline_ms={}", name, net_.stats().open, deadline.count());
   status_->begin_draining();
+  data_wait_->stop();
   // Drain the clients first, so that their last writes still reach the peers.
   net_.drain(deadline, [this] {
     parts_.drain(farewell_deadline, [this] { cluster_->drain(farewell_deadline, [this] { finish(); }); });
@@ -384,6 +395,7 @@ void Server::finish() {
     log_->error("the last snapshot could not be written: this node loses the changes since the previous one");
     exit_code_ = exit_failed;
   }
+  if (exit_code_ == exit_good) data_wait_->write_last();
   loop_.stop();
 }
 

@@ -27,6 +27,7 @@
 #include "server/app/status/metrics_page.hpp"
 #include "server/app/status/node_status.hpp"
 #include "server/app/status/retire_requests.hpp"
+#include "server/app/status/snapshot_requests.hpp"
 #include "server/net/checks/prober.hpp"
 #include "server/net/server.hpp"
 #include "server/parts/parts.hpp"
@@ -59,6 +60,7 @@ class Server {
   void log_exposure();
   std::string scheme() const { return credentials_.scheme(configuration_.settings.tls); }
   api::Apis::Sources api_sources();
+  api::v1::RecoveryActions recovery_actions();
   WatcherCensus::Sources census_sources();
   parts::Surroundings surroundings();
   std::string own_address() const;
@@ -88,6 +90,7 @@ class Server {
   AuditReport audit_report_{audit_};
   std::optional<SavedState> saved_;  ///< the state read from disk, until the registry has loaded it
   const std::uint64_t unusable_saved_records_ = saved_ ? saved_->unusable : 0;
+  const std::optional<store::EmptyMark> empty_mark_ = mark_empty_start(configuration_.settings, saved_);
   RegistryLoop registry_;
   net::Prober prober_;
   Background background_;
@@ -104,9 +107,11 @@ class Server {
   WatcherCensus census_{loop_, census_sources()};
   parts::Parts parts_{surroundings()};
   // These need the port and the cluster. They exist before the loop serves the first request.
+  std::optional<DataWait> data_wait_;
   std::optional<NodeStatus> status_;
   std::optional<Alerts> alerts_;
   std::optional<RetireRequests> retire_requests_;
+  std::optional<SnapshotRequests> snapshot_requests_;
   std::optional<MetricsPage> metrics_;
 };
 

@@ -34,6 +34,7 @@ Register an instance of a service, renew it, find it, remove it:
 /v1/peers               the other nodes of the cluster, and whether they are reachable
 /v1/diff                whether the other nodes have the same registry
 /v1/alerts              what needs attention, and what to do about it
+/v1/snapshot            a backup of the registry; `muster snapshot save` writes it to a file
 /v1/node                this node and its configuration
 /eureka/                for Eureka clients: serviceUrl.defaultZone = http://HOST/eureka/
 /openapi.json           the description of the native API, for programs

@@ -32,7 +32,7 @@ void health(const Sources&, const Exchange& exchange) {
 }
 
 void readiness(const Sources& sources, const Exchange& exchange) {
-  if (sources.ready()) return exchange.respond(momentary(200, "ready\n", plain_text));
+  if (sources.ready() && !sources.waits_for_data()) return exchange.respond(momentary(200, "ready\n", plain_text));
   Response response = problem_response(
       {.status = 503,
        .type = "not-ready",
@@ -116,7 +116,8 @@ void OperationsApi::handle(const Request& request, Responder& responder) {
   if (path.empty() || (path == "*" && request.method == Method::options)) path = "/";
   const auto [route, allowed] = find_route(routes, request.method, segments_of(path));
   const bool of_liveness = path == "/healthz" || path == "/actuator/health/liveness";
-  if (is_health_check(request.method, allowed) && !of_liveness && !sources_.ready())
+  const auto is_ready = [&] { return sources_.ready() && !(path == "/readyz" && sources_.waits_for_data()); };
+  if (is_health_check(request.method, allowed) && !of_liveness && !is_ready())
     return responder.respond(momentary(503, "not ready\n", plain_text));
   if (route == nullptr) return responder.respond(allowed.empty() ? no_such_path(path) : only_allowed(request, allowed));
   // Before the check of the token, since the console has its own form for that.

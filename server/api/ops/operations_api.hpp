@@ -16,6 +16,8 @@ struct Sources {
   std::function<std::string()> not_ready_reason;
   /// Passes Prometheus text, version 0.0.4, to `done`, before or after the call returns.
   std::function<void(std::function<void(std::string)> done)> metrics;
+  /// Only /readyz fails for this, so that a rollout stops. `not_ready_reason` explains it too.
+  std::function<bool()> waits_for_data = [] { return false; };
 };
 
 /// Serves /healthz, /readyz, /metrics, /openapi.json, Spring's /actuator/health, and a page at / that lists all paths.

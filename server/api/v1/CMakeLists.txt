@@ -12,6 +12,7 @@ target_sources(muster_api PRIVATE
   preconditions.cpp
   problems.cpp
   reads.cpp
+  recovery.cpp
   search/counts.cpp
   search/hosts.cpp
   search/instance_row.cpp

@@ -25,6 +25,17 @@ using GoneServices = std::function<std::vector<GoneService>()>;
 using Retired = std::variant<std::string, Problem>;
 using Retire = std::function<Retired(peer::RetiredKind kind, std::string name, const core::Caller& caller)>;
 
+/// The content of a snapshot file, or why there is none.
+using EncodedSnapshot = std::variant<SharedBytes, Problem>;
+using SnapshotDone = std::function<void(const EncodedSnapshot&)>;
+
+struct RecoveryActions {
+  /// GET /v1/snapshot. Calls `done` before or after it returns.
+  std::function<void(const core::Caller&, const SnapshotDone& done)> snapshot = {};
+  /// DELETE /v1/data-wait. Returns whether the node was waiting.
+  std::function<bool(const core::Caller&)> stop_waiting = {};
+};
+
 /// Functions of `server/app` that write these documents, or know a part of one. Called on the loop.
 struct Documents {
   std::function<std::string()> node;   ///< GET /v1/node: identity, start, effective configuration
@@ -36,6 +47,7 @@ struct Documents {
   std::function<std::int64_t()> certificate_expiry = [] { return 0; };     ///< in milliseconds; 0 without TLS
   std::function<std::string()> alerts = {};                                ///< GET /v1/alerts
   Retire retire = {};
+  RecoveryActions recovery = {};
 };
 
 }  // namespace muster::api::v1

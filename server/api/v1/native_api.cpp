@@ -10,13 +10,15 @@
 #include "server/api/v1/preconditions.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/reads.hpp"
+#include "server/api/v1/recovery.hpp"
 #include "server/api/v1/writes.hpp"
 
 namespace muster::api::v1 {
 namespace {
 
-using RouteHandler = std::variant<void (Reads::*)(const ExchangePtr&), void (Writes::*)(const ExchangePtr&),
-                                  void (Writes::*)(Exchange&), void (Watches::*)(const ExchangePtr&)>;
+using RouteHandler =
+    std::variant<void (Reads::*)(const ExchangePtr&), void (Writes::*)(const ExchangePtr&), void (Writes::*)(Exchange&),
+                 void (Watches::*)(const ExchangePtr&), void (Recovery::*)(const ExchangePtr&)>;
 
 constexpr Route<RouteHandler> routes[] = {
     {"/v1/services", Method::get, Role::read, &Reads::services},
@@ -49,6 +51,8 @@ constexpr Route<RouteHandler> routes[] = {
     {"/v1/alerts", Method::get, Role::read, &Reads::alerts},
     {"/v1/retired/services/{service}", Method::put, Role::operate, &Writes::retire},
     {"/v1/retired/nodes/{node}", Method::put, Role::operate, &Writes::retire},
+    {"/v1/snapshot", Method::get, Role::operate, &Recovery::snapshot},  // and `read`
+    {"/v1/data-wait", Method::delete_, Role::operate, &Recovery::stop_waiting},
     {"/v1/events", Method::get, Role::read, &Reads::events},
     {"/v1/watchers", Method::get, Role::read, &Reads::watchers},
 };
@@ -103,6 +107,7 @@ class NativeApi::Impl {
       : registry_(registry),
         access_(access),
         settings_(std::move(settings)),
+        recovery_(access, documents.recovery),
         watches_(registry, background, settings_.watch, settings_.instance),
         reads_(registry, background, access, watches_, documents),
         writes_(registry, access, settings_, std::move(documents.retire)) {}
@@ -123,7 +128,9 @@ class NativeApi::Impl {
   void run(void (Reads::*handler)(const ExchangePtr&), Exchange& exchange) {
     (reads_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
   }
-
+  void run(void (Recovery::*handler)(const ExchangePtr&), Exchange& exchange) {
+    (recovery_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
+  }
   void run(void (Watches::*handler)(const ExchangePtr&), Exchange& exchange) {
     (watches_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
   }
@@ -131,6 +138,7 @@ class NativeApi::Impl {
   Registry& registry_;
   Access& access_;
   Settings settings_;
+  Recovery recovery_;
   Watches watches_;  ///< refers to settings_
   Reads reads_;      ///< refers to watches_
   Writes writes_;    ///< refers to settings_

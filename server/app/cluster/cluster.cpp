@@ -20,6 +20,7 @@ constexpr std::string_view lasting_capability = "lasting";  ///< the node has a 
 net::PeerIdentity with_capabilities(net::PeerIdentity identity, bool lasting) {
   if (lasting) identity.capabilities.emplace_back(lasting_capability);
   identity.capabilities.emplace_back(peer::extensions_capability);
+  identity.capabilities.emplace_back(peer::data_report_capability);
   identity.capabilities.emplace_back(peer::settings_capability);
   identity.capabilities.emplace_back(peer::watchers_capability);
   identity.capabilities.emplace_back(peer::checks_capability);
@@ -129,6 +130,7 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
   dialects_[peer.origin] = peer.dialect;
   flush_waits_.link_up(peer.origin);
   link_log_.link_up(peer.origin, peer.dialect);
+  data_reports_.link_up(peer.origin, has(peer::data_report_capability));
   notices_.link_up(peer.origin, has(peer::notices_capability));
   watchers_.link_up(peer.origin, has(peer::watchers_capability));
   if (has(peer::settings_capability))
@@ -145,6 +147,7 @@ void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::st
   dialects_.erase(origin);
   flush_waits_.link_down(origin);
   link_log_.link_down(origin);
+  data_reports_.link_down(origin);
   notices_.link_down(origin);
   watchers_.link_down(origin);
   settings_.link_down(origin);
@@ -172,6 +175,8 @@ void Cluster::on_message(model::Origin origin, std::string_view message) {
           registry_.address_of(origin.node), refused->problem);
   } else if (auto about_watchers = peer::decode_watchers(message)) {
     watchers_.receive(origin, *std::move(about_watchers));
+  } else if (const auto report = peer::decode_data_report(message)) {
+    data_reports_.receive(origin, *report);
   } else if (auto notices = peer::decode_notices(message)) {
     notices_.receive(origin, *std::move(notices));
   } else {

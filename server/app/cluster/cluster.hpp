@@ -13,6 +13,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "config/settings.hpp"
+#include "server/app/cluster/data_reports.hpp"
 #include "server/app/cluster/flush_waits.hpp"
 #include "server/app/cluster/isolation.hpp"
 #include "server/app/cluster/link_log.hpp"
@@ -49,6 +50,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   PeerList& list() { return list_; }
   const PeerList& list() const { return list_; }
   Isolation& isolation() { return isolation_; }
+  DataReports& data_reports() { return data_reports_; }
   NoticeExchange& notices() { return notices_; }
   WatcherLinks& watchers() { return watchers_; }
 
@@ -89,6 +91,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   PeerList list_;
   Isolation isolation_{list_, registry_, log_};
   LinkLog link_log_{registry_, log_};
+  DataReports data_reports_{peers_};
   NoticeExchange notices_{peers_, registry_};
   WatcherLinks watchers_{peers_, list_, registry_};
   SettingsComparison settings_;

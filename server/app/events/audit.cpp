@@ -85,6 +85,11 @@ void Audit::add_retirement(std::string_view kind, const std::string& name, const
   add(retirement_line(kind, name, caller, node_, at_ms));
 }
 
+void Audit::add_node_action(std::string_view action, std::string_view result, const core::Caller& caller,
+                            core::WallMs at_ms) {
+  add(node_action_line(action, result, caller, node_, at_ms));
+}
+
 void Audit::drop_line() {
   ++dropped_;
   write_later();

@@ -43,6 +43,9 @@ class Audit {
   void add(const core::Change& change);
   /// `kind` is "service" or "node".
   void add_retirement(std::string_view kind, const std::string& name, const core::Caller& caller, core::WallMs at_ms);
+  /// A request that concerns this node as a whole.
+  void add_node_action(std::string_view action, std::string_view result, const core::Caller& caller,
+                       core::WallMs at_ms);
   /// Counts a line that is left out.
   void drop_line();
 

@@ -140,6 +140,14 @@ std::string retirement_line(std::string_view kind, const std::string& name, cons
   });
 }
 
+std::string node_action_line(std::string_view action, std::string_view result, const core::Caller& caller,
+                             std::uint64_t node, core::WallMs at_ms) {
+  return audit_line("allowed", node, at_ms, [&](v1::JsonWriter& out) {
+    out.text_or_null("identity", caller.identity).text("address", caller.address);
+    out.text("action", action).text("result", result);
+  });
+}
+
 std::string refusal_line(const api::Request& request, api::RefusalReason reason, const api::Problem& problem,
                          std::uint64_t node, core::WallMs at_ms) {
   return audit_line("refused", node, at_ms, [&](v1::JsonWriter& out) {

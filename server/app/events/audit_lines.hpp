@@ -18,6 +18,8 @@ std::string allowed_line(const core::Command& command, const core::Caller& calle
                          std::uint64_t node, core::WallMs at_ms);
 std::string retirement_line(std::string_view kind, const std::string& name, const core::Caller& caller,
                             std::uint64_t node, core::WallMs at_ms);
+std::string node_action_line(std::string_view action, std::string_view result, const core::Caller& caller,
+                             std::uint64_t node, core::WallMs at_ms);
 /// A refused request. The line has neither the headers nor the query, since they may contain secrets.
 std::string refusal_line(const api::Request& request, api::RefusalReason reason, const api::Problem& problem,
                          std::uint64_t node, core::WallMs at_ms);

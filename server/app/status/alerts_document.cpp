@@ -86,6 +86,18 @@ Alert about_unready_node(const std::string& node, std::string detail) {
   return alert;
 }
 
+/// A node reports MusterNodeDown about itself only while it waits for the cluster's data. The usual advice for an
+/// absent node, an empty disk, could then destroy the last copy.
+void protect_last_copy(const AlertFacts& facts, std::vector<Alert>& alerts) {
+  const auto waits = [](const std::vector<peer::Fault>& faults) {
+    return std::ranges::count(faults, "MusterNodeDown", &peer::Fault::alert) > 0;
+  };
+  if (!waits(facts.own) && std::ranges::none_of(facts.of_peers, [&](const auto& one) { return waits(one.second); }))
+    return;
+  for (Alert& alert : alerts)
+    if (alert.name == "MusterNodeDown") alert.advice = "Bring the silent nodes back, and replace no disk until then.";
+}
+
 /// Puts the subject into the commands, so that they can be pasted. A name that would need quotes is left out.
 std::string advice_about(std::string advice, const std::string& subject) {
   const auto is_plain = [](char letter) {
@@ -134,6 +146,7 @@ void add_node_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
                                     "it is configured, but has had no link since this node started: " + reason));
     out.back().lacks_link = true;
   }
+  protect_last_copy(facts, out);
   if (facts.nodes_missing == 0) return;
   out.push_back({"MusterNodesMissing", facts.missing_names.empty() ? "" : facts.missing_names.front(),
                  "The cluster has " + std::to_string(facts.nodes_wanted - facts.nodes_missing) + " of the " +

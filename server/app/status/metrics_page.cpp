@@ -44,7 +44,7 @@ MetricsSnapshot MetricsPage::collect() {
   now.clients_sent_away = load.clients_sent_away;
   now.unusable_saved_records = status_.self().unusable_saved_records;
   now.reported = parts::collect(status_.reporters(), &parts::Reporter::metrics);
-  now.ready = status_.ready();
+  now.ready = status_.readyz_refusal().empty();
   now.started_ms = status_.self().started_ms;
   now.services_max = settings_.metrics.services;
   return now;

@@ -22,6 +22,12 @@ std::string NodeStatus::not_ready_reason() const {
   return state + ": it and the other nodes refuse each other. " + cluster_.list().refused() + ". See GET /v1/peers";
 }
 
+std::string NodeStatus::readyz_refusal() const {
+  std::string wait = draining_ ? "" : data_wait_.reason();
+  if (ready()) return wait;
+  return not_ready_reason() + (wait.empty() ? "" : "; also, " + wait);
+}
+
 std::vector<std::string> NodeStatus::warnings() const {
   std::vector<std::string> out = exposure_warnings(configuration_.settings, self_.only_loopback);
   std::ranges::move(parts::collect(reporters_, &parts::Reporter::warnings), std::back_inserter(out));

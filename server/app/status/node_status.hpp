@@ -7,6 +7,7 @@
 
 #include "config/load.hpp"
 #include "server/app/cluster/cluster.hpp"
+#include "server/app/cluster/data_wait.hpp"
 #include "server/app/events/event_log.hpp"
 #include "server/app/registry/retirements.hpp"
 #include "server/app/settings/credentials.hpp"
@@ -37,7 +38,7 @@ class NodeStatus {
   /// The references must outlive this object.
   NodeStatus(ThisNode self, Reporters reporters, const config::Loaded& configuration, const RegistryLoop& registry,
              const Cluster& cluster, const Credentials& credentials, const Retirements& retirements,
-             const EventLog& events, const parts::Parts& parts)
+             const EventLog& events, const parts::Parts& parts, DataWait& data_wait)
       : self_(std::move(self)),
         reporters_(std::move(reporters)),
         configuration_(configuration),
@@ -46,12 +47,15 @@ class NodeStatus {
         credentials_(credentials),
         retirements_(retirements),
         events_(events),
-        parts_(parts) {}
+        parts_(parts),
+        data_wait_(data_wait) {}
 
   void begin_draining() { draining_ = true; }
   bool draining() const { return draining_; }
   bool ready() const { return !draining_ && registry_.ready(); }
   std::string not_ready_reason() const;
+  /// Why /readyz responds with 503, or an empty text. A node that is ready for clients may still wait: see DataWait.
+  std::string readyz_refusal() const;
 
   const ThisNode& self() const { return self_; }
   const Reporters& reporters() const { return reporters_; }
@@ -76,6 +80,7 @@ class NodeStatus {
   const Retirements& retirements_;
   const EventLog& events_;
   const parts::Parts& parts_;
+  DataWait& data_wait_;
   bool draining_ = false;
 };
 

@@ -125,7 +125,8 @@ class Native(musterd.DaemonTest):
         self.register("tagged", "a")
         document = self.daemon.get("/openapi.json").json()
         for path, operations in document["paths"].items():
-            if "get" in operations and path.startswith("/v1") and path != "/v1/watch":  # a stream has no tag
+            # Nobody caches a stream or a backup.
+            if "get" in operations and path.startswith("/v1") and path not in ("/v1/watch", "/v1/snapshot"):
                 with self.subTest(path=path):
                     target = path.replace("{service}", "tagged").replace("{id}", "a")
                     reply = self.daemon.get(target + ("?service=tagged" if path == "/v1/watchers" else ""))

@@ -2,6 +2,7 @@ muster_test_program(app_test TEST app_test LABELS unit threads slow
   LIBRARIES muster_app nlohmann_json::nlohmann_json
   SOURCES
     cluster/cluster_test.cpp
+    cluster/empty_start_test.cpp
     cluster/peer_clock_test.cpp
     cluster/peer_records_test.cpp
     cluster/settings_comparison_test.cpp

@@ -63,8 +63,16 @@ struct Guarded {
   static api::Apis::Sources sources() {
     const auto text = [](auto&&...) { return std::string("private"); };
     const auto retire = [](auto&&...) { return api::v1::Retired{}; };
+    const api::v1::RecoveryActions recovery{[](auto&&, auto&& done) { done(api::SharedBytes{}); },
+                                            [](auto&&) { return false; }};
     return {[] { return api::eureka::Replicas{}; },
-            {.node = text, .peers = text, .diff = text, .events = text, .alerts = text, .retire = retire},
+            {.node = text,
+             .peers = text,
+             .diff = text,
+             .events = text,
+             .alerts = text,
+             .retire = retire,
+             .recovery = recovery},
             {[] { return false; }, text, [](auto done) { done(""); }}};
   }
 
@@ -94,7 +102,8 @@ TEST_CASE("every route of every API refuses all clients without its role") {
         const Answer answer = node.call(token, route);
         CAPTURE(route.path.text(), route.method, token, answer.body);
         const bool tells_of_wrong_token = route.path.text() == "/v1/whoami" && token == "unknown";
-        if (allowed.at(route.role).contains(token) && !tells_of_wrong_token) {
+        const bool needs_two_roles = route.path.text() == "/v1/snapshot";
+        if (allowed.at(route.role).contains(token) && !tells_of_wrong_token && !needs_two_roles) {
           CHECK((answer.status >= 200 && answer.status != 401 && answer.status != 403));
         } else {
           CHECK(answer.status == (roles_by_token.contains(token) ? 403 : 401));

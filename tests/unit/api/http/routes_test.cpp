@@ -100,6 +100,8 @@ TEST_CASE("every route has the role that its clients need") {
             "read GET /v1/alerts",
             "operate PUT /v1/retired/services/{service}",
             "operate PUT /v1/retired/nodes/{node}",
+            "operate GET /v1/snapshot",
+            "operate DELETE /v1/data-wait",
             "read GET /v1/events",
             "read GET /v1/watchers",
         });

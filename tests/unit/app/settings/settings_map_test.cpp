@@ -96,6 +96,7 @@ static bool acts_itself(std::string_view name) {
                           "access.tokens_file",
                           "audit.file",
                           "cluster.advertise_url",
+                          "cluster.wait_for_data",
                           "nacos.listen",
                           "eureka.peer_ca_file",
                           "eureka.peer_backlog"})

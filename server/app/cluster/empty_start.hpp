@@ -1,0 +1,74 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "proto/peer/data_report.hpp"
+#include "proto/peer/message.hpp"
+#include "server/core/base/time.hpp"
+#include "server/net/peers/status.hpp"
+#include "server/store/empty_mark.hpp"
+
+namespace muster::app {
+
+/// The listed peers that have no link.
+struct AbsentPeers {
+  std::vector<std::string> silent = {};  ///< addresses at which a node may run
+  bool some_are_gone = false;            ///< they refuse connections, or their names do not resolve
+};
+AbsentPeers absent_peers(const net::PeersStatus& status);
+
+/// Decides whether a node that has started empty must wait for the data of its cluster. It has no clock and no I/O.
+///
+/// The node lacks that data, whatever clients register meanwhile, until it has copied the registry of a peer that has
+/// the data, or until no peer is left that could have it. That is final. Before, it waits while it has evidence of an
+/// earlier cluster and a peer is silent.
+class EmptyStart {
+ public:
+  /// By then all clients of an earlier cluster have shown up. A stray heartbeat must not take a node out later.
+  static constexpr std::chrono::minutes evidence_time{5};
+  /// A peer that is gone may only be restarting, and names are resolved again every 30 s.
+  static constexpr std::chrono::minutes return_time{1};
+
+  struct LinkedPeer {
+    std::uint64_t node = 0;
+    std::string address = {};
+    bool copied = false;  ///< this node has what the peer had when it made its report
+    bool sends_reports = true;
+    std::optional<peer::DataReport> report = {};
+    std::optional<peer::RefillPhase> refill = {};  ///< none before its first beacon
+  };
+
+  struct View {
+    core::Monotonic since_start{0};
+    bool saw_sign = false;  ///< see core::RefillView
+    bool refill_complete = false;
+    AbsentPeers absent = {};
+    std::vector<LinkedPeer> linked = {};
+  };
+
+  /// `mark` is none if the node has started with the data.
+  explicit EmptyStart(std::optional<store::EmptyMark> mark) : mark_(std::move(mark)) {}
+
+  void update(const View& view);
+  /// From now on, what the node has counts as the data of the cluster.
+  void end();
+
+  /// What a restart must remember. None once the node has the data.
+  const std::optional<store::EmptyMark>& mark() const { return mark_; }
+  bool waits() const { return mark_ && mark_->has_evidence && !awaited_.empty(); }
+  /// The peers that are silent, or whose registry has not arrived yet.
+  const std::vector<std::string>& awaited() const { return awaited_; }
+  peer::DataReport report() const { return {!mark_, mark_ && mark_->has_evidence, !awaited_.empty()}; }
+
+ private:
+  std::optional<store::EmptyMark> mark_;
+  std::vector<std::string> awaited_;
+  core::Monotonic last_missed_{0};  ///< when this node or a linked one last missed a peer
+};
+
+}  // namespace muster::app

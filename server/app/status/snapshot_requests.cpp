@@ -1,0 +1,34 @@
+#include "server/app/status/snapshot_requests.hpp"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "server/api/v1/problems.hpp"
+#include "server/app/registry/saved_state.hpp"
+#include "server/store/snapshot_bytes.hpp"
+
+namespace muster::app {
+
+void SnapshotRequests::encode(const core::Caller& caller, const api::v1::SnapshotDone& done) {
+  if (const std::string reason = status_.readyz_refusal(); !reason.empty()) {
+    api::Problem problem = api::v1::not_ready_problem();
+    problem.detail = "Save the snapshot of another node: " + reason + ".";
+    return done(problem);
+  }
+  const core::WallMs now_ms = registry_.wall_ms();
+  const auto bytes = std::make_shared<std::optional<std::string>>();
+  auto job = [bytes, snapshot = registry_.snapshot(), retirements = retirements_.list(now_ms)] {
+    store::SnapshotBytes output;
+    write_saved_state(snapshot, output, retirements);
+    *bytes = std::move(output).finish();
+  };
+  const auto respond = [bytes, done] {
+    if (!*bytes) return done(api::v1::not_encoded_problem());
+    done(api::SharedBytes{bytes, **bytes});
+  };
+  if (audit_) audit_->add_node_action("save_snapshot", "unchanged", caller, now_ms);
+  if (!background_.run(std::move(job), respond)) done(api::v1::busy_problem());
+}
+
+}  // namespace muster::app
