@@ -18,6 +18,7 @@ add_executable(muster_cli
   change/enable.cpp
   change/preservation.cpp
   change/retire.cpp
+  change/stop_waiting.cpp
   change/undrain.cpp
   change/weight.cpp
   command_line.cpp
@@ -48,6 +49,7 @@ add_executable(muster_cli
   show/watch.cpp
   show/watched_service.cpp
   show/why.cpp
+  snapshot_save.cpp
   terminal_text.cpp
   times.cpp
   variables.cpp

@@ -3,6 +3,7 @@
 #include "client/cli/help/help.hpp"
 #include "client/cli/register/register.hpp"
 #include "client/cli/show/commands.hpp"
+#include "client/cli/snapshot_save.hpp"
 
 namespace muster::cli {
 
@@ -28,6 +29,8 @@ const std::vector<Command>& commands() {
                                         retire_command(),
                                         preservation_list_command(),
                                         preservation_release_command(),
+                                        snapshot_save_command(),
+                                        stop_waiting_command(),
                                         completion_command(),
                                         help_command()};
   return all;

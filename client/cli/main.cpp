@@ -36,6 +36,8 @@ int run_words(std::vector<std::string> words) {
     print_completions({words.begin() + 1, words.end()});
     return exit_done;
   }
+  if (words.size() > 1 && words[0] == "snapshot" && (words[1] == "inspect" || words[1] == "restore"))
+    throw Failure(exit_usage, "the daemon reads these files: run `musterd snapshot " + words[1] + "`");
   const Command* const command = take_command(words);
   if (has_flag(words, "--help") || has_flag(words, "-h")) {
     print_own(command == nullptr ? general_help() : help_of(*command));
@@ -50,6 +52,7 @@ int run_words(std::vector<std::string> words) {
     return exit_done;
   }
   if (has_flag(words, "preservation")) throw Failure(exit_usage, "add list or release; see `muster --help`");
+  if (has_flag(words, "snapshot")) throw Failure(exit_usage, "add save; `musterd snapshot` inspects and restores");
   std::fputs(general_help().c_str(), stderr);
   return exit_usage;
 }

@@ -33,8 +33,10 @@ bool is_of_earlier_release(const Error& error) {
   return error.problem == "invalid-parameter" && error.message.find("is not a known parameter") != std::string::npos;
 }
 
-Session::Session(const Arguments& arguments)
-    : admin_(value_of(Admin::create(settings_for_commands(arguments)))), json_(arguments.has("--json")) {}
+Session::Session(const Arguments& arguments) : Session(arguments, settings_for_commands(arguments)) {}
+
+Session::Session(const Arguments& arguments, Settings settings)
+    : admin_(value_of(Admin::create(std::move(settings)))), json_(arguments.has("--json")) {}
 
 Document Session::read(const Result<Admin::Response>& result) {
   if (!result) throw failure_of(result.error());

@@ -15,6 +15,7 @@ namespace muster::cli {
 class Session {
  public:
   explicit Session(const Arguments& arguments);
+  Session(const Arguments& arguments, Settings settings);
 
   Admin& admin() { return admin_; }
   bool json() const { return json_; }

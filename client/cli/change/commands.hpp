@@ -9,6 +9,7 @@ Command drain_command();
 Command undrain_command();
 Command enable_command();
 Command retire_command();
+Command stop_waiting_command();
 Command weight_command();
 Command cancel_command();
 Command apply_command();

@@ -29,7 +29,7 @@ _muster() {
     printf -v candidate %q "$candidate"
     COMPREPLY+=("$candidate")
   done < <("${1/#\~/$HOME}" __complete "${words[@]:1}" 2>/dev/null)
-  [[ $line == *' -- '* ]] && compopt -o default
+  [[ $line == *' -- '* || $line == *' snapshot save '* ]] && compopt -o default
   return 0
 }
 complete -F _muster muster
@@ -38,7 +38,8 @@ complete -F _muster muster
 constexpr const char* zsh_script = R"script(#compdef muster
 _muster() {
   local -a candidates
-  if (( ${words[(i)--]} < CURRENT )); then
+  if (( ${words[(i)--]} < CURRENT )) ||
+     [[ $words[CURRENT-2] == snapshot && $words[CURRENT-1] == save && $PREFIX != -* ]]; then
     _files
     return
   fi
@@ -55,6 +56,7 @@ function __muster_complete
     $words[1] __complete $words[2..-1] "$word" 2>/dev/null
 end
 complete -c muster -n 'not contains -- -- (commandline -opc)' -f -a '(__muster_complete)'
+complete -c muster -n '__fish_seen_subcommand_from snapshot; and __fish_seen_subcommand_from save' -F
 )script";
 
 int print_script(const Arguments& arguments) {

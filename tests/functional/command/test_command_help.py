@@ -12,7 +12,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import musterd
-from muster_command import SECONDS, CommandTest, binary, register, url
+from muster_command import SECONDS, CommandTest, binary, closed_url, register, url
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -20,7 +20,7 @@ ROOT = Path(__file__).resolve().parents[3]
 class Help(CommandTest):
     def commands(self):
         listed = self.muster("--help").stdout.split("Commands:\n")[1].split("\n\n")[0]
-        names = re.findall(r"^  (\w+(?: \w+)?)  ", listed, re.MULTILINE)
+        names = re.findall(r"^  ([\w-]+(?: \w+)?)  ", listed, re.MULTILINE)
         self.assertIn("preservation release", names)
         return names
 
@@ -44,7 +44,7 @@ class Help(CommandTest):
             examples = self.muster("help", *name.split()).stdout.split("Examples:\n")[1].splitlines()
             self.assertTrue(examples, name)
             for example in examples:
-                words = shlex.split(example.replace(file.name, str(file)))
+                words = shlex.split(example.replace(file.name, str(file)).replace("https://10.0.0.3:8761", closed_url()))
                 self.muster(*words[words.index("muster") + 1:], code=3)
 
     def test_mistakes_are_explained(self):

@@ -45,6 +45,7 @@ class Admin {
     Query query = {};
     std::optional<std::string> body = {};  ///< JSON.
     std::string node = {};                 ///< The URL of the only node to ask, as in `Response::node`.
+    bool binary = false;                   ///< The response is a file of at most 2 GiB, not a JSON document.
   };
 
   struct Response {

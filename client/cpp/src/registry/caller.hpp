@@ -51,6 +51,7 @@ struct Question {
   std::function<Result<void>(Reply&)> check = {};
   std::string only = {};  ///< The only node to ask.
   int attempts = attempts_max;
+  std::size_t response_limit = response_bytes_max;
   std::function<Duration()> deadline = {};  ///< Called before each attempt. Without it there is no deadline.
   std::function<bool()> give_up = {};       ///< Called before each attempt but the first. True ends the request.
   std::function<Result<Reply>(const std::string& node, const HttpResponse&)> judge = {};  ///< Replaces `classify`.

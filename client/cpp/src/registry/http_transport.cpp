@@ -78,7 +78,7 @@ http::Request HttpTransport::message_of(const HttpRequest& request, const char* 
   message.connect_timeout = settings_.connect_timeout;
   message.timeout = limit;
   message.look_up_timeout = look_up_timeout_;
-  message.body_bytes_max = response_bytes_max;
+  message.body_bytes_max = request.response_limit;
   return message;
 }
 

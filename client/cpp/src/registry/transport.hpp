@@ -13,6 +13,8 @@
 
 namespace muster::registry {
 
+inline constexpr std::size_t response_bytes_max = 64 << 20;
+
 struct HttpRequest {
   std::string node;  ///< Its URL.
   std::string method;
@@ -20,6 +22,7 @@ struct HttpRequest {
   std::string tag;  ///< For If-None-Match. Empty: without this header.
   std::optional<std::string> body;
   std::string cursor = {};  ///< Of a stream of events. Empty: without this header.
+  std::size_t response_limit = response_bytes_max;
 };
 
 /// A response with the headers that a client needs.
@@ -31,8 +34,6 @@ struct HttpResponse {
   std::string isolated;           ///< The header Muster-Isolated.
   std::string acknowledged = {};  ///< The header Muster-Acknowledged.
 };
-
-inline constexpr std::size_t response_bytes_max = 64 << 20;
 
 /// A response that arrives piece by piece.
 class Stream {

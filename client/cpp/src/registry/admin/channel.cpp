@@ -12,6 +12,7 @@ namespace muster::registry {
 namespace {
 
 constexpr std::chrono::milliseconds after_rate_limit(1'250);  // the usual Retry-After, as NodeSet spreads it
+constexpr std::size_t binary_bytes_max = std::size_t{2} << 30;
 
 /// The caller's lines say that the client continues to try. Here each failure is a result.
 Environment without_log(const Settings& settings) {
@@ -99,9 +100,11 @@ boost::asio::awaitable<Result<Admin::Response>> AdminChannel::ask(const Admin::R
   question.path = target_of(request.path, request.query);
   question.body = request.body;
   question.only = request.node;
+  if (request.binary) question.response_limit = binary_bytes_max;
   question.attempts = static_cast<int>(nodes.order().size());  // there is no later try
   question.judge = [&](const std::string& node, const HttpResponse& response) {
     responses[node] = response;
+    if (request.binary && response.status == 200) return Result<Reply>(reply_of(node, response));
     return failures.judge(node, response);
   };
   question.failed = [&](const Error& error) { failures.add(error); };
