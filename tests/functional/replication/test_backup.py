@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Goal: backup and restore work as docs/cluster.md describes them.
+"""Goal: backup and restore work as docs/backups.md describes them, and as the manual of 0.3.0 did.
 Method: run the commands of that page on three nodes. The cluster goes on changing after the backup, and the restored
 one takes writes at every node."""
 import os
@@ -18,16 +18,25 @@ import musterd
 from event_stream import Watcher
 from musterd import eventually
 
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "cluster.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs" / "backups.md"
 INSTANCES = "/v1/services/orders/instances"
 BODY = {"lease": {"interval_s": 600, "duration_s": 1800}, "metadata": {"color": "red"}}
+CHECKED = {"address": "127.0.0.5", "check": {"kind": "none"}, "metadata": {"color": "red"}}
 SOON_S = 30
+# Operators have these in their scripts. Never change them.
+BACK_UP_OF_0_3 = """
+    mkdir -p backup
+    cp -p "$(ls "$DATA"/snapshot-*[0-9] | tail -n 1)" backup/snapshot.new && mv backup/snapshot.new backup/snapshot
+"""
+RESTORE_OF_0_3 = """
+    mkdir -p "$DATA" && cp -p backup/snapshot "$DATA"/restored &&
+        rm -rf "$DATA"/snapshot-*[0-9] "$DATA"/checked && mv "$DATA"/restored "$DATA"/snapshot-000000000001
+"""
 
 
 def commands():
-    """The indented blocks of the section, which back up and restore."""
-    section = PAGE.read_text(encoding="utf-8").split("\n## Backup and restore\n")[1].split("\n## ")[0]
-    return re.findall(r"(?:^ {4}.*\n)+", section, re.MULTILINE)
+    """The indented blocks of the page, which back up and restore."""
+    return re.findall(r"(?:^ {4}.*\n)+", PAGE.read_text(encoding="utf-8"), re.MULTILINE)
 
 
 def shown(node):
@@ -43,7 +52,9 @@ class Restore(unittest.TestCase):
         self.back_up, self.restore = commands()
 
     def run_at(self, node, lines):
-        done = subprocess.run(["sh", "-c", lines], cwd=self.folder, env={**os.environ, "DATA": node.data_dir},
+        variables = {"DATA": node.data_dir, "MUSTER_NODES": f"http://{node.address}",
+                     "PATH": f"{Path(musterd.binary()).resolve().parent}:{os.environ['PATH']}"}
+        done = subprocess.run(["sh", "-c", lines], cwd=self.folder, env={**os.environ, **variables},
                               capture_output=True, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
 
@@ -64,7 +75,8 @@ class Restore(unittest.TestCase):
 
     def fill_and_back_up(self):
         """Each node writes, so the backup has writes of three nodes that will not come back."""
-        saved = {}
+        self.write(self.nodes[0], "PUT", "checked", CHECKED)
+        saved = {"checked": ("UP", "red")}
         for number, node in enumerate(self.nodes):
             for name in ("plain", "drained", "patched", "cancelled"):
                 self.write(node, "PUT", f"{name}{number}", BODY)
@@ -85,6 +97,8 @@ class Restore(unittest.TestCase):
     def check_restore(self, disks_lost):
         wanted = self.fill_and_back_up()
         self.write(self.nodes[1], "PUT", "lost", BODY)
+        self.write(self.nodes[1], "PUT", "lost-checked", CHECKED)
+        self.write(self.nodes[1], "DELETE", "checked")
         self.write(self.nodes[1], "DELETE", "plain1")
         self.write(self.nodes[1], "DELETE", "drained1/drain")
         watcher = self.enterContext(Watcher(self.nodes[1].port))
@@ -139,6 +153,16 @@ class Restore(unittest.TestCase):
         late.restart()
         self.all_show(wanted)
         self.nodes.wait_equal()
+
+
+class RestoreWithEarlierCommands(Restore):
+    def setUp(self):
+        super().setUp()
+        self.back_up, self.restore = BACK_UP_OF_0_3, RESTORE_OF_0_3
+
+    def test_they_restore_a_saved_snapshot(self):
+        self.back_up = commands()[0]
+        self.check_restore(disks_lost=False)
 
 
 if __name__ == "__main__":
