@@ -3,7 +3,10 @@ add_library(muster_store STATIC
   damaged_files.cpp
   data_directory.cpp
   database.cpp
+  empty_mark.cpp
   file.cpp
+  restore.cpp
+  snapshot_bytes.cpp
   snapshot_directory.cpp
   snapshot_format.cpp
   snapshot_read.cpp

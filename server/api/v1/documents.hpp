@@ -26,6 +26,16 @@ using Retired = std::variant<std::string, Problem>;
 using Retire = std::function<Retired(peer::RetiredKind kind, std::string name, const core::Caller& caller)>;
 
 using StoreRetirements = std::function<void(std::function<void(bool stored)>)>;
+/// The content of a snapshot file, or why there is none.
+using EncodedSnapshot = std::variant<SharedBytes, Problem>;
+using SnapshotDone = std::function<void(const EncodedSnapshot&)>;
+
+struct RecoveryActions {
+  /// GET /v1/snapshot. Calls `done` before or after it returns.
+  std::function<void(const core::Caller&, const SnapshotDone& done)> snapshot = {};
+  /// DELETE /v1/data-wait. Returns whether the node was waiting.
+  std::function<bool(const core::Caller&)> stop_waiting = {};
+};
 
 /// Functions of `server/app` that write these documents, or know a part of one. Called on the loop.
 struct Documents {
@@ -39,6 +49,7 @@ struct Documents {
   std::function<std::string()> alerts = {};                                ///< GET /v1/alerts
   Retire retire = {};
   StoreRetirements store_retirements = [](const auto& done) { done(true); };
+  RecoveryActions recovery = {};
 };
 
 }  // namespace muster::api::v1

@@ -34,6 +34,7 @@ std::vector<PeerView> PeerReport::peers(Now now) const {
     view.merged = replication_.merged(member.origin);
     view.came_with_data = member.came_with_data;
     view.leases = member.leases.count;
+    view.refill = member.refill;
     view.last_message = running - member.last_message;
     for (const auto& [origin, clock] : replication_.known().clocks())
       view.lacks += member.known.at(origin) < clock ? 1 : 0;
