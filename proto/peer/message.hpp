@@ -253,8 +253,11 @@ struct StoreRequest {
   std::vector<KeyedRecord> records;
 };
 
+/// A StoreResponse with this id only tells whether the sender's disk works.
+inline constexpr std::uint64_t disk_state_id = 0;
+
 struct StoreResponse {
-  std::uint64_t id = 0;  ///< 0 if it only tells whether the sender's disk works
+  std::uint64_t id = 0;
   bool stored = false;
 };
 

@@ -313,7 +313,6 @@ api::Apis::Sources Server::api_sources() {
                             [this](peer::RetiredKind kind, std::string name, const core::Caller& caller) {
                               return retire_requests_->retire(kind, std::move(name), caller);
                             },
-                        .store_retirements = [this](auto done) { store_.save(retirements_, std::move(done)); },
                         .recovery = recovery_actions()},
           .operations = {.ready = [this] { return status_->ready(); },
                          .not_ready_reason = [this] { return status_->readyz_refusal(); },

@@ -139,6 +139,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
           .probes = probes.take(),
           .checks = checks.take_runs(),
           .save = durable_writes.take_save(),
+          .durable_result = std::exchange(effects.durable_result, std::nullopt),
           .wake_up = time.wake_up()};
 }
 
@@ -165,9 +166,10 @@ void Node::Impl::execute_durable(const Request& request, DurableWrites::Unstored
       !durable_writes.any_disk_works())
     return effects.replies.push_back({request.id, refused_check(CheckRefusal::not_saved, {})});
   Outcome outcome = commands.run(command, request.caller.get());
+  effects.durable_result = outcome.result;
   // A cancel that is repeated after an error must not look done before it is stored.
   if (executed(outcome.result) ||
-      (std::holds_alternative<Cancel>(command) && outcome.result == Result::unknown_instance))
+      (std::holds_alternative<Cancel>(command) && outcome.result != Result::ignored_as_late))
     durable_writes.await(request.id, key_of_command(command), unstored);
   if (request.confirm && executed(outcome.result) && membership.any_linked())
     confirmations.await(request.id, std::move(outcome), key_of_command(command));
@@ -451,6 +453,11 @@ Snapshot Node::snapshot() {
 std::uint64_t Node::clock() const {
   return impl_->records.clock().last();
 }
+Incarnation Node::version_ms(Monotonic now) const {
+  return static_cast<Incarnation>(
+      impl_->records.clock().now_ms(trusted_ms() + (now - impl_->time.monotonic()).count() / 1000));
+}
+
 std::uint64_t Node::clock_limit() const {
   return impl_->clock_limit();
 }

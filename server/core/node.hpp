@@ -153,6 +153,8 @@ class Node {
   Snapshot snapshot();
   /// The clock of the latest version that this node has created or received. Keep Settings::clock_mark ahead of it.
   std::uint64_t clock() const;
+  /// The time that a version would have now.
+  Incarnation version_ms(Monotonic now) const;
   /// The limit for clocks of messages and links. Refuse greater ones. See HybridClock.
   std::uint64_t clock_limit() const;
   /// The wall clock at the last event, without steps that are in doubt. See TrustedClock.

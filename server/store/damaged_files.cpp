@@ -1,8 +1,8 @@
 #include "server/store/damaged_files.hpp"
 
-#include <algorithm>
-
 #include <sys/stat.h>
+
+#include <algorithm>
 #include <filesystem>
 
 #include "server/store/file.hpp"
@@ -11,12 +11,9 @@
 namespace muster::store {
 namespace {
 
-/// It has the file's time and size, so that it does not count for a later file of the same name.
+/// It has the file's time, so that it does not count for a later file of the same name.
 std::string recovery_mark_of(const std::filesystem::path& path) {
-  struct stat status {};
-  ::stat(path.c_str(), &status);
-  return path.parent_path() /
-         (".recovered-" + std::to_string(status.st_mtim.tv_sec) + "-" + std::to_string(status.st_size));
+  return path.parent_path() / (".recovered-" + std::to_string(modified_ms(path)));
 }
 
 bool is_name_taken(const std::string& path) {
@@ -51,6 +48,12 @@ std::vector<std::string> unrecovered_files(const std::string& data_directory) {
 
 void mark_recovered(const std::string& path) {
   create_file(recovery_mark_of(path));
+}
+
+std::uint64_t modified_ms(const std::string& path) {
+  struct stat status {};
+  ::stat(path.c_str(), &status);
+  return static_cast<std::uint64_t>(status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000);
 }
 
 }  // namespace muster::store

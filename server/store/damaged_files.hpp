@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -14,5 +15,8 @@ std::vector<std::string> unrecovered_files(const std::string& data_directory);
 
 /// Notes that a peer has supplied the content, in an empty file beside it.
 void mark_recovered(const std::string& path);
+
+/// By the wall clock. 0 if the file is missing.
+std::uint64_t modified_ms(const std::string& path);
 
 }  // namespace muster::store

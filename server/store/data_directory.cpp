@@ -110,7 +110,7 @@ std::vector<std::string> needed_paths(const std::string& path) {
   std::error_code ignored;
   for (const char* name : {"/lock", "/node-id", "/boot", "/clock"})
     if (!std::filesystem::is_directory(path + name, ignored)) needed.push_back(path + name);
-  for (const std::string& file : database_files(path)) needed.push_back(file);
+  for (const std::string& file : database_files(path).all()) needed.push_back(file);
   return needed;
 }
 

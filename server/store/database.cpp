@@ -1,15 +1,15 @@
 #include "server/store/database.hpp"
 
-#include <cstdint>
-#include <optional>
-
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+
 #include <cerrno>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <tuple>
 
 #include "proto/model/hex.hpp"
@@ -108,7 +108,7 @@ ino_t inode_of(const std::string& path) {
 
 }  // namespace
 
-std::array<std::string, 3> database_files(const std::string& data_directory) {
+DatabaseFiles database_files(const std::string& data_directory) {
   // Here, the commands with which 0.3.0 restores a backup remove them too.
   const std::string path = checked_directory_of(data_directory) + "/durable.db";
   return {path, path + "-wal", path + "-commits"};
@@ -157,7 +157,7 @@ Problem Database::put(const std::vector<Row>& rows) {
 }
 
 Problem Database::erase_if(const std::function<bool(const model::Key&, std::string_view)>& is_obsolete) {
-  if (size_of_file(files_[0]) == 0) return std::nullopt;
+  if (size_of_file(files_.database) == 0) return std::nullopt;
   return transact([&] {
     std::vector<std::int64_t> obsolete;
     for (sqlite::Statement query(open_->connection, "SELECT service, id, record, rowid FROM records"); query.next();)
@@ -168,12 +168,12 @@ Problem Database::erase_if(const std::function<bool(const model::Key&, std::stri
   });
 }
 
-Problem Database::check_room() const {
+Problem Database::lack_of_room() const {
   struct statvfs disk {};
   const std::string directory = checked_directory_of(data_directory_);
   if (::statvfs(directory.c_str(), &disk) != 0 && ::statvfs(data_directory_.c_str(), &disk) != 0) return std::nullopt;
   if (disk.f_blocks == 0 || std::uint64_t{disk.f_bavail} * disk.f_frsize >= room_bytes_min) return std::nullopt;
-  return failure(files_[0], "written", ENOSPC);
+  return failure(files_.database, "written", ENOSPC);
 }
 
 Problem Database::open() {
@@ -184,34 +184,34 @@ Problem Database::open() {
   const auto open_private = [](const std::string& path) {
     return FileDescriptor(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
   };
-  if (!open_private(files_[0]).is_open()) return failure(files_[0], "written", errno);
-  sqlite::Connection connection(std::filesystem::absolute(files_[0]), SQLITE_OPEN_READWRITE);
+  if (!open_private(files_.database).is_open()) return failure(files_.database, "written", errno);
+  sqlite::Connection connection(std::filesystem::absolute(files_.database), SQLITE_OPEN_READWRITE);
   connection.execute(lock_sql);
   connection.execute(schema_sql);
-  open_.reset(
-      new Open{std::move(connection), open_private(files_[2]), inode_of(files_[0])});  // NOLINT(modernize-make-unique)
+  open_.reset(new Open{std::move(connection), open_private(files_.commits),
+                       inode_of(files_.database)});  // NOLINT(modernize-make-unique)
   return std::nullopt;
 }
 
 Problem Database::set_aside_if_damaged() {
   if (!is_damaged_) return std::nullopt;
   // SQLite finds a WAL by the name of its database. The count goes last: until then, each start notices the damage.
-  const std::string aside = unused_damaged_path(files_[0]);
-  for (const std::string& file : files_)
-    if (::rename(file.c_str(), (aside + file.substr(files_[0].size())).c_str()) != 0 && errno != ENOENT)
+  const std::string aside = unused_damaged_path(files_.database);
+  for (const std::string& file : files_.all())
+    if (::rename(file.c_str(), (aside + file.substr(files_.database.size())).c_str()) != 0 && errno != ENOENT)
       return failure(file, "renamed", errno);
   is_damaged_ = false;
   return std::nullopt;
 }
 
 Problem Database::transact(const std::function<void()>& write) {
-  if (open_ && inode_of(files_[0]) != open_->inode) {  // writes to a removed file would succeed
+  if (open_ && inode_of(files_.database) != open_->inode) {  // writes to a removed file would succeed
     open_.reset();
     is_damaged_ = found_damage_ = true;
-    return files_[0] + ": was removed or replaced while the node was running";
+    return files_.database + ": was removed or replaced while the node was running";
   }
-  if (check_room()) open_.reset();  // this frees the room of the WAL, if its pages fit into the database
-  if (Problem problem = check_room()) return problem;
+  if (lack_of_room()) open_.reset();  // this frees the room of the WAL, if its pages fit into the database
+  if (Problem problem = lack_of_room()) return problem;
   try {
     if (Problem problem = open_ ? std::nullopt : open()) return problem;
     open_->connection.execute("BEGIN");
@@ -221,9 +221,10 @@ Problem Database::transact(const std::function<void()>& write) {
   } catch (const sqlite::Error& error) {
     open_.reset();
     if (error.code == SQLITE_CORRUPT || error.code == SQLITE_NOTADB) is_damaged_ = found_damage_ = true;
-    if (error.code == SQLITE_FULL) return failure(files_[0], "written", ENOSPC);
-    if (error.code == SQLITE_IOERR && error.system_error != 0) return failure(files_[0], "written", error.system_error);
-    return files_[0] + ": cannot be written: " + error.what();
+    if (error.code == SQLITE_FULL) return failure(files_.database, "written", ENOSPC);
+    if (error.code == SQLITE_IOERR && error.system_error != 0)
+      return failure(files_.database, "written", error.system_error);
+    return files_.database + ": cannot be written: " + error.what();
   }
   const std::string count = std::to_string(open_->commits) + '\n';
   std::ignore = ::pwrite(open_->counter.get(), count.data(), count.size(), 0);

@@ -2,12 +2,11 @@
 
 #include <array>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
-
-#include <memory>
 
 #include "proto/model/record.hpp"
 #include "server/store/file.hpp"
@@ -24,8 +23,12 @@ struct Row {
   std::string bytes;  ///< only the caller interprets them
 };
 
-/// The database, its WAL, and the count of its commits. Some may not exist.
-std::array<std::string, 3> database_files(const std::string& data_directory);
+/// Some may not exist.
+struct DatabaseFiles {
+  std::string database, wal, commits;
+  std::array<std::string, 3> all() const { return {database, wal, commits}; }
+};
+DatabaseFiles database_files(const std::string& data_directory);
 
 struct DatabaseReading {
   std::vector<Row> rows;  ///< after damage, those that could still be read
@@ -47,7 +50,7 @@ class Database {
   Problem put(const std::vector<Row>& rows);
   Problem erase_if(const std::function<bool(const model::Key&, std::string_view bytes)>& is_obsolete);
   /// Fails if the disk is full. It writes nothing.
-  Problem check_room() const;
+  Problem lack_of_room() const;
   /// Whether the files were found damaged since the last call. All rows must then be put again.
   bool take_damage() { return std::exchange(found_damage_, false); }
 
@@ -58,7 +61,7 @@ class Database {
   Problem transact(const std::function<void()>& write);
 
   const std::string data_directory_;
-  const std::array<std::string, 3> files_;
+  const DatabaseFiles files_;
   bool is_damaged_;
   bool found_damage_ = false;
   std::unique_ptr<Open> open_;

@@ -24,12 +24,10 @@ std::uint64_t newest_number(const SnapshotListing& listing) {
 /// Removes old files. Call it when a generation that is newer than all listed ones is durable.
 Problem prune(const std::string& directory, const SnapshotListing& listing) {
   Problem first;
-  const auto remove = [&](const std::string& path) {
-    Problem problem = remove_if_readable(path);
+  for (std::size_t i = generations_kept - 1; i < listing.generations.size(); ++i) {
+    Problem problem = remove_if_readable(generation_path(directory, listing.generations[i]));
     if (problem && !first) first = "the snapshot is written, but " + *problem;
-  };
-  for (std::size_t i = generations_kept - 1; i < listing.generations.size(); ++i)
-    remove(generation_path(directory, listing.generations[i]));
+  }
 
   return first;
 }

@@ -1,13 +1,13 @@
 #pragma once
 
+#include <sqlite3.h>
+
 #include <cstddef>
 #include <cstdint>
-#include <string>
-#include <string_view>
-
-#include <sqlite3.h>
 #include <memory>
 #include <stdexcept>
+#include <string>
+#include <string_view>
 
 // Owners of SQLite's handles. Their errors are exceptions, which never leave this folder.
 namespace muster::store::sqlite {

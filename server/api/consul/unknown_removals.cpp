@@ -1,10 +1,10 @@
 #include "server/api/consul/unknown_removals.hpp"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
-
-#include <xxhash.h>
 
 #include "proto/model/ascii.hpp"
 #include "server/api/consul/listed.hpp"
@@ -71,24 +71,16 @@ void UnknownRemovals::apply_to(const core::Entry& entry) {
     if (is_in_maintenance(entry.record)) registry_.execute(nullptr, core::ClearOverride{entry.key()}, ignore);
     return;
   }
-  core::CheckEdit edit{.ids = {}, .only_checks = true};
-  std::vector<model::Check> kept;
-  for (const model::Check& check : core::checks_of(entry.record)) {
+  for (const model::Check& check : service.checks) {
     const core::Incarnation check_ms = removed_ms(Agents::By::check_id, check.id);
-    if (check_ms != 0 && check_ms > core::HybridClock::physical_ms(core::version_of_check(entry.record, check.id)))
-      edit.ids.push_back(check.id);
-    else
-      kept.push_back(check);
+    if (check_ms == 0 || check_ms <= core::HybridClock::physical_ms(core::version_of_check(entry.record, check.id)))
+      continue;
+    core::Register command{entry.key(),
+                           model::with_check(*entry.record.registration->payload, model::stored_check({}))};
+    command.check_edit =
+        std::make_shared<const core::CheckEdit>(core::CheckEdit{{check.id}, /*only_checks=*/true, check_ms});
+    registry_.execute(nullptr, std::move(command), ignore);
   }
-  if (edit.ids.empty()) return;
-  if (kept.empty()) kept.emplace_back();
-  registry_.execute(
-      nullptr,
-      core::Register{.key = entry.key(),
-                     .payload = model::with_check(*entry.record.registration->payload, model::stored_checks(kept)),
-                     .reported = model::reported_by(kept),
-                     .check_edit = std::make_shared<const core::CheckEdit>(std::move(edit))},
-      ignore);
 }
 
 }  // namespace muster::api::consul

@@ -1,10 +1,9 @@
 #pragma once
 
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
-
-#include <memory>
 
 #include "server/api/common/registry.hpp"
 #include "server/api/consul/agents.hpp"

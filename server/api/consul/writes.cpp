@@ -7,7 +7,6 @@
 #include "proto/consul/mapping.hpp"
 #include "proto/consul/read.hpp"
 #include "proto/consul/scalars.hpp"
-#include "proto/model/ascii.hpp"
 #include "proto/model/utf8.hpp"
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/consul/listed.hpp"
@@ -88,9 +87,7 @@ std::function<void(core::Outcome)> Writes::responding(const ExchangePtr& exchang
 // --- finding the instance
 
 void Writes::find(Search search) {
-  if (search.may_be_unknown)
-    search.asked_ms = core::HybridClock::physical_ms(
-        {std::max(registry_.core().clock(), core::HybridClock::clock_at(registry_.wall_ms())), {}});
+  if (search.may_be_unknown) search.asked_ms = registry_.core().version_ms(registry_.monotonic());
   const Agents::Match first = match(search);
   if ((first.entry && first.is_own) || registry_.core().refill().single) return finish(search, first);
   Delayed& delayed = delayed_.emplace_back(*this, std::move(search));

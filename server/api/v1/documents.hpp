@@ -21,11 +21,13 @@ struct GoneService {
 };
 using GoneServices = std::function<std::vector<GoneService>()>;
 
-/// The document of a retirement, or why there is none.
-using Retired = std::variant<std::string, Problem>;
+struct Retirement {
+  std::string document;
+  core::Cancel store;  ///< execute it before the response
+};
+using Retired = std::variant<Retirement, Problem>;
 using Retire = std::function<Retired(peer::RetiredKind kind, std::string name, const core::Caller& caller)>;
 
-using StoreRetirements = std::function<void(std::function<void(bool stored)>)>;
 /// The content of a snapshot file, or why there is none.
 using EncodedSnapshot = std::variant<SharedBytes, Problem>;
 using SnapshotDone = std::function<void(const EncodedSnapshot&)>;
@@ -48,7 +50,6 @@ struct Documents {
   std::function<std::int64_t()> certificate_expiry = [] { return 0; };     ///< in milliseconds; 0 without TLS
   std::function<std::string()> alerts = {};                                ///< GET /v1/alerts
   Retire retire = {};
-  StoreRetirements store_retirements = [](const auto& done) { done(true); };
   RecoveryActions recovery = {};
 };
 

@@ -4,6 +4,7 @@
 
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/owner_writes.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::api::v1 {
@@ -90,7 +91,7 @@ void InstanceDocument::write(muster::v1::JsonWriter& out, core::LeaseState state
 void InstanceDocument::write(muster::v1::JsonWriter& out, const core::InstanceState& state, core::WallMs now_ms,
                              std::span<const std::string> warnings) const {
   muster::v1::InstanceOut document = content(state.lease);
-  document.live = {state.renewed_ms, state.expires_ms, now_ms, entry_->record.registration->version};
+  document.live = {state.renewed_ms, state.expires_ms, now_ms, core::shown_version(entry_->record)};
   if (state.not_probed.obstacle != core::ProbeObstacle::none)
     document.not_probed = {state.not_probed.since_ms, core::reason_of(state.not_probed.obstacle)};
   if (state.evidence) document.evidence = {core::to_string(*state.evidence), core::reason_of(*state.evidence)};
@@ -119,7 +120,7 @@ void InstanceDocument::write_receipt(muster::v1::JsonWriter& out, const core::In
   shown.registered_ms = whole.registered_ms;
   shown.updated_ms = whole.updated_ms;
   shown.up_since_ms = whole.up_since_ms;
-  shown.live = {state.renewed_ms, state.expires_ms, now_ms, entry_->record.registration->version};
+  shown.live = {state.renewed_ms, state.expires_ms, now_ms, core::shown_version(entry_->record)};
   shown.warnings = warnings;
   muster::v1::write_instance(out, shown);
 }

@@ -110,7 +110,7 @@ class NativeApi::Impl {
         recovery_(access, documents.recovery),
         watches_(registry, background, settings_.watch, settings_.instance),
         reads_(registry, background, access, watches_, documents),
-        writes_(registry, access, settings_, std::move(documents.retire), std::move(documents.store_retirements)) {}
+        writes_(registry, access, settings_, std::move(documents.retire)) {}
 
   void handle(const Request& request, Responder& responder);
   void reconfigure(Settings settings) { settings_ = std::move(settings); }

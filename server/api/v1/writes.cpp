@@ -366,11 +366,12 @@ void Writes::retire(const ExchangePtr& exchange) {
                         ? retire_(peer::RetiredKind::node, exchange->target.segments.back(), caller)
                         : retire_(peer::RetiredKind::service, exchange->key.service, caller);
   if (const auto* problem = std::get_if<Problem>(&retired)) return refuse(*exchange, *problem);
-  store_retirements_([exchange, text = std::get<std::string>(std::move(retired))](bool stored) {
+  const Retirement& retirement = std::get<Retirement>(retired);
+  registry_.execute(nullptr, retirement.store, [exchange, text = retirement.document](const core::Outcome& outcome) {
     Response response;
     response.content_type = json_type;
     response.text = text;
-    if (!stored) add_warning(response, not_stored_warning);
+    if (outcome.not_stored) add_warning(response, not_stored_warning);
     exchange->respond(std::move(response));
   });
 }

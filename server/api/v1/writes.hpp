@@ -16,13 +16,8 @@ namespace muster::api::v1 {
 /// Executes the requests that change the registry. Runs on the loop of the session.
 class Writes {
  public:
-  Writes(Registry& registry, Access& access, const Settings& settings, Retire retirer,
-         StoreRetirements store_retirements)
-      : registry_(registry),
-        access_(access),
-        settings_(settings),
-        retire_(std::move(retirer)),
-        store_retirements_(std::move(store_retirements)) {}
+  Writes(Registry& registry, Access& access, const Settings& settings, Retire retirer)
+      : registry_(registry), access_(access), settings_(settings), retire_(std::move(retirer)) {}
 
   /// PUT, with the id from the path, and POST, for which the server picks the id.
   void register_instance(const ExchangePtr& exchange);
@@ -52,7 +47,6 @@ class Writes {
   Access& access_;
   const Settings& settings_;
   Retire retire_;
-  const StoreRetirements store_retirements_;
 };
 
 }  // namespace muster::api::v1

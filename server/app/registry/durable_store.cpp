@@ -5,26 +5,23 @@
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
+#include <limits>
 #include <set>
 #include <string_view>
 #include <utility>
 
-#include <limits>
-
 #include "server/app/process/file_reports.hpp"
 #include "server/app/registry/saved_state.hpp"
-#include "server/core/node/durable_writes.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::app {
 namespace {
 
-constexpr std::chrono::seconds save_time_max{4};
-constexpr std::chrono::milliseconds room_memory{2};
-constexpr std::chrono::milliseconds room_patience{100};
-constexpr std::chrono::minutes cleanup_period{10};
-constexpr std::size_t store_jobs_max = 1'000;
+constexpr std::chrono::seconds save_time_max{4};         ///< then the disk counts as hanging
+constexpr std::chrono::milliseconds room_memory{2};      ///< writes that follow each other need no test of their own
+constexpr std::chrono::milliseconds room_patience{100};  ///< a hanging disk must not hold up a registration
+constexpr std::chrono::minutes cleanup_period{10};       ///< it reads all rows, and writes wait meanwhile
 
 std::vector<core::EntryPtr> durable_entries(const core::Snapshot& snapshot) {
   std::vector<core::EntryPtr> out;
@@ -33,19 +30,6 @@ std::vector<core::EntryPtr> durable_entries(const core::Snapshot& snapshot) {
     std::ranges::copy_if(segment->entries, std::back_inserter(out), is_durable);
   std::ranges::copy_if(snapshot.state.dead, std::back_inserter(out), is_durable);
   return out;
-}
-
-/// Returns a function that passes its argument on to `done`. If it is not called in time, `done` gets false instead.
-std::function<void(bool)> with_deadline(boost::asio::io_context& loop, core::Monotonic patience,
-                                        std::function<void(bool)> done) {
-  const auto timer = std::make_shared<boost::asio::steady_timer>(loop, patience);
-  const auto pending = std::make_shared<std::function<void(bool)>>(std::move(done));
-  auto once = [timer, pending](bool succeeded) {
-    timer->cancel();
-    if (*pending) std::exchange(*pending, nullptr)(succeeded);
-  };
-  timer->async_wait([once](const boost::system::error_code&) { once(false); });
-  return once;
 }
 
 std::string not_stored_text(const std::string& problem) {
@@ -68,23 +52,12 @@ void DurableStore::check_room(std::function<void()> done) {
   const bool is_known =
       problem_ || (background_ && background_->jobs() > 0) || registry_.monotonic() < room_seen_at_ + room_memory;
   if (!database_ || is_known) return done();
-  const auto once = with_deadline(loop_, room_patience, [go_on = std::move(done)](bool) { go_on(); });
-  run([this] { return database_->check_room(); },
-      [this, once](const store::Problem& problem) {
+  const auto timer = std::make_shared<boost::asio::steady_timer>(loop_, room_patience);
+  timer->async_wait([go_on = std::move(done)](const boost::system::error_code&) { go_on(); });
+  run([this] { return database_->lack_of_room(); },
+      [this, timer](const store::Problem& problem) {
         report_unusable(problem);
-        once(true);
-      });
-}
-
-void DurableStore::save(const Retirements& retirements, std::function<void(bool)> done) {
-  if (!database_) return done(true);
-  if (background_ && background_->jobs() >= store_jobs_max) return done(false);
-  const auto once = with_deadline(loop_, core::DurableWrites::warning_after, std::move(done));
-  const core::WallMs now_ms = registry_.wall_ms();
-  run([this, row = row_of(retirements.list(now_ms), now_ms)] { return database_->put({row}); },
-      [this, once](const store::Problem& problem) {
-        report_unusable(problem);
-        once(!problem);
+        timer->cancel();
       });
 }
 
@@ -141,7 +114,8 @@ void DurableStore::save_records(core::Save entries) {
 
 /// Runs on the other thread.
 store::Problem DurableStore::write(const std::vector<core::EntryPtr>& entries) {
-  if (database_->check_room())  // a full disk is tried again and again, so nothing is encoded in vain
+  // A full disk is tried again and again, so nothing is encoded in vain. An empty write may free the WAL.
+  if (database_->lack_of_room())
     if (store::Problem problem = database_->put({})) return problem;
   std::vector<store::Row> rows;
   rows.reserve(entries.size());
@@ -158,7 +132,7 @@ store::Problem DurableStore::write(const std::vector<core::EntryPtr>& entries) {
 
 void DurableStore::set_problem(const store::Problem& problem) {
   if (problem && !problem_) log_->error("{}", not_stored_text(*problem));
-  if (!problem && problem_) log_->info("checked instances can be saved again");
+  if (!problem && problem_) log_->info("this node can store checked instances, drains and weights again");
   problem_ = problem;
 }
 

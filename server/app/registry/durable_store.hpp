@@ -1,24 +1,22 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include <memory>
-
 #include "server/app/process/background.hpp"
 #include "server/app/process/log.hpp"
 #include "server/app/registry/registry_loop.hpp"
-#include "server/app/registry/retirements.hpp"
 #include "server/net/io/alarm.hpp"
 #include "server/parts/interface/reporter.hpp"
 #include "server/store/database.hpp"
 
 namespace muster::app {
 
-/// Writes the core's durable records, and the retirements, to the database. It has a thread of its own.
-/// Call every member on the registry loop; callbacks run there too.
+/// Writes the core's durable records to the database, on a thread of its own. Call every member on the registry loop;
+/// callbacks run there too.
 class DurableStore final : public parts::Reporter {
  public:
   /// The references must outlive this object. If `data_directory` is empty, nothing is stored.
@@ -28,8 +26,6 @@ class DurableStore final : public parts::Reporter {
   bool has_disk() const { return database_.has_value(); }
   /// Calls `done` when the core knows whether the disk is full, so that it can refuse a registration before its effect.
   void check_room(std::function<void()> done);
-  /// Tells `done` within a second whether they are on the disk.
-  void save(const Retirements& retirements, std::function<void(bool stored)> done);
   /// Call it when this snapshot is on the disk. From time to time, it drops the rows of records that are forgotten.
   void drop_obsolete(std::shared_ptr<const core::Snapshot> snapshot);
 

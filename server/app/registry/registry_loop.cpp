@@ -26,10 +26,7 @@ bool is_for_check_handler(const core::Command& command, const core::Node& node, 
     return model::has_check(*registration->payload) || checks.holds(key);
   if (!checks.holds(key)) return false;
   // An operator must not wait for a name server.
-  const bool overrides =
-      std::holds_alternative<core::SetOverride>(command) || std::holds_alternative<core::ClearOverride>(command) ||
-      std::holds_alternative<core::PatchMetadata>(command) || std::holds_alternative<core::UndoMetadata>(command);
-  return !overrides || !node.instance(key).entry;
+  return !core::is_override(command) || !node.instance(key).entry;
 }
 
 bool has_a_write(const std::vector<core::Outgoing>& messages) {
@@ -83,12 +80,19 @@ void RegistryLoop::execute(core::CallerPtr caller, core::Command command, bool c
 void RegistryLoop::execute_now(core::CallerPtr&& caller, core::Command&& command, bool confirm, Done&& done) {
   const core::RequestId id = ++last_id_;
   const core::Now now = Clock::now();
-  if ((follows_commands_ || (audit_ && is_audited(command))) && caller)
-    done = with_reports(caller, command, now.wall_ms, std::move(done));
+  Done report;
+  if ((follows_commands_ || (audit_ && is_audited(command))) && caller) report = reporter(caller, command, now.wall_ms);
   const bool waits = transport_ != nullptr && waits_for_a_peer(command);
   core::Effects effects = node_.handle(core::Request{id, std::move(caller), std::move(command), confirm}, now);
   const bool wrote = waits && has_a_write(effects.messages);
   apply(effects, now.wall_ms);
+  if (report && effects.durable_result)
+    report({.result = *effects.durable_result});  // it is in effect, whatever the disk does
+  else if (report)
+    done = [first = std::move(report), next = std::move(done)](core::Outcome outcome) {
+      first(outcome);
+      next(std::move(outcome));
+    };
   if (effects.replies.size() != 1 || effects.replies.front().id != id) {
     open_.emplace(id, std::move(done));
     for (core::Reply& reply : effects.replies) complete(std::move(reply));
@@ -101,14 +105,12 @@ void RegistryLoop::execute_now(core::CallerPtr&& caller, core::Command&& command
   }
 }
 
-RegistryLoop::Done RegistryLoop::with_reports(const core::CallerPtr& caller, const core::Command& command,
-                                              core::WallMs at_ms, Done done) {
-  return [this, caller, command, at_ms, next = std::move(done)](core::Outcome outcome) {
-    if (audit_ != nullptr && is_audited(command))
-      audit_->add(command, *caller, outcome.not_stored ? core::Result::ok : outcome.result, at_ms);
+RegistryLoop::Done RegistryLoop::reporter(const core::CallerPtr& caller, const core::Command& command,
+                                          core::WallMs at_ms) {
+  return [this, caller, command, at_ms](const core::Outcome& outcome) {
+    if (audit_ != nullptr && is_audited(command)) audit_->add(command, *caller, outcome.result, at_ms);
     for (const Subscriber* subscriber : subscribers_)
       if (subscriber->commands != nullptr) subscriber->commands->on_executed(*caller, command, outcome);
-    next(std::move(outcome));
   };
 }
 

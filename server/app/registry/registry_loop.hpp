@@ -127,8 +127,8 @@ class RegistryLoop final : public api::Registry {
   class Subscriber;
   using Done = std::function<void(core::Outcome)>;
 
-  /// Returns a function that reports the outcome to the audit log and to followers, and then calls `done`.
-  Done with_reports(const core::CallerPtr& caller, const core::Command& command, core::WallMs at_ms, Done done);
+  /// Returns a function that reports the outcome to the audit log and to followers.
+  Done reporter(const core::CallerPtr& caller, const core::Command& command, core::WallMs at_ms);
   void on_subscribers_changed();
   /// Executes all effects except replies. The caller executes the replies afterwards, since their callbacks may call
   /// this object.

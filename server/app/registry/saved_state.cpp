@@ -1,13 +1,13 @@
 #include "server/app/registry/saved_state.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <span>
 #include <utility>
 
 #include "proto/peer/decode.hpp"
 #include "proto/peer/dialect.hpp"
 #include "proto/peer/encode.hpp"
+#include "server/app/registry/stored_retirements.hpp"
 #include "server/app/settings/settings_map.hpp"
 #include "server/parts/interface/start_refused.hpp"
 #include "server/store/clock_mark.hpp"
@@ -37,7 +37,7 @@ constexpr char later_chunk = 'L';
 constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements; earlier releases skip it
 constexpr peer::Dialect records_dialect = peer::Dialect::unicode_services;
 constexpr std::size_t records_per_chunk = 256;
-constexpr core::WallMs clock_setback_min_ms = 1'000;
+constexpr core::WallMs clock_setback_min_ms = 1'000;  ///< file systems round their times
 
 class ChunkReader final : public store::SnapshotSink {
  public:
@@ -205,16 +205,10 @@ std::vector<core::KeyedRecord> read_checked(const std::string& directory, const 
 void add_database(const std::string& directory, core::WallMs now_ms, SavedState& saved, Log& log) {
   store::DatabaseReading read = store::read_database(directory);
   if (read.inaccessible) throw parts::StartRefused("data_dir: " + *read.inaccessible);
-  const std::string file = store::database_files(directory).front();
+  const std::string file = store::database_files(directory).database;
   for (const store::Row& row : read.rows) {
-    if (row.key.service.empty()) {
-      core::WallMs written_ms = now_ms;
-      const std::size_t line_end = row.bytes.find('\n');
-      std::from_chars(row.bytes.data(), row.bytes.data() + row.bytes.size(), written_ms);
-      const peer::Notices notices = peer::decode_notices(row.bytes.substr(line_end + 1)).value_or(peer::Notices{});
-      for (const peer::Retirement& one : notices.retirements)
-        saved.retirements.emplace_back(one).age_ms += std::max<core::WallMs>(now_ms - written_ms, 0);
-    } else if (const auto item = record_of_row(row.bytes)) {
+    if (const auto item = record_of_row(row.bytes)) {
+      if (auto retirement = retirement_in(*item, now_ms)) saved.retirements.push_back(std::move(*retirement));
       if (auto news = core::lacking(item->record, saved.known))
         saved.later_writes.push_back({item->key, std::move(*news)});
     } else {
@@ -290,11 +284,6 @@ std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotO
 
 store::Row row_of(const core::Entry& entry) {
   return {entry.key(), peer::encode(peer::Repair{0, {{entry.key(), entry.record}}, {}})};
-}
-
-/// It has the empty key. A line with the time comes first, since the message has only ages.
-store::Row row_of(const std::vector<peer::Retirement>& retirements, core::WallMs now_ms) {
-  return {{}, std::to_string(now_ms) + '\n' + peer::encode_notices({{}, retirements})};
 }
 
 std::optional<core::KeyedRecord> record_of_row(std::string_view bytes) {

@@ -11,7 +11,7 @@
 #include "server/store/database.hpp"
 #include "server/store/snapshot_file.hpp"
 
-// The chunks of a snapshot file: what a node writes into them, and reads at its next start.
+// The chunks of a snapshot and the rows of the database: what a node writes into them, and reads at its next start.
 namespace muster::app {
 
 /// The state that was found on disk at the start.
@@ -42,8 +42,7 @@ std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotO
 
 // The rows of the database. Each is a message of the peer protocol.
 store::Row row_of(const core::Entry& entry);
-store::Row row_of(const std::vector<peer::Retirement>& retirements, core::WallMs now_ms);
-/// Nothing for the row of the retirements, and for an unusable one.
+/// Nothing for an unusable row.
 std::optional<core::KeyedRecord> record_of_row(std::string_view bytes);
 
 }  // namespace muster::app

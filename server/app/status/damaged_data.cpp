@@ -21,6 +21,7 @@ DamagedData::DamagedData(boost::asio::io_context& loop, Log& log, const Registry
     : log_(log), registry_(registry), notices_(notices), data_directory_(std::move(data_directory)), alarm_(loop) {
   if (!data_directory_.empty()) files_ = store::unrecovered_files(data_directory_);
   if (files_.empty()) return;
+  for (const std::string& file : files_) written_ms_ = std::max(written_ms_, store::modified_ms(file));
   background_.emplace(loop, log, 1);
   review_later();
 }
@@ -44,11 +45,12 @@ void DamagedData::review() {
                    });
 }
 
-/// A peer that has started empty, or with damage of its own, has nothing to supply.
+/// A peer that has started empty after the files were written, or with damage of its own, has nothing to supply.
+/// The number of a boot is its time.
 bool DamagedData::has_data_of_sound_peer() const {
   const auto faults = notices_.faults_of_peers();
   return std::ranges::any_of(registry_.peers_now(), [&](const core::PeerView& peer) {
-    return peer.linked && peer.merged && peer.came_with_data && notices_.has_heard_from(peer.origin) &&
+    return peer.linked && peer.merged && peer.first_boot_known <= written_ms_ && notices_.has_heard_from(peer.origin) &&
            std::ranges::count(faults.at(peer.origin), damage_alert, &peer::Fault::alert) == 0;
   });
 }

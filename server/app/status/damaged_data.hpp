@@ -34,6 +34,7 @@ class DamagedData final : public parts::Reporter {
   const NoticeExchange& notices_;
   const std::string data_directory_;
   std::vector<std::string> files_;
+  std::uint64_t written_ms_ = 0;  ///< when the newest of them was last written
   net::Alarm alarm_;
   std::optional<Background> background_;  ///< only if there is damage
 };

@@ -53,6 +53,9 @@ class HybridClock {
   /// The greatest clock that was created or received.
   std::uint64_t last() const { return last_; }
 
+  /// The time that a new version would have.
+  WallMs now_ms(WallMs wall_ms) const { return std::max(wall_ms, static_cast<WallMs>(last_ >> counter_bits)); }
+
   /// Returns the smallest clock value of this wall-clock time. Times beyond the range all give the same value, which
   /// leaves room to count up.
   static constexpr std::uint64_t clock_at(WallMs wall_ms) {
@@ -66,7 +69,7 @@ class HybridClock {
   static constexpr unsigned counter_bits = 16;
   static constexpr std::uint64_t clock_last = model::clock_max - 1;
   static constexpr WallMs wall_ms_max = static_cast<WallMs>(model::clock_max >> counter_bits) - 365 * ahead_max_ms;
-  static constexpr WallMs usual_lead_max_ms = 10'000;
+  static constexpr WallMs usual_lead_max_ms = 10'000;  ///< above the usual skew, and below the lead of a stored mark
 
   model::Origin origin_;
   std::uint64_t last_ = 0;

@@ -74,7 +74,7 @@ struct Settings {
   Import import = Import::none;
   std::string address = {};  ///< the address at which this node serves; if empty, the one that its peers report
   /// Every new version is greater than this mark. A node with a disk stores the mark there and keeps it ahead of
-  /// Node::clock(). So after a restart, new writes win over earlier ones, even if the wall clock was set back.
+  /// Node::clock(). It passes the mark here if the wall clock was set back, so that new writes still win.
   std::uint64_t clock_mark = 0;
   std::chrono::milliseconds away{0};  ///< how long the node was down, if the state of an earlier boot is restored
   bool served_before = false;         ///< an earlier boot has served, and its state is lost

@@ -10,6 +10,11 @@ namespace {
 
 constexpr std::uint64_t beacons_per_notes = 4;
 
+std::uint64_t first_boot_in(const model::VersionVector& known, std::uint64_t own_boot) {
+  for (const auto& [origin, clock] : known.clocks()) own_boot = std::min(own_boot, origin.boot);
+  return own_boot;
+}
+
 }  // namespace
 
 Membership::Member& Membership::member(const model::Origin& origin, Monotonic now) {
@@ -63,7 +68,7 @@ Membership::Member* Membership::apply(const model::Origin& peer, const peer::Bea
   from.tick = std::max(from.tick, beacon.tick);
   from.last_message = from.last_beacon = now;
   from.ready = beacon.ready;
-  if (!from.refill) from.came_with_data = !beacon.notes || beacon.notes->refill == peer::RefillPhase::complete;
+  if (!from.refill) from.first_boot_known = first_boot_in(beacon.known, peer.boot);
   from.refill = beacon.notes ? beacon.notes->refill : peer::RefillPhase::complete;
   from.sends_notes = from.sends_notes || beacon.notes;
   from.content = beacon.content;

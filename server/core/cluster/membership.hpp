@@ -68,8 +68,8 @@ class Membership {
     unsigned content_mismatches = 0;  ///< beacons in a row that knew the same writes but had other content
     /// From its last beacon. Empty before the first.
     std::optional<peer::RefillPhase> refill;
-    bool came_with_data = false;  ///< at its first beacon, it had a snapshot or the data of a peer
-    bool sends_notes = false;     ///< false for 0.2.0 and earlier
+    std::uint64_t first_boot_known = UINT64_MAX;  ///< the earliest of any node, at its first beacon
+    bool sends_notes = false;                     ///< false for 0.2.0 and earlier
 
     /// How long the node is remembered while it is away.
     Monotonic memory() const { return lasting ? member_memory : passing_member_memory; }

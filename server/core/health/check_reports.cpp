@@ -164,9 +164,7 @@ bool Checks::passed_before_removal(const Slot& slot, const Version& removal) con
 }
 
 void Checks::note_pass(State& state) const {
-  if (!state.remove_after)
-    state.passed_ms =
-        std::max(time_.trusted().ms(), static_cast<WallMs>(HybridClock::physical_ms({records_.clock().last(), {}})));
+  if (!state.remove_after) state.passed_ms = records_.clock().now_ms(time_.trusted().ms());
 }
 
 void Checks::restart_ttl(Slot& slot, std::string_view id) {

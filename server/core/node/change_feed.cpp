@@ -133,8 +133,8 @@ void ChangeFeed::add_unknown(const std::string& service, const VersionVector& kn
     view->for_each(add_live);
   }
   tombstones_.for_each(service, [&](const EntryPtr& entry) {
+    if (is_removal_of_unknown(entry->record)) return;
     // Without a tombstone, only an override has ended. The reader knows that the instance is gone.
-    if (!entry->record.registration && removed_ms(entry->record) != 0) return;  // no node has shown it to this one
     if (entry->record.tombstone && is_news(entry->record, known))
       update.changes.push_back({0, entry->record.tombstone->cause(), entry, LeaseState::ok, /*removed=*/true});
   });

@@ -212,9 +212,7 @@ Outcome Commands::execute(const Cancel& command) {
 }
 
 Outcome Commands::cancel_unknown(const Cancel& command, Slot* slot) {
-  const Catalog& catalog = records_.catalog();
-  const bool has_room = catalog.knows_service(command.key.service) || catalog.services() < settings_.limits.services;
-  if (command.even_if_unknown && has_room && applies(Rule::owners_times_decide))
+  if (command.even_if_unknown && applies(Rule::owners_times_decide))
     lifecycle_.cancel_by_time(slot != nullptr ? *slot : records_.slot(command.key), command.as_of_ms);
   return {.result = unknown()};
 }
@@ -243,6 +241,7 @@ void Commands::set_status_of_checked(Slot& slot, Status status) {
   record.registration->reported = status;
   rewrite_registration(record, slot.entry->record, records_.next_version(record));
   note_status(record);
+  if (status == slot.entry->record.registration->reported) mark_repetition(record, shown_version(slot.entry->record));
   records_.write(slot, std::move(record), Cause::changed);
 }
 

@@ -30,13 +30,12 @@ DurableWrites::Unstored DurableWrites::classify(const Command& command, const Ca
           slot != nullptr && slot->live && *slot->entry->record.registration->payload == *each.payload;
       return only_marks ? Unstored::warning : Unstored::error;
     } else if constexpr (std::is_same_v<Kind, Cancel>) {
+      if (each.succeeds_without_disk) return Unstored::warning;
       return each.even_if_unknown || is_of_checked(each.key) ? Unstored::error : Unstored::not_durable;
     } else if constexpr (std::is_same_v<Kind, SetStatus>) {
       return is_of_checked(each.key) ? Unstored::warning : Unstored::not_durable;
     } else {
-      constexpr bool overrides = std::is_same_v<Kind, SetOverride> || std::is_same_v<Kind, ClearOverride> ||
-                                 std::is_same_v<Kind, PatchMetadata> || std::is_same_v<Kind, UndoMetadata>;
-      return overrides ? Unstored::warning : Unstored::not_durable;
+      return is_override(command) ? Unstored::warning : Unstored::not_durable;
     }
   };
   return std::visit(classify_one, command);
@@ -65,7 +64,7 @@ void DurableWrites::reply(Reply reply) {
 void DurableWrites::up(const model::Origin& peer) {
   std::erase_if(disk_works_at_, [&](const auto& earlier) { return earlier.first.node == peer.node; });
   disk_works_at_[peer] = true;
-  if (disk_fails_) outbox_.send(peer, peer::StoreResponse{0, false});
+  if (disk_fails_) outbox_.send(peer, peer::StoreResponse{peer::disk_state_id, false});
 }
 
 void DurableWrites::down(const model::Origin& peer) {
@@ -86,7 +85,7 @@ void DurableWrites::receive(const model::Origin& peer, const peer::StoreRequest&
 }
 
 void DurableWrites::receive(const model::Origin& peer, const peer::StoreResponse& response) {
-  if (const auto disk = disk_works_at_.find(peer); response.id == 0 && disk != disk_works_at_.end())
+  if (const auto disk = disk_works_at_.find(peer); response.id == peer::disk_state_id && disk != disk_works_at_.end())
     disk->second = response.stored;
   const auto place = writes_.find(response.id);
   if (place == writes_.end() || !place->second.awaited_peers || place->second.awaited_peers->erase(peer) == 0) return;
@@ -125,7 +124,7 @@ void DurableWrites::begin_save() {
 
 void DurableWrites::set_failing(bool fails) {
   if (std::exchange(disk_fails_, fails) == fails) return;
-  for (const auto& [peer, works] : disk_works_at_) outbox_.send(peer, peer::StoreResponse{0, !fails});
+  for (const auto& [peer, works] : disk_works_at_) outbox_.send(peer, peer::StoreResponse{peer::disk_state_id, !fails});
 }
 
 /// The request has the whole record, since the peer may lack earlier writes.

@@ -52,7 +52,7 @@ void Lifecycle::remove(Slot& slot, const Tombstone& tombstone, bool via_gateway)
   if (via_gateway) mark_gateway_cancel(record, tombstone.cancelled);
   if (tombstone.cancelled && tombstone.fenced == removed_ms(slot.entry->record))
     date_cancel(record, tombstone.cancelled);
-  end_with_override(slot, std::move(record), tombstone);
+  end_and_settle_override(slot, std::move(record), tombstone);
 }
 
 void Lifecycle::cancel_by_time(Slot& slot, std::optional<Incarnation> as_of_ms) {
@@ -65,13 +65,13 @@ void Lifecycle::cancel_by_time(Slot& slot, std::optional<Incarnation> as_of_ms) 
   Record ended;
   ended.tombstone = std::make_shared<const Tombstone>(tombstone);
   date_cancel(ended, tombstone.cancelled);
-  if (slot.live) return end_with_override(slot, merge(before, ended), tombstone);
+  if (slot.live) return end_and_settle_override(slot, merge(before, ended), tombstone);
   leases_.forget(slot);
   records_.replace_quietly(slot, merge(before, ended));
   remember_end(slot, settings_.tombstone_retention);
 }
 
-void Lifecycle::end_with_override(Slot& slot, Record record, const Tombstone& tombstone) {
+void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombstone& tombstone) {
   const bool ends = has_status_override(record);
   const bool full = overrides_.orphaned().size() >= settings_.limits.orphaned_overrides;  // existing ones are kept
   if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
@@ -87,8 +87,7 @@ void Lifecycle::end(Slot& slot, Record record, Cause cause) {
 
 void Lifecycle::remember_end(Slot& slot, Monotonic span) {
   tombstones_.keep(slot, span);
-  const Record& record = slot.entry->record;
-  if (!record.registration || (is_checked(record) && tombstones_.age(slot) > span)) tombstones_.archive(slot);
+  if (tombstones_.is_only_for_archive(slot, settings_.tombstone_retention)) tombstones_.archive(slot);
   overrides_.update(slot);
 }
 

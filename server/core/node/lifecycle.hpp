@@ -63,7 +63,7 @@ class Lifecycle {
   void make_room_for_service();
 
  private:
-  void end_with_override(Slot& slot, Record record, const Tombstone& tombstone);
+  void end_and_settle_override(Slot& slot, Record record, const Tombstone& tombstone);
 
   const Settings& settings_;
   const RunningTime& time_;

@@ -17,7 +17,7 @@ void MergeCorrections::apply(const Slot& slot, Record& record) {
   if (!is_checked(record)) return;
   if (!is_live(record)) undo_automatic_removal(slot, record);
   if (!is_live(record)) return;
-  if (apply_parts(record)) rewrite_merged(record, records_.next_version(record));
+  if (apply_parts(record)) set_rewrite_version(record, records_.next_version(record));
   // No check would ever end the failure of one that was removed at the same time.
   if (is_unreachable(record) && !can_be_run(check_target_of(*record.registration->payload)))
     set_check_passed(record, records_.next_version(record));
@@ -49,7 +49,7 @@ void MergeCorrections::end_rewrite_of_removed(const Slot& slot, Record& record) 
 void MergeCorrections::undo_earlier_cancel(Record& record) {
   if (!is_registered_after_cancel(record) || fenced(record) == model::incarnation_max) return;
   record.registration->incarnation = std::max(record.registration->rank, fenced(record) + 1);
-  rewrite_merged(record, records_.next_version(record));
+  set_rewrite_version(record, records_.next_version(record));
 }
 
 /// An eviction does not end an instance whose `Home` was written since.

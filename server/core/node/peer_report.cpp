@@ -32,7 +32,7 @@ std::vector<PeerView> PeerReport::peers(Now now) const {
     view.reachable = membership_.is_reachable(node, running);
     view.ready = view.reachable && !member.left && member.ready;
     view.merged = replication_.merged(member.origin);
-    view.came_with_data = member.came_with_data;
+    view.first_boot_known = member.first_boot_known;
     view.leases = member.leases.count;
     view.refill = member.refill;
     view.last_message = running - member.last_message;

@@ -119,6 +119,7 @@ void Registrations::repeat_checked(const Register& command, Slot& slot) {
   Record record = slot.entry->record;
   record.registration->version = records_.next_version(record);
   note_owners_write(command, record, slot.entry->record);
+  mark_repetition(record, shown_version(slot.entry->record));
   records_.replace_quietly(slot, std::move(record));
 }
 
@@ -245,7 +246,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   record.registration = std::move(registration);
   if (is_checked(record)) begin_check(record, was_live ? &before : nullptr);
   if (is_checked(record) || (was_live && is_checked(before))) note_owners_write(command, record, before);
-  if (was_live && record.metadata_overrides) update_undone(record, record.registration->version);
+  if (was_live && record.metadata_overrides) correct_patches(record, record.registration->version);
   if (was_live && command.rules.replaces_patches && record.metadata_overrides)
     follow_changed_metadata(record, *before.registration->payload);
   // Metadata that was patched before the instance ended is dropped.

@@ -7,7 +7,6 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"
-#include "server/core/values/owner_writes.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
@@ -183,8 +182,8 @@ void Replica::install(Slot& slot, Record record) {
   if (slot.live && !is_live(record)) defend(slot, record);
   if (record.override_ && is_live(record)) correct_override(slot, record);
   // The node that accepted the registration did not know of the undo yet, or runs an earlier version.
-  if (record.metadata_overrides && is_live(record) && has_outdated_undo(record))
-    update_undone(record, records_.next_version(record));
+  if (record.metadata_overrides && is_live(record) && has_outdated_patches(record))
+    correct_patches(record, records_.next_version(record));
   if (!newest(record)) {
     slot.live ? lifecycle_.end(slot, std::move(record), Cause::expired)
               : records_.replace_quietly(slot, std::move(record));
@@ -310,11 +309,8 @@ void Replica::apply_removed(Slot& slot, Record record) {
       records_.end_in_past(slot, std::move(record));
     } else {
       records_.replace_quietly(slot, std::move(record));
-      const Record& ended = slot.entry->record;
-      const bool is_only_for_archive = ended.registration
-                                           ? is_checked(ended) && tombstones_.age(slot) > settings_.tombstone_retention
-                                           : removed_ms(ended) != 0;
-      if (news && !is_only_for_archive) records_.report_past(slot, slot.entry->record.tombstone->cause());
+      if (news && !tombstones_.is_only_for_archive(slot, settings_.tombstone_retention))
+        records_.report_past(slot, slot.entry->record.tombstone->cause());
     }
     lifecycle_.remember_end(slot, settings_.tombstone_retention);
   }

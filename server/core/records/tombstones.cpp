@@ -39,6 +39,11 @@ bool Tombstones::archive(Slot& slot) {
   return true;
 }
 
+bool Tombstones::is_only_for_archive(const Slot& slot, Monotonic retention) const {
+  const Record& record = slot.entry->record;
+  return is_removal_of_unknown(record) || (record.registration && is_checked(record) && age(slot) > retention);
+}
+
 Monotonic Tombstones::age(const Slot& slot) const {
   const Record& record = slot.entry->record;
   const Version end = record.tombstone ? record.tombstone->version() : newest(record);

@@ -43,6 +43,8 @@ class Tombstones {
   bool archive(Slot& slot);
   /// The time since the removal, by the wall clock.
   Monotonic age(const Slot& slot) const;
+  /// Whether clients should not see the record at all, since it has no instance or is older than `retention`.
+  bool is_only_for_archive(const Slot& slot, Monotonic retention) const;
   /// Null if the archive is empty.
   Slot* oldest_archived() const { return archived_.empty() ? nullptr : archived_.begin()->second; }
   std::size_t archived() const { return archived_.size(); }

@@ -62,6 +62,7 @@ using CallerPtr = std::shared_ptr<const Caller>;
 struct CheckEdit {
   std::vector<std::string> ids;  ///< those that the payload lacks are removed
   bool only_checks = false;      ///< the rest of the payload is not meant either, and the instance must be live
+  std::optional<Incarnation> removed_as_of_ms = {};  ///< it only removes, and counts as made at this earlier time
 };
 
 /// Registers an instance, or registers it again. Names and fields have been checked against model::InstanceLimits.
@@ -117,6 +118,7 @@ struct Cancel {
   bool even_if_unknown = false;
   /// Counts as made at this earlier time. See removed_ms().
   std::optional<Incarnation> as_of_ms = {};
+  bool succeeds_without_disk = false;  ///< as a drain does
 };
 
 /// Sets the status that the instance itself reports. Does not renew the lease, since any client may send this command.
@@ -196,7 +198,7 @@ enum class CheckRefusal : std::uint8_t {
   not_allowed,      ///< the address, which is not in `checks.allow`
   earlier_release,  ///< the node that runs one
   unknown_name,     ///< the host name; not a result of the core
-  not_saved,        ///< nothing. Also the result of a cancel that is `not_stored`
+  not_saved,        ///< empty; no disk has taken the registration, or the cancel
 };
 
 /// Whether the registry is now as the command asked.
@@ -227,6 +229,12 @@ inline Outcome refused_check(CheckRefusal refusal, std::string subject) {
 /// Whether the caller is another registry, which passes on the commands of its clients. See gateway.hpp.
 inline bool is_gateway(const Caller* caller) {
   return caller != nullptr && !caller->gateway.empty();
+}
+
+/// Whether it sets or ends an override of the status or of the metadata.
+inline bool is_override(const Command& command) {
+  return std::holds_alternative<SetOverride>(command) || std::holds_alternative<ClearOverride>(command) ||
+         std::holds_alternative<PatchMetadata>(command) || std::holds_alternative<UndoMetadata>(command);
 }
 
 /// Empty if the command is not about one instance.

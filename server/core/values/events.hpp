@@ -125,9 +125,10 @@ struct Effects {
   std::vector<NodeChange> nodes;
   /// Messages to linked peers. Each peer must get its messages in this order.
   std::vector<Outgoing> messages;
-  std::vector<Probe> probes;     ///< send a Probed event for each
-  std::vector<CheckRun> checks;  ///< send a Checked event for each
-  Save save = {};                ///< if it is set, send a DiskReport; no other Save comes before that
+  std::vector<Probe> probes;                  ///< send a Probed event for each
+  std::vector<CheckRun> checks;               ///< send a Checked event for each
+  Save save = {};                             ///< if it is set, send a DiskReport; no other Save comes before that
+  std::optional<Result> durable_result = {};  ///< of a durable write that was just executed; its reply may come later
   /// Send the next Timer at this time or earlier. Replaces earlier values, and is always set.
   Monotonic wake_up{0};
 };

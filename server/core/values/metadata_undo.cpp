@@ -130,7 +130,7 @@ bool undo_metadata(Record& record, const std::set<std::string>& keys, const Vers
 }
 
 void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, const Version& version) {
-  constexpr std::size_t extensions_max = 256;
+  constexpr std::size_t extensions_max = 256;  // a request may name any keys, and its marks never leave the record
   std::vector<std::string> known;
   if (record.metadata_overrides)
     for (const auto& [key, entry] : *record.metadata_overrides)
@@ -152,11 +152,11 @@ void note_patches(Record& record, const Version& version) {
   add_marks(record, std::move(marks));
 }
 
-bool has_outdated_undo(const Record& record) {
+bool has_outdated_patches(const Record& record) {
   return !outdated_keys(record).empty();
 }
 
-void update_undone(Record& record, const Version& version) {
+void correct_patches(Record& record, const Version& version) {
   const std::vector<std::string> keys = outdated_keys(record);
   if (keys.empty()) return;
   auto entries = std::make_shared<MetadataOverrides>(*record.metadata_overrides);

@@ -31,14 +31,14 @@ bool undo_metadata(Record& record, const std::set<std::string>& keys, const Vers
 /// Makes that undo win over earlier patches that have not arrived yet.
 void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, const Version& version);
 
-/// Notes the patches of this version, so that they outlast a write of update_undone() at another node.
+/// Notes the patches of this version, so that they outlast a write of correct_patches() at another node.
 void note_patches(Record& record, const Version& version);
 
 /// Whether an undone override has another value than the registration, or an override is not as its last request says.
 /// Precondition: there is a registration.
-bool has_outdated_undo(const Record& record);
+bool has_outdated_patches(const Record& record);
 
 /// Corrects those overrides, with a write of this version.
-void update_undone(Record& record, const Version& version);
+void correct_patches(Record& record, const Version& version);
 
 }  // namespace muster::core

@@ -1,12 +1,11 @@
 #include "server/core/values/owner_writes.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
-
-#include <charconv>
 
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
@@ -20,6 +19,27 @@ namespace {
 constexpr std::string_view owner_extension = "owner";                ///< the value is the rank
 constexpr std::string_view dated_cancel_extension = "owner.cancel";  ///< no value
 constexpr std::string_view rewrite_extension = "rewrite";            ///< the value is "CLOCK NODE BOOT" of the base
+constexpr std::string_view repetition_extension = "repeats";         ///< the value has the same form
+
+void note_earlier_version(Record& record, std::string_view name, const Version& earlier) {
+  set_extension(
+      record, name,
+      {record.registration->version, std::to_string(earlier.clock) + " " + std::to_string(earlier.origin.node) + " " +
+                                         std::to_string(earlier.origin.boot)});
+}
+
+Version earlier_version(const Record& record, std::string_view name) {
+  const MetadataOverride* mark = find_extension(record, name);
+  if (mark == nullptr || !mark->value || mark->version != record.registration->version) return {};
+  Version earlier;
+  const char* at = mark->value->data();
+  const char* const end = at + mark->value->size();
+  for (std::uint64_t* number : {&earlier.clock, &earlier.origin.node, &earlier.origin.boot}) {
+    at = std::from_chars(at, end, *number).ptr;
+    if (at != end) ++at;
+  }
+  return earlier < mark->version ? earlier : Version{};
+}
 
 }  // namespace
 
@@ -83,22 +103,20 @@ bool is_registered_after_cancel(const Record& record) {
 }
 
 void mark_rewrite(Record& record, const Version& base) {
-  set_extension(record, rewrite_extension,
-                {record.registration->version, std::to_string(base.clock) + " " + std::to_string(base.origin.node) +
-                                                   " " + std::to_string(base.origin.boot)});
+  note_earlier_version(record, rewrite_extension, base);
 }
 
 Version base_of_rewrite(const Record& record) {
-  const MetadataOverride* mark = find_extension(record, rewrite_extension);
-  if (mark == nullptr || !mark->value || mark->version != record.registration->version) return {};
-  Version base;
-  const char* at = mark->value->data();
-  const char* const end = at + mark->value->size();
-  for (std::uint64_t* number : {&base.clock, &base.origin.node, &base.origin.boot}) {
-    at = std::from_chars(at, end, *number).ptr;
-    if (at != end) ++at;
-  }
-  return base < mark->version ? base : Version{};
+  return earlier_version(record, rewrite_extension);
+}
+
+void mark_repetition(Record& record, const Version& first) {
+  note_earlier_version(record, repetition_extension, first);
+}
+
+Version shown_version(const Record& record) {
+  const Version first = record.extensions ? earlier_version(record, repetition_extension) : Version{};
+  return first ? first : record.registration->version;
 }
 
 bool is_unmarked(const Record& record) {

@@ -40,4 +40,14 @@ Version base_of_rewrite(const Record& record);
 /// Whether the registration was last written with neither a date nor a mark, as earlier releases do.
 bool is_unmarked(const Record& record);
 
+/// Marks the registration, which has just got a new version, as equal to the one of version `first`.
+void mark_repetition(Record& record, const Version& first);
+/// The version that clients see. A repetition does not change it.
+Version shown_version(const Record& record);
+
+/// Whether the record is only the cancel of an instance that this node has never seen.
+inline bool is_removal_of_unknown(const Record& record) {
+  return !record.registration && removed_ms(record) != 0;
+}
+
 }  // namespace muster::core

@@ -1,13 +1,14 @@
 #include "server/core/values/registration_parts.hpp"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <vector>
-
-#include <xxhash.h>
 
 #include "proto/model/sorting.hpp"
 #include "server/core/base/hybrid_clock.hpp"
@@ -19,9 +20,10 @@ namespace {
 
 // The extensions are stored, so their form never changes. Those of a check end in a number. Their value is a stored
 // check, whose id says which one is meant.
-constexpr std::string_view check_prefix = "check.";          ///< the kind `none` means that it was removed
-constexpr std::string_view result_prefix = "result.";        ///< only its state and note count
-constexpr std::string_view all_checks_extension = "checks";  ///< all earlier checks were replaced
+constexpr std::string_view check_prefix = "check.";           ///< the kind `none` means that it was removed
+constexpr std::string_view result_prefix = "result.";         ///< only its state and note count
+constexpr std::string_view late_removal_prefix = "removed.";  ///< its note is the time of the request
+constexpr std::string_view all_checks_extension = "checks";   ///< all earlier checks were replaced
 constexpr std::string_view status_extension = "status";
 /// An extension cannot leave a record. So from this number on, those of removed checks are used again.
 constexpr std::size_t noted_checks_max = 32;
@@ -116,6 +118,10 @@ void apply_noted_checks(const Record& record, std::vector<model::Check>& checks)
   for (const auto& [name, version, check] : notes)
     if (is_dated(record) || follows_registration(record, version))
       put_or_remove(checks, all != nullptr && version < all->version ? model::Check{.id = check.id} : check);
+  for (const NotedCheck& removal : noted_checks(record, late_removal_prefix))
+    if (std::strtoull(removal.check.note.c_str(), nullptr, 10) >
+        HybridClock::physical_ms(version_of_check(record, removal.check.id)))
+      put_or_remove(checks, removal.check);
   // Both sides of a partition may have added checks up to the limits.
   while (checks.size() > model::checks_max || model::stored_checks(checks).size() > model::stored_checks_bytes_max)
     checks.pop_back();
@@ -154,7 +160,10 @@ void note_checks(Record& record, const CheckEdit* edit) {
   }
   for (const std::string& id : edit->ids) {
     const model::Check* check = check_with_id(checks, id);
-    note_check(record, check_prefix, check != nullptr ? *check : model::Check{.id = id});
+    if (edit->removed_as_of_ms)
+      note_check(record, late_removal_prefix, {.note = std::to_string(*edit->removed_as_of_ms), .id = id});
+    else
+      note_check(record, check_prefix, check != nullptr ? *check : model::Check{.id = id});
   }
 }
 
@@ -176,7 +185,7 @@ void note_status(Record& record) {
 }
 
 void rewrite_registration(Record& record, const Record& before, const Version& version) {
-  rewrite_merged(record, version);
+  set_rewrite_version(record, version);
   const std::vector<model::Check> earlier_checks = checks_of(before);
   for (const model::Check& check : checks_of(record)) {
     const model::Check* earlier = check_with_id(earlier_checks, check.id);
@@ -206,6 +215,7 @@ void edit_named_checks(Record& record, const Register& command, const Version& v
   replace_checks(record, std::move(checks));
   rewrite_registration(record, before, version);
   note_checks(record, command.check_edit.get());
+  if (command.check_edit->removed_as_of_ms) apply_parts(record);  // the check may have been added again since
 }
 
 bool apply_parts(Record& record) {
@@ -225,7 +235,7 @@ bool apply_parts(Record& record) {
   return checks_differ || registration.reported != reported;
 }
 
-void rewrite_merged(Record& record, const Version& version) {
+void set_rewrite_version(Record& record, const Version& version) {
   const Version base = owners_version(record);
   const bool was_unmarked = is_unmarked(record);
   record.registration->version = version;

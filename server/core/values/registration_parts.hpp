@@ -27,8 +27,8 @@ void rewrite_registration(Record& record, const Record& before, const Version& v
 /// Takes only the checks that the command names from its payload: the record may have changed since that was made.
 void edit_named_checks(Record& record, const Register& command, const Version& version);
 
-/// Applies the parts that the registration lacks. If it returns true, give it a new version with rewrite_merged().
+/// Applies the parts that the registration lacks. If it returns true, give it a new version with set_rewrite_version().
 bool apply_parts(Record& record);
-void rewrite_merged(Record& record, const Version& version);
+void set_rewrite_version(Record& record, const Version& version);
 
 }  // namespace muster::core

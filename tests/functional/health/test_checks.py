@@ -284,7 +284,7 @@ class FullDiskTest(CheckTest):
             self.assertIn("full disk", self.put(node, name, {**NO_CHECK, "incarnation": 7}, 507)["detail"])
         self.assertNotIn("first", node.get("/v1/events").text)
         self.put(node, "leased", {"port": 1})
-        self.assertEqual(node.delete(path("cancelled")).status, 204)
+        self.assertEqual(node.delete(path("cancelled")).status, 507)
         self.assertEqual(node.ids("db"), ["before", "leased"])
         self.assertIn("No space left", str(node.get("/v1/node").json()["warnings"]))
         self.assertIn("cannot use its checked file", node.get("/v1/alerts").text)

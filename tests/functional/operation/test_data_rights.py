@@ -72,10 +72,16 @@ class Rights(unittest.TestCase):
         self.assertEqual(sorted(self.data.glob("*.damaged")), damaged)
 
     def test_a_running_node_keeps_a_snapshot_that_it_may_not_read(self):
-        snapshot = max(self.data.glob("checked/snapshot-*"))
-        snapshot.chmod(0)
-        for name in ("second", "third", "fourth"):
+        def after_next_snapshot(name):
+            before = set(self.data.glob("snapshot-*"))
             self.register(name)
+            musterd.eventually(30, lambda: self.assertTrue(set(self.data.glob("snapshot-*")) - before))
+            return max(self.data.glob("snapshot-*"))
+
+        snapshot = after_next_snapshot("second")
+        snapshot.chmod(0)
+        for name in ("third", "fourth", "fifth"):
+            after_next_snapshot(name)
         self.assertTrue(snapshot.exists())
 
 

@@ -243,6 +243,18 @@ TEST_CASE("durable: the end of maintenance ends only maintenance at the other si
   CHECK(all.all_show("drain", reason == "operator" ? reason : ""));
 }
 
+TEST_CASE("durable: a removal of a check that is applied late does not win over a later addition") {
+  Trio all;
+  all.split();
+  const auto asked_ms = static_cast<core::Incarnation>(all.a.now().wall_ms);
+  all.cluster.run_for(1s);
+  all.write(all.c, adding(all.c, "db", lasting_check("x", "again")));
+  all.write(all.a, checked(all.a, "db", "unused", {}, {{"x", "y"}, true, asked_ms}));
+  all.heal();
+  CHECK(all.all_show("x", "again"));
+  CHECK(all.all_show("y", ""));
+}
+
 TEST_CASE("durable: checks that come and go do not grow a record") {
   Trio all;
   for (int i = 0; i < 100; ++i) {
