@@ -21,9 +21,7 @@ Apis::Apis(Registry& registry, Background& background, Access& access, Settings 
       filter_settings_(std::move(settings.filter)),
       router_(mount("ops", {}, operations_api_)),
       native_(mount("v1", "v1", native_api_)) {
-  mount("eureka", "eureka", eureka_api_).set_refusal_adapter([this](const Request& request, Response& refusal) {
-    eureka_api_.adapt_refusal(request, refusal);
-  });
+  mount("eureka", "eureka", eureka_api_).set_refusal_adapter(eureka::EurekaApi::adapt_refusal);
 }
 
 CountedApi& Apis::mount(std::string_view name, std::string_view prefix, Handler& api) {

@@ -291,15 +291,8 @@ core::Settings Server::core_settings_at_start(const SavedState& saved) const {
   return out;
 }
 
-api::eureka::Replicas Server::replicas() const {
-  api::eureka::Replicas out = cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{};
-  out.own.push_back(registry_.address_of(origin_.node));
-  for (const char* host : {"localhost:", "127.0.0.1:"}) out.own.push_back(host + std::to_string(net_.port()));
-  return out;
-}
-
 api::Apis::Sources Server::api_sources() {
-  return {.replicas = [this] { return replicas(); },
+  return {.replicas = [this] { return cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{}; },
           .documents = {.node = [this] { return status_->node_document(); },
                         .peers = [this] { return status_->peers_document(); },
                         .diff = [this] { return diff_document(status_->cluster_facts()); },
@@ -343,9 +336,7 @@ WatcherCensus::Sources Server::census_sources() {
 net::Limits Server::connection_limits() {
   net::Limits limits = limits_within_open_files(configuration_.settings, open_files_max_, log_);
   limits.may_be_large = [this](const api::Request& head) { return apis_.eureka().is_batch(head); };
-  limits.adapt_refusal = [this](const api::Request& head, api::Response& refusal) {
-    apis_.eureka().adapt_refusal(head, refusal);
-  };
+  limits.adapt_refusal = api::eureka::EurekaApi::adapt_refusal;
   limits.too_large = [this](const core::Caller& caller) {
     access_.warn(caller, "batch refused", "it is too large; raise http.body_bytes above 16 MiB");
   };

@@ -40,6 +40,8 @@ class Forward(http.server.BaseHTTPRequestHandler):
     def forward(self):
         relay = self.server
         body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
+        if relay.test.node is None:
+            return  # the connection fails
         is_list = self.path.partition("?")[0].endswith("/apps/")
         chosen = relay.next_lists_from.pop() if is_list and relay.next_lists_from else relay.test.node
         if self.command == "POST" and relay.registers_at:
@@ -75,8 +77,9 @@ def run_client(pipe, settings):
     errors = []
     if settings.pop("own_http_client", False):
         http_client.set_http_client(OwnHttpClient())
+    interval_s = settings.pop("interval_s", INTERVAL_S)
     client = EurekaClient(app_name="python", instance_ip="127.0.0.1", instance_host="127.0.0.1", duration_in_secs=3000,
-                          renewal_interval_in_secs=INTERVAL_S, on_error=lambda kind, _: errors.append(kind), **settings)
+                          renewal_interval_in_secs=interval_s, on_error=lambda kind, _: errors.append(kind), **settings)
     asyncio.run(client.start())
     while service := pipe.recv():
         known = client.applications
@@ -86,7 +89,7 @@ def run_client(pipe, settings):
 class Program(http.server.ThreadingHTTPServer):
     """A client, and its relay to the test's current node."""
 
-    def __init__(self, test, token, registers, proxied, next_node=None, **more):
+    def __init__(self, test, token, registers, proxied, **more):
         super().__init__(("127.0.0.1", 0), Forward)
         self.test, self.registers, self.reads = test, registers, 0
         self.source = f"127.0.1.{len(test.programs) + 1}"
@@ -96,9 +99,6 @@ class Program(http.server.ThreadingHTTPServer):
         url = f"http://python:{token}@127.0.0.1:{self.server_port}/eureka"
         settings = {"eureka_server": f"{url},{url}/v2" if registers == proxied else url, "should_register": registers,
                     "instance_port": self.server_port, **more}
-        if next_node:
-            self.added = {"Host": f"127.0.0.1:{test.node.port}"}  # as without a relay
-            settings["eureka_server"] = f"{url},http://python:{token}@127.0.0.1:{next_node.port}/eureka"
         self.pipe, far = multiprocessing.Pipe()
         self.process = multiprocessing.get_context("spawn").Process(target=run_client, args=(far, settings))
         self.process.start()
@@ -232,15 +232,14 @@ class Refusals(unittest.TestCase):
         self.assertEqual(other.delete("/eureka/apps/LATE/i0").status, 200)
         eventually(PATIENCE_S, lambda: self.assertEqual(len(eureka.ids(other, "PYTHON")), 1))
 
-    def test_a_program_starts_at_its_next_url_if_the_first_node_is_not_ready(self):
-        self.node = self.unready_node()
-        program = Program(self, self.token, registers=True, proxied=False, next_node=self.filled_node())
-        self.assertEqual(program.ask("SHOP"), (INSTANCES, 0))
-
-    def test_a_program_registers_at_its_next_url_if_the_first_node_is_full(self):
-        self.node, other = self.filled_node(f"[limits]\ninstances = {INSTANCES}\n"), self.filled_node()
-        program = Program(self, self.token, registers=True, proxied=False, next_node=other)
-        self.assertEqual(program.ask("PYTHON"), (1, 0))
+    def test_a_program_starts_before_its_node(self):
+        unready, self.node = self.unready_node(), None
+        self.programs.append(Program(self, self.token, registers=True, proxied=False, interval_s=3 * INTERVAL_S))
+        self.assertGreater(self.programs[0].ask("SHOP")[1], 0)
+        self.node = unready
+        self.all_poll()
+        self.node = self.filled_node()
+        self.all_go_on()
 
     def test_a_reader_shares_its_address_with_a_program_that_has_just_registered(self):
         self.node = self.unready_node()
@@ -262,11 +261,11 @@ class Refusals(unittest.TestCase):
         self.all_poll()
         self.all_go_on()
 
-    def test_a_registration_that_is_too_large_is_reported_at_the_start(self):
+    def test_a_registration_that_is_too_large_is_reported(self):
         self.node = self.filled_node("[http]\nbody_bytes = 65536\n")
         self.programs.append(Program(self, self.token, registers=True, proxied=False, metadata={"a": "a" * 70_000}))
-        self.assertGreater(self.programs[0].ask("SHOP")[1], 0)
         self.all_poll()
+        self.assertGreater(self.programs[0].ask("SHOP")[1], 0)
         self.all_go_on()
 
     def test_a_list_stays_if_a_balancer_gives_its_read_to_a_node_that_is_not_ready(self):

@@ -57,7 +57,7 @@ Traffic traffic_of(const EurekaRoute& route) {
 }
 
 /// Whether the client keeps what it reads here, and so loses nothing if the read fails. py-eureka-client would
-/// stay at this node all the same: see PythonRefusals.
+/// stay at this node all the same: see python_refusals.hpp.
 bool survives_failure(ReadHandler read, const Request& request) {
   if (read == &Reads::delta || read == &Reads::registry) return !client_kind(request).py_eureka_client;
   return read == &Reads::vip || read == &Reads::secure_vip;
@@ -140,10 +140,7 @@ class EurekaApi::Impl {
         reads_(registry, background, settings_, [] { return std::chrono::steady_clock::now(); }),
         writes_(registry, access, send_away, settings_),
         batches_(registry, access, settings_),
-        status_page_(settings_, replicas, registry.wall_ms()),
-        python_refusals_([this, now = std::move(replicas)](std::string_view host) {
-          return registry_.core().refill().single || (now && std::ranges::count(now().own, host) > 0);
-        }) {}
+        status_page_(settings_, std::move(replicas), registry.wall_ms()) {}
 
   void handle(const Request& request, Responder& responder);
   void reconfigure(Settings settings);
@@ -151,9 +148,6 @@ class EurekaApi::Impl {
   bool is_batch(const Request& head);
   Batches& batches() { return batches_; }
   bool drop_idle() { return reads_.drop_idle(); }
-  void adapt_refusal(const Request& request, Response& refusal) {
-    python_refusals_.adapt(request, refusal, registry_.monotonic());
-  }
 
  private:
   void handle_instance(const EurekaRoute& route, Exchange& exchange, std::vector<core::Key> keys);
@@ -168,7 +162,6 @@ class EurekaApi::Impl {
   Writes writes_;
   Batches batches_;
   StatusPage status_page_;
-  PythonRefusals python_refusals_;
 };
 
 void EurekaApi::Impl::reconfigure(Settings settings) {
@@ -203,8 +196,6 @@ void EurekaApi::Impl::handle(const Request& request, Responder& responder) {
   if (const auto problem = access_.admit(exchange.request, route->role, traffic_of(*route), Overload::delay))
     return respond_error(exchange, problem->status, problem->detail);
   if (route->handler == RouteHandler(&Writes::renew)) request.connection->renews = true;
-  exchange.sends_to_next_url =
-      request.method == Method::post && !registry_.ready() && python_refusals_.would_keep_status(request);
   if (std::holds_alternative<ReadHandler>(route->handler) && !registry_.ready())
     return respond_not_ready(responder, exchange.error_format);
 
@@ -294,7 +285,7 @@ bool EurekaApi::is_batch(const Request& head) {
 }
 
 void EurekaApi::adapt_refusal(const Request& request, Response& refusal) {
-  impl_->adapt_refusal(request, refusal);
+  adapt_refusal_for_python(request, refusal);
 }
 
 void EurekaApi::set_java_servers(JavaServers* servers) {

@@ -59,8 +59,8 @@ class EurekaApi final : public Handler {
   const Settings& settings() const;
   /// Whether this is the head of a batch that will be accepted.
   bool is_batch(const Request& head);
-  /// Call it for each response with a status from 400, whoever has made it. See PythonRefusals.
-  void adapt_refusal(const Request& request, Response& refusal);
+  /// Call it for each response with a status from 400, whoever has made it. See python_refusals.hpp.
+  static void adapt_refusal(const Request& request, Response& refusal);
   /// Batches are accepted only while this is not null.
   void set_java_servers(JavaServers* servers);
   /// Frees encoded bodies that no client has read for a while. Called from time to time. Returns false if there were

@@ -19,8 +19,6 @@ struct Exchange : api::Exchange {
   core::Key key;                       ///< the instance in the path, if the route has one
   /// For a path with an application, an id or a VIP address instead: all names that it can mean, the most likely first.
   std::vector<std::string> names;
-  /// The registration is executed, but gets 503, so that the client reads its list elsewhere. See PythonRefusals.
-  bool sends_to_next_url = false;
 };
 using ExchangePtr = std::shared_ptr<const Exchange>;
 

@@ -21,33 +21,9 @@ bool redirect_to_same_url(const Request& request, Response& refusal) {
   return true;
 }
 
-std::size_t hash_of_client(const Request& request) {
-  constexpr std::string_view apps = "/apps/";
-  const std::size_t at = request.path().find(apps);
-  const std::string_view rest = at == std::string_view::npos ? "" : request.path().substr(at + apps.size());
-  return std::hash<std::string>{}(request.caller->address + " " + std::string(rest.substr(0, rest.find('/'))));
-}
-
 }  // namespace
 
-/// Each registration but the first follows a refused heartbeat or registration.
-bool PythonRefusals::would_keep_status(const Request& request) const {
-  const ClientKind kind = client_kind(request);
-  return kind.py_eureka_client && !kind.proxied && request.caller && last_refused_.size() < clients_max &&
-         !last_refused_.contains(hash_of_client(request)) && is_own_host_(request.header("Host"));
-}
-
-void PythonRefusals::note_refused_write(const Request& request, core::Monotonic now) {
-  constexpr std::chrono::minutes memory{10};  // longer than any usual interval between heartbeats
-  if (now >= next_sweep_) {
-    std::erase_if(last_refused_, [&](const auto& item) { return now - item.second > memory; });
-    next_sweep_ = now + std::chrono::minutes(1);
-  }
-  if (request.caller && (last_refused_.size() < clients_max || last_refused_.contains(hash_of_client(request))))
-    last_refused_[hash_of_client(request)] = now;
-}
-
-void PythonRefusals::adapt(const Request& request, Response& refusal, core::Monotonic now) {
+void adapt_refusal_for_python(const Request& request, Response& refusal) {
   const ClientKind kind = client_kind(request);
   const bool reads = request.method == Method::get;
   const bool is_delta = reads && request.path().ends_with("/apps/delta");
@@ -56,11 +32,6 @@ void PythonRefusals::adapt(const Request& request, Response& refusal, core::Mono
       kind.async_python && is_delta && refusal.status >= 500 && request.header("Accept") == "*/*";
   if (!kind.py_eureka_client && !may_be_that_client) return;
   if (reads && !is_delta && !request.path().ends_with("/apps/")) return;
-  if (!reads) {
-    const bool keeps_status = would_keep_status(request);
-    note_refused_write(request, now);
-    if (keeps_status) return;
-  }
   // With a wrong path, the client can only gain by trying its next URL.
   if (refusal.status == 404 || refusal.status == 405 || (!reads && request.method != Method::post)) return;
   refusal.add_header("X-Muster-Status", std::to_string(refusal.status)).add_header("Cache-Control", "no-store");

@@ -150,10 +150,8 @@ void Writes::register_instance(Exchange& exchange) {
   if (problem) return respond_error(exchange, problem->status, problem->detail);
   registry_.execute(
       std::move(exchange.request.caller), command_of(std::move(registration), std::move(service)),
-      [responder = exchange.responder, format = exchange.error_format, may_read = exchange.request.may_read,
-       sends_on = exchange.sends_to_next_url](const core::Outcome& outcome) {
-        sends_on ? respond_not_ready(*responder, format) : respond_registered(*responder, outcome, format, may_read);
-      });
+      [responder = exchange.responder, format = exchange.error_format, may_read = exchange.request.may_read](
+          const core::Outcome& outcome) { respond_registered(*responder, outcome, format, may_read); });
 }
 
 }  // namespace muster::api::eureka

@@ -16,7 +16,6 @@ struct Replicas {
   std::vector<std::string> registered;   ///< all known nodes except this one
   std::vector<std::string> available;    ///< nodes with a link
   std::vector<std::string> unavailable;  ///< nodes that could not be reached at the last attempt
-  std::vector<std::string> own = {};     ///< HOST:PORT for each name that leads to this node alone
 };
 
 /// Returns the current addresses of the other nodes. Called on the loop.

@@ -38,7 +38,6 @@ api::eureka::Replicas replicas_of(const std::vector<net::PeerAddressStatus>& add
   std::set<std::string> listed;
   const auto add = [&](const std::string& place, net::PeerState state) {
     const std::string url = scheme + "://" + place + "/eureka/";
-    if (state == net::PeerState::ourselves) out.own.push_back(place);
     if (state == net::PeerState::ourselves || !listed.insert(url).second) return;
     out.registered.push_back(url);
     (state == net::PeerState::connected ? out.available : out.unavailable).push_back(url);
