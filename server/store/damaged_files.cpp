@@ -21,13 +21,22 @@ bool is_name_taken(const std::string& path) {
   return ::lstat(path.c_str(), &status) == 0;
 }
 
+std::string numbered_damaged_path(const std::string& path, std::size_t earlier) {
+  return path + ".damaged" + (earlier == 0 ? "" : "." + std::to_string(earlier + 1));
+}
+
 }  // namespace
 
 std::string unused_damaged_path(const std::string& path) {
-  std::string aside = path + ".damaged";
-  for (unsigned number = 2; is_name_taken(aside) || is_name_taken(aside + "-wal"); ++number)
-    aside = path + ".damaged." + std::to_string(number);
-  return aside;
+  return numbered_damaged_path(path, damaged_paths(path).size());
+}
+
+std::vector<std::string> damaged_paths(const std::string& path) {
+  for (std::vector<std::string> out;;) {
+    std::string next = numbered_damaged_path(path, out.size());
+    if (!is_name_taken(next) && !is_name_taken(next + "-wal")) return out;
+    out.push_back(std::move(next));
+  }
 }
 
 std::vector<std::string> unrecovered_files(const std::string& data_directory) {
@@ -54,6 +63,14 @@ std::uint64_t modified_ms(const std::string& path) {
   struct stat status {};
   ::stat(path.c_str(), &status);
   return static_cast<std::uint64_t>(status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000);
+}
+
+void mark_as_lacking(const std::string& path, std::uint64_t peer) {
+  create_file(recovery_mark_of(path) + "-not-by-" + std::to_string(peer));
+}
+
+bool is_marked_as_lacking(const std::string& path, std::uint64_t peer) {
+  return is_name_taken(recovery_mark_of(path) + "-not-by-" + std::to_string(peer));
 }
 
 }  // namespace muster::store

@@ -10,7 +10,6 @@
 #include <filesystem>
 #include <fstream>
 #include <optional>
-#include <tuple>
 
 #include "proto/model/hex.hpp"
 #include "server/store/damaged_files.hpp"
@@ -54,10 +53,15 @@ std::uintmax_t size_of_file(const std::string& path) {
   return missing ? 0 : size;
 }
 
+/// The file is created and synced after the tables, and before the first commit. -1 if it is missing or unreadable.
 std::int64_t counted_commits(const std::string& path) {
   std::int64_t count = 0;
-  std::ifstream(path) >> count;
-  return count;
+  return std::ifstream(path) >> count ? count : -1;
+}
+
+bool write_count(const FileDescriptor& file, std::int64_t commits) {
+  const std::string count = std::to_string(commits) + '\n';
+  return ::pwrite(file.get(), count.data(), count.size(), 0) == std::ssize(count);
 }
 
 /// A damaged page ends a pass over the table. A second pass from the other end finds the rows behind it.
@@ -89,11 +93,11 @@ sqlite::Connection open_for_reading(const std::string& path, bool has_wal) {
   return connection;
 }
 
-/// Returns the number of commits.
+/// Returns the number of commits, or -1 if the tables are missing.
 std::int64_t read_content(const sqlite::Connection& connection, DatabaseReading& out) {
   const std::int64_t format = number_from(connection, "PRAGMA user_version");
   if (format == 0 && number_from(connection, "SELECT count(*) FROM sqlite_master") == 0)
-    return 0;  // its creation was interrupted
+    return -1;  // its creation was interrupted
   read_rows(connection, out);
   if (format != database_format) out.damage = "its format is unknown";
   sqlite::Statement check(connection, "PRAGMA integrity_check(1)");
@@ -104,6 +108,21 @@ std::int64_t read_content(const sqlite::Connection& connection, DatabaseReading&
 ino_t inode_of(const std::string& path) {
   struct stat status {};
   return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+}
+
+/// The sound rows of a file that was set aside count until its successor has them.
+void add_rows_of_damaged(const std::string& path, DatabaseReading& out) {
+  std::string newest;
+  for (const std::string& file : damaged_paths(path))
+    if (size_of_file(file) > 0) newest = file;
+  if (newest.empty()) return;
+  DatabaseReading damaged;
+  try {
+    read_rows(open_for_reading(newest, size_of_file(newest + "-wal") > 0), damaged);
+  } catch (const sqlite::Error&) {
+    return;  // its damage was reported when it was found
+  }
+  out.rows = std::move(damaged.rows);
 }
 
 }  // namespace
@@ -119,9 +138,13 @@ DatabaseReading read_database(const std::string& data_directory) {
   DatabaseReading out;
   try {
     const bool has_wal = size_of_file(wal) > 0, exists = size_of_file(path) > 0;
-    const std::int64_t commits = exists ? read_content(open_for_reading(path, has_wal), out) : 0;
-    if (!out.damage && (commits < counted_commits(counter) || (has_wal && !exists)))
-      out.damage = "some of its writes are missing";
+    const std::int64_t commits = exists ? read_content(open_for_reading(path, has_wal), out) : -1;
+    const std::int64_t counted = counted_commits(counter);
+    const bool lacks_tables = commits < 0 && (inode_of(counter) != 0 || (has_wal && !exists));
+    if (!out.damage && (commits < counted || lacks_tables)) out.damage = "some of its writes are missing";
+    if (!out.damage && commits > 0 && counted < 0)
+      out.damage = "the count of its writes is lost, so some may be missing";
+    if (!out.damage && commits <= 0) add_rows_of_damaged(path, out);
   } catch (const sqlite::Error& error) {
     if (error.code == SQLITE_BUSY)
       out.inaccessible = path + ": another program has it open; end that program";
@@ -137,7 +160,7 @@ DatabaseReading read_database(const std::string& data_directory) {
 struct Database::Open {
   sqlite::Connection connection;
   FileDescriptor counter;
-  ino_t inode;
+  ino_t inode, wal_inode;
   sqlite::Statement put{connection, put_sql};
   sqlite::Statement count{connection, "UPDATE commits SET count = ?"};
   std::int64_t commits = number_from(connection, "SELECT count FROM commits");
@@ -188,9 +211,12 @@ Problem Database::open() {
   sqlite::Connection connection(std::filesystem::absolute(files_.database), SQLITE_OPEN_READWRITE);
   connection.execute(lock_sql);
   connection.execute(schema_sql);
-  open_.reset(new Open{std::move(connection), open_private(files_.commits),
-                       inode_of(files_.database)});  // NOLINT(modernize-make-unique)
-  return std::nullopt;
+  open_.reset(new Open{std::move(connection), open_private(files_.commits), inode_of(files_.database),
+                       inode_of(files_.wal)});  // NOLINT(modernize-make-unique)
+  if (write_count(open_->counter, open_->commits) && ::fsync(open_->counter.get()) == 0) return std::nullopt;
+  const int error = errno;
+  open_.reset();
+  return failure(files_.commits, "written", error);
 }
 
 Problem Database::set_aside_if_damaged() {
@@ -205,7 +231,8 @@ Problem Database::set_aside_if_damaged() {
 }
 
 Problem Database::transact(const std::function<void()>& write) {
-  if (open_ && inode_of(files_.database) != open_->inode) {  // writes to a removed file would succeed
+  if (open_ && (inode_of(files_.database) != open_->inode ||
+                inode_of(files_.wal) != open_->wal_inode)) {  // writes to a removed file would succeed
     open_.reset();
     is_damaged_ = found_damage_ = true;
     return files_.database + ": was removed or replaced while the node was running";
@@ -226,8 +253,7 @@ Problem Database::transact(const std::function<void()>& write) {
       return failure(files_.database, "written", error.system_error);
     return files_.database + ": cannot be written: " + error.what();
   }
-  const std::string count = std::to_string(open_->commits) + '\n';
-  std::ignore = ::pwrite(open_->counter.get(), count.data(), count.size(), 0);
+  write_count(open_->counter, open_->commits);
   return std::nullopt;
 }
 

@@ -45,6 +45,12 @@ DurableStore::DurableStore(boost::asio::io_context& loop, Log& log, RegistryLoop
   if (data_directory.empty()) return;
   database_.emplace(data_directory, is_damaged);
   registry_.on_save([this](core::Save entries) { save_records(std::move(entries)); });
+  watch_room();
+}
+
+/// So the peers know of a full disk before they rely on it.
+void DurableStore::watch_room() {
+  room_alarm_.set(net::Alarm::Clock::now() + std::chrono::seconds(1), [this] { check_room([this] { watch_room(); }); });
 }
 
 void DurableStore::check_room(std::function<void()> done) {

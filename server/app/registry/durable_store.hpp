@@ -36,6 +36,7 @@ class DurableStore final : public parts::Reporter {
  private:
   using Finished = std::function<void(const store::Problem&)>;
   void run(std::function<store::Problem()> job, Finished finished);
+  void watch_room();
   void save_records(core::Save entries);
   store::Problem write(const std::vector<core::EntryPtr>& entries);
   void set_problem(const store::Problem& problem);
@@ -50,6 +51,7 @@ class DurableStore final : public parts::Reporter {
   core::Monotonic room_seen_at_ = core::never;
   core::Monotonic next_cleanup_{0};
   net::Alarm hang_alarm_;
+  net::Alarm room_alarm_{loop_};
   // Only the other thread uses these two.
   std::optional<store::Database> database_;
   bool has_imported_ = false;

@@ -217,7 +217,7 @@ void add_database(const std::string& directory, core::WallMs now_ms, SavedState&
   }
   saved.has_damaged_database = read.damage.has_value();
   if (read.damage)
-    log->error("{}. All readable records are restored, and peers may have the others; the file is kept as {}",
+    log->error("{}. All readable records are restored, and peers may have the others; its files are kept as {}*",
                *read.damage, store::unused_damaged_path(file));
   if (!saved.later_writes.empty() && !read.rows.empty())
     log->info("restored file={} records={}", file, saved.later_writes.size());

@@ -31,28 +31,39 @@ void DamagedData::review_later() {
 }
 
 void DamagedData::review() {
-  if (has_data_of_sound_peer()) {
-    log_->info("a peer has supplied the registry, so {} can be removed", files_.front());
-    background_->run([files = std::exchange(files_, {})] { std::ranges::for_each(files, store::mark_recovered); },
-                     [] {});
-    return;
-  }
   const auto left = std::make_shared<std::vector<std::string>>(files_);
-  background_->run([this, left] { *left = store::unrecovered_files(data_directory_); },
-                   [this, left] {
-                     files_ = *left;
-                     if (!files_.empty()) review_later();
-                   });
+  const auto supplied = std::make_shared<bool>(false);
+  const auto job = [this, left, supplied, peers = judge_peers()] {
+    for (const auto& [peer, has_data] : peers) {
+      if (has_data)
+        *supplied = *supplied || !store::is_marked_as_lacking(left->back(), peer);
+      else if (!store::is_marked_as_lacking(left->back(), peer))
+        store::mark_as_lacking(left->back(), peer);
+    }
+    if (*supplied) std::ranges::for_each(*left, store::mark_recovered);
+    *left = *supplied ? std::vector<std::string>() : store::unrecovered_files(data_directory_);
+  };
+  background_->run(job, [this, left, supplied] {
+    if (*supplied) log_->info("a peer has supplied the registry, so {} can be removed", files_.front());
+    files_ = *left;
+    if (!files_.empty()) review_later();
+  });
 }
 
-/// A peer that has started empty after the files were written, or with damage of its own, has nothing to supply.
-/// The number of a boot is its time.
-bool DamagedData::has_data_of_sound_peer() const {
+/// A peer that has started empty after the files were written, or with damage of its own, has nothing to supply. The
+/// number of a boot is its time.
+std::map<std::uint64_t, bool> DamagedData::judge_peers() const {
   const auto faults = notices_.faults_of_peers();
-  return std::ranges::any_of(registry_.peers_now(), [&](const core::PeerView& peer) {
-    return peer.linked && peer.merged && peer.first_boot_known <= written_ms_ && notices_.has_heard_from(peer.origin) &&
-           std::ranges::count(faults.at(peer.origin), damage_alert, &peer::Fault::alert) == 0;
-  });
+  std::map<std::uint64_t, bool> out;
+  for (const core::PeerView& peer : registry_.peers_now()) {
+    if (!peer.linked || !peer.refill) continue;  // no beacon has arrived
+    if (peer.first_boot_known > written_ms_)
+      out[peer.origin.node] = false;
+    else if (peer.merged && notices_.has_heard_from(peer.origin) &&
+             std::ranges::count(faults.at(peer.origin), damage_alert, &peer::Fault::alert) == 0)
+      out[peer.origin.node] = true;
+  }
+  return out;
 }
 
 std::vector<parts::Metric> DamagedData::metrics() const {

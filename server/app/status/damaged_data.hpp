@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,7 +28,8 @@ class DamagedData final : public parts::Reporter {
  private:
   void review_later();
   void review();
-  bool has_data_of_sound_peer() const;
+  /// Whether each peer has supplied the data, as far as that is known.
+  std::map<std::uint64_t, bool> judge_peers() const;
 
   Log& log_;
   const RegistryLoop& registry_;

@@ -163,6 +163,34 @@ class WalFrame(Damage, DataTest):
         return rewrite(self.wal, lambda data: flipped(data, data.lower().index(b"db10")))
 
 
+class EmptiedWalAndCount(Damage, DataTest):
+    def damage(self):
+        self.node.crash()
+        for path in self.data.glob("checked/durable.db-*"):
+            path.write_bytes(b"")
+        return self.database.read_bytes()
+
+
+class FurtherFaults(DataTest):
+    def test_sound_rows_outlast_a_start_that_cannot_store_them(self):
+        self.start(1)
+        Row.damage(self)
+        self.node.disk.cause(faulty_disk.FULL)
+        self.node.restart()
+        self.node.crash()
+        self.node.disk.repair()
+        self.node.restart()
+        self.assert_has(Row.intact)
+
+    def test_nothing_is_acknowledged_into_a_removed_wal(self):
+        self.start(1)
+        self.wal.unlink()
+        eventually(15, lambda: done(CHECKED(self.node, "later")))
+        self.node.crash()
+        self.node.restart()
+        self.assert_has([*SERVICES, "later"])
+
+
 class Snapshot(Damage, DataTest):
     intact = SERVICES  # from the database
 
