@@ -162,8 +162,7 @@ void Node::Impl::on(Request&& request) {
 
 void Node::Impl::execute_durable(const Request& request, DurableWrites::Unstored unstored) {
   const Command& command = request.command;
-  if (std::holds_alternative<Register>(command) && unstored == DurableWrites::Unstored::error &&
-      !durable_writes.any_disk_works())
+  if (unstored == DurableWrites::Unstored::refusal && !durable_writes.any_disk_works())
     return effects.replies.push_back({request.id, refused_check(CheckRefusal::not_saved, {})});
   Outcome outcome = commands.run(command, request.caller.get());
   effects.durable_result = outcome.result;

@@ -12,6 +12,7 @@
 #include "server/api/consul/listed.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/warning.hpp"
+#include "server/core/values/status_rules.hpp"
 
 namespace muster::api::consul {
 namespace {
@@ -33,9 +34,8 @@ void refuse_field(const Exchange& exchange, const model::FieldError& error) {
 }
 
 /// Maintenance ends with the instance, unlike an operator's drain.
-std::vector<core::Command> removal_of(const core::Entry& entry) {
-  if (is_in_maintenance(entry.record)) return {core::Cancel{entry.key()}, core::ClearOverride{entry.key()}};
-  return {core::Cancel{entry.key()}};
+core::Cancel removal_of(core::Key key) {
+  return {.key = std::move(key), .ends_reason_prefix = std::string(maintenance_prefix)};
 }
 
 /// Replaces the check with the same id, which keeps its state, or adds it.
@@ -132,38 +132,43 @@ void Writes::finish(const Search& search, const Agents::Match& match) {
 void Writes::remove_unknown(const Search& search) {
   const Request& request = search.exchange->request;
   const std::vector<core::Key> known = agents_.keys(search.by, search.id);
-  std::vector<core::Command> commands;
+  std::vector<core::Cancel> commands;
   const auto remove = [&](core::Key key) {
-    commands.emplace_back(core::Cancel{.key = std::move(key), .even_if_unknown = true, .as_of_ms = search.asked_ms});
+    commands.emplace_back(core::Cancel{.key = std::move(key),
+                                       .even_if_unknown = true,
+                                       .as_of_ms = search.asked_ms,
+                                       .ends_reason_prefix = std::string(maintenance_prefix)});
   };
   for (const core::Key& key : known)
     if (search.by == By::service_id && registry_.core().ended(key) &&
         agents_.choose({key}, request.caller->address).is_own && access_.has_role(request, search.role, key.service))
       remove(key);
   if (access_.has_role(request, search.role, "*")) {
-    if (commands.empty()) remove(UnknownRemovals::key_of(search.by, search.id, ""));
+    if (known.empty()) remove(UnknownRemovals::key_of(search.by, search.id, ""));
     remove(UnknownRemovals::key_of(search.by, search.id, request.caller->address));
   } else if (commands.empty() && !registry_.core().hears_all_peers()) {
     return search.exchange->fail(404,
                                  "Unknown ID " + in_quotes(search.id) + ". A node that cannot be reached may know it.");
   }
-  execute_all(search.exchange, nullptr, std::move(commands));
+  cancel_all(search.exchange, std::move(commands));
 }
 
 /// Responds when all are done. It is no error if an instance is gone already.
-void Writes::execute_all(const ExchangePtr& exchange, const core::CallerPtr& caller,
-                         std::vector<core::Command> commands) {
+void Writes::cancel_all(const ExchangePtr& exchange, std::vector<core::Cancel> commands) {
   if (commands.empty()) return exchange->respond({});
   struct Progress {
     std::size_t open = 0;
     core::Outcome worst;
   };
   const auto progress = std::make_shared<Progress>(Progress{commands.size(), {}});
-  for (core::Command& command : commands)
-    registry_.execute(caller, std::move(command), /*confirm=*/true, [this, exchange, progress](core::Outcome outcome) {
-      if (outcome.not_stored && core::executed(progress->worst.result)) progress->worst = std::move(outcome);
-      if (--progress->open == 0) responding(exchange)(progress->worst);
-    });
+  const auto done = [this, exchange, progress](core::Outcome outcome) {
+    if (outcome.not_stored) progress->worst = std::move(outcome);
+    if (--progress->open == 0) responding(exchange)(progress->worst);
+  };
+  for (core::Cancel& command : commands) {
+    const core::CallerPtr caller = command.even_if_unknown ? nullptr : exchange->request.caller;  // for the audit log
+    registry_.execute(caller, std::move(command), /*confirm=*/true, done);
+  }
 }
 
 Writes::Delayed::Delayed(Writes& writes, Search search)
@@ -233,21 +238,27 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
   const auto done = [this, exchange, key = command.key](core::Outcome outcome) {
     if (!core::executed(outcome.result)) return responding(exchange)(std::move(outcome));
     // The same id on the same host was of another service until now.
-    std::vector<core::Command> commands;
+    std::vector<core::Cancel> commands;
     for (const core::Key& other : agents_.keys(By::service_id, key.id)) {
       const core::EntryPtr entry = registry_.core().instance(other).entry;
       if (entry && other.id == key.id && other != key &&
           access_.has_role(exchange->request, Role::register_, other.service))
-        std::ranges::move(removal_of(*entry), std::back_inserter(commands));
+        commands.emplace_back(removal_of(other));
     }
-    execute_all(exchange, exchange->request.caller, std::move(commands));
+    cancel_all(exchange, std::move(commands));
   };
   registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, done);
 }
 
 void Writes::deregister_service(const ExchangePtr& exchange) {
   const auto found = [this, exchange](const core::Entry& entry) {
-    execute_all(exchange, exchange->request.caller, removal_of(entry));
+    std::vector<core::Cancel> commands{removal_of(entry.key())};
+    // Another node may have the same id under another name.
+    if (!registry_.core().refill().single && access_.has_role(exchange->request, Role::register_or_operate, "*"))
+      commands.emplace_back(
+          core::Cancel{.key = UnknownRemovals::key_of(By::service_id, entry.id, registered_service(entry).agent),
+                       .even_if_unknown = true});
+    cancel_all(exchange, std::move(commands));
   };
   find({exchange, By::service_id, exchange->name, Role::register_or_operate, found, /*may_be_unknown=*/true});
 }
@@ -260,6 +271,11 @@ void Writes::maintenance(const ExchangePtr& exchange) {
   const auto found = [this, exchange, enables = *enable](const core::Entry& entry) {
     const bool is_kept_away = core::override_value(entry.record).value_or(core::Status::up) != core::Status::up;
     const bool in_maintenance = is_in_maintenance(entry.record);
+    // An earlier end of that drain, at another node, must not put the instance back into service.
+    if (enables && is_kept_away && !in_maintenance &&
+        core::status_if_reachable(entry.record) == core::Status::out_of_service)
+      return registry_.execute(nullptr, core::SetOverride{.key = entry.key(), .kind = core::OverrideKind::status},
+                               responding(exchange));
     if (!in_maintenance && (enables ? is_kept_away : core::override_value(entry.record).has_value()))
       return exchange->respond({});
     std::string reason = cut_to(exchange->target.parameter("reason").value_or(""), maintenance_reason_bytes_max);

@@ -58,7 +58,7 @@ class Writes {
   Agents::Match match(const Search& search);
   void finish(const Search& search, const Agents::Match& match);
   void remove_unknown(const Search& search);
-  void execute_all(const ExchangePtr& exchange, const core::CallerPtr& caller, std::vector<core::Command> commands);
+  void cancel_all(const ExchangePtr& exchange, std::vector<core::Cancel> commands);
   template <class Read, class Value>
   bool read_body(const Exchange& exchange, Read read, Value& out) const;
   void put_with_known_checks(const ExchangePtr& exchange, wire::Service service);

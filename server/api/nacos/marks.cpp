@@ -62,6 +62,8 @@ void add_status_command_of_checked(const core::Entry& entry, bool enabled, std::
                                          .payload = registration.payload,
                                          .reported = Status::down,
                                          .override_ = Status::out_of_service});
+  else if (!enabled && registration.reported == Status::out_of_service)  // another node may have enabled it
+    commands.insert(commands.end(), {core::SetStatus{entry.key(), Status::out_of_service}, disabling(entry)});
   else if (!enabled)
     commands.emplace_back(disabling(entry));
   if (!enabled) return;
@@ -113,6 +115,10 @@ std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::H
       after.insert(key);
   }
   core::UndoMetadata undo{entry.key()};
+  for (const auto& [key, value] : update.metadata)  // another node may have marked it
+    if (removes && !(record.metadata_overrides && record.metadata_overrides->contains(key) &&
+                     !core::is_undone(record, key, record.metadata_overrides->at(key))))
+      undo.keys.insert(key);
   for (const std::string& key : before)
     if (!after.contains(key)) undo.keys.insert(key);
   if (after != before && after.empty()) undo.keys.emplace(wire::marked_keys_key);

@@ -10,6 +10,7 @@
 #include "server/api/nacos/grpc_service.hpp"
 #include "server/api/nacos/http_api.hpp"
 #include "server/api/nacos/naming.hpp"
+#include "server/api/nacos/removed_programs.hpp"
 
 namespace muster::api::nacos {
 
@@ -35,6 +36,7 @@ class NacosApi {
 
  private:
   Naming naming_;
+  RemovedPrograms removed_programs_{naming_};
   HttpApi http_;
   GrpcService grpc_;
 };

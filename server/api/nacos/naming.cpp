@@ -169,8 +169,13 @@ void Naming::cancel_program(const core::CallerPtr& caller, const wire::ServiceNa
   const core::Key key{service.key, wire::instance_id(address)};
   // The response is a success in any case, so it must also hold for a registration that has not arrived here yet.
   if (!address.ephemeral && entries.empty() && !registry.core().instance(key).entry &&
-      !model::check_instance_id(key.id, settings.instance))
-    return execute_all(caller, {core::Cancel{.key = key, .even_if_unknown = true}}, std::move(done));
+      !model::check_instance_id(key.id, settings.instance)) {
+    std::vector<core::Command> commands{core::Cancel{.key = key, .even_if_unknown = true}};
+    const core::Key plain{service.key, wire::instance_id({.ip = address.ip, .port = address.port})};
+    if (plain != key && !registry.core().instance(plain).entry)
+      commands.emplace_back(core::Cancel{.key = plain, .even_if_unknown = true});  // see RemovedPrograms
+    return execute_all(caller, std::move(commands), std::move(done));
+  }
   cancel(caller, entries, address.ephemeral, std::move(done));
 }
 

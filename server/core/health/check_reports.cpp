@@ -44,6 +44,7 @@ void Checks::follow_stored_states(State& state, const Record& record) {
     Ttl ttl{hash_of_id(check.id), std::chrono::seconds(check.interval_s), check.state, time_.running()};
     if (const auto known = std::ranges::find(before, ttl.id, &Ttl::id); known != before.end()) {
       ttl.reported_to = known->reported_to;
+      if (known->state == ttl.state) ttl.reported_here_ms = known->reported_here_ms;
       const bool goes_on = check.state == CheckState::expired || (known->state == ttl.state && known->span == ttl.span);
       if (goes_on && !has_restarted) ttl.reported_at = known->reported_at;
     }
@@ -60,9 +61,10 @@ Result Checks::report(Slot& slot, const CheckReport& report) {
   if (place == states_.end()) return Result::unknown_instance;
   auto& [key, state] = *place;
   const std::uint64_t id = hash_of_id(report.id);
-  const Ttl* const ttl = note_report(key, state, id, settings_.origin.node);
+  Ttl* const ttl = note_report(key, state, id, settings_.origin.node);
   if (ttl == nullptr) return Result::unknown_instance;
   if (membership_.any_linked()) reports_to_tell_.emplace(key, id);
+  ttl->reported_here_ms = records_.clock().now_ms(time_.trusted().ms());
   if (ttl->state == report.state && !(state.target.stands_in && is_unreachable(slot.entry->record)))
     return Result::unchanged;
   record_report(state, id, report.state, report.note);
@@ -70,7 +72,7 @@ Result Checks::report(Slot& slot, const CheckReport& report) {
 }
 
 /// Returns null if the instance has no such check.
-const Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node) {
+Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node) {
   const auto ttl = std::ranges::find(state.ttls, id, &Ttl::id);
   if (ttl == state.ttls.end()) return nullptr;
   ttl->reported_at = time_.running();
@@ -161,6 +163,36 @@ bool Checks::passed_before_removal(const Slot& slot, const Version& removal) con
   // If it fails here too, the last pass may lie just before the failure that has led to the removal.
   const WallMs span_ms = state.remove_after ? state.remove_after->count() / 2000 : WallMs{span_s} * 1000;
   return state.passed_ms + span_ms > static_cast<WallMs>(HybridClock::physical_ms(removal));
+}
+
+void Checks::restored(const Slot& slot) {
+  State& state = *by_slot_.at(&slot);
+  state.passed_ms = state.remove_after ? 0 : time_.trusted().ms() - settings_.away.count();
+}
+
+bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
+  constexpr WallMs skew_max_ms = 100;
+  const std::vector<Ttl>& ttls = state_of(slot).ttls;
+  const WallMs now_ms = records_.clock().now_ms(time_.trusted().ms());
+  std::vector<model::Check> checks = ttls.empty() ? std::vector<model::Check>() : checks_of(merged);
+  // On a link that has been up, a result arrives at once. Wrong clocks must not undo a failure there.
+  const bool has_just_linked = time_.running() - link_came_up_ < std::chrono::seconds(10);
+  bool changed = false;
+  for (model::Check& check : checks) {
+    const auto ttl = std::ranges::find(ttls, hash_of_id(check.id), &Ttl::id);
+    if (check.kind != CheckKind::ttl || ttl == ttls.end() || ttl->state == check.state ||
+        (check.fails() && !has_just_linked))
+      continue;
+    const auto result_ms = static_cast<WallMs>(HybridClock::physical_ms(version_of_result(merged, check.id)));
+    if (ttl->reported_here_ms < std::max(result_ms + skew_max_ms, now_ms - ttl->span.count() / 1000)) continue;
+    check.state = ttl->state;
+    check.note.clear();
+    changed = true;
+  }
+  if (!changed) return false;
+  set_checks(merged, checks);
+  merged.registration->reported = model::reported_by(checks);
+  return true;
 }
 
 void Checks::note_pass(State& state) const {

@@ -84,6 +84,12 @@ class Checks {
   /// Whether this node knows of a pass in the time for which the node that made this removal saw only failures, or
   /// since.
   bool passed_before_removal(const Slot& slot, const Version& removal) const;
+  /// Call it at the start. What the node saw before is not stored, so an instance that was passing counts as passed
+  /// then.
+  void restored(const Slot& slot);
+  /// A report that changes nothing is not written. So after a partition, this puts such reports into the merged record
+  /// in place of earlier results. Returns false if there is none.
+  bool apply_later_reports(const Slot& slot, Record& merged) const;
   /// Gives the check its whole TTL again, if it has one.
   void restart_ttl(Slot& slot, std::string_view id);
   const LastCheck& last(const Slot& slot) const { return state_of(slot).last; }
@@ -103,6 +109,7 @@ class Checks {
     model::CheckState state = model::CheckState::passing;
     Monotonic reported_at{0};       ///< in running time; or when this node learned of the state
     std::uint64_t reported_to = 0;  ///< a node; 0 if it is unknown
+    WallMs reported_here_ms = 0;    ///< when this node last got a report of this state, on the scale of versions
   };
   struct State {
     Slot* slot = nullptr;
@@ -154,7 +161,7 @@ class Checks {
   void record(State& state, Record record, Cause cause);
 
   void follow_stored_states(State& state, const Record& record);
-  const Ttl* note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node);
+  Ttl* note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node);
   void record_report(State& state, std::uint64_t id, model::CheckState new_state, const std::string& note);
   bool may_have_missed(const Ttl& ttl) const;
   void set_in_doubt(const Key& key, State& state, bool in_doubt);

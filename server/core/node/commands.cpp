@@ -203,7 +203,7 @@ Outcome Commands::execute(const Cancel& command) {
   slot->fenced_at = time_.running();
   slot->answered_unknown = false;
   if (!command.incarnation && !is_gateway(caller_) && is_ordered_by_time(slot->entry->record)) {
-    lifecycle_.cancel_by_time(*slot, command.as_of_ms);
+    lifecycle_.cancel_by_time(*slot, command);
     return out;
   }
   tombstone.cancelled = records_.next_version(slot->entry->record);
@@ -213,7 +213,7 @@ Outcome Commands::execute(const Cancel& command) {
 
 Outcome Commands::cancel_unknown(const Cancel& command, Slot* slot) {
   if (command.even_if_unknown && applies(Rule::owners_times_decide))
-    lifecycle_.cancel_by_time(slot != nullptr ? *slot : records_.slot(command.key), command.as_of_ms);
+    lifecycle_.cancel_by_time(slot != nullptr ? *slot : records_.slot(command.key), command);
   return {.result = unknown()};
 }
 

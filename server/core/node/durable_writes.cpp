@@ -5,9 +5,22 @@
 #include <variant>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/node/registrations.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::core {
+namespace {
+
+bool only_removes_checks(const Register& command) {
+  if (!command.check_edit || !command.check_edit->only_checks) return false;
+  model::PayloadView payload;
+  model::unpack(*command.payload, payload);
+  return std::ranges::none_of(model::read_stored_checks(payload.check), [&](const model::Check& check) {
+    return std::ranges::count(command.check_edit->ids, check.id) > 0;
+  });
+}
+
+}  // namespace
 
 DurableWrites::DurableWrites(const Settings& settings, const RunningTime& time, const Membership& membership,
                              Outbox& outbox, Records& records, std::vector<Reply>& replies)
@@ -25,10 +38,8 @@ DurableWrites::Unstored DurableWrites::classify(const Command& command, const Ca
   const auto classify_one = [&]<class Kind>(const Kind& each) {
     if constexpr (std::is_same_v<Kind, Register>) {
       if (!model::has_check(*each.payload)) return Unstored::not_durable;
-      const Slot* slot = each.override_ ? records_.find(each.key) : nullptr;
-      const bool only_marks =
-          slot != nullptr && slot->live && *slot->entry->record.registration->payload == *each.payload;
-      return only_marks ? Unstored::warning : Unstored::error;
+      if (Registrations::only_marks(each, records_.find(each.key))) return Unstored::warning;
+      return only_removes_checks(each) ? Unstored::error : Unstored::refusal;
     } else if constexpr (std::is_same_v<Kind, Cancel>) {
       if (each.succeeds_without_disk) return Unstored::warning;
       return each.even_if_unknown || is_of_checked(each.key) ? Unstored::error : Unstored::not_durable;
@@ -149,7 +160,7 @@ bool DurableWrites::try_to_finish(RequestId id, Write& write) {
   }
   if (!write.stored.has_value() || !write.reply) return false;
   Outcome& outcome = write.reply->outcome;
-  if (!*write.stored && write.unstored == Unstored::error) outcome = refused_check(CheckRefusal::not_saved, {});
+  if (!*write.stored && write.unstored != Unstored::warning) outcome = refused_check(CheckRefusal::not_saved, {});
   outcome.not_stored = !*write.stored;
   replies_.push_back(std::move(*write.reply));
   return true;

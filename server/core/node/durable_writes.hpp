@@ -23,7 +23,12 @@ namespace muster::core {
 class DurableWrites {
  public:
   /// What a command gets if no disk takes it.
-  enum class Unstored : std::uint8_t { not_durable, warning, error };
+  enum class Unstored : std::uint8_t {
+    not_durable,
+    warning,
+    error,    ///< although it takes effect
+    refusal,  ///< an error, and no effect if the disks are known to fail
+  };
 
   static constexpr Monotonic slow_after{300'000};
   /// With the period of the timer, these stay below 1 s and 5 s.

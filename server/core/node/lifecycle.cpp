@@ -55,16 +55,17 @@ void Lifecycle::remove(Slot& slot, const Tombstone& tombstone, bool via_gateway)
   end_and_settle_override(slot, std::move(record), tombstone);
 }
 
-void Lifecycle::cancel_by_time(Slot& slot, std::optional<Incarnation> as_of_ms) {
+void Lifecycle::cancel_by_time(Slot& slot, const Cancel& command) {
   const Record& before = slot.entry->record;
   Tombstone tombstone;
   tombstone.cancelled = records_.next_version(before);
   tombstone.cancelled_by = !slot.live && is_cancelled(before) ? before.tombstone->cancelled_by : records_.by();
-  tombstone.fenced = std::max({as_of_ms.value_or(HybridClock::physical_ms(tombstone.cancelled)), fenced(before),
+  tombstone.fenced = std::max({command.as_of_ms.value_or(HybridClock::physical_ms(tombstone.cancelled)), fenced(before),
                                before.registration ? before.registration->incarnation : 0});
   Record ended;
   ended.tombstone = std::make_shared<const Tombstone>(tombstone);
   date_cancel(ended, tombstone.cancelled);
+  if (!command.ends_reason_prefix.empty()) end_unseen_override(ended, command.ends_reason_prefix, tombstone.cancelled);
   if (slot.live) return end_and_settle_override(slot, merge(before, ended), tombstone);
   leases_.forget(slot);
   records_.replace_quietly(slot, merge(before, ended));
@@ -72,7 +73,7 @@ void Lifecycle::cancel_by_time(Slot& slot, std::optional<Incarnation> as_of_ms) 
 }
 
 void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombstone& tombstone) {
-  const bool ends = has_status_override(record);
+  const bool ends = has_status_override(record) || has_ended_override(record);
   const bool full = overrides_.orphaned().size() >= settings_.limits.orphaned_overrides;  // existing ones are kept
   if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
   end(slot, std::move(record), tombstone.cause());
@@ -110,12 +111,7 @@ void Lifecycle::archive_or_forget(Slot& slot) {
 void Lifecycle::trim_tombstones() {
   const CoreLimits& limits = settings_.limits;
   while (tombstones_.size() > limits.tombstones) archive_or_forget(tombstones_.oldest());
-  while (tombstones_.archived() > limits.archived_tombstones) forget(*tombstones_.oldest_archived());
-}
-
-void Lifecycle::make_room_for_service() {
-  while (records_.catalog().services() >= settings_.limits.services && tombstones_.archived() > 0)
-    forget(*tombstones_.oldest_archived());
+  while (Slot* slot = tombstones_.oldest_archived_above(limits.archived_tombstones)) forget(*slot);
 }
 
 }  // namespace muster::core

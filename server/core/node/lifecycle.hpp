@@ -45,8 +45,8 @@ class Lifecycle {
   void raise_dirty(Slot& slot, std::optional<std::int64_t> dirty_ms);
   void evict(Slot& slot, Cause cause);
   void remove(Slot& slot, const Tombstone& tombstone, bool via_gateway);
-  /// Cancels all that was registered until now, or until `as_of_ms`, at any node. The instance need not be live.
-  void cancel_by_time(Slot& slot, std::optional<Incarnation> as_of_ms);
+  /// Cancels all that was registered until now, or until Cancel::as_of_ms, at any node. The instance need not be live.
+  void cancel_by_time(Slot& slot, const Cancel& command);
   /// Ends a live instance. Precondition: `record` is not live.
   void end(Slot& slot, Record record, Cause cause);
   /// Remembers a record that has ended, or that changed after its end. The node checks it again after `span`.
@@ -59,8 +59,7 @@ class Lifecycle {
   void archive_or_forget(Slot& slot);
   /// Keeps the tombstones within their limits. May destroy slots.
   void trim_tombstones();
-  /// Forgets archived records while they could keep a new service from being registered.
-  void make_room_for_service();
+  std::size_t archived() const { return tombstones_.archived(); }
 
  private:
   void end_and_settle_override(Slot& slot, Record record, const Tombstone& tombstone);

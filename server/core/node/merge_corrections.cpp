@@ -7,10 +7,12 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/registration_parts.hpp"
+#include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
 
 void MergeCorrections::apply(const Slot& slot, Record& record) {
+  if (has_ended_override(record)) clear_override(record, records_.next_version(record));
   if (!record.registration) return;
   if (record.extensions) end_rewrite_of_removed(slot, record);
   if (record.tombstone) undo_earlier_cancel(record);
@@ -18,6 +20,9 @@ void MergeCorrections::apply(const Slot& slot, Record& record) {
   if (!is_live(record)) undo_automatic_removal(slot, record);
   if (!is_live(record)) return;
   if (apply_parts(record)) set_rewrite_version(record, records_.next_version(record));
+  if (const Record merged = record;
+      slot.live && is_checked(slot.entry->record) && checks_.apply_later_reports(slot, record))
+    rewrite_registration(record, merged, records_.next_version(record));
   // No check would ever end the failure of one that was removed at the same time.
   if (is_unreachable(record) && !can_be_run(check_target_of(*record.registration->payload)))
     set_check_passed(record, records_.next_version(record));

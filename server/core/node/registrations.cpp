@@ -56,7 +56,8 @@ void note_owners_write(const Register& command, Record& record, const Record& be
   if (!command.incarnation) date_registration(record);
   if (!is_checked(record)) return;
   // An earlier release has changed the checks without notes, so the notes must not bring back others.
-  const bool has_old_notes = is_live(before) && !is_dated(before) && (has_noted_checks(before) || before.superseded);
+  const bool has_old_notes =
+      is_live(before) && !is_dated(before) && (has_noted_checks(before) || before.superseded || before.tombstone);
   note_checks(record, has_old_notes ? nullptr : command.check_edit.get());
 }
 
@@ -65,9 +66,7 @@ void note_owners_write(const Register& command, Record& record, const Record& be
 Outcome Registrations::execute(const Register& command, const Caller* caller) {
   Slot* known = records_.find(command.key);
   if (command.check_edit && command.check_edit->only_checks) return edit_checks(command, known);
-  if (records_.catalog().services() >= settings_.limits.services &&
-      !records_.catalog().knows_service(command.key.service))
-    lifecycle_.make_room_for_service();
+  if (only_marks(command, known)) return mark_checked(command, *known);
   const auto refused = refusal(command, known);
   const std::uint32_t sender = hash_of_caller(caller);
   if (known && known->live) report_conflict(*known, note_registration(*known, command, sender, refused.has_value()));
@@ -123,6 +122,29 @@ void Registrations::repeat_checked(const Register& command, Slot& slot) {
   records_.replace_quietly(slot, std::move(record));
 }
 
+bool Registrations::only_marks(const Register& command, const Slot* slot) {
+  return command.override_ && slot != nullptr && slot->live && is_checked(slot->entry->record) &&
+         *slot->entry->record.registration->payload == *command.payload;
+}
+
+/// It is an operator's write, so it must not bring back an instance that its owner has removed.
+Outcome Registrations::mark_checked(const Register& command, Slot& slot) {
+  Record record = slot.entry->record;
+  if (std::exchange(record.registration->reported, command.reported) != command.reported) {
+    rewrite_registration(record, slot.entry->record, records_.next_version(record));
+    note_status(record);
+  }
+  auto override_ = std::make_shared<Override>(
+      override_value(record) ? *record.override_
+                             : Override{{}, command.override_, {}, records_.by(), 0, /*ends_with_cancel=*/true, {}});
+  override_->version = records_.next_version(record);
+  override_->ends = {};
+  record.override_ = std::move(override_);
+  records_.write(slot, std::move(record), Cause::changed);
+  overrides_.update(slot);
+  return answer(Result::ok, slot);
+}
+
 Outcome Registrations::edit_checks(const Register& command, Slot* slot) {
   if (slot == nullptr || !slot->live || !is_checked(slot->entry->record)) return {.result = Result::unknown_instance};
   if (auto refused = checks_.refusal(command, slot)) return std::move(*refused);
@@ -172,7 +194,10 @@ std::optional<Result> Registrations::refusal(const Register& command, Slot* slot
 std::optional<std::string> Registrations::limit_for(const Key& key, const Slot* slot) const {
   if (slot && slot->live) return std::nullopt;
   if (records_.catalog().live() >= settings_.limits.instances) return "limits.instances";
-  if (!records_.catalog().knows_service(key.service) && records_.catalog().services() >= settings_.limits.services)
+  const Catalog& catalog = records_.catalog();
+  // A service that has only archived records must not keep out a new one for days.
+  if (!catalog.knows_service(key.service) && (catalog.services() >= settings_.limits.services + lifecycle_.archived() ||
+                                              catalog.live_services() >= settings_.limits.services))
     return "limits.services";
   return std::nullopt;
 }

@@ -41,6 +41,8 @@ class Registrations {
         status_writes_(status_writes) {}
 
   Outcome execute(const Register& command, const Caller* caller);
+  /// Whether it repeats a checked instance only to set its override and its status at once. `slot` may be null.
+  static bool only_marks(const Register& command, const Slot* slot);
   /// Notes through whom a live instance has just renewed. Call it before the crash detector learns of the renewal.
   void note_gateway(Slot& slot, const Caller* caller);
   /// Reports once that another host at `place` uses the same id. An empty place is ignored.
@@ -54,6 +56,7 @@ class Registrations {
   std::optional<std::string> limit_for(const Key& key, const Slot* slot) const;
   bool only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const;
   void repeat_checked(const Register& command, Slot& slot);
+  Outcome mark_checked(const Register& command, Slot& slot);
   Outcome edit_checks(const Register& command, Slot* slot);
   void replicate_dirty(Slot& slot, std::int64_t dirty_ms);
   Incarnation incarnation_for(const Register& command, const Slot& slot, const Version& version) const;

@@ -38,6 +38,7 @@ void Replica::restore(const KeyedRecord& item) {
   replication_.note_transferred(item.record);
   Slot& slot = records_.slot(item.key);
   install(slot, merge(slot.entry->record, item.record));  // a snapshot may have a record in two parts
+  if (slot.live && is_checked(slot.entry->record)) checks_.restored(slot);
   // The instance renewed at an earlier boot of this node. If others evicted it meanwhile, this node may take the lease
   // back for as long as it would have lasted.
   if (slot.live && slot.entry->record.home.node.node == settings_.origin.node)
@@ -235,7 +236,7 @@ void Replica::correct_override(const Slot& slot, Record& record) {
     // Only as it happens: an upgrade must not put instances back into service.
     clear_override(record, records_.next_version(record));
   }
-  if (has_ended_override(record)) clear_override(record, records_.next_version(record));
+
   if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
 }
 

@@ -87,7 +87,7 @@ void StatusWrites::repeat_status(Slot& slot) {
     again.override_ = std::move(drain);
     records_.replace_quietly(slot, std::move(again));
     overrides_.update(slot);
-  } else if (!override_value(record) && status == Status::up) {
+  } else if (!override_value(record) && can_be_overridden(status)) {
     write_status(slot, {}, replaced_status(record));
   }
 }

@@ -23,8 +23,11 @@ void Tombstones::keep(Slot& slot, Monotonic span) {
 }
 
 void Tombstones::drop(Slot& slot) {
-  auto& slots = std::exchange(slot.archived, false) ? archived_ : slots_;
-  if (slots.erase(place_of(slot)) > 0) by_key_.erase(&slot);
+  const Place place = place_of(slot);
+  const std::size_t erased = std::exchange(slot.archived, false)
+                                 ? archived_.erase(place) + archived_unknown_.erase(place)
+                                 : slots_.erase(place);
+  if (erased > 0) by_key_.erase(&slot);
 }
 
 bool Tombstones::archive(Slot& slot) {
@@ -34,7 +37,7 @@ bool Tombstones::archive(Slot& slot) {
   slots_.erase(place_of(slot));
   slot.archived = true;
   if (!override_value(record)) slot.ended_ = time_.running() - age(slot);  // so a restart keeps the order
-  archived_.emplace(place_of(slot), &slot);
+  (record.registration ? archived_ : archived_unknown_).emplace(place_of(slot), &slot);
   wheel_.set(slot, time_.running() + absence_max - age(slot));
   return true;
 }
@@ -52,7 +55,8 @@ Monotonic Tombstones::age(const Slot& slot) const {
 }
 
 void Tombstones::append_archived(std::vector<EntryPtr>& entries) const {
-  for (const auto& [place, slot] : archived_) entries.push_back(slot->entry);
+  for (const auto* slots : {&archived_, &archived_unknown_})
+    for (const auto& [place, slot] : *slots) entries.push_back(slot->entry);
 }
 
 bool Tombstones::may_forget(Slot& slot, std::size_t peers) {

@@ -45,9 +45,12 @@ class Tombstones {
   Monotonic age(const Slot& slot) const;
   /// Whether clients should not see the record at all, since it has no instance or is older than `retention`.
   bool is_only_for_archive(const Slot& slot, Monotonic retention) const;
-  /// Null if the archive is empty.
-  Slot* oldest_archived() const { return archived_.empty() ? nullptr : archived_.begin()->second; }
-  std::size_t archived() const { return archived_.size(); }
+  /// Null if the archive is within the limit. Anybody can remove unknown ids, so those have a limit of their own.
+  Slot* oldest_archived_above(std::size_t limit) const {
+    if (archived_.size() > limit) return archived_.begin()->second;
+    return archived_unknown_.size() > limit ? archived_unknown_.begin()->second : nullptr;
+  }
+  std::size_t archived() const { return archived_.size() + archived_unknown_.size(); }
   void append_archived(std::vector<EntryPtr>& entries) const;
 
   bool has(const Slot& slot) const { return slot.archived || slots_.contains(place_of(slot)); }
@@ -79,8 +82,8 @@ class Tombstones {
   TimerWheel& wheel_;
   const Replication& replication_;
   std::map<Place, Slot*> slots_;
-  std::map<Place, Slot*> archived_;
-  std::set<const Slot*, ByKey> by_key_;  ///< the slots of both
+  std::map<Place, Slot*> archived_, archived_unknown_;
+  std::set<const Slot*, ByKey> by_key_;  ///< the slots of all three
 };
 
 }  // namespace muster::core

@@ -118,7 +118,8 @@ struct Cancel {
   bool even_if_unknown = false;
   /// Counts as made at this earlier time. See removed_ms().
   std::optional<Incarnation> as_of_ms = {};
-  bool succeeds_without_disk = false;  ///< as a drain does
+  bool succeeds_without_disk = false;   ///< as a drain does
+  std::string ends_reason_prefix = {};  ///< for a checked instance: see ClearOverride::reason_prefix
 };
 
 /// Sets the status that the instance itself reports. Does not renew the lease, since any client may send this command.

@@ -97,9 +97,12 @@ Incarnation cancelled_incarnation(const Record& record) {
 
 bool is_registered_after_cancel(const Record& record) {
   if (record.registration->incarnation > fenced(record) || !is_dated(record)) return false;
-  const Version said = owners_version(record);
-  return said > record.tombstone->cancelled ||
-         (removed_ms(record) != 0 && HybridClock::physical_ms(said) > removed_ms(record));
+  return is_after_cancel(record, owners_version(record));
+}
+
+bool is_after_cancel(const Record& record, const Version& version) {
+  return version > record.tombstone->cancelled ||
+         (removed_ms(record) != 0 && HybridClock::physical_ms(version) > removed_ms(record));
 }
 
 void mark_rewrite(Record& record, const Version& base) {

@@ -30,6 +30,8 @@ void date_cancel(Record& record, const Version& version);
 Incarnation removed_ms(const Record& record);
 /// The latest incarnation that a client can no longer use. A time in the place of the fence does not count.
 Incarnation cancelled_incarnation(const Record& record);
+/// Precondition: there is a tombstone.
+bool is_after_cancel(const Record& record, const Version& version);
 /// Whether the owner has registered the instance after a cancel that fences its incarnation.
 bool is_registered_after_cancel(const Record& record);
 

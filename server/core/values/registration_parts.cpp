@@ -109,9 +109,15 @@ bool follows_registration(const Record& record, const Version& version) {
 
 void apply_noted_checks(const Record& record, std::vector<model::Check>& checks) {
   const MetadataOverride* all = is_dated(record) ? find_extension(record, all_checks_extension) : nullptr;
-  const std::vector<NotedCheck> notes = noted_checks(record, check_prefix);
+  std::vector<NotedCheck> notes = noted_checks(record, check_prefix);
+  // The node that took the registration may not have known the cancel before it.
+  const bool follows_cancel = is_dated(record) && fenced(record) != 0;
+  if (follows_cancel)
+    std::erase_if(notes, [&](const NotedCheck& noted) {
+      return noted.version < owners_version(record) && !is_after_cancel(record, noted.version);
+    });
   // A check without a note has ended with an earlier incarnation, or was replaced.
-  if (all != nullptr || (is_dated(record) && record.superseded))
+  if (all != nullptr || follows_cancel || (is_dated(record) && record.superseded))
     std::erase_if(checks, [&](const model::Check& check) {
       return std::ranges::none_of(notes, [&](const NotedCheck& noted) { return noted.check.id == check.id; });
     });
@@ -130,8 +136,7 @@ void apply_noted_checks(const Record& record, std::vector<model::Check>& checks)
 void apply_noted_results(const Record& record, std::vector<model::Check>& checks) {
   for (const auto& [name, version, result] : noted_checks(record, result_prefix)) {
     model::Check* const check = check_with_id(checks, result.id);
-    if (check == nullptr || check->kind != model::CheckKind::ttl || !follows_registration(record, version) ||
-        version < version_of_check(record, result.id))
+    if (check == nullptr || check->kind != model::CheckKind::ttl || version < version_of_check(record, result.id))
       continue;
     check->state = result.state;
     check->note = result.note;
@@ -177,6 +182,13 @@ Version version_of_check(const Record& record, std::string_view id) {
     if (noted.check.id == id) out = noted.version;
   if (out && (is_dated(record) || follows_registration(record, out))) return out;
   return {HybridClock::clock_at(static_cast<WallMs>(record.registration->rank)), {}};
+}
+
+Version version_of_result(const Record& record, std::string_view id) {
+  Version out = version_of_check(record, id);
+  for (const NotedCheck& noted : noted_checks(record, result_prefix))
+    if (noted.check.id == id) out = std::max(out, noted.version);
+  return is_unmarked(record) ? record.registration->version : out;
 }
 
 void note_status(Record& record) {

@@ -17,6 +17,8 @@ void note_checks(Record& record, const CheckEdit* edit);
 bool has_noted_checks(const Record& record);
 /// When the owner last wrote the check with this id.
 Version version_of_check(const Record& record, std::string_view id);
+/// When its present result was written.
+Version version_of_result(const Record& record, std::string_view id);
 /// Notes the reported status, which the owner has just set.
 void note_status(Record& record);
 

@@ -99,17 +99,21 @@ void Disk::load_rows(core::Node& node, const model::VersionVector& known) const 
 void Disk::put(const std::vector<core::EntryPtr>& entries) {
   for (const core::EntryPtr& entry : entries) {
     const core::Record& record = rows_[entry->key()] = entry->record;
-    if (record.registration) stored_in_rows_.insert(record.registration->version);
-    if (record.tombstone) stored_in_rows_.insert(record.tombstone->cancelled);
-    if (record.override_) stored_in_rows_.insert(record.override_->version);
+    const auto note = [&](const core::Version& version) {
+      stored_in_rows_[entry->key()].raise(version.origin, version.clock);
+    };
+    if (record.registration) note(record.registration->version);
+    if (record.tombstone) note(record.tombstone->cancelled);
+    if (record.override_) note(record.override_->version);
     for (const auto& members : {record.metadata_overrides, record.extensions})
       if (members)
-        for (const auto& [name, member] : *members) stored_in_rows_.insert(member.version);
+        for (const auto& [name, member] : *members) note(member.version);
   }
 }
 
-bool Disk::has_stored(const core::Version& version) const {
-  return stored_in_rows_.contains(version) || stored_in_snapshots_.covers(version);
+bool Disk::has_stored(const core::Key& key, const core::Version& version) const {
+  return (stored_in_rows_.contains(key) && stored_in_rows_.at(key).covers(version)) ||
+         stored_in_snapshots_.covers(version);
 }
 
 void Disk::prepare(core::Settings& settings, Time now, core::WallMs wall_ms) const {

@@ -4,7 +4,6 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -30,8 +29,8 @@ class Disk {
  public:
   void save(core::Node& node);
   void put(const std::vector<core::EntryPtr>& entries);
-  /// Whether the disk has ever taken this write.
-  bool has_stored(const core::Version& version) const;
+  /// Whether the disk has ever taken this write, or a later one of the same boot to the same record.
+  bool has_stored(const core::Key& key, const core::Version& version) const;
   void suffer(DiskFate fate);
   /// Restores the newest readable snapshot, and deletes damaged ones.
   void load(core::Node& node);
@@ -61,7 +60,7 @@ class Disk {
   std::uint64_t clock_mark_ = 0;
   bool served_ = false;
   std::map<core::Key, core::Record> rows_;
-  std::set<core::Version> stored_in_rows_;
+  std::map<core::Key, model::VersionVector> stored_in_rows_;
   model::VersionVector stored_in_snapshots_;
   core::WallMs ran_ms_ = 0;  ///< the wall clock at the last step
   Time ran_{0};              ///< the time of the last step

@@ -50,6 +50,21 @@ core::SetOverride draining(std::string reason) {
   return {.key = key("db"), .reason = std::move(reason)};
 }
 
+void remove_at_one_side(bool other_restarts) {
+  Trio all;
+  model::CheckOutcome at_majority = model::CheckOutcome::passed;
+  for (Machine* each : {&all.a, &all.b}) each->check_by([&](const auto&) { return model::CheckResult{at_majority}; });
+  all.c.check_by([](const auto&) { return model::CheckResult{model::CheckOutcome::passed}; });
+  all.write(all.a, checked(all.a, "web", "a", {{.kind = model::CheckKind::tcp, .remove_after_s = 60, .id = "port"}}));
+  all.split();
+  at_majority = model::CheckOutcome::refused;
+  all.cluster.run_for(2min);
+  require(!lists(all.a, key("web")), "the instance was not removed");
+  if (other_restarts) all.c.kill(), all.c.start();
+  all.heal();
+  demand(all.listed_by_all("web"), "an instance that passes is removed");
+}
+
 }  // namespace
 
 void a_drain_is_repeated_in_a_partition() {
@@ -86,17 +101,7 @@ void two_sides_write_different_parts() {
 }
 
 void one_side_removes_what_passes_at_the_other() {
-  Trio all;
-  model::CheckOutcome at_majority = model::CheckOutcome::passed;
-  for (Machine* each : {&all.a, &all.b}) each->check_by([&](const auto&) { return model::CheckResult{at_majority}; });
-  all.c.check_by([](const auto&) { return model::CheckResult{model::CheckOutcome::passed}; });
-  all.write(all.a, checked(all.a, "web", "a", {{.kind = model::CheckKind::tcp, .remove_after_s = 60, .id = "port"}}));
-  all.split();
-  at_majority = model::CheckOutcome::refused;
-  all.cluster.run_for(2min);
-  require(!lists(all.a, key("web")), "the instance was not removed");
-  all.heal();
-  demand(all.listed_by_all("web"), "an instance that passes is removed");
+  remove_at_one_side(/*other_restarts=*/false);
 }
 
 void a_partition_outlasts_the_tombstones() {
@@ -182,7 +187,7 @@ TEST_CASE("durable: one disk is enough, and a node with its own waits for no oth
   CHECK(all.took < 7ms);
   const core::Outcome outcome = all.ask(all.a, checked(all.a, "other"));
   REQUIRE(outcome.result == core::Result::created);
-  CHECK(all.c.disk().has_stored(outcome.state.entry->record.registration->version));
+  CHECK(all.c.disk().has_stored(key("other"), outcome.state.entry->record.registration->version));
 }
 
 TEST_CASE("durable: without a disk, drains warn, removals fail until they are stored, and leases do not wait") {
@@ -253,6 +258,19 @@ TEST_CASE("durable: a removal of a check that is applied late does not win over 
   all.heal();
   CHECK(all.all_show("x", "again"));
   CHECK(all.all_show("y", ""));
+}
+
+TEST_CASE("durable: a report that changes nothing at its node wins over an earlier one") {
+  Trio all;
+  all.split();
+  all.write(all.a, reporting("db", "x", model::CheckState::failing));
+  all.write(all.c, reporting("db", "x", model::CheckState::passing));
+  all.heal();
+  CHECK(all.all_show("status", "UP"));
+}
+
+TEST_CASE("durable: a node defends what it saw pass before its restart") {
+  CHECK_NOTHROW(remove_at_one_side(/*other_restarts=*/true));
 }
 
 TEST_CASE("durable: checks that come and go do not grow a record") {

@@ -29,8 +29,10 @@ void Judge::write(std::size_t machine, core::Command command, Values values,
 
 void Judge::destroyed(const Disk& disk) {
   for (Write& write : writes_) {
-    const auto has_it = [&](std::size_t machine) { return cluster_.machine(machine).disk().has_stored(write.version); };
-    if (!disk.has_stored(write.version) || std::ranges::any_of(cluster_.members(), has_it)) continue;
+    const auto has_it = [&](std::size_t machine) {
+      return cluster_.machine(machine).disk().has_stored(key(write.id), write.version);
+    };
+    if (!disk.has_stored(key(write.id), write.version) || std::ranges::any_of(cluster_.members(), has_it)) continue;
     if (write.binding) count_exempt(write, tally_.destroyed);
     write.destroyed = true;
   }
