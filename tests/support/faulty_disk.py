@@ -28,7 +28,7 @@ def library():
     folder = tempfile.mkdtemp(prefix="muster-disk-")
     atexit.register(shutil.rmtree, folder)
     path = f"{folder}/faulty_disk.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", path, Path(__file__).with_suffix(".c")], check=True)
+    subprocess.run(["c++", "-shared", "-fPIC", "-o", path, Path(__file__).with_suffix(".cpp")], check=True)
     return path
 
 
