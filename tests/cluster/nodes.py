@@ -54,6 +54,8 @@ class Node:
         environment.update(self.disk.environment(), DONT_FAKE_MONOTONIC="1", FAKETIME_TIMESTAMP_FILE=self.clock_path,
                            FAKETIME_CACHE_DURATION="1", FAKETIME_DONT_RESET="1")
         environment["LD_PRELOAD"] += f":{FAKETIME}"
+        # Otherwise ASan's allocator reads the clock, which can deadlock while libfaketime starts.
+        environment["ASAN_OPTIONS"] += ":allocator_release_to_os_interval_ms=-1"
         command = ["setpriv", "--pdeathsig", "KILL", "nsenter", f"--net=/proc/self/fd/{self.place.namespace}",
                    os.environ["MUSTERD"], "--listen", f"{self.address}:{PORT}", "--insecure", "--data-dir", self.data,
                    "--config", self.config_path]
