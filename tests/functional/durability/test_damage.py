@@ -7,10 +7,12 @@ import sys
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+sys.path += [str(Path(__file__).resolve().parents[2] / folder) for folder in ("functional", "support")]
 
 import cluster
+import faulty_disk
 import musterd
+from disk_nodes import on_own_disks
 from durable_writes import CHECKED, CONFIG, count, done
 from musterd import eventually
 
@@ -29,7 +31,7 @@ def rewrite(path, change):
 
 class DataTest(unittest.TestCase):
     def start(self, nodes):
-        self.nodes = self.enterContext(cluster.Cluster(nodes, CONFIG))
+        self.nodes = self.enterContext(on_own_disks(cluster.Cluster(nodes, CONFIG)))
         self.node = self.nodes[0]
         self.data = Path(self.node.data_dir)
         self.database, self.wal = self.data / "checked/durable.db", self.data / "checked/durable.db-wal"
@@ -191,6 +193,16 @@ class FurtherFaults(DataTest):
         self.assert_has([*SERVICES, "later"])
 
 
+class ShortenedWal(Damage, DataTest):
+    """It looks like a crash during a write, but acknowledged writes are missing."""
+
+    intact = SERVICES[:10]
+
+    def damage(self):
+        self.node.crash()
+        return rewrite(self.wal, lambda data: data[:data.lower().index(b"db10")])
+
+
 class Snapshot(Damage, DataTest):
     intact = SERVICES  # from the database
 
@@ -202,8 +214,12 @@ class Snapshot(Damage, DataTest):
 class NoDamage(DataTest):
     def test_a_write_that_a_crash_cut_short_raises_no_alert(self):
         self.start(1)
-        done(CHECKED(self.node, "unfinished"))
-        self.node.crash()
+        self.node.disk.cause(faulty_disk.HANGING)
+        with self.node.connect() as connection:
+            connection.send("PUT", "/v1/services/unfinished/instances/i", body={"check": {"kind": "none"}})
+            eventually(10, lambda: self.assertTrue(b"unfinished" in self.wal.read_bytes().lower()), "the write")
+            self.node.crash()
+        self.node.disk.repair()
         rewrite(self.wal, lambda data: data[:data.lower().index(b"unfinished")])
         self.node.restart()
         self.assert_has(SERVICES)
@@ -212,4 +228,5 @@ class NoDamage(DataTest):
 
 
 if __name__ == "__main__":
+    faulty_disk.use_own_mounts()
     musterd.main()
