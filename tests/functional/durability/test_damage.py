@@ -13,7 +13,7 @@ import cluster
 import faulty_disk
 import musterd
 from disk_nodes import on_own_disks
-from durable_writes import CHECKED, CONFIG, count, done
+from durable_writes import CHECKED, CONFIG, LEASED, count, done
 from musterd import eventually
 
 ALERT = "MusterDataDamaged"
@@ -35,6 +35,10 @@ class DataTest(unittest.TestCase):
         self.node = self.nodes[0]
         self.data = Path(self.node.data_dir)
         self.database, self.wal = self.data / "checked/durable.db", self.data / "checked/durable.db-wal"
+        if nodes == 1:  # without any snapshot, a node that has lost its data waits 30 s for its clients
+            done(LEASED(self.node, "leased"))
+            self.stop()
+            self.node.restart()
         for name in SERVICES:
             done(CHECKED(self.node, name))
         self.nodes.wait_equal()
