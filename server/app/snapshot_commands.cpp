@@ -48,6 +48,14 @@ store::Problem verify_backup(const std::string& file) {
   return read_saved_file(file, unused);
 }
 
+std::string fate_of_earlier_data(const store::Restored& restored) {
+  if (!restored.kept_in.empty()) return "The replaced files are kept in " + restored.kept_in + ".";
+  if (restored.problem) return "Nothing was replaced.";
+  if (!restored.created) return "The directory had no earlier data.";
+  return "The directory did not exist, and was created: check that it is the node's data_dir, and that the daemon's "
+         "user owns it.";
+}
+
 }  // namespace
 
 ExitCode inspect_backup(const std::string& file) {
@@ -61,8 +69,7 @@ ExitCode inspect_backup(const std::string& file) {
 ExitCode restore_backup(const std::string& file, const std::string& data_directory) {
   store::Restored restored{verify_backup(file)};
   if (!restored.problem) restored = store::restore_snapshot(file, data_directory, verify_backup);
-  const std::string kept =
-      restored.kept_in.empty() ? "Nothing was replaced." : "The replaced files are kept in " + restored.kept_in + ".";
+  const std::string kept = fate_of_earlier_data(restored);
   if (restored.problem) return refuse_backup(*restored.problem + ". " + kept);
   std::puts(config::printable("Restored " + file + " into " + data_directory + ". " + kept).c_str());
   std::puts("All nodes must be stopped and restored before you start one. Any other would bring the newer state back.");

@@ -35,6 +35,13 @@ const char* advice(int error) {
   }
 }
 
+std::optional<RenameFailure> sync_renames(const std::string& directory) {
+  const FileDescriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (opened.is_open() && (::fsync(opened.get()) == 0 || errno == EINVAL)) return std::nullopt;
+  const int error = errno;
+  return RenameFailure{directory, opened.is_open() ? "written" : "read", error, /*renamed=*/true};
+}
+
 }  // namespace
 
 std::string failure(const std::string& path, const char* action, int error) {
@@ -54,9 +61,13 @@ FileDescriptor create_file(const std::string& path) {
 
 Problem create_directory(const std::string& path, const std::string& parent) {
   if (::mkdir(path.c_str(), 0700) != 0) return errno == EEXIST ? Problem() : failure(path, "created", errno);
-  const FileDescriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (directory.is_open()) ::fsync(directory.get());  // some file systems cannot
+  sync_renames(parent);  // the directory is usable even if this fails
   return std::nullopt;
+}
+
+Problem sync_names_in(const std::string& directory) {
+  const auto failed = sync_renames(directory);
+  return failed ? failure(failed->path, failed->action, failed->error) : Problem();
 }
 
 int write_all(const FileDescriptor& file, std::string_view bytes) {
@@ -96,10 +107,7 @@ std::optional<RenameFailure> rename_durably(FileDescriptor& file, const std::str
     ::unlink(temporary.c_str());
     return RenameFailure{path, "written", error};
   }
-  const FileDescriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (opened.is_open() && (::fsync(opened.get()) == 0 || errno == EINVAL)) return std::nullopt;
-  error = errno;
-  return RenameFailure{directory, opened.is_open() ? "written" : "read", error, /*renamed=*/true};
+  return sync_renames(directory);
 }
 
 Problem publish(FileDescriptor& file, const std::string& temporary, const std::string& path,

@@ -38,6 +38,9 @@ FileDescriptor create_file(const std::string& path);
 /// Creates `path` durably in the directory `parent`, unless it exists.
 Problem create_directory(const std::string& path, const std::string& parent);
 
+/// Makes the names in a directory durable. Succeeds on file systems that cannot sync directories.
+Problem sync_names_in(const std::string& directory);
+
 /// Writes all bytes, even if the system accepts only a part at a time. Returns 0 or the errno.
 int write_all(const FileDescriptor& file, std::string_view bytes);
 

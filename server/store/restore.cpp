@@ -60,12 +60,6 @@ Problem copy_backup(const std::string& backup, const std::string& copy, const st
   return std::nullopt;
 }
 
-Problem sync_names_in(const std::string& directory) {
-  const FileDescriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (opened.is_open() && (::fsync(opened.get()) == 0 || errno == EINVAL)) return std::nullopt;
-  return failure(directory, "written", errno);
-}
-
 /// The renames of one restore, which it can take back.
 class Replacement {
  public:
@@ -133,7 +127,7 @@ class Replacement {
 Restored restore_snapshot(const std::string& backup, const std::string& directory,
                           const std::function<Problem(const std::string& path)>& verify) {
   std::error_code error;
-  std::filesystem::create_directories(directory, error);
+  const bool created = std::filesystem::create_directories(directory, error);
   if (error) return {directory + ": cannot be created: " + error.message()};
   const FileDescriptor lock = open_lock_of(directory);
   if (!lock.is_open()) return {failure(directory, "locked", errno)};
@@ -148,7 +142,7 @@ Restored restore_snapshot(const std::string& backup, const std::string& director
   if (!problem) problem = replacement.install(copy);
   const bool undone = problem && replacement.undo();
   remove_file(copy);
-  return {problem, undone ? "" : replacement.aside()};
+  return {problem, undone ? "" : replacement.aside(), created};
 }
 
 }  // namespace muster::store

@@ -10,6 +10,7 @@ namespace muster::store {
 struct Restored {
   Problem problem;
   std::string kept_in = {};  ///< the directory with the replaced files; empty if there were none
+  bool created = false;      ///< the data directory did not exist
 };
 
 /// Makes a copy of `backup` the only snapshot of a data directory, which is created if necessary. Refuses a directory
