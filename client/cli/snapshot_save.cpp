@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -11,6 +12,12 @@
 
 #include "client/cli/output.hpp"
 #include "client/cli/session.hpp"
+
+// The server needs xxHash, so packages have it. The command alone can be built without it.
+#if __has_include(<xxhash.h>)
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+#endif
 
 namespace muster::cli {
 namespace {
@@ -22,6 +29,38 @@ bool has_both_ends(std::string_view snapshot) {
   constexpr std::size_t end_bytes = 24;  // see server/store/snapshot_format.hpp
   return snapshot.size() >= 2 * end_bytes && snapshot.starts_with("MUSTERSN") &&
          snapshot.substr(snapshot.size() - end_bytes).starts_with("MUSTEREN");
+}
+
+/// The last 8 bytes are the checksum of all others, in little-endian order. Call has_both_ends() first.
+bool fails_checksum([[maybe_unused]] std::string_view snapshot) {
+#ifdef XXH_INLINE_ALL
+  const std::size_t covered = snapshot.size() - sizeof(std::uint64_t);
+  std::uint64_t stored = 0;
+  for (std::size_t at = snapshot.size(); at-- > covered;)
+    stored = stored << 8 | static_cast<unsigned char>(snapshot[at]);
+  return stored != XXH3_64bits(snapshot.data(), covered);
+#else
+  return false;
+#endif
+}
+
+/// Says why the snapshot of the session's node may be worse than an earlier backup. Empty if nothing suggests that.
+std::string sign_of_loss(Session& session) {
+  const auto ask = [&](const char* path) {
+    const auto response = session.admin().request({.path = path, .node = session.node()});
+    return response ? Document::parse(response->body) : Document();
+  };
+  const Document instances = ask("/v1/summary")["instances"];
+  const Document address = ask("/v1/peers")["address"];
+  const Document alerts = ask("/v1/alerts")["alerts"];
+  if (!instances || !address || !alerts) return "did not say whether its registry is empty or damaged";
+  for (const Document& alert : alerts.items()) {
+    for (const Document& name : alert["names"].items()) {
+      if (name.is("MusterDataDamaged") && alert["node"].is(address.text()))
+        return "reports MusterDataDamaged, so its snapshot may lack data";
+    }
+  }
+  return instances.number() == 0 ? "has an empty registry" : "";
 }
 
 /// Returns 0 or the errno.
@@ -70,6 +109,15 @@ int run_snapshot_save(const Arguments& arguments) {
   const std::string& snapshot = response->body;
   if (!has_both_ends(snapshot))
     throw Failure(exit_failed, session.node() + " did not send a whole snapshot; nothing was saved");
+  if (fails_checksum(snapshot))
+    throw Failure(exit_failed, "the snapshot from " + session.node() + " has a wrong checksum; nothing was saved");
+  if (const std::string sign = sign_of_loss(session); !sign.empty()) {
+    const std::string doubt = session.node() + " " + sign;
+    // A file without content, as from mktemp, is no backup.
+    if (std::filesystem::exists(path, ignored) && !std::filesystem::is_empty(path, ignored))
+      throw Failure(exit_failed, doubt + "; " + path + " is kept, and nothing was saved. To save it, use a new name");
+    note("warning: " + doubt + "; keep your earlier backups");
+  }
   if (const int error = replace_privately(path, snapshot))
     throw Failure(exit_failed, path + " cannot be written: " + std::generic_category().message(error));
   if (session.json()) {
@@ -83,16 +131,16 @@ int run_snapshot_save(const Arguments& arguments) {
 }  // namespace
 
 Command snapshot_save_command() {
-  return {
-      .name = "snapshot save",
-      .summary = "Save a backup of the registry to a file",
-      .description =
-          "It needs the roles read and operate. The file can contain secrets, so only its owner may read it. "
-          "`musterd snapshot inspect` verifies it, and `musterd snapshot restore` restores it.",
-      .parameters = {{.name = "FILE", .help = "It is replaced once the whole snapshot has arrived", .required = true},
-                     {.name = "--timeout", .value = "TIME", .help = "How long each node may take; the default is 60s"}},
-      .examples = {"muster snapshot save muster.snapshot"},
-      .run = run_snapshot_save};
+  return {.name = "snapshot save",
+          .summary = "Save a backup of the registry to a file",
+          .description =
+              "It needs the roles read and operate. The file can contain secrets, so only its owner may read it. "
+              "`musterd snapshot inspect` verifies it, and `musterd snapshot restore` restores it.",
+          .parameters =
+              {{.name = "FILE", .help = "It is replaced, unless the registry is empty or damaged", .required = true},
+               {.name = "--timeout", .value = "TIME", .help = "How long each node may take; the default is 60s"}},
+          .examples = {"muster snapshot save muster.snapshot"},
+          .run = run_snapshot_save};
 }
 
 }  // namespace muster::cli

@@ -201,7 +201,10 @@ std::variant<CommandLine, ExitCode> parse_command_line(int argc, const char* con
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error) == 0 ? exit_good : exit_refused;
-    print_mistake(error.what(), {argv, static_cast<std::size_t>(argc)});
+    const bool wants_save = snapshot.parsed() && argc > 2 && std::string_view(argv[2]) == "save";
+    print_mistake(
+        wants_save ? "use `muster snapshot save FILE`; musterd only inspects and restores a backup" : error.what(),
+        {argv, static_cast<std::size_t>(argc)});
     return exit_refused;
   }
   if (token_new.parsed()) return make_token(wanted);

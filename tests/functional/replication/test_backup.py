@@ -51,8 +51,12 @@ class Restore(unittest.TestCase):
         self.nodes = self.enterContext(cluster.Cluster(config=cluster.SNAPSHOTS))
         self.back_up, self.restore = commands()
 
+    def newest_backup(self):
+        return max(Path(self.folder).glob("backup/snapshot*"), default=Path(self.folder, "missing"))
+
     def run_at(self, node, lines):
-        variables = {"DATA": node.data_dir, "MUSTER_NODES": f"http://{node.address}",
+        variables = {"DATA": node.data_dir, "BACKUP": str(self.newest_backup()),
+                     "MUSTER_NODES": f"http://{node.address}",
                      "PATH": f"{Path(musterd.binary()).resolve().parent}:{os.environ['PATH']}"}
         done = subprocess.run(["sh", "-c", lines], cwd=self.folder, env={**os.environ, **variables},
                               capture_output=True, check=False)
@@ -60,7 +64,7 @@ class Restore(unittest.TestCase):
 
     def test_a_restore_without_a_backup_removes_nothing(self):
         self.fill_and_back_up()
-        Path(self.folder, "backup/snapshot").unlink()
+        shutil.rmtree(Path(self.folder, "backup"))
         with self.assertRaises(AssertionError):
             self.run_at(self.nodes[0], self.restore)
         self.assertTrue(list(Path(self.nodes[0].data_dir).glob("snapshot-*")))
@@ -90,7 +94,7 @@ class Restore(unittest.TestCase):
 
         def backed_up():
             self.run_at(self.nodes[0], self.back_up)
-            self.assertIn(b"newest", Path(self.folder, "backup/snapshot").read_bytes())
+            self.assertIn(b"newest", self.newest_backup().read_bytes())
         eventually(SOON_S, backed_up, "a backup with the last write")
         return saved | {"newest": ("UP", "red")}
 
@@ -162,6 +166,7 @@ class RestoreWithEarlierCommands(Restore):
 
     def test_they_restore_a_saved_snapshot(self):
         self.back_up = commands()[0]
+        self.back_up += 'mv "$BACKUP" backup/snapshot'
         self.check_restore(disks_lost=False)
 
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Goal: the commands that save, inspect and restore a snapshot never lose good data, and explain each refusal.
 Method: run them on one node, with damaged files, full disks and missing roles. test_backup.py restores a cluster."""
+import ctypes
 import http.server
 import os
 import subprocess
@@ -23,6 +24,12 @@ DATABASE = {"address": "127.0.0.5", "check": {"kind": "none"}}
 
 def files_in(folder):
     return {str(file.relative_to(folder)): file.read_bytes() for file in Path(folder).rglob("*") if file.is_file()}
+
+
+def with_checksum(data):
+    checksum = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
+    checksum.restype = ctypes.c_uint64
+    return data + checksum(data, ctypes.c_size_t(len(data))).to_bytes(8, "little")
 
 
 class Diskless(musterd.Daemon):
@@ -84,6 +91,7 @@ class Save(SnapshotTest):
             self.assertIn("services 1 instances 1", self.snapshot("inspect", self.file))
 
     def test_it_needs_both_roles_and_is_audited(self):
+        self.file.unlink()
         credentials, audit = Credentials(self.folder), self.folder / "audit"
         codes = {credentials.token("reader", "read", "register:*"): 4, credentials.token("operator", "operate"): 4,
                  credentials.token("backup", "read", "operate"): 0}
@@ -100,15 +108,37 @@ class Save(SnapshotTest):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
         self.nodes = f"http://127.0.0.1:{server.server_port}"
-        for body in (b"", b"<html>Please log in</html>", good[:-1]):
+        for body in (b"", b"<html>Please log in</html>", good[:-1], good.replace(b"leased", b"leaked")):
             server.body = body
             self.assertIn("nothing was saved", self.save(code=1).stderr)
             self.assertEqual(files_in(self.folder), {"backup": good})
-        server.body = good + bytes(65 << 20) + good
+        server.body = with_checksum(good + bytes(65 << 20) + good[:-8])
+        self.assertIn("did not say whether", self.save(code=1).stderr)
+        self.file.unlink()
         self.save()
         self.assertEqual(self.file.stat().st_size, len(server.body))
 
+    def check_only_a_new_name_is_saved(self, reason):
+        before = files_in(self.folder)
+        self.assertRegex(self.save(code=1).stderr, f"{reason}.*nothing was saved")
+        self.assertEqual(files_in(self.folder), before)
+        self.file = self.folder / "new"
+        self.assertRegex(self.save().stderr, f"warning: .*{reason}")
+        self.snapshot("inspect", self.file)
+
+    def test_an_empty_registry_replaces_no_backup(self):
+        self.stop()
+        self.node.restart(wipe=True)
+        self.check_only_a_new_name_is_saved("empty registry")
+
+    def test_a_damaged_registry_replaces_no_backup(self):
+        self.stop()
+        (self.data / "checked/durable.db").write_text("damaged" * 1000)
+        self.node.restart()
+        self.check_only_a_new_name_is_saved("MusterDataDamaged")
+
     def test_mistakes_are_explained(self):
+        self.assertIn("`muster snapshot save", self.snapshot("save", self.file, code=2))
         self.assertIn("regular file", self.muster("snapshot", "save", self.folder, code=2).stderr)
         self.assertIn("No such file", self.muster("snapshot", "save", self.folder / "no/file", code=1).stderr)
         self.assertIn("musterd snapshot restore", self.muster("snapshot", "restore", self.file, code=2).stderr)
@@ -153,6 +183,12 @@ class Restore(SnapshotTest):
         no_room = ["env", "--ignore-signal=XFSZ", "prlimit", "--fsize=50"]
         self.assertIn("free some space", self.restore(code=1, wrapper=no_room))
         self.assertEqual(files_in(self.data), before)
+
+    def test_it_says_whether_the_directory_existed(self):
+        self.data = self.folder / "mistyped"
+        self.assertIn("did not exist", self.restore())
+        self.data = self.folder
+        self.assertIn("had no earlier data", self.restore())
 
     def test_the_directory_of_a_running_node_is_refused(self):
         self.assertIn("stop all nodes", self.restore(code=1))
