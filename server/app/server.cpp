@@ -194,7 +194,8 @@ void Server::join_cluster() {
 }
 
 void Server::start_reporting() {
-  data_wait_.emplace(loop_, empty_mark_, configuration_.settings, registry_, *cluster_, snapshots_, audit_, log_);
+  data_wait_.emplace(loop_, empty_mark_, registry_.address_of(origin_.node), configuration_.settings, registry_,
+                     *cluster_, snapshots_, audit_, log_);
   const Snapshots* snapshots = snapshots_ ? &*snapshots_ : nullptr;
   damaged_data_.emplace(loop_, log_, registry_, cluster_->notices(), configuration_.settings.data_dir);
   // Their warnings are shown in this order.
@@ -284,7 +285,8 @@ core::Settings Server::core_settings_now() const {
 
 core::Settings Server::core_settings_at_start(const SavedState& saved) const {
   core::Settings out = core_settings_now();
-  out.served_before = saved.served_before;
+  // A node without peers decides whether to wait for its clients before it gets the records.
+  out.served_before = saved.served_before && !has_durable_instances(saved);
   out.clock_mark = saved.clock_mark;
   out.away = saved.away;
   out.import = parts::Parts::import_at_start(configuration_.settings);
@@ -308,9 +310,8 @@ api::Apis::Sources Server::api_sources() {
                             },
                         .recovery = recovery_actions()},
           .operations = {.ready = [this] { return status_->ready(); },
-                         .not_ready_reason = [this] { return status_->readyz_refusal(); },
-                         .metrics = [this](const auto& done) { metrics_->send(done); },
-                         .waits_for_data = [this] { return !data_wait_->reason().empty(); }}};
+                         .readyz_refusal = [this] { return status_->readyz_refusal(); },
+                         .metrics = [this](const auto& done) { metrics_->send(done); }}};
 }
 
 api::v1::RecoveryActions Server::recovery_actions() {

@@ -69,16 +69,25 @@ void print_troubles(const std::vector<Trouble>& troubles) {
   if (hidden > 0) print_line("And " + std::to_string(hidden) + " more: see `muster status --json`.");
 }
 
+/// A node that waits for the cluster's data serves clients, so only its alert shows that /readyz fails.
+bool is_reported_unready(const Document& status, const Document& node) {
+  return std::ranges::any_of(status["alerts"].items(), [&](const Document& alert) {
+    return joined(alert["names"]) == "MusterNodeDown" && !alert["node_absent"] &&
+           alert["node"].is(node["address"].text());
+  });
+}
+
 void print_totals(const Document& status, const std::string& node) {
   const Document summary = status["summary"];
   const auto peers = status["peers"]["peers"].items();
-  const auto ready = std::ranges::count_if(peers, [](const Document& peer) { return bool(peer["ready"]); });
+  const auto is_ready = [&](const Document& peer) { return peer["ready"] && !is_reported_unready(status, peer); };
+  const auto ready = std::ranges::count_if(peers, is_ready) + (is_reported_unready(status, status["peers"]) ? 0 : 1);
   const auto all = std::max<std::int64_t>(std::ssize(peers), status["peers"]["expected"].number());
   const std::string marks = counts_in(summary, {"unreachable", "late", "preserved", "drained"});
   const std::string statuses = counts_in(summary["statuses"], {"UP", "DOWN", "STARTING", "OUT_OF_SERVICE", "UNKNOWN"});
   const std::string health = counts_in(summary["health"], {"down", "degraded", "reduced", "ok"});
   Table table({"", ""});
-  table.add({"Nodes", std::to_string(ready + 1) + " of " + std::to_string(all + 1) + " ready, as seen by " + node});
+  table.add({"Nodes", std::to_string(ready) + " of " + std::to_string(all + 1) + " ready, as seen by " + node});
   if (const std::string java = java_peers_text(status["peers"]); !java.empty()) table.add({"Java servers", java});
   table.add({"Services", joined({joined({summary["services"].text(), health}, ": "),
                                  counts_in(summary["health"], {"gone", "ended"})},

@@ -66,6 +66,8 @@ class Registry {
 
   /// See core::Reader.
   virtual void notice(core::Reader reader) = 0;
+  /// A client has reported the result of a check that this node never knew. Unlike notice(), it affects only /readyz.
+  virtual void notice_unknown_check() {}
 
   // Each view includes every write that was completed before the call.
 

@@ -121,6 +121,8 @@ void Writes::finish(const Search& search, const Agents::Match& match) {
     access_.warn(*exchange.request.caller, "ambiguous Consul ID", why);
     return exchange.fail(409, why);
   }
+  if (search.by == By::check_id && !search.may_be_unknown && agents_.keys(search.by, search.id).empty())
+    registry_.notice_unknown_check();
   if (!registry_.ready()) return exchange.fail(503, starting);
   if (search.may_be_unknown && registry_.core().gauges().isolated)
     return exchange.fail(503, "This node is cut off from its peers, which may know the ID. Use another node.");

@@ -32,15 +32,15 @@ void health(const Sources&, const Exchange& exchange) {
 }
 
 void readiness(const Sources& sources, const Exchange& exchange) {
-  if (sources.ready() && !sources.waits_for_data()) return exchange.respond(momentary(200, "ready\n", plain_text));
-  Response response = problem_response(
-      {.status = 503,
-       .type = "not-ready",
-       .title = "Not ready",
-       .detail = exchange.request.may_read ? sources.not_ready_reason() : std::string(reason_needs_role),
-       .field = {},
-       .in = {},
-       .limit = {}});
+  const std::string refusal = sources.readyz_refusal();
+  if (refusal.empty()) return exchange.respond(momentary(200, "ready\n", plain_text));
+  Response response = problem_response({.status = 503,
+                                        .type = "not-ready",
+                                        .title = "Not ready",
+                                        .detail = exchange.request.may_read ? refusal : std::string(reason_needs_role),
+                                        .field = {},
+                                        .in = {},
+                                        .limit = {}});
   response.add_header("Cache-Control", "no-store");
   exchange.respond(std::move(response));
 }
@@ -116,7 +116,7 @@ void OperationsApi::handle(const Request& request, Responder& responder) {
   if (path.empty() || (path == "*" && request.method == Method::options)) path = "/";
   const auto [route, allowed] = find_route(routes, request.method, segments_of(path));
   const bool of_liveness = path == "/healthz" || path == "/actuator/health/liveness";
-  const auto is_ready = [&] { return sources_.ready() && !(path == "/readyz" && sources_.waits_for_data()); };
+  const auto is_ready = [&] { return path == "/readyz" ? sources_.readyz_refusal().empty() : sources_.ready(); };
   if (is_health_check(request.method, allowed) && !of_liveness && !is_ready())
     return responder.respond(momentary(503, "not ready\n", plain_text));
   if (route == nullptr) return responder.respond(allowed.empty() ? no_such_path(path) : only_allowed(request, allowed));

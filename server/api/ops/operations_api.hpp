@@ -12,12 +12,11 @@ namespace muster::api::ops {
 
 /// Functions of `server/app` that return the content. Called on the loop of the session.
 struct Sources {
-  std::function<bool()> ready;  ///< /readyz; false while starting and while draining
-  std::function<std::string()> not_ready_reason;
+  std::function<bool()> ready;  ///< whether it serves clients; false while starting and while draining
+  /// Why /readyz responds with 503, or an empty text. A node that serves clients may refuse too, to stop a rollout.
+  std::function<std::string()> readyz_refusal;
   /// Passes Prometheus text, version 0.0.4, to `done`, before or after the call returns.
   std::function<void(std::function<void(std::string)> done)> metrics;
-  /// Only /readyz fails for this, so that a rollout stops. `not_ready_reason` explains it too.
-  std::function<bool()> waits_for_data = [] { return false; };
 };
 
 /// Serves /healthz, /readyz, /metrics, /openapi.json, Spring's /actuator/health, and a page at / that lists all paths.

@@ -33,10 +33,11 @@ std::optional<store::EmptyMark> mark_empty_start(const config::Settings& setting
   return mark;
 }
 
-DataWait::DataWait(boost::asio::io_context& loop, const std::optional<store::EmptyMark>& mark,
+DataWait::DataWait(boost::asio::io_context& loop, const std::optional<store::EmptyMark>& mark, std::string own_address,
                    const config::Settings& settings, const RegistryLoop& registry, Cluster& cluster,
                    const std::optional<Snapshots>& snapshots, std::optional<Audit>& audit, Log& log)
-    : settings_(settings),
+    : own_address_(std::move(own_address)),
+      settings_(settings),
       registry_(registry),
       cluster_(cluster),
       snapshots_(snapshots),
@@ -101,9 +102,10 @@ EmptyStart::View DataWait::view() const {
   const core::Monotonic now = Clock::monotonic();
   const core::RefillView refill = registry_.core().refill();
   EmptyStart::View out{.since_start = now - started_,
-                       .saw_sign = refill.saw_sign,
+                       .saw_sign = refill.saw_sign || registry_.saw_unknown_check(),
                        .refill_complete = refill.phase == peer::RefillPhase::complete,
                        .absent = absent_peers(cluster_.peers().status())};
+  std::erase(out.absent.silent, own_address_);  // it looks silent until the node has dialed itself
   const auto& links = cluster_.data_reports().links();
   for (const core::PeerView& other : registry_.peers_now()) {
     const auto found = links.find(other.origin);
@@ -123,11 +125,11 @@ EmptyStart::View DataWait::view() const {
 }
 
 void DataWait::publish() {
-  const bool waited = !reason_.empty();
+  const std::string before = reason_;
   const bool waits = start_.waits() && settings_.cluster.wait_for_data;
   reason_ = waits ? reason_to_wait_for(start_.awaited()) : "";
-  if (waits && !waited) log_->warn("/readyz responds with 503: {}", reason_);
-  if (waited && !waits) log_->info("the node no longer waits for the cluster's data");
+  if (waits && reason_ != before) log_->warn("/readyz responds with 503: {}", reason_);
+  if (!waits && !before.empty()) log_->info("the node no longer waits for the cluster's data");
   cluster_.data_reports().set_own(start_.report());
   save();
 }

@@ -28,9 +28,9 @@ std::optional<store::EmptyMark> mark_empty_start(const config::Settings& setting
 class DataWait final : public parts::Reporter {
  public:
   /// `mark` is the result of mark_empty_start(). The references must outlive this object, and `settings` may change.
-  DataWait(boost::asio::io_context& loop, const std::optional<store::EmptyMark>& mark, const config::Settings& settings,
-           const RegistryLoop& registry, Cluster& cluster, const std::optional<Snapshots>& snapshots,
-           std::optional<Audit>& audit, Log& log);
+  DataWait(boost::asio::io_context& loop, const std::optional<store::EmptyMark>& mark, std::string own_address,
+           const config::Settings& settings, const RegistryLoop& registry, Cluster& cluster,
+           const std::optional<Snapshots>& snapshots, std::optional<Audit>& audit, Log& log);
 
   /// Why the node waits at this moment. Empty if it does not.
   std::string reason();
@@ -51,6 +51,7 @@ class DataWait final : public parts::Reporter {
   void publish();
   void save();
 
+  const std::string own_address_;
   const config::Settings& settings_;
   const RegistryLoop& registry_;
   Cluster& cluster_;

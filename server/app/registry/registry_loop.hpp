@@ -90,6 +90,8 @@ class RegistryLoop final : public api::Registry {
   }
   bool ready() const override { return node_.state() == core::NodeState::ready; }
   void notice(core::Reader reader) override { notify(reader); }
+  void notice_unknown_check() override { saw_unknown_check_ = true; }
+  bool saw_unknown_check() const { return saw_unknown_check_; }
   core::ServiceViewPtr service(std::string_view name) const override { return node_.service(name); }
   core::RegistryViewPtr registry() override { return node_.registry(); }
   core::DeltaViewPtr delta() override { return node_.delta(); }
@@ -159,6 +161,7 @@ class RegistryLoop final : public api::Registry {
   core::RequestId last_id_ = 0;
   /// Requests that the core did not reply to at once.
   std::unordered_map<core::RequestId, std::function<void(core::Outcome)>> open_;
+  bool saw_unknown_check_ = false;
 };
 
 }  // namespace muster::app

@@ -225,6 +225,10 @@ void add_database(const std::string& directory, core::WallMs now_ms, SavedState&
 
 }  // namespace
 
+bool has_durable_instances(const SavedState& saved) {
+  return std::ranges::any_of(saved.later_writes, [](const auto& item) { return core::is_live(item.record); });
+}
+
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log) {
   SavedState saved;
   const auto mark = store::ClockMark(directory).read();
@@ -256,9 +260,11 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   if (saved.found)
     log->info("restored file={} age_s={} records={} bytes={}", read.file,
               std::max<core::WallMs>(now_ms - read.written_wall_ms, 0) / 1000, saved.records.size(), read.bytes);
-  else if (saved.served_before)
-    log->warn("this data directory has been used before but has no valid snapshot: starting with an empty registry");
   add_database(directory, now_ms, saved, log);
+  if (saved.served_before)
+    log->warn("this data directory has been used before but has no valid snapshot: starting with {}",
+              saved.later_writes.empty() ? "an empty registry"
+                                         : "only the durable data; other instances return with their next heartbeat");
   return saved;
 }
 

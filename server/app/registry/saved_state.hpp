@@ -29,6 +29,9 @@ struct SavedState {
   std::chrono::milliseconds away{0};  ///< time since the earlier boot was last known to run
 };
 
+/// Whether `later_writes` has an instance that is registered.
+bool has_durable_instances(const SavedState& saved);
+
 /// Reads the newest valid snapshot, and logs which ones are damaged, and which records cannot be used. Blocks. Throws
 /// parts::StartRefused if the process lacks the right or the resources to open one.
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log);

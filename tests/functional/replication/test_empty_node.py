@@ -8,10 +8,13 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+sys.path += [str(Path(__file__).resolve().parents[2] / folder) for folder in ("compatibility", "support")]
 
 import cluster
 import musterd
+from consul_calls import consul_port
 from eureka import an_instance
+from http_exchange import Connection
 from java_server import JavaServer
 from muster_command import CommandTest, path, register, url
 from musterd import eventually
@@ -78,6 +81,7 @@ class LastCopyIsSilent(EmptyNodes):
         node = self.first
         status = self.muster("status", MUSTER_NODES=url(node)).stdout
         self.assertNotIn("with an empty disk", status)
+        self.soon(lambda: self.assertIn("0 of 3 ready", self.muster("status", MUSTER_NODES=url(node)).stdout))
         for text in (node.get("/readyz").text, node.get("/v1/node").text, status):
             self.assertRegex(text, f"started empty.*{self.third.address}.*stop-waiting.*wait_for_data")
         node.wait_for_log("started empty")
@@ -99,6 +103,7 @@ class LastCopyIsSilent(EmptyNodes):
         self.all.together(cluster.Node.crash, self.two)
         self.start_serving(self.first)
         self.assertEqual((self.first.ids("orders"), self.first.get("/readyz").status), (["meanwhile"], 503))
+        self.assertNotIn(self.first.address, self.first.wait_for_log("silent peers.*If that is lost")[0])
         self.start_serving(self.second, wipe=True)
         self.assertEqual(self.second.get("/readyz").status, 503)
 
@@ -141,6 +146,19 @@ class OtherStarts(EmptyNodes):
         register(self.first, "orders", "new")
         self.assertEqual(self.first.put(path("orders", "new") + "/renew").status, 204)
         self.expect_readyz(200, *self.two)
+
+    def test_a_report_for_an_unknown_ttl_check_is_evidence_only_for_readyz(self):
+        self.make("--consul-listen", "127.0.0.1:0")
+        self.silence_third()
+        self.start_serving(*self.two)
+        with Connection(consul_port(self.first)) as consul:
+            consul.exchange("PUT", "/v1/agent/check/deregister/other")
+            self.assertEqual(self.first.get("/readyz").status, 200)
+            self.assertEqual(consul.exchange("PUT", "/v1/agent/check/pass/service:a").status, 404)
+            self.expect_readyz(503, *self.two)
+            for route in ("/v1/status/leader", "/v1/health/service/web"):
+                self.assertEqual(consul.exchange("GET", route).status, 200)
+        self.assertNotIn("refilling", self.first.get("/v1/node").text)
 
     def test_a_move_from_eureka_is_ready_although_a_peer_is_silent(self):
         java = self.enterContext(JavaServer(an_instance("ORDERS", "moved")))

@@ -15,7 +15,7 @@ struct Ops {
   api::Access access;
   api::ops::OperationsApi api{access,
                               {.ready = [this] { return ready; },
-                               .not_ready_reason = [] { return std::string("The node is draining."); },
+                               .readyz_refusal = [this] { return std::string(ready ? "" : "The node is draining."); },
                                .metrics = [](auto done) { done("muster_instances 1\n"); }}};
 
   Answer call(const std::string& method, const std::string& target) {
