@@ -95,6 +95,15 @@ std::string Session::doubt_about(const std::string& service, const std::string& 
   return shown_service(service) + " has no instance \"" + id + "\"" + did_you_mean(id, ids);
 }
 
+bool Session::may_lack_writes() {
+  const auto response = admin_.request({.path = "/v1/peers", .node = node_});
+  if (!response) return true;
+  const Document cluster = Document::parse(response->body);
+  const std::vector<Document> peers = cluster["peers"].items();
+  return std::ssize(peers) < cluster["expected"].number() ||
+         std::ranges::any_of(peers, [](const Document& peer) { return !peer["linked"]; });
+}
+
 Document Session::source() const {
   return Document::object({{"url", node_}, {"isolated", Document::boolean(isolated_)}});
 }
@@ -127,6 +136,7 @@ Failure failure_of(const Error& error) {
     return {exit_failed, "the nodes run an earlier release, which lacks what this command needs; upgrade musterd (" +
                              error.message + ")"};
   }
+  if (error.problem == "not-saved") return {exit_failed, error.message};
   const int code = Failure(error).code();
   if (error.status == 401)
     return {code, error.message + " The command sends the token of MUSTER_TOKEN_FILE or MUSTER_TOKEN."};

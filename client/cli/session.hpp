@@ -31,6 +31,9 @@ class Session {
   /// these nodes. Returns false, with a warning, if no node is ready.
   bool prefer_ready_node();
 
+  /// Whether node() lacks the link to a peer, which may have accepted writes that it does not show.
+  bool may_lack_writes();
+
   /// Passes each page of /v1/services or /v1/instances to `take`.
   void read_pages(const std::string& path, Admin::Query query, const std::function<void(const Document&)>& take);
 

@@ -55,6 +55,7 @@ void plan_registrations(Session& session, const std::vector<Document>& entries, 
           row.with("action", "update").with("before", "another " + first_of({fields.begin(), fields.end()})));
     } else {
       batch.kept.push_back(row.with("before", "the same"));
+      batch.as_wanted.push_back(row);
     }
   }
 }

@@ -22,6 +22,24 @@ struct BatchResult {
   std::string last_warning;
 };
 
+void note_warning(const Admin::Response& response, BatchResult& result) {
+  if (!response.warning.empty() && std::exchange(result.last_warning, response.warning) != response.warning)
+    note("warning: " + response.warning);
+}
+
+void reaffirm(Session& session, const Batch& batch, BatchResult& result) {
+  if (batch.as_wanted.empty() || !session.may_lack_writes()) return;
+  for (const Document& instance : batch.as_wanted) {
+    const auto response = batch.write(instance["service"].text(), instance["id"].text());
+    if (response) {
+      note_warning(*response, result);
+    } else if (!is_one_of(response.error().problem, {"unknown-instance", "cancelled"})) {
+      result.error = response.error();
+      return;
+    }
+  }
+}
+
 Document write_one(Session& session, const Batch& batch, const Document& row, BatchResult& result) {
   const auto response = batch.write(row["service"].text(), row["id"].text());
   if (!response) {
@@ -38,8 +56,7 @@ Document write_one(Session& session, const Batch& batch, const Document& row, Ba
   }
   session.heard(response->node, response->isolated);
   ++result.done;
-  if (!response->warning.empty() && std::exchange(result.last_warning, response->warning) != response->warning)
-    note("warning: " + response->warning);
+  note_warning(*response, result);
   if (response->isolated) ++result.isolated;
   if (response->acknowledged.find("no peer in time") != std::string::npos) ++result.unconfirmed;
   return row.with("result", "done")
@@ -95,6 +112,7 @@ void run_batch(Session& session, const Arguments& arguments, const Batch& batch)
     if (instance["action"]) row = row.with("action", instance["action"]);
     result.rows.push_back(dry_run || result.stopped ? row : write_one(session, batch, row, result));
   }
+  if (!dry_run && !result.stopped) reaffirm(session, batch, result);
   progress.clear();
   if (session.json()) {
     for (const Document& one : batch.kept) {

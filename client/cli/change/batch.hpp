@@ -13,7 +13,10 @@ struct Batch {
   std::string participle = {};           ///< `drained`.
   std::vector<Document> instances = {};  ///< If their writes differ, each has a member `action`.
   std::vector<Document> kept = {};       ///< Selected, but left as they are.
-  std::string refusal = {};              ///< Why nothing may be written. A dry run shows its plan all the same.
+  /// These seem to need no write. While a peer is absent they get it all the same, without a row in the output, so
+  /// that it wins over an earlier write at that peer.
+  std::vector<Document> as_wanted = {};
+  std::string refusal = {};  ///< Why nothing may be written. A dry run shows its plan all the same.
   bool stops_at_failure = false;
   std::function<Result<Admin::Response>(const std::string& service, const std::string& id)> write = {};
   /// Says what the write replaces.

@@ -20,12 +20,27 @@ std::string refusal_to_cancel(Session& session, const Document& instance) {
          "; nothing was changed. Add --force to cancel all the same";
 }
 
+/// A removal takes effect before it is stored, and only its repetition tells whether it still waits for a disk.
+void cancel_unlisted(Session& session, const Arguments& arguments) {
+  if (arguments.has("--dry-run")) nothing_selected(session, arguments);
+  const std::string service = arguments.text("SERVICE");
+  const std::string id = arguments.text("ID");
+  const auto response = session.admin().cancel(service, id);
+  if (!response && response.error().kind == ErrorKind::refused) nothing_selected(session, arguments);
+  run_batch(session, arguments,
+            {.participle = "cancelled",
+             .instances = std::vector<Document>(1, Document::object({{"service", service}, {"id", id}})),
+             .write = [&](const auto&, const auto&) { return response; },
+             .before = state_before});
+}
+
 int run_cancel(const Arguments& arguments) {
   Session session(arguments);
   const std::string service = arguments.text("SERVICE");
   const auto found = session.admin().instance(service, arguments.text("ID"));
   if (!found && is_one_of(found.error().problem, {"unknown-instance", "unknown-service"})) {
-    nothing_selected(session, arguments);
+    cancel_unlisted(session, arguments);
+    return exit_done;
   }
   // A token may allow the cancel, but no reads.
   const bool blind = !found && found.error().problem == "forbidden" && !arguments.has("--dry-run");

@@ -76,6 +76,8 @@ int run_drain(const Arguments& arguments) {
   if (!arguments.has("ID")) note("instances that register later with new ids are not covered; run this again for them");
   if (arguments.has("--host"))
     note("--host knows only the addresses that instances have registered with that name; for others use --address");
+  if (!kept.empty() && session.may_lack_writes())
+    note("warning: an absent node may have ended a drain that was kept; --replace makes sure that it holds");
   report_kept(kept, drain);
   return exit_done;
 }

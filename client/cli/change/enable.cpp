@@ -15,7 +15,12 @@ int run_enable(const Arguments& arguments) {
   const std::vector<Document> selected = select_for_write(session, arguments).instances;
   if (selected.empty()) nothing_selected(session, arguments);
   for (const Document& one : selected) {
-    if (!one["status"].is("OUT_OF_SERVICE")) continue;
+    if (!one["status"].is("OUT_OF_SERVICE")) {
+      const bool is_enabled =
+          !one["override"] || (one["reported_status"].is("OUT_OF_SERVICE") && one["status"].is("UP"));
+      if (arguments.has("ID") && is_enabled) batch.as_wanted.push_back(one);
+      continue;
+    }
     const bool is_meant = arguments.has("ID") || (is_disabled(one) && !one["override"]);
     (is_meant ? batch.instances : batch.kept).push_back(one);
   }

@@ -61,7 +61,11 @@ int run_undrain(const Arguments& arguments) {
                 [&](const Document& row) { return seen.contains(key_of(row)) || !has_reason(row, arguments); });
   if (rows.empty() && absent.doubtful.empty()) nothing_to_undrain(session, arguments);
   for (const Document& row : rows) {
-    if (!row["override"]) continue;
+    if (!row["override"]) {
+      // The write would also end an unseen drain with another reason.
+      if (!arguments.has("--reason")) batch.as_wanted.push_back(row);
+      continue;
+    }
     const bool ends = has_reason(row, arguments) && (is_drained(row) || arguments.has("ID"));
     (ends ? batch.instances : batch.kept).push_back(row);
   }

@@ -40,6 +40,10 @@ bool lacks_route(const Error& error) {
 Result<Reply> NodeFailures::judge(const std::string& node, const HttpResponse& response) {
   const auto refused = refusal_in(response);
   if (response.status == 429 || (response.status == 503 && status_ == 0)) status_ = response.status;
+  if (response.status == 507 && reply_of(node, response).problem == "not-saved") {
+    not_saved_ = refusal(reply_of(node, response));
+    not_saved_->kind = ErrorKind::unavailable;
+  }
   if (!refused) return classify(node, response, /*tagged=*/false);
   if (!refusal_ || !lacks_route(*refused)) refusal_ = refused;
   if (lacks_route(*refused)) return *refused;
@@ -52,6 +56,8 @@ Result<Reply> NodeFailures::judge(const std::string& node, const HttpResponse& r
 }
 
 Error NodeFailures::error() const {
+  // After a removal that is not stored, the next node may only say that it has no such instance.
+  if (not_saved_ && (!refusal_ || refusal_->status == 404)) return *not_saved_;
   if (refusal_) return *refusal_;
   const std::string reasons = reasons_.empty() ? "every node sent Retry-After, so the client must wait" : reasons_;
   Error error(ErrorKind::unavailable, "no node can serve the request (" + reasons + ")");

@@ -23,7 +23,8 @@ class NodeFailures {
  private:
   std::string reasons_;
   std::optional<Error> refusal_;
-  int status_ = 0;  ///< 429 or 503, if a node could not serve now.
+  std::optional<Error> not_saved_;  ///< No disk took the write, which may have taken effect all the same.
+  int status_ = 0;                  ///< 429 or 503, if a node could not serve now.
 };
 
 /// The connections of an Admin or a Watch. Its loop runs only while a thread waits for a result.
