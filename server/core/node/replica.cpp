@@ -8,6 +8,7 @@
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/status_rules.hpp"
+#include "server/core/values/write_times.hpp"
 
 namespace muster::core {
 namespace {
@@ -35,6 +36,8 @@ bool has_other_drain(const Record& before, const Record& record) {
 void Replica::restore(const KeyedRecord& item) {
   records_.clock().observe(newest(item.record));
   records_.clock().own(newest(item.record).clock);
+  if (const Version last = newest(item.record); item.record.extensions)
+    records_.clock().resume(last, time_of_write(item.record, last), time_.wall_ms());
   replication_.note_transferred(item.record);
   Slot& slot = records_.slot(item.key);
   install(slot, merge(slot.entry->record, item.record));  // a snapshot may have a record in two parts

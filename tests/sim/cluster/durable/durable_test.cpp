@@ -273,6 +273,25 @@ TEST_CASE("durable: a node defends what it saw pass before its restart") {
   CHECK_NOTHROW(remove_at_one_side(/*other_restarts=*/true));
 }
 
+TEST_CASE("durable: a restart keeps the order of writes while the versions are ahead of the clocks") {
+  Trio all;
+  all.a.kill();
+  all.a.clock().step_wall(150s);
+  all.a.start();
+  all.write(all.a, checked(all.a, "ahead"));
+  all.a.kill();
+  all.cluster.run_for(2s);
+  all.write(all.b, draining("why"));
+  all.c.kill();
+  all.split();
+  all.cluster.run_for(20s);
+  all.c.start();
+  all.write(all.b, cancel("db"));
+  all.write(all.c, checked(all.c, "db"));
+  all.heal();
+  CHECK(lists(all.b, key("db")));
+}
+
 TEST_CASE("durable: checks that come and go do not grow a record") {
   Trio all;
   for (int i = 0; i < 100; ++i) {
