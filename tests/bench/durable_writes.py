@@ -1,5 +1,6 @@
 """Measures durable writes of one node beside one member of etcd, on one disk. Called by `tests/bench/run durable`."""
 import argparse
+import contextlib
 import itertools
 import os
 import statistics
@@ -47,18 +48,31 @@ def stored(server):
     return document(server.port, "/v1/summary")["statuses"]["UP"]
 
 
-def measure(name, size, options):
-    """Yields each number of writers with its result. etcd gets the better of one connection and one for each writer."""
-    with tempfile.TemporaryDirectory(dir=options.disk) as folder:
+@contextlib.contextmanager
+def filled(name, size, disk):
+    with tempfile.TemporaryDirectory(dir=disk) as folder:
         peers = [f"http://127.0.0.1:{free_port()}"]
         with etcd_servers.Member(folder, None, 0, peers) if name == "etcd" else Musterd(folder) as server:
             write(server, size=size, writers=max(WRITERS), connections=max(WRITERS))
-            for writers in WRITERS:
-                yield writers, max(write(server, size=size, writers=writers, connections=count, seconds=options.seconds)
-                                   for count in ({1, writers} if name == "etcd" else {writers}))
+            yield server
             server.stop(at_once=True)
             if (found := stored(server.start())) != size:
                 raise SystemExit(f"after a kill, {name} has {found} of {size} instances")
+
+
+def measure(servers, options):
+    """The rounds of each server, size and number of writers. They are short, since a disk's speed changes within
+    seconds. etcd gets the better of one connection for all writers, and one for each."""
+    order = [(name, size, writers, connections) for writers in WRITERS for name, size in servers
+             for connections in ({1, writers} if name == "etcd" else {writers})]
+    rounds = defaultdict(list)
+    for _ in range(options.rounds):
+        for name, size, writers, connections in order:
+            rounds[name, size, writers, connections].append(write(
+                servers[name, size], size=size, writers=writers, connections=connections, seconds=options.seconds))
+        order.reverse()
+    order.sort(key=lambda row: statistics.median(one.rate for one in rounds[row]))
+    return {row[:3]: rounds[row] for row in order}
 
 
 def syncs_per_second(folder, count=500):
@@ -95,18 +109,14 @@ def report(results):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rounds", type=int, default=4)
-    parser.add_argument("--seconds", type=float, default=2, help="of each measurement")
+    parser.add_argument("--rounds", type=int, default=20)
+    parser.add_argument("--seconds", type=float, default=0.5, help="of each measurement")
     parser.add_argument("--disk", type=Path, default=PROGRAM.parent, help="a folder on the disk to measure")
     options = parser.parse_args()
-    results, syncs = defaultdict(list), []
-    order = list(itertools.product(SIZES, ("musterd", "etcd")))
-    for _ in range(options.rounds):
-        syncs.append(syncs_per_second(options.disk))
-        for size, name in order:
-            for writers, result in measure(name, size, options):
-                results[name, size, writers].append(result)
-        order.reverse()
+    syncs = [syncs_per_second(options.disk) for _ in range(3)]
+    with contextlib.ExitStack() as stack:
+        results = measure({(name, size): stack.enter_context(filled(name, size, options.disk))
+                           for size in SIZES for name in ("musterd", "etcd")}, options)
     print(*surroundings.of_this_run().values(), sep="; ")
     print(f"The disk syncs {spread(syncs, ',.0f')} appends of 4 KiB a second.")
     report(results)
