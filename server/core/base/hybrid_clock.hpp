@@ -50,15 +50,6 @@ class HybridClock {
       last_ = std::min(last_ + clock_at(span.count() / 2000), clock_last);
   }
 
-  /// Call it at the start for a stored version, with the time of its write. If the version was ahead, the clock moves
-  /// to where
-  /// pass_time() has brought those of the nodes that kept running.
-  void resume(const model::Version& version, WallMs written_ms, WallMs wall_ms) {
-    const std::uint64_t resumed = version.clock + clock_at((wall_ms - written_ms) / 2);
-    if (resumed > clock_at(wall_ms) + clock_at(usual_lead_max_ms))
-      last_ = std::max(last_, std::min(resumed, clock_last));
-  }
-
   /// The greatest clock that was created or received.
   std::uint64_t last() const { return last_; }
 
@@ -78,7 +69,7 @@ class HybridClock {
   static constexpr unsigned counter_bits = 16;
   static constexpr std::uint64_t clock_last = model::clock_max - 1;
   static constexpr WallMs wall_ms_max = static_cast<WallMs>(model::clock_max >> counter_bits) - 365 * ahead_max_ms;
-  static constexpr WallMs usual_lead_max_ms = 1'000;  ///< above the usual skew, and below the lead of a stored mark
+  static constexpr WallMs usual_lead_max_ms = 10'000;  ///< above the usual skew, and below the lead of a stored mark
 
   model::Origin origin_;
   std::uint64_t last_ = 0;

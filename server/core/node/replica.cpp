@@ -31,13 +31,24 @@ bool has_other_drain(const Record& before, const Record& record) {
          before.override_->version != record.override_->version;
 }
 
+/// Restarts of 0.3.0 leave the versions minutes ahead. Returns to where HybridClock::pass_time() has since brought the
+/// clocks of the nodes that kept running, or zero. A greater lead is that of a wrong clock, which says nothing about
+/// the time since.
+Version resumed_version(const Record& record, WallMs now_ms) {
+  constexpr WallMs lead_max_ms = 600'000;
+  const Version last = newest(record);
+  const WallMs written_ms = time_of_write(record, last), half_age_ms = (now_ms - written_ms) / 2;
+  const WallMs lead_ms = static_cast<WallMs>(HybridClock::physical_ms(last)) - written_ms;
+  if (lead_ms > lead_max_ms || lead_ms <= half_age_ms) return {};
+  return {last.clock + HybridClock::clock_at(half_age_ms), last.origin};
+}
+
 }  // namespace
 
 void Replica::restore(const KeyedRecord& item) {
   records_.clock().observe(newest(item.record));
   records_.clock().own(newest(item.record).clock);
-  if (const Version last = newest(item.record); item.record.extensions)
-    records_.clock().resume(last, time_of_write(item.record, last), time_.wall_ms());
+  if (item.record.extensions) records_.clock().observe(resumed_version(item.record, time_.wall_ms()));
   replication_.note_transferred(item.record);
   Slot& slot = records_.slot(item.key);
   install(slot, merge(slot.entry->record, item.record));  // a snapshot may have a record in two parts

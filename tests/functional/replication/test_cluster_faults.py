@@ -294,8 +294,9 @@ class FullDisk(unittest.TestCase):
                 self.assertEqual(len(node.ids("full")), 100)
                 self.assertLess(node.put("/v1/services/full/instances/i1/renew").status, 300)
                 time.sleep(0.1)
+            node.wait_for_log("error this node cannot store")
             errors = [line for line in node.lines if " error " in line]
-            self.assertEqual(len(errors), 1, errors)
+            self.assertEqual(len(errors), 2, errors)  # one for the snapshots, and one for the database
             os.unlink(node.inside("data/ballast"))
             node.put("/v1/services/full/instances/more", {})
             node.wait_for_log("snapshots can be written again")

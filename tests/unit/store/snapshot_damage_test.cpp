@@ -1,5 +1,7 @@
 // Goal: damaged data is never delivered. A damaged generation is renamed, and the older one is used. Method: damage a
 // small file in every single place, beside an older generation that is complete.
+#include <filesystem>
+
 #include "server/store/snapshot_format.hpp"
 #include "tests/unit/store/faults.hpp"
 #include "tests/unit/store/store_support.hpp"
@@ -24,6 +26,7 @@ class TwoGenerations {
 
   /// Returns why generation 2 is refused when it has this content. Fails the test if generation 1 is not used instead.
   std::string refusal_of(const std::string& damaged) const {
+    std::filesystem::remove(newest + ".damaged");  // of the last call
     put_file(newest, damaged);
     Collected sink;
     const SnapshotReading reading = read_snapshot(directory.path, sink);
@@ -154,7 +157,7 @@ TEST_CASE("a generation that the sink finds incomplete is refused") {
   CHECK_THAT(reading.refused.at(0), Contains("is undamaged, but some of its content is missing"));
 }
 
-TEST_CASE("if both generations are damaged, none is used, both are reported and the newer one is kept") {
+TEST_CASE("if both generations are damaged, none is used, and both are reported and kept") {
   const TwoGenerations two;
   put_file(two.newest, two.content.substr(1));
   put_file(two.directory / "snapshot-000000000001", "");
@@ -164,11 +167,12 @@ TEST_CASE("if both generations are damaged, none is used, both are reported and 
   CHECK(sink.begun == 0);
   REQUIRE(reading.refused.size() == 2);
   CHECK_THAT(reading.refused[0], Contains("snapshot-000000000002: is not a snapshot"));
-  CHECK_THAT(reading.refused[1], Contains("snapshot-000000000001: is cut off; it was deleted"));
-  CHECK(two.directory.names() == Names{"snapshot-000000000002.damaged"});
+  CHECK_THAT(reading.refused[1], Contains("snapshot-000000000001: is cut off; it is kept as"));
+  CHECK(two.directory.names() == Names{"snapshot-000000000001.damaged", "snapshot-000000000002.damaged"});
 
   CHECK(write_snapshot(two.directory.path, {"new"}) == std::nullopt);
-  CHECK(two.directory.names() == Names{"snapshot-000000000002.damaged", "snapshot-000000000003"});
+  CHECK(two.directory.names() ==
+        Names{"snapshot-000000000001.damaged", "snapshot-000000000002.damaged", "snapshot-000000000003"});
 }
 
 TEST_CASE("a file that cannot be opened is skipped and stays; a file that cannot be read is renamed") {
