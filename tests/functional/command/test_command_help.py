@@ -44,7 +44,8 @@ class Help(CommandTest):
             examples = self.muster("help", *name.split()).stdout.split("Examples:\n")[1].splitlines()
             self.assertTrue(examples, name)
             for example in examples:
-                words = shlex.split(example.replace(file.name, str(file)).replace("https://10.0.0.3:8761", closed_url()))
+                local = example.replace("https://10.0.0.3:8761", closed_url())
+                words = shlex.split(local.replace(file.name, str(file)))
                 self.muster(*words[words.index("muster") + 1:], code=3)
 
     def test_mistakes_are_explained(self):

@@ -74,7 +74,8 @@ class LaterWrite(unittest.TestCase):
         for node in nodes:
             instances = node.get(f"/v1/instances?service={name}").json()["instances"]
             # Nothing listens at the port of Nacos's instances, so their checks fail.
-            self.assertEqual([one["reported_status" if name == "disabled" else "status"] for one in instances], statuses)
+            field = "reported_status" if name == "disabled" else "status"
+            self.assertEqual([one[field] for one in instances], statuses)
 
 
 if __name__ == "__main__":

@@ -22,7 +22,8 @@ class Outages(CommandTest):
         here, absent = nodes
         self.nodes = url(here)
         file = Path(self.enterContext(tempfile.TemporaryDirectory()), "instances.json")
-        file.write_text(json.dumps([{"service": "filed", "id": "i", "address": "127.0.0.1", "check": {"kind": "none"}}]))
+        filed = {"service": "filed", "id": "i", "address": "127.0.0.1", "check": {"kind": "none"}}
+        file.write_text(json.dumps([filed]))
         self.muster("apply", file)
         stays_drained = {"named": False, "whole": False, "enabled": False, "dry": True, "reason": True}
         for name in (*stays_drained, "kept"):
