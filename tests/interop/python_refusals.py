@@ -82,7 +82,7 @@ def run_client(pipe, settings):
                           renewal_interval_in_secs=interval_s, on_error=lambda kind, _: errors.append(kind), **settings)
     asyncio.run(client.start())
     while service := pipe.recv():
-        known = client.applications
+        known = client.should_discover and client.applications
         pipe.send((len(known.get_application(service).instances) if known else 0, len(errors)))
 
 
@@ -259,7 +259,8 @@ class Refusals(unittest.TestCase):
         self.all_know("PYTHON", 1)
         self.programs[0].registers_at, self.node = full, other
         self.all_poll()
-        self.all_go_on()
+        self.register(other, "LATE", 2)  # with one in place of its own instance, the hash would be the same
+        self.all_know("LATE", 2)
 
     def test_a_registration_that_is_too_large_is_reported(self):
         self.node = self.filled_node("[http]\nbody_bytes = 65536\n")
