@@ -96,12 +96,14 @@ void Disk::load_rows(core::Node& node, const model::VersionVector& known) const 
     if (const auto news = core::lacking(record, known)) node.restore({key, *news});
 }
 
-void Disk::put(const std::vector<core::EntryPtr>& entries) {
+void Disk::put(const std::vector<core::EntryPtr>& entries, const model::VersionVector& known) {
   for (const core::EntryPtr& entry : entries) {
     const core::Record& record = rows_[entry->key()] = entry->record;
     const auto note = [&](const core::Version& version) {
       stored_in_rows_[entry->key()].raise(version.origin, version.clock);
     };
+    for (const auto& [origin, clock] : known.clocks())
+      if (clock != model::VersionVector::settled) note({clock, origin});
     if (record.registration) note(record.registration->version);
     if (record.tombstone) note(record.tombstone->cancelled);
     if (record.override_) note(record.override_->version);

@@ -28,8 +28,9 @@ enum class DiskHealth : std::uint8_t { works, fails, hangs };
 class Disk {
  public:
   void save(core::Node& node);
-  void put(const std::vector<core::EntryPtr>& entries);
-  /// Whether the disk has ever taken this write, or a later one of the same boot to the same record.
+  /// `known` is what the node knew when it handed out the entries.
+  void put(const std::vector<core::EntryPtr>& entries, const model::VersionVector& known);
+  /// Whether the disk has ever taken this write, or a record in which a later one had replaced it.
   bool has_stored(const core::Key& key, const core::Version& version) const;
   void suffer(DiskFate fate);
   /// Restores the newest readable snapshot, and deletes damaged ones.

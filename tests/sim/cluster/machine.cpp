@@ -75,12 +75,12 @@ std::optional<core::Outcome> Machine::ask(core::Command command, core::CallerPtr
   return std::move(effects.replies.front().outcome);
 }
 
-void Machine::sync_later(const core::Save& entries, std::uint64_t boot) {
-  schedule_.after(disk_health_ == DiskHealth::hangs ? 100ms : 5ms, [this, entries, boot] {
+void Machine::sync_later(const core::Save& entries, const model::VersionVector& known, std::uint64_t boot) {
+  schedule_.after(disk_health_ == DiskHealth::hangs ? 100ms : 5ms, [this, entries, known, boot] {
     if (!alive() || settings_.origin.boot != boot) return;
-    if (disk_health_ == DiskHealth::hangs) return sync_later(entries, boot);
+    if (disk_health_ == DiskHealth::hangs) return sync_later(entries, known, boot);
     if (disk_health_ == DiskHealth::fails) return deliver(core::DiskReport::not_saved);
-    disk_.put(*entries);
+    disk_.put(*entries, known);
     deliver(core::DiskReport::saved);
   });
 }
@@ -100,7 +100,7 @@ core::Effects Machine::handle(core::Event event) {
   for (core::Outgoing& message : std::exchange(effects.messages, {})) post_(*this, std::move(message));
   for (const core::Probe& each : effects.probes) probe(each, settings_.origin.boot);
   for (const core::CheckRun& each : effects.checks) check(each);
-  if (effects.save) sync_later(effects.save, settings_.origin.boot);
+  if (effects.save) sync_later(effects.save, node_->known(), settings_.origin.boot);
   for (const core::Reply& reply : effects.replies) {
     const auto waits = unanswered_.find(reply.id);
     if (waits == unanswered_.end()) continue;

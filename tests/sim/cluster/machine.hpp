@@ -84,7 +84,7 @@ class Machine {
   void probe(const core::Probe& probe, std::uint64_t boot);
   void check(const core::CheckRun& run);
   void plan(core::Monotonic wake_up);
-  void sync_later(const core::Save& entries, std::uint64_t boot);
+  void sync_later(const core::Save& entries, const model::VersionVector& known, std::uint64_t boot);
   void save_later(std::uint64_t boot);
 
   Schedule& schedule_;
