@@ -25,7 +25,7 @@ void cancel_unlisted(Session& session, const Arguments& arguments) {
   if (arguments.has("--dry-run")) nothing_selected(session, arguments);
   const std::string service = arguments.text("SERVICE");
   const std::string id = arguments.text("ID");
-  const auto response = session.admin().cancel(service, id);
+  auto response = session.admin().cancel(service, id);
   if (!response && response.error().kind == ErrorKind::refused) nothing_selected(session, arguments);
   run_batch(session, arguments,
             {.participle = "cancelled",

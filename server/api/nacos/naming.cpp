@@ -226,14 +226,20 @@ void Naming::execute_all(const core::CallerPtr& caller, std::vector<core::Comman
 }
 
 void Naming::write_marks(const core::CallerPtr& caller, std::vector<core::Command> commands, MarksDone done) {
-  const auto stored = std::make_shared<bool>(true);
-  OpenCommands open([stored, finish = std::move(done)](auto failure) { finish(std::move(failure), *stored); });
-  for (core::Command& command : commands)
-    registry.execute(caller, std::move(command), [stored, next = open.one_more()](core::Outcome outcome) {
-      *stored = *stored && !outcome.not_stored;
-      next(std::move(outcome));
-    });
-  open.close();
+  if (commands.empty()) return done(std::nullopt, /*stored=*/true);
+  struct Progress {
+    MarksDone done;
+    std::size_t open = 0;
+    std::optional<wire::Failure> failure = {};
+    bool stored = true;
+  };
+  const auto progress = std::make_shared<Progress>(Progress{std::move(done), commands.size()});
+  const std::function<void(core::Outcome)> finish_one = [progress](const core::Outcome& outcome) {
+    if (!progress->failure) progress->failure = write_failure(outcome);
+    progress->stored = progress->stored && !outcome.not_stored;
+    if (--progress->open == 0) progress->done(std::move(progress->failure), progress->stored);
+  };
+  for (core::Command& command : commands) registry.execute(caller, std::move(command), finish_one);
 }
 
 void Naming::cancel(const core::CallerPtr& caller, const std::vector<core::EntryPtr>& entries, bool ephemeral,

@@ -47,6 +47,7 @@ class History {
 
  private:
   void tell(std::size_t machine, const std::string& what) const {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): the simulator has one thread
     if (std::getenv("MUSTER_SIM_STORY") != nullptr)
       std::cerr << cluster_.now() / 1ms << " node " << machine << ' ' << what << '\n';
   }
