@@ -19,7 +19,6 @@ namespace muster::app {
 namespace {
 
 constexpr std::chrono::seconds save_time_max{4};         ///< then the disk counts as hanging
-constexpr std::chrono::milliseconds room_memory{2};      ///< writes that follow each other need no test of their own
 constexpr std::chrono::milliseconds room_patience{100};  ///< a hanging disk must not hold up a registration
 constexpr std::chrono::minutes cleanup_period{10};       ///< it reads all rows, and writes wait meanwhile
 
@@ -55,8 +54,7 @@ void DurableStore::watch_room() {
 
 void DurableStore::check_room(std::function<void()> done) {
   // A job that is under way has just looked, or hangs.
-  const bool is_known =
-      problem_ || (background_ && background_->jobs() > 0) || registry_.monotonic() < room_seen_at_ + room_memory;
+  const bool is_known = problem_ || (background_ && background_->jobs() > 0);
   if (!database_ || is_known) return done();
   const auto timer = std::make_shared<boost::asio::steady_timer>(loop_, room_patience);
   timer->async_wait([go_on = std::move(done)](const boost::system::error_code&) { go_on(); });
@@ -94,7 +92,6 @@ void DurableStore::run(std::function<store::Problem()> job, Finished finished) {
       },
       [this, result, finish = std::move(finished)] {
         must_rewrite_all_ = must_rewrite_all_ || result->found_damage;
-        if (!result->problem) room_seen_at_ = registry_.monotonic();
         finish(result->problem);
       });
 }

@@ -48,7 +48,6 @@ class DurableStore final : public parts::Reporter {
   const std::string data_directory_;
   store::Problem problem_;
   bool must_rewrite_all_ = false;
-  core::Monotonic room_seen_at_ = core::never;
   core::Monotonic next_cleanup_{0};
   net::Alarm hang_alarm_;
   net::Alarm room_alarm_{loop_};
