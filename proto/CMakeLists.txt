@@ -5,6 +5,7 @@ target_link_libraries(muster_proto
 target_include_directories(muster_proto SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})
 target_sources(muster_proto PRIVATE
   model/check.cpp
+  model/endpoint.cpp
   model/escape.cpp
   model/ip_address.cpp
   model/status.cpp
@@ -15,6 +16,7 @@ target_sources(muster_proto PRIVATE
   model/limits.cpp
   model/sorting.cpp
   model/spelling.cpp
+  model/service_alias.cpp
   model/service_name.cpp
   model/tags.cpp
   model/utf8.cpp

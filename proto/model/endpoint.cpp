@@ -1,0 +1,32 @@
+#include "proto/model/endpoint.hpp"
+
+#include "proto/model/ascii.hpp"
+#include "proto/model/check.hpp"
+#include "proto/model/tags.hpp"
+
+namespace muster::model {
+
+bool needs_tls(Port port, Port secure_port) {
+  if (!secure_port.enabled || secure_port.number == 0) return false;
+  return !port.enabled || port.number == 0 || port.number == secure_port.number;
+}
+
+std::string_view address_or_name(const PayloadView& instance) {
+  const std::string_view host = instance.address.empty() ? instance.host_name : instance.address;
+  return host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
+}
+
+Endpoint endpoint_of(const PayloadView& instance) {
+  if (!needs_tls(instance.port, instance.secure_port))
+    return {address_or_name(instance), instance.port.enabled ? instance.port.number : std::uint16_t{0}, false};
+  const bool has_only_name = !instance.check.empty() && read_stored_check(instance.check).resolve;
+  return {has_only_name ? instance.host_name : address_or_name(instance), instance.secure_port.number, true};
+}
+
+bool is_marked_secure(const Metadata& metadata, std::span<const std::string> tags) {
+  for (const auto& [key, value] : metadata)
+    if (key == "secure") return equal_ignoring_case(value, "true");
+  return has_tag(tags, "secure=true");
+}
+
+}  // namespace muster::model
