@@ -8,9 +8,11 @@ target_sources(muster_api PRIVATE
   access/rate_limiter.cpp
   access/request_filter.cpp
   access/tokens.cpp
+  common/aliases.cpp
   common/client_kind.cpp
   common/conflict.cpp
   common/cut_off.cpp
+  common/weight.cpp
   http/browser_check.cpp
   http/client_address.cpp
   http/content.cpp

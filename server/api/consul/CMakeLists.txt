@@ -5,6 +5,7 @@ target_sources(muster_api PRIVATE
   listed.cpp
   lists.cpp
   reads.cpp
+  shares.cpp
   unknown_removals.cpp
   writes.cpp
 )
