@@ -84,7 +84,6 @@ class Node::Impl {
   void on(DiskReport report) { durable_writes.receive(report); }
 
   void follow_clock();
-  void execute_durable(const Request& request, DurableWrites::Unstored unstored);
   void store_for_peer(const model::Origin& peer, const peer::StoreRequest& request);
   void expire();
   void on_timer(Slot& slot);
@@ -144,36 +143,32 @@ Effects Node::Impl::handle(Event&& event, Now now) {
 }
 
 void Node::Impl::on(Request&& request) {
+  using Unstored = DurableWrites::Unstored;
+  const Command& command = request.command;
   const Caller* caller = request.caller.get();
-  if (!std::holds_alternative<Renew>(request.command))
-    if (const auto unstored = durable_writes.classify(request.command, caller);
-        unstored != DurableWrites::Unstored::not_durable)
-      return execute_durable(request, unstored);
-  Reply done{request.id, commands.run(request.command, caller)};
+  const Unstored unstored =
+      std::holds_alternative<Renew>(command) ? Unstored::not_durable : durable_writes.classify(command, caller);
+  if (unstored == Unstored::refusal && !durable_writes.any_disk_works())
+    return effects.replies.push_back({request.id, refused_check(CheckRefusal::not_saved, {})});
+
+  Reply done{request.id, commands.run(command, caller)};
   Outcome& outcome = done.outcome;
-  if (readiness.may_show_lost_data(outcome)) readiness.detect_lost_data(request.command, outcome, is_gateway(caller));
+  if (unstored != Unstored::not_durable) {
+    effects.durable_result = outcome.result;
+    // A cancel that is repeated after an error must not look done before it is stored.
+    if (executed(outcome.result) ||
+        (std::holds_alternative<Cancel>(command) && outcome.result != Result::ignored_as_late))
+      durable_writes.await(request.id, key_of_command(command), unstored);
+  } else if (readiness.may_show_lost_data(outcome)) {
+    readiness.detect_lost_data(command, outcome, is_gateway(caller));
+  }
+
   if (!outcome.unanswered.empty())
     cluster_preservation.await(request.id, std::move(outcome));
   else if (request.confirm && executed(outcome.result) && membership.any_linked())
-    confirmations.await(request.id, std::move(outcome), key_of_command(request.command));
-  else
-    effects.replies.push_back(std::move(done));
-}
-
-void Node::Impl::execute_durable(const Request& request, DurableWrites::Unstored unstored) {
-  const Command& command = request.command;
-  if (unstored == DurableWrites::Unstored::refusal && !durable_writes.any_disk_works())
-    return effects.replies.push_back({request.id, refused_check(CheckRefusal::not_saved, {})});
-  Outcome outcome = commands.run(command, request.caller.get());
-  effects.durable_result = outcome.result;
-  // A cancel that is repeated after an error must not look done before it is stored.
-  if (executed(outcome.result) ||
-      (std::holds_alternative<Cancel>(command) && outcome.result != Result::ignored_as_late))
-    durable_writes.await(request.id, key_of_command(command), unstored);
-  if (request.confirm && executed(outcome.result) && membership.any_linked())
     confirmations.await(request.id, std::move(outcome), key_of_command(command));
   else
-    durable_writes.reply({request.id, std::move(outcome)});
+    durable_writes.reply(std::move(done));
 }
 
 void Node::Impl::store_for_peer(const model::Origin& peer, const peer::StoreRequest& request) {

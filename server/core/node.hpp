@@ -109,7 +109,8 @@ class Node {
   /// The record of an instance that has ended and is still remembered, or null.
   EntryPtr ended(const Key& key) const;
   std::vector<EntryPtr> all_ended() const;
-  /// See core::removed_ms(). Unlike ended(), it also finds archived records.
+  /// When the checked instance with this key was last deregistered, on the scale of version_ms(), or 0 if that is not
+  /// known. A removal is remembered for days, long after ended() has stopped returning its record.
   Incarnation removed_ms(const Key& key) const;
   /// Ordered by gateway.
   std::vector<GatewayInstances> by_gateway(std::size_t examples_max) const;

@@ -51,14 +51,16 @@ class EmptyStart {
     std::vector<LinkedPeer> linked = {};
   };
 
-  /// `mark` is none if the node has started with the data.
+  /// `mark` says that the node has started empty, in this boot or an earlier one, and still lacks the cluster's data.
+  /// Without it, the node never waits.
   explicit EmptyStart(std::optional<store::EmptyMark> mark) : mark_(std::move(mark)) {}
 
   void update(const View& view);
   /// From now on, what the node has counts as the data of the cluster.
   void end();
 
-  /// What a restart must remember. None once the node has the data.
+  /// The caller stores this on disk, so that a restart continues the wait. It is empty once the node has the cluster's
+  /// data.
   const std::optional<store::EmptyMark>& mark() const { return mark_; }
   bool waits() const { return mark_ && mark_->has_evidence && !awaited_.empty(); }
   /// The peers that are silent, or whose registry has not arrived yet.

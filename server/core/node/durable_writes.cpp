@@ -65,7 +65,7 @@ void DurableWrites::await(RequestId id, const Key& key, Unstored unstored) {
   try_to_finish(id, write);
 }
 
-void DurableWrites::reply(Reply reply) {
+void DurableWrites::reply(Reply&& reply) {
   const auto place = writes_.find(reply.id);
   if (place == writes_.end()) return replies_.push_back(std::move(reply));
   place->second.reply = std::move(reply);

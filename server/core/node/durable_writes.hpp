@@ -45,7 +45,7 @@ class DurableWrites {
   /// Call it after a durable command was executed, and before its reply is passed to reply().
   void await(RequestId id, const Key& key, Unstored unstored);
   /// Passes the reply on, at once unless its request awaits a disk.
-  void reply(Reply reply);
+  void reply(Reply&& reply);
 
   void up(const model::Origin& peer);
   void down(const model::Origin& peer);
