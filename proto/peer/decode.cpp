@@ -216,7 +216,7 @@ void read(RecordReader& in, ProbeRequest& message) {
 void read(RecordReader& in, OpenPorts& message) {
   message.ports = keyed<OpenPort>(in, "ports", [&in] {
     const std::uint64_t flags = in.cbor().number("flags");
-    return OpenPort{(flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0, (flags & 8) != 0};
+    return OpenPort{(flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0, (flags & 8) != 0, (flags & 16) != 0};
   });
 }
 

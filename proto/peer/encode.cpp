@@ -222,7 +222,7 @@ void write(RecordWriter& out, const OpenPorts& message) {
   for (const auto& [key, port] : message.ports) {
     out.key(key);
     cbor.number((port.second_port ? 1U : 0U) | (port.own_address ? 2U : 0U) | (port.closed_now ? 4U : 0U) |
-                (port.open_now ? 8U : 0U));
+                (port.open_now ? 8U : 0U) | (port.found_dead ? 16U : 0U));
   }
 }
 

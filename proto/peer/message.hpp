@@ -211,6 +211,7 @@ struct OpenPort {
   bool own_address = false;  ///< the instance calls from the address that it registered
   bool closed_now = false;   ///< its lease is overdue, and the sender can no longer connect
   bool open_now = false;     ///< its lease is overdue, and the sender has just connected
+  bool found_dead = false;   ///< the sender has hidden it while others of its service served; 0.3.0 skips this
 
   bool operator==(const OpenPort&) const = default;
 };
@@ -226,6 +227,9 @@ enum class CheckStep : std::uint8_t {
   verdict,  ///< the result of a round of the sender
   report,   ///< the instance has reported to the sender; `target` is a hash of the id of that check
 };
+
+/// CheckNote::round of a report that came from the address of its instance, through no proxy. 0.3.0 always sends 0.
+inline constexpr std::uint64_t direct_report = 1;
 
 struct CheckNote {
   CheckStep step = CheckStep::ask;

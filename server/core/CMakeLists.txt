@@ -30,6 +30,8 @@ add_library(muster_core STATIC
   health/port_watch.cpp
   health/probes.cpp
   health/successors.cpp
+  health/verdict.cpp
+  health/watched_endpoints.cpp
   leases/cluster_preservation.cpp
   leases/lease_states.cpp
   leases/lease_terms.cpp
@@ -53,6 +55,7 @@ add_library(muster_core STATIC
   values/checked_record.cpp
   values/content_hash.cpp
   values/evidence.cpp
+  values/failure_notes.cpp
   values/gateway.cpp
   values/metadata_undo.cpp
   values/owner_writes.cpp

@@ -50,17 +50,19 @@ class Node::Impl {
   NodeNames names;
   Probes probes;
   PortWatch ports;
-  CrashDetector crashes;
   Checks checks;
+  Successors successors{time, records, leases, ports, checks};
+  CrashDetector crashes;
   Liveness liveness;
   Effects effects;  ///< the effects of the event that is being handled
   ClusterPreservation cluster_preservation;
-  Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, crashes, checks};
+  Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, crashes, checks, successors};
   StatusWrites status_writes{settings, records, overrides, crashes, lifecycle};
   Registrations registrations{settings,  time,    membership, records,   leases,
                               overrides, crashes, checks,     lifecycle, status_writes};
-  Commands commands{settings, time,     membership,           records,   leases,        overrides,    startup, crashes,
-                    checks,   liveness, cluster_preservation, lifecycle, status_writes, registrations};
+  Commands commands{settings,  time,          membership,   records,    leases,   overrides,
+                    startup,   crashes,       checks,       successors, liveness, cluster_preservation,
+                    lifecycle, status_writes, registrations};
   Replica replica{settings,  time,       outbox,  membership, replication, records,  leases,
                   overrides, tombstones, startup, names,      checks,      lifecycle};
   ChangeFeed change_feed{settings, replication, records, tombstones, replica};
@@ -104,9 +106,9 @@ Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
       anti_entropy(outbox, membership),
       startup(settings.served_before, now.monotonic),
       probes(settings.crash_detection, time),
-      ports(settings, time, membership, outbox, records, probes),
-      crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports),
+      ports(settings, time, membership, outbox, records, leases, probes),
       checks(settings, time, membership, names, outbox, records, overrides),
+      crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports, successors),
       liveness(settings, time, membership, records, leases, ports, checks),
       cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects) {
   replication.connect(replica);
@@ -190,6 +192,7 @@ void Node::Impl::on(Timer) {
                                           time.running());
   probes.pass_time();
   crashes.pass_time();
+  successors.pass_time(startup.ready());
   checks.pass_time(startup.ready());
   liveness.pass_time();
   ports.pass_time();
@@ -462,6 +465,18 @@ void Node::restored(const VersionVector& known, const VersionVector& floors) {
   impl_->replica.restored(known, floors);
   impl_->readiness.restored();
 }
+std::vector<KnownPort> Node::known_ports() const {
+  return impl_->ports.known();
+}
+
+void Node::restore_port(const KnownPort& port) {
+  impl_->ports.restore(port);
+}
+
+TroubledServices Node::troubled_services() const {
+  return impl_->liveness.troubled_services();
+}
+
 void Node::corrupt(const Key& key) {
   impl_->replica.corrupt(key);
 }

@@ -21,6 +21,7 @@
 #include "server/core/values/command.hpp"
 #include "server/core/values/events.hpp"
 #include "server/core/values/gateway.hpp"
+#include "server/core/values/known_port.hpp"
 #include "server/core/values/probe.hpp"
 #include "server/core/values/update.hpp"
 #include "server/core/values/view.hpp"
@@ -144,6 +145,7 @@ class Node {
   /// Whether this node lacks writes that a reader knows. An update would then bring back older states.
   bool is_behind(const VersionVector& known) const;
   SelfPreservationView self_preservation(Now now) const;
+  TroubledServices troubled_services() const;
   /// Returns the first `limit`, ordered by key.
   std::vector<OrphanedOverride> orphaned_overrides(std::size_t limit = SIZE_MAX) const;
   std::size_t orphaned_override_count() const;
@@ -164,6 +166,9 @@ class Node {
   /// term.
   void restore(const KeyedRecord& item);
   void restored(const VersionVector& known, const VersionVector& floors);
+  /// Store these beside the snapshot, and pass each to restore_port() after restored(). Losing them does no damage.
+  std::vector<KnownPort> known_ports() const;
+  void restore_port(const KnownPort& port);
   /// Damages the record, so that tests can check that anti-entropy repairs it.
   void corrupt(const Key& key);
 

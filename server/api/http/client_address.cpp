@@ -101,7 +101,7 @@ core::CallerPtr ClientAddresses::client_of(const Request& request, std::span<con
                        [&](const model::IpNetwork& network) { return network.contains(address); });
   };
   auto client = std::make_shared<core::Caller>(*request.caller);
-  client->behind_proxy = true;
+  client->behind_proxy = client->through_proxy = true;
   client->connection = 0;  // it belongs to the proxy
   const auto proxy = model::parse_ip_address(client->address);
   if (!proxy || !is_trusted(*proxy)) return client;

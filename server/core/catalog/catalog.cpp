@@ -7,6 +7,7 @@
 
 #include "proto/model/service_name.hpp"
 #include "server/core/values/content_hash.hpp"
+#include "server/core/values/failure_notes.hpp"
 #include "server/core/values/gateway.hpp"
 
 namespace muster::core {
@@ -68,6 +69,12 @@ Catalog::Wanted Catalog::wanted(std::string_view service, std::string_view id) c
 Slot* Catalog::find(std::string_view service, std::string_view id) const {
   const auto place = slots_.find(wanted(service, id));
   return place == slots_.end() ? nullptr : place->slot.get();
+}
+
+Slot* Catalog::find_live(std::uint64_t key_hash) const {
+  for (Slot* slot : tree_.leaf(ContentTree::leaf_of(key_hash)))
+    if (slot->key_hash == key_hash) return slot;
+  return nullptr;
 }
 
 const Service* Catalog::find_service(std::string_view name) const {
@@ -154,6 +161,10 @@ void Catalog::count_out(Slot& slot) {
 void Catalog::count_extensions(Slot& slot, bool add) {
   const Record& record = slot.entry->record;
   if (noted_obstacle(record)) add ? ++noted_obstacles_ : --noted_obstacles_;
+  if (!add)
+    with_successors_.erase(&slot);
+  else if (has_noted_successors(record))
+    with_successors_.insert(&slot);
   const std::string_view gateway = gateway_of(record);
   if (gateway.empty()) return;
   slot.via_gateway = add;

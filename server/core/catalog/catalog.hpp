@@ -30,6 +30,8 @@ class Catalog {
   explicit Catalog(std::uint64_t seed);
 
   Slot* find(std::string_view service, std::string_view id) const;
+  /// The live instance with this Slot::key_hash, or null.
+  Slot* find_live(std::uint64_t key_hash) const;
   const Service* find_service(std::string_view name) const;
   bool knows_service(std::string_view name) const { return find_service(name) != nullptr; }
   /// Finds the slot, or creates an empty one.
@@ -71,6 +73,8 @@ class Catalog {
   std::size_t presumed_dead() const { return presumed_dead_; }
   /// The instances whose lease is late or preserved.
   const std::set<Slot*, ByKey>& overdue() const { return overdue_; }
+  /// The live instances for which has_noted_successors() is true.
+  const std::set<Slot*, ByKey>& with_successors() const { return with_successors_; }
   /// The number of late leases, whichever node is their home.
   std::size_t late() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::late)]; }
   std::size_t preserved() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::preserved)]; }
@@ -137,6 +141,7 @@ class Catalog {
   std::size_t noted_obstacles_ = 0;
   std::size_t presumed_dead_ = 0;
   std::set<Slot*, ByKey> overdue_;
+  std::set<Slot*, ByKey> with_successors_;
   std::map<std::string, std::set<Key>, std::less<>> by_gateway_;
   /// Number of instances by lease state; those that are ok are not counted.
   std::array<std::size_t, 3> by_lease_state_{};

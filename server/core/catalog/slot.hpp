@@ -22,6 +22,13 @@ using ChangeNumbers = boost::container::deque<std::uint64_t, void,
 /// A time that is earlier than any lease.
 inline constexpr Monotonic never = Monotonic::min() / 2;
 
+/// The last time at which a service, or the whole registry, failed open. See liveness.hpp.
+struct Shortage {
+  Monotonic at = never;
+  std::uint32_t failing = 0;  ///< instances that had failed together
+  bool none_served = false;
+};
+
 /// A service with an instance, a tombstone, an orphaned override or a recent change.
 struct Service {
   std::shared_ptr<const std::string> name;
@@ -31,7 +38,7 @@ struct Service {
   std::size_t size = 0;   ///< live instances
   StatusCounts counts{};
   std::size_t presumed_dead = 0;
-  Monotonic short_at = never;  ///< when too few instances were left to presume one dead
+  Shortage shortage;
   std::uint64_t revision = 0;
   std::uint64_t lease_states_revision = 0;
   ContentHash hash;
@@ -56,12 +63,15 @@ struct PortState {
   ProbeObstacle obstacle = ProbeObstacle::none;  ///< why the last try to learn the port failed
   std::uint8_t failures = 0;                     ///< how often no port accepted connections from both nodes
   std::uint8_t postponements = 0;                ///< how often the witness had no result since its last success
+  std::uint8_t short_connections : 2 = 0;        ///< how many it has closed after one request, up to 3
   bool keeps_connections : 1 = false;            ///< the instance has renewed more than once over a connection
   bool followed : 1 = false;                     ///< the detector waits for the end of this connection
   bool own_address : 1 = false;                  ///< the instance calls from the address that it registered
   bool second_port : 1 = false;                  ///< probes go to the second of its two ports
   bool note_due : 1 = false;                     ///< the record does not have `obstacle` yet
   bool queued : 1 = false;                       ///< its first probe waits for the allowance
+
+  bool has_closed_connection() const { return keeps_connections && connection == 0; }
 };
 
 /// Whether this node has ever connected to the port of an instance.
@@ -72,18 +82,23 @@ enum class Port : std::uint8_t { unknown, open, silent, refused };
 struct PortEvidence {
   std::uint32_t next_probe_s = 0;  ///< running time
   Contact contact = Contact::none;
-  Port port = Port::unknown;     ///< since the lease has been overdue
-  bool failed : 1 = false;       ///< the last probe did
-  bool by_peer : 1 = false;      ///< a peer has found it open, which counts until the next probe is due
-  bool expired : 1 = false;      ///< the lease was preserved, even if it has one more term now
-  bool probing : 1 = false;      ///< a probe waits or runs
-  bool second_port : 1 = false;  ///< as in PortState
-  bool own_address : 1 = false;  ///< as in PortState
+  Port port = Port::unknown;        ///< since the lease has been overdue
+  bool failed : 1 = false;          ///< the last probe did
+  bool by_peer : 1 = false;         ///< a peer has found it open, which counts until the next probe is due
+  bool expired : 1 = false;         ///< the lease was preserved, even if it has one more term now
+  bool probing : 1 = false;         ///< a probe waits or runs
+  bool second_port : 1 = false;     ///< as in PortState
+  bool own_address : 1 = false;     ///< as in PortState
+  bool was_closed : 1 = false;      ///< at some time since the lease has been overdue
+  bool hidden_earlier : 1 = false;  ///< see Observations
+  bool has_successor : 1 = false;   ///< Successors keeps this up to date
 
+  /// Whether the port is open, and no other instance explains that.
+  bool speaks_for_instance() const { return port == Port::open && !has_successor; }
   bool closed() const { return port == Port::silent || port == Port::refused; }
   /// Call it when the lease is no longer overdue.
   void forget_results() {
-    next_probe_s = 0, port = Port::unknown, failed = by_peer = expired = false;
+    next_probe_s = 0, port = Port::unknown, failed = by_peer = expired = was_closed = hidden_earlier = false;
     if (contact == Contact::made_by_peer) contact = Contact::none;
   }
 };

@@ -37,6 +37,7 @@ void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer
   if (!(up.origin == peer)) return;  // a newer boot of this node is already known
   up.dialect = dialect;
   up.linked = true;
+  up.linked_at = now;
   up.left = up.closed_link = false;
   up.known_complete = false;
   up.last_message = now;

@@ -61,6 +61,7 @@ class Membership {
     std::uint64_t content = 0;
     peer::HomeLeases leases;
     std::uint64_t tick = 0;           ///< the latest tick received, directly or relayed
+    Monotonic linked_at{0};           ///< when its last link came up
     Monotonic last_message{0};        ///< when any message last arrived from it
     Monotonic last_beacon{0};         ///< when its own last beacon arrived, or another node first mentioned it
     Monotonic confirmed{0};           ///< when a beacon last renewed its leases

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/core/health/checks.hpp"
+#include "server/core/values/probe.hpp"
 #include "server/core/values/registration_parts.hpp"
 
 // Checks with a TTL, whose results the instance reports, and the removal of instances that have failed for long.
@@ -43,7 +44,7 @@ void Checks::follow_stored_states(State& state, const Record& record) {
     if (check.kind != CheckKind::ttl) continue;
     Ttl ttl{hash_of_id(check.id), std::chrono::seconds(check.interval_s), check.state, time_.running()};
     if (const auto known = std::ranges::find(before, ttl.id, &Ttl::id); known != before.end()) {
-      ttl.reported_to = known->reported_to;
+      ttl.paths = known->paths;
       if (known->state == ttl.state) ttl.reported_here_ms = known->reported_here_ms;
       const bool goes_on = check.state == CheckState::expired || (known->state == ttl.state && known->span == ttl.span);
       if (goes_on && !has_restarted) ttl.reported_at = known->reported_at;
@@ -56,14 +57,15 @@ void Checks::follow_stored_states(State& state, const Record& record) {
   if (!state.ttls.empty() || remove_after) with_timers_.try_emplace(state.slot->key(), &state);
 }
 
-Result Checks::report(Slot& slot, const CheckReport& report) {
+Result Checks::report(Slot& slot, const CheckReport& report, const Caller* caller) {
   const auto place = states_.find(slot.key());
   if (place == states_.end()) return Result::unknown_instance;
   auto& [key, state] = *place;
   const std::uint64_t id = hash_of_id(report.id);
-  Ttl* const ttl = note_report(key, state, id, settings_.origin.node);
+  const bool is_direct = caller != nullptr && !caller->through_proxy && calls_from(*caller, {state.target.address});
+  Ttl* const ttl = note_report(key, state, id, settings_.origin.node, is_direct);
   if (ttl == nullptr) return Result::unknown_instance;
-  if (membership_.any_linked()) reports_to_tell_.emplace(key, id);
+  if (membership_.any_linked()) reports_to_tell_[{key, id}] = is_direct;
   ttl->reported_here_ms = records_.clock().now_ms(time_.trusted().ms());
   if (ttl->state == report.state && !(state.target.stands_in && is_unreachable(slot.entry->record)))
     return Result::unchanged;
@@ -72,11 +74,11 @@ Result Checks::report(Slot& slot, const CheckReport& report) {
 }
 
 /// Returns null if the instance has no such check.
-Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node) {
+Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node, bool is_direct) {
   const auto ttl = std::ranges::find(state.ttls, id, &Ttl::id);
   if (ttl == state.ttls.end()) return nullptr;
   ttl->reported_at = time_.running();
-  ttl->reported_to = node;
+  ttl->paths.add(node, is_direct);
   note_pass(state);
   state.slot->renewed_ms = time_.wall_ms();
   set_in_doubt(key, state, false);
@@ -107,18 +109,23 @@ bool Checks::may_have_missed(const Ttl& ttl) const {
   const Monotonic limit = settings_.self_preservation.enabled
                               ? Monotonic(settings_.self_preservation.preserve_max_infrastructure)
                               : doubt_to_try_port;
-  const bool came_here = ttl.reported_to == settings_.origin.node;
+  const bool came_here = ttl.paths.last() == settings_.origin.node;
   if (settings_.self_preservation.enabled && is_isolated() && !membership_.all_have_ended() && !came_here) return true;
   if (now > end + limit && ttl.state != CheckState::expired) return false;
-  if (now < link_came_up_ + ttl.span) return true;
+  if (!is_isolated() && now < out_of_touch_at_ + ttl.span) return true;
   return std::ranges::any_of(membership_.members(), [&](const auto& item) {
     const auto& [node, member] = item;
     const Monotonic silence = now - member.last_message;
     if (silence > limit || membership_.retired(member, settings_.peers)) return false;
+    // An isolated node may have lost the instance together with its peers.
+    const bool may_lead_there = ttl.paths.may_lead_to(node) ||
+                                (is_isolated() && ttl.reported_at < member.last_message + Membership::silence_max);
+    if (!may_lead_there && silence > Membership::silence_max) return false;
+    if (may_lead_there && member.linked && now < member.linked_at + ttl.span) return true;
     if (member.linked) return member.last_message < end + report_delay || silence > Membership::silence_max;
     // A node that has ended takes no reports. But its clients may know no other.
     const bool has_ended = member.closed_link || member.left;
-    return !has_ended || silence < ttl.span || ttl.reported_to == node || ttl.reported_to == 0;
+    return !has_ended || silence < ttl.span || ttl.paths.last() == node || ttl.paths.last() == 0;
   });
 }
 
@@ -201,8 +208,9 @@ void Checks::note_pass(State& state) const {
 
 void Checks::restart_ttl(Slot& slot, std::string_view id) {
   const Key key = slot.key();
-  if (note_report(key, states_.at(key), hash_of_id(id), settings_.origin.node) != nullptr && membership_.any_linked())
-    reports_to_tell_.emplace(key, hash_of_id(id));
+  if (note_report(key, states_.at(key), hash_of_id(id), settings_.origin.node, /*is_direct=*/false) != nullptr &&
+      membership_.any_linked())
+    reports_to_tell_[{key, hash_of_id(id)}] = false;
 }
 
 bool Checks::most_are_down() const {
@@ -213,6 +221,7 @@ bool Checks::most_are_down() const {
 
 std::vector<Slot*> Checks::review(bool ready) {
   if (!ready) link_came_up_ = time_.running();
+  if (!ready || is_isolated()) out_of_touch_at_ = time_.running();
   if (!ready || time_.running() < next_review_ || with_timers_.empty()) return {};
   next_review_ = time_.running() + report_review_period;
   const std::vector<model::Origin> peers = candidates();
@@ -234,19 +243,11 @@ std::vector<Slot*> Checks::review(bool ready) {
 
 void Checks::tell_reports() {
   std::vector<std::pair<Key, peer::CheckNote>> notes;
-  for (const auto& [key, id] : std::exchange(reports_to_tell_, {}))
-    notes.emplace_back(key, peer::CheckNote{.step = peer::CheckStep::report, .target = id});
+  for (const auto& [check, is_direct] : std::exchange(reports_to_tell_, {}))
+    notes.emplace_back(check.first, peer::CheckNote{.step = peer::CheckStep::report,
+                                                    .round = is_direct ? peer::direct_report : 0,
+                                                    .target = check.second});
   for (auto& part : in_parts(notes)) outbox_.send_all(peer::CheckNotes{std::move(part)});
-}
-
-std::optional<Evidence> Checks::evidence_of_reports(const Slot& slot) const {
-  const State& state = state_of(slot);
-  if (std::ranges::any_of(state.ttls, [](const Ttl& ttl) { return ttl.state >= CheckState::failing; }))
-    return Evidence::check_failed;
-  if (state.ttls.empty() || !state.target.stands_in || is_unreachable(slot.entry->record) ||
-      slot.lease != LeaseState::ok)
-    return std::nullopt;
-  return state.in_doubt ? Evidence::check_late : Evidence::check_passed;
 }
 
 }  // namespace muster::core

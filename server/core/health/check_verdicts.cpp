@@ -3,6 +3,7 @@
 
 #include "proto/model/sorting.hpp"
 #include "server/core/health/checks.hpp"
+#include "server/core/values/failure_notes.hpp"
 #include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -38,6 +39,7 @@ void Checks::conclude_rounds() {
     const bool was_blind = state.silent_since && state.began_in_isolation && !is_isolated();
     const bool confirms = was_blind || state.passes == 1 || (state.failures == 1 && !state.slot->evidence.closed());
     schedule(key, state, confirms ? time_.awake() + confirming_pause : next_turn(state));
+    if (std::exchange(state.is_hurried, false)) hurry(*state.slot);
     to_tell_[key] = verdict_of(state);
     if (state.status_version != status_before) tell_peers();  // so that they show the result with the status
   }
@@ -70,11 +72,13 @@ void Checks::conclude(State& state, const RoundResults& round) {
 void Checks::on_pass(State& state) {
   state.failures = 0;
   state.passed_in_isolation = state.began_in_isolation && is_isolated();
-  set_silent(state, std::nullopt);
-  const Record& before = state.slot->entry->record;
   const auto new_address = model::parse_ip_address(state.last.result.address);
   const bool moves =
       state.target.check.resolve && new_address && model::may_check(*new_address, settings_.checks.allow);
+  if (state.slot->evidence.has_successor && !moves) return on_pass_of_successor(state);
+  set_silent(state, std::nullopt);
+  note_silence_in_record(state, false);
+  const Record& before = state.slot->entry->record;
   const bool has_failed = is_unreachable(before) && !awaits_first_check(before);
   if (has_failed && ++state.passes < rounds_to_change) return;
   state.passes = 0;
@@ -87,6 +91,27 @@ void Checks::on_pass(State& state) {
   }
   set_check_passed(changed, version);
   record(state, std::move(changed), has_failed ? Cause::reachable_again : Cause::changed);
+}
+
+void Checks::on_pass_of_successor(State& state) {
+  state.passes = 0;
+  if (is_unreachable(state.slot->entry->record)) return;
+  Record changed = state.slot->entry->record;
+  set_check_failed(changed, records_.next_version(changed), std::string(reason_of(Evidence::succeeded)));
+  record(state, std::move(changed), Cause::unreachable);
+}
+
+void Checks::found_dead(Slot& slot) {
+  const State& state = state_of(slot);
+  if (state.silence_confirmed && !state.target.stands_in && owner(slot) == settings_.origin.node)
+    note_silence_in_record(state, true);
+}
+
+void Checks::note_silence_in_record(const State& state, bool is_silent) {
+  if (has_noted_silence(state.slot->entry->record, state.target_hash) == is_silent) return;
+  Record changed = state.slot->entry->record;
+  note_silence(changed, is_silent ? std::optional(state.target_hash) : std::nullopt, records_.next_version(changed));
+  records_.replace_quietly(*state.slot, std::move(changed));
 }
 
 void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
@@ -108,6 +133,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
     const SelfPreservationSettings& rules = settings_.self_preservation;
     state.silence_confirmed = confirmation == Confirmation::given;
     if (!state.silence_confirmed) return;
+    if (state.slot->evidence.hidden_earlier) found_dead(*state.slot);  // this node may not have owned the check then
     if (rules.enabled && time_.running() - since < rules.preserve_max_infrastructure) return;
   }
   if (state.failures < rounds_to_change) return;
@@ -115,7 +141,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   std::string reason =
       (state.target.further.empty() ? "its " + kind : "a") + " check failed at " + names_.name(state.last.node);
   if (state.last.witness != 0) reason += " and " + names_.name(state.last.witness);
-  Record changed = before;
+  Record changed = state.slot->entry->record;
   mark_failed_checks(state, changed);
   set_check_failed(changed, records_.next_version(changed), reason + ": " + model::describe(state.last.result));
   record(state, std::move(changed), Cause::unreachable);
@@ -151,8 +177,14 @@ void Checks::record(State& state, Record record, Cause cause) {
 }
 
 void Checks::set_last(State& state, LastCheck last) {
-  if (last.result.passed()) state.slot->renewed_ms = last.at_ms;
-  if (last.result.passed()) note_pass(state);
+  state.outage.note(last.result, has_confirmed_failure(state), state.slot->entry->record.registration->rank,
+                    time_.running());
+  if (last.result.passed() && state.slot->evidence.has_successor) {
+    state.failing_since = time_.running();  // succession alone removes no instance
+  } else if (last.result.passed()) {
+    state.slot->renewed_ms = last.at_ms;
+    note_pass(state);
+  }
   state.last = std::move(last);
 }
 
@@ -166,7 +198,37 @@ void Checks::watch(Slot& slot) const {
   const State& state = state_of(slot);
   const Monotonic wait = std::chrono::seconds(state.target.check.interval_s) + state.target.timeout() + silence_spread;
   const bool has_lasted = state.silent_since && time_.running() - *state.silent_since >= wait;
-  slot.evidence.port = has_lasted ? Port::silent : Port::unknown;
+  PortEvidence& evidence = slot.evidence;
+  evidence.contact = Contact::made;
+  if (!evidence.hidden_earlier) evidence.hidden_earlier = has_noted_silence(slot.entry->record, state.target_hash);
+  evidence.port = has_lasted || evidence.hidden_earlier ? Port::silent : Port::unknown;
+}
+
+bool Checks::may_have_lost_port(const Slot& slot) const {
+  const State& state = state_of(slot);
+  return state.outage.may_have_changed_hands(has_confirmed_failure(state), slot.entry->record.registration->rank,
+                                             time_.running());
+}
+
+Observations Checks::observe(const Slot& slot) const {
+  const State& state = state_of(slot);
+  const Record& record = slot.entry->record;
+  if (std::ranges::any_of(state.ttls, [](const Ttl& ttl) { return ttl.state >= model::CheckState::failing; }))
+    return {Proof::check, Sign::failed};
+  if (is_unreachable(record)) return {Proof::check, awaits_first_check(record) ? Sign::pending : Sign::failed};
+  if (slot.lease != LeaseState::ok) return {Proof::check, slot.evidence.closed() ? Sign::missing : Sign::late};
+  if (state.in_doubt && state.target.stands_in) return {Proof::check, Sign::late};
+  return {is_run(state) || !state.ttls.empty() ? Proof::check : Proof::none, Sign::on_time};
+}
+
+std::vector<const Slot*> Checks::timing_out() const {
+  constexpr std::chrono::seconds long_enough{10};
+  std::vector<const Slot*> out;
+  for (const auto& [key, state] : states_)
+    if (has_confirmed_failure(state) && state.last.result.is_silence() &&
+        (!state.silent_since || state.slot->evidence.closed() || time_.running() - *state.silent_since >= long_enough))
+      out.push_back(state.slot);
+  return out;
 }
 
 }  // namespace muster::core

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "server/core/values/failure_notes.hpp"
+
 // Which instances are checked, by which node, and when. check_verdicts.cpp draws the conclusions.
 namespace muster::core {
 namespace {
@@ -50,16 +52,22 @@ void Checks::written(Slot& slot) {
   if (!is_new && target == state.target && status_version == state.status_version) return;
   const bool in_round = was_run && !state.due;
   if (target != state.target) state.last = {};
+  if (target.address != state.target.address || target.port != state.target.port) state.outage = {};
   state.target = std::move(target);
   state.target_hash = hash_of(state.target);
   state.status_version = status_version;
   state.failures = state.passes = 0;
   set_silent(state, std::nullopt);
+  const bool was_found_dead = is_new && is_run(state) && has_noted_silence(record, state.target_hash);
+  if (was_found_dead) set_silent(state, time_.running());
+  if (was_found_dead) state.silence_confirmed = true;
+  if (is_new && !awaits_first_check(record))
+    state.outage.resume(has_confirmed_failure(state), record.registration->rank);
   // If another node has changed the status, it may have been cut off.
   if (!is_run(state))
     schedule(key, state, std::nullopt);
   else if (!in_round)
-    schedule(key, state, is_new && !awaits_first_check(record) ? next_turn(state) : time_.awake());
+    schedule(key, state, is_new && !was_found_dead && !awaits_first_check(record) ? next_turn(state) : time_.awake());
 }
 
 void Checks::end(Slot& slot) {
@@ -67,6 +75,7 @@ void Checks::end(Slot& slot) {
   if (place == states_.end()) return;
   set_silent(place->second, std::nullopt);
   schedule(place->first, place->second, std::nullopt);
+  slot.evidence = {};
   by_slot_.erase(&slot);
   with_timers_.erase(place->first);
   states_.erase(place);
@@ -93,10 +102,11 @@ void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message)
     } else if (note.step == peer::CheckStep::answer) {
       rounds_.receive(peer, note);
     } else if (note.step == peer::CheckStep::report) {
-      if (place != states_.end()) note_report(key, place->second, note.target, peer.node);
+      if (place != states_.end())
+        note_report(key, place->second, note.target, peer.node, note.round == peer::direct_report);
     } else if (state != nullptr) {
       set_last(*state, {note.result, time_.wall_ms(), note.node, note.witness});
-      if (note.result.passed()) set_silent(*state, std::nullopt);
+      if (note.result.passed() && !state->slot->evidence.has_successor) set_silent(*state, std::nullopt);
       if (note.silent_s == 0) continue;
       // The sender may have just started.
       const Monotonic told = time_.running() - std::chrono::seconds(note.silent_s - 1);
@@ -221,6 +231,12 @@ Monotonic Checks::next_turn(const State& state) const {
   const Monotonic span = std::chrono::seconds(state.target.check.interval_s);
   const auto offset = static_cast<Monotonic::rep>(state.slot->key_hash % static_cast<std::uint64_t>(span.count()));
   return time_.awake() + span - (time_.awake() + Monotonic(offset)) % span;
+}
+
+void Checks::hurry(const Slot& slot) {
+  State& state = *by_slot_.at(&slot);
+  state.is_hurried = !state.due;
+  if (state.due) schedule(slot.key(), state, time_.awake());
 }
 
 Monotonic Checks::interval(const Slot& slot) const {

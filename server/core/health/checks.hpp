@@ -12,6 +12,9 @@
 
 #include "server/core/cluster/node_names.hpp"
 #include "server/core/health/check_rounds.hpp"
+#include "server/core/health/port_outage.hpp"
+#include "server/core/health/report_paths.hpp"
+#include "server/core/health/verdict.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 #include "server/core/values/checked_record.hpp"
@@ -30,6 +33,7 @@ namespace muster::core {
 /// * A refusal or a bad response is recorded: the instance is DOWN.
 /// * Silence makes the lease late at every node, so that Liveness and its floor apply. It is recorded only after
 ///   `preserve_max_infrastructure`. Until then, a node that starts is told of it by its peers.
+/// * A pass does not speak for an instance that has a successor.
 /// * A failure counts only if a second node confirms it, or if none could. An isolated node blames itself: it takes a
 ///   refusal for silence, and records nothing. But it believes the instance's own answer. And it decides alone if its
 ///   peers have ended, or if the check has passed since it lost them.
@@ -64,7 +68,7 @@ class Checks {
   void end(Slot& slot);
 
   /// Precondition: the instance is live.
-  Result report(Slot& slot, const CheckReport& report);
+  Result report(Slot& slot, const CheckReport& report, const Caller* caller);
   /// Lets TTLs run out, and returns the instances to remove. Call it only while leases may expire.
   std::vector<Slot*> review(bool ready);
 
@@ -80,6 +84,14 @@ class Checks {
 
   /// For Liveness: closes the port in Slot::evidence once the instance has been silent for long enough.
   void watch(Slot& slot) const;
+  /// Runs the check now, if this node owns it.
+  void hurry(const Slot& slot);
+  /// Call it after PortEvidence::hidden_earlier was set.
+  void found_dead(Slot& slot);
+  /// See PortOutage.
+  bool may_have_lost_port(const Slot& slot) const;
+  /// Call it when the instance itself has registered, renewed or reported.
+  void heard_from(const Slot& slot) { by_slot_.at(&slot)->outage.end(); }
   Monotonic interval(const Slot& slot) const;
   /// Whether this node knows of a pass in the time for which the node that made this removal saw only failures, or
   /// since.
@@ -94,11 +106,13 @@ class Checks {
   void restart_ttl(Slot& slot, std::string_view id);
   const LastCheck& last(const Slot& slot) const { return state_of(slot).last; }
   bool is_run(const Slot& slot) const { return is_run(state_of(slot)); }
-  /// Nothing if the checks that the nodes run decide.
-  std::optional<Evidence> evidence_of_reports(const Slot& slot) const;
+  /// Sets only `proof` and `sign`.
+  Observations observe(const Slot& slot) const;
   /// The node that owns the check, as far as this node knows.
   std::uint64_t owner(const Slot& slot) const { return owner_among(candidates(), slot); }
 
+  /// The instances whose check has had no response for some time.
+  std::vector<const Slot*> timing_out() const;
   std::size_t size() const { return states_.size(); }
   std::uint64_t total() const { return rounds_.total(); }
 
@@ -107,9 +121,9 @@ class Checks {
     std::uint64_t id = 0;  ///< a hash
     Monotonic span{0};
     model::CheckState state = model::CheckState::passing;
-    Monotonic reported_at{0};       ///< in running time; or when this node learned of the state
-    std::uint64_t reported_to = 0;  ///< a node; 0 if it is unknown
-    WallMs reported_here_ms = 0;    ///< when this node last got a report of this state, on the scale of versions
+    Monotonic reported_at{0};  ///< in running time; or when this node learned of the state
+    ReportPaths paths = {};
+    WallMs reported_here_ms = 0;  ///< when this node last got a report of this state, on the scale of versions
   };
   struct State {
     Slot* slot = nullptr;
@@ -120,7 +134,9 @@ class Checks {
     std::optional<Monotonic> silent_since;
     bool silence_confirmed = false;  ///< otherwise this node may be blind, and tells no peer of it
     LastCheck last;
-    unsigned failures = 0;  ///< rounds in a row, at this node
+    PortOutage outage;
+    bool is_hurried = false;  ///< the next round follows at once on the one that runs
+    unsigned failures = 0;    ///< rounds in a row, at this node
     unsigned passes = 0;
     unsigned rounds = 0;
     bool began_in_isolation = false;  ///< the last round did
@@ -136,6 +152,9 @@ class Checks {
 
   static bool is_run(const State& state) {
     return can_be_run(state.target) && (!state.target.stands_in || state.in_doubt);
+  }
+  static bool has_confirmed_failure(const State& state) {
+    return is_unreachable(state.slot->entry->record) || (state.silent_since && state.silence_confirmed);
   }
   static Version status_version_of(const Record& record) {
     return is_unreachable(record) ? record.unreachable->version : record.home.version;
@@ -154,6 +173,8 @@ class Checks {
   void conclude_rounds();
   void conclude(State& state, const RoundResults& round);
   void on_pass(State& state);
+  void on_pass_of_successor(State& state);
+  void note_silence_in_record(const State& state, bool is_silent);
   void on_failure(State& state, Confirmation confirmation, bool silence);
   bool mark_failed_checks(const State& state, Record& record);
   void set_last(State& state, LastCheck last);
@@ -161,7 +182,7 @@ class Checks {
   void record(State& state, Record record, Cause cause);
 
   void follow_stored_states(State& state, const Record& record);
-  Ttl* note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node);
+  Ttl* note_report(const Key& key, State& state, std::uint64_t id, std::uint64_t node, bool is_direct);
   void record_report(State& state, std::uint64_t id, model::CheckState new_state, const std::string& note);
   bool may_have_missed(const Ttl& ttl) const;
   void set_in_doubt(const Key& key, State& state, bool in_doubt);
@@ -186,8 +207,9 @@ class Checks {
   std::set<model::Origin> without_checks_;  ///< linked peers of earlier releases
   std::set<model::Origin> starting_;        ///< linked peers that are not ready yet
   std::map<Key, peer::CheckNote> to_tell_;
-  std::set<std::pair<Key, std::uint64_t>> reports_to_tell_;  ///< with Ttl::id
-  Monotonic link_came_up_{0};                                ///< the last time, or when this node became ready
+  std::map<std::pair<Key, std::uint64_t>, bool> reports_to_tell_;  ///< by Ttl::id: whether it came directly
+  Monotonic out_of_touch_at_{0};                                   ///< when this node was last isolated, or not ready
+  Monotonic link_came_up_{0};                                      ///< the last time, or when this node became ready
   Monotonic next_review_{0};
 };
 

@@ -17,6 +17,10 @@ constexpr std::size_t keys_per_connection = 64;
 constexpr std::size_t keys_per_kept_connection = 20'000;
 /// Longer than the attempts take at a node that responds.
 constexpr Monotonic results_max{3'000'000};
+/// A process that is being killed may accept one more connection, and reset it. That ends a probe within this time.
+constexpr Monotonic reset_within{100'000};
+/// After so many connections with one request each, their end is no signal.
+constexpr unsigned short_connections_max = 3;
 constexpr Monotonic until_allowance{100'000};
 constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 
@@ -24,7 +28,7 @@ constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 
 CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership,
                              const NodeNames& names, Outbox& outbox, Records& records, Leases& leases,
-                             Overrides& overrides, Probes& probes, PortWatch& ports)
+                             Overrides& overrides, Probes& probes, PortWatch& ports, Successors& successors)
     : settings_(settings),
       time_(time),
       membership_(membership),
@@ -35,7 +39,7 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
       overrides_(overrides),
       probes_(probes),
       ports_(ports),
-      successors_(time, records) {}
+      successors_(successors) {}
 
 // --- signals
 
@@ -47,8 +51,10 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
     fresh.obstacle_since_s = port.obstacle_since_s;
     fresh.postponements = port.postponements;
     fresh.queued = port.queued;
+    fresh.short_connections = port.short_connections;
     port = fresh;
   }
+  if (is_checked(slot.entry->record) && !is_gateway(caller)) successors_.heard_from(slot);
   if (!caller || !settings_.crash_detection.enabled || is_checked(slot.entry->record)) return;
   if (port.check != 0) end_waiting(slot);
   const bool again = caller->connection != 0 && port.connection == caller->connection;
@@ -61,11 +67,13 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   }
   if (port.note_due) note_for_peers(slot);
   if (port.open_in != round_) learn_port(slot, caller);
-  if (port.open_in != round_ && port.check == 0 && !port.queued && !caller->keeps_connection) return;
-  if (!port.followed && port.keeps_connections && caller->connection != 0) follow(slot, *caller);
+  if (!port.followed) follow(slot, *caller);
 }
 
 void CrashDetector::follow(Slot& slot, const Caller& caller) {
+  const PortState& port = slot.port;
+  if (caller.connection == 0 || (!port.keeps_connections && port.short_connections == short_connections_max)) return;
+  if (port.open_in != round_ && port.check == 0 && !port.queued && !caller.keeps_connection) return;
   auto& keys = followed_[caller.connection];
   slot.port.followed = keys.size() < (caller.keeps_connection ? keys_per_kept_connection : keys_per_connection);
   if (slot.port.followed) keys.insert(slot.key_hash);
@@ -79,7 +87,9 @@ void CrashDetector::end_waiting(const Slot& slot) {
 }
 
 void CrashDetector::became_home(Slot& slot, const Caller* caller) {
-  if (caller && settings_.crash_detection.enabled && slot.port.open_in != round_) learn_port(slot, caller);
+  if (!caller || !settings_.crash_detection.enabled) return;
+  if (slot.port.open_in != round_) learn_port(slot, caller);
+  if (!slot.port.followed && slot.port.connection == caller->connection) follow(slot, *caller);
 }
 
 void CrashDetector::status_set(Slot& slot, const Caller* caller) {
@@ -116,13 +126,17 @@ void CrashDetector::connection_closed(std::uint64_t connection, bool by_client) 
     if (slot->port.connection == connection) {
       slot->port.connection = 0;
       slot->port.closed_ms = static_cast<std::uint32_t>(time_.wall_ms());
-      successors_.watch(*slot);
+      if (slot->port.keeps_connections)
+        successors_.connection_closed(*slot);
+      else if (slot->port.short_connections < short_connections_max)
+        ++slot->port.short_connections;
       end ? departed(*slot, *end) : suspect(*slot);
     }
 }
 
 void CrashDetector::port_refuses(Slot& slot) {
   slot.port.open_in = 0;
+  slot.port.short_connections = 0;
   slot.port.failures = failures_max - 1;
 }
 
@@ -134,9 +148,11 @@ void CrashDetector::late(Slot& slot) {
 /// instance was closed.
 void CrashDetector::check_late(Checks::iterator place, Slot& slot) {
   const ProbeTarget& target = place->second.target;
-  const bool closed = slot.port.keeps_connections && slot.port.connection == 0;
-  const std::string successor = closed && can_accuse(slot) ? successors_.of(slot, target) : std::string();
-  if (successor.empty()) return probe(place, Step::suspected, 1, false);
+  const bool closed = slot.port.has_closed_connection();
+  const Slot* found = closed && can_accuse(slot) ? successors_.find_after_closed_connection(slot) : nullptr;
+  if (!found) return probe(place, Step::suspected, 1, false);
+  // A reader of this service may not be allowed to know the name of another one.
+  const std::string successor = found->service == slot.service ? found->entry->id : "an instance of another service";
   report_unreachable(slot, successor + " has registered with the same address and port, " + target.text());
 }
 
@@ -217,7 +233,7 @@ void CrashDetector::probe(Checks::iterator place, Step step, unsigned attempts, 
 /// After a departure, the port may be open for the first time.
 void CrashDetector::note_result(const Check& check, Slot& slot, ProbeResult result) {
   if (check.departure && result == ProbeResult::connected)
-    PortWatch::connected(slot, {.second_port = slot.port.second_port, .own_address = slot.port.own_address});
+    ports_.connected(slot, {.second_port = slot.port.second_port, .own_address = slot.port.own_address});
   ports_.note(slot, result);
 }
 
@@ -227,10 +243,14 @@ void CrashDetector::receive(const Probed& probed) {
     if (membership_.linked(peer)) outbox_.send(peer, peer::ProbeResponse{request.id, probed.result});
     Slot* slot = probed.result == ProbeResult::connected ? records_.find(request.key) : nullptr;
     if (slot && slot->live && target_of(*slot->entry->record.registration->payload, request.second_port) == target)
-      PortWatch::connected(*slot, {.second_port = request.second_port, .own_address = true});
+      ports_.connected(*slot, {.second_port = request.second_port, .own_address = true});
     for_peers_.erase(asked);
   } else if (const auto place = checks_.find(probed.id); place != checks_.end()) {
     place->second.here = probed.result;
+    if (probed.result == ProbeResult::refused)
+      place->second.was_refused = true;
+    else if (probed.result == ProbeResult::connected || !probed.tried || time_.behind())
+      place->second.was_refused = false;
     if (Slot* slot = slot_of(*place); slot && probed.tried && place->second.step != Step::opening)
       note_result(place->second, *slot, probed.result);
     evaluate(place);
@@ -275,12 +295,13 @@ void CrashDetector::evaluate(Checks::iterator place) {
       return;
     case Step::suspected:
       if (connected) return wait_until_late(place, *slot);
+      if (!check.was_refused && time_.running() - check.since < reset_within &&
+          !std::exchange(check.has_repeated, true))
+        return probe(place, Step::suspected, 1, false);
       leases_.suspect(*slot);
       return probe(place, Step::deciding, attempts_to_decide, true);
     case Step::deciding:
-      if (complete && check.here == ProbeResult::refused && check.there == ProbeResult::refused)
-        return decide(place, *slot);
-      if (complete || connected) wait_until_late(place, *slot);
+      if (complete || connected) evaluate_decision(place, *slot);
       return;
     case Step::queued:
     case Step::waiting:
@@ -288,12 +309,38 @@ void CrashDetector::evaluate(Checks::iterator place) {
   }
 }
 
+void CrashDetector::evaluate_decision(Checks::iterator place, Slot& slot) {
+  Check& check = place->second;
+  if (check.there == ProbeResult::connected) check.was_refused = false;
+  if (!check.was_refused) return wait_until_late(place, slot);
+  if (check.here != ProbeResult::refused || check.there == ProbeResult::refused) return decide(place, slot);
+  // Only this node is refused. Either a firewall does that, or the address has vanished just now.
+  if (!std::exchange(check.has_repeated, true)) return probe(place, Step::deciding, 1, true);
+  wait_until_late(place, slot);
+}
+
+/// Those that were found dead earlier do not count. A firewall may refuse instances one by one, so such a finding is
+/// certain only after an interval without a renewal. But it does not make an address vanish.
+bool CrashDetector::do_many_fail_with(const Slot& slot, bool has_vanished) const {
+  if (!leases_.self_preservation().would_preserve(slot) || !applies(Rule::many_refusals_wait)) return false;
+  std::size_t together = 0;
+  return std::ranges::any_of(records_.catalog().overdue(), [&](const Slot* other) {
+    const Record& record = other->entry->record;
+    const bool is_certain =
+        has_vanished || time_.wall_ms() / 1000 > WallMs{other->lease_since_s} + record.registration->lease.interval_s;
+    if (other->evidence.hidden_earlier || (is_unreachable(record) && is_certain)) return false;
+    return ++together >= settings_.self_preservation.failing_min;
+  });
+}
+
 void CrashDetector::decide(Checks::iterator place, Slot& slot) {
   if (slot.renewed > place->second.since) return drop(place);  // it runs, whatever its port does
   if (!can_accuse(place->second, slot)) return drop(place);    // the witness has changed meanwhile
-  const bool many = leases_.self_preservation().would_preserve(slot) && applies(Rule::many_refusals_wait);
-  if (many && time_.running() < leases_.late_at(slot)) return wait_until_late(place, slot);
-  std::string reason = place->second.target.text() + " refuses connections from ";
+  const bool has_vanished = place->second.here != ProbeResult::refused;
+  if (time_.running() < leases_.late_at(slot) && do_many_fail_with(slot, has_vanished))
+    return wait_until_late(place, slot);
+  std::string reason = place->second.target.text();
+  reason += has_vanished ? " refused a connection, and then could not be reached from " : " refuses connections from ";
   reason += names_.name(settings_.origin.node);
   if (witness_) reason += " and " + names_.name(witness_->node);
   report_unreachable(slot, std::move(reason));
@@ -332,7 +379,6 @@ void CrashDetector::pass_time() {
   learn_ports_again();
   open_queued();
   make_room();
-  successors_.pass_time();
   judge_departures();
   std::vector<std::uint64_t> due;
   for (const auto& [id, check] : checks_)

@@ -30,11 +30,13 @@ namespace muster::core {
 /// Finds instances whose process has ended, long before their leases do. The operating system of a killed process
 /// closes its connections, and refuses new ones.
 ///
-/// * **Signals**: a connection over which an instance renewed more than once is closed, or a renewal is late. Neither
-///   proves anything. They only make the home node connect to the port of the instance.
-/// * **Decision**: an instance is unreachable if its port refuses connections from this node and from a second one. Any
-///   other result proves nothing. Both nodes must have connected to the port before, since the registration. So a
-///   firewall or an address behind NAT causes no false alarm.
+/// * **Signals**: the connection over which an instance registered or renewed is closed, or a renewal is late. Neither
+///   proves anything. They only make the home node connect to the port of the instance. A client that closes every
+///   connection gives only the second signal.
+/// * **Decision**: an instance is unreachable if its port refuses connections from this node and from a second one. It
+///   also is if the port refuses and then falls silent, as when the address of a killed container is removed. Silence
+///   alone proves nothing. Both nodes must have connected to the port before, since the registration. So a firewall or
+///   an address behind NAT causes no false alarm.
 /// * **Many at once** look like a network fault. If self-preservation would keep the instance, its renewal must also be
 ///   late.
 /// * **Recovery**: only a renewal or a registration makes the instance reachable again. An open port proves nothing,
@@ -53,17 +55,19 @@ class CrashDetector {
   /// The references must outlive this object. `settings` may change.
   CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership, const NodeNames& names,
                 Outbox& outbox, Records& records, Leases& leases, Overrides& overrides, Probes& probes,
-                PortWatch& ports);
+                PortWatch& ports, Successors& successors);
 
   /// Call it before `leases` renews the lease, when the client has renewed at this node. `registered` is true if it has
   /// registered again. This runs at every heartbeat.
   void renewed(Slot& slot, const Caller* caller, bool registered);
   /// Call it after a live record was written, here or by a peer. `before` is null if the instance was not live.
   void written(Slot& slot, const Record* before) {
-    successors_.registered(slot, before);
-    PortWatch::written(slot, before);
+    ports_.written(slot, before);
+    successors_.written(slot, before);
     note_return(slot, before);
   }
+  /// Call it when an instance has ended.
+  void ended(const Slot& slot) { ports_.forget(slot); }
   /// Call it after a renewal has made this node the home node, for example because the previous one has stopped.
   void became_home(Slot& slot, const Caller* caller);
   /// Call it when a caller has set the status. An instance that says UP may crash before its next renewal.
@@ -117,6 +121,8 @@ class CrashDetector {
     std::optional<ProbeResult> here, there;  ///< the results of this node and of the witness
     Monotonic due{0};                        ///< the end of waiting for the results, or for the next step
     Monotonic pause{0};                      ///< between the probes of an instance that is late
+    bool was_refused = false;                ///< at this node, and no node has connected since
+    bool has_repeated = false;               ///< a probe was repeated because its result was unclear
     bool tried_other_port = false;           ///< while opening
     bool connected_here = false;  ///< while opening: one of the ports has accepted a connection from this node
     std::optional<KeptConnections::End> departure;  ///< if that has caused the check
@@ -167,6 +173,8 @@ class CrashDetector {
   void drop(Checks::iterator place);
   void note_result(const Check& check, Slot& slot, ProbeResult result);
   void evaluate(Checks::iterator place);
+  void evaluate_decision(Checks::iterator place, Slot& slot);
+  bool do_many_fail_with(const Slot& slot, bool has_vanished) const;
   void decide(Checks::iterator place, Slot& slot);
   void wait_until_late(Checks::iterator place, Slot& slot);
   void report_unreachable(Slot& slot, std::string reason);
@@ -185,7 +193,7 @@ class CrashDetector {
   Overrides& overrides_;
   Probes& probes_;
   PortWatch& ports_;
-  Successors successors_;
+  Successors& successors_;
   /// The instances that renew over each connection, by Slot::key_hash, which needs no allocation.
   boost::unordered_flat_map<std::uint64_t, KeyHashes> followed_;
   std::vector<std::uint64_t> to_learn_;  ///< connections whose instances the new witness does not know yet

@@ -80,7 +80,7 @@ bool CrashDetector::has_serving_instance(const Service& service) const {
   std::size_t doubtful = 0;
   for (const auto& [id, state] : service.lease_states) {
     const Slot* slot = records_.catalog().find(*service.name, id);
-    if (slot->entry->visible == Status::up && slot->evidence.port != Port::open) ++doubtful;
+    if (slot->entry->visible == Status::up && !slot->evidence.speaks_for_instance()) ++doubtful;
   }
   return service.up() > doubtful;
 }

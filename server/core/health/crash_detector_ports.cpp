@@ -99,7 +99,7 @@ void CrashDetector::evaluate_opening(Checks::iterator place, Slot& slot) {
     return postpone_opening(place, slot);
   check.connected_here = check.connected_here || here;
   if (here) {
-    PortWatch::connected(slot, {.second_port = port.second_port, .own_address = port.own_address});
+    ports_.connected(slot, {.second_port = port.second_port, .own_address = port.own_address});
     ports_.tell_peers(slot);
   }
   ProbeObstacle obstacle = ProbeObstacle::none;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
+#include <map>
+#include <string_view>
 #include <vector>
 
 namespace muster::core {
@@ -11,117 +14,175 @@ namespace {
 constexpr Monotonic review_pause_min{200'000}, review_pause_per_lease{10};
 /// A client needs this long after an interval to give up a silent node, and to renew at another.
 constexpr std::chrono::seconds failover_time{7};
+/// An instance that lives has responded to a new probe or check by then, and all nodes know it.
+constexpr Monotonic second_look{1'500'000};
 
 bool would_be_up(const Slot& slot) {
   return slot.entry->visible == Status::up || slot.entry->presumed_dead();
 }
 
-/// Whether the lease has just become late, and its first probe has no result yet.
 bool awaits_probe(const Slot& slot) {
   const PortEvidence& evidence = slot.evidence;
-  if (is_checked(slot.entry->record)) return !evidence.closed();
   return slot.lease == LeaseState::late && evidence.contact == Contact::made && evidence.port == Port::unknown &&
          !evidence.failed;
 }
 
-/// How many of some overdue leases are of instances that may not serve.
-struct Doubtful {
-  std::size_t at_least = 0;
-  std::size_t at_most = 0;  ///< with those that await a probe
-};
+}  // namespace
 
-Doubtful doubtful_among(std::span<Slot* const> overdue) {
-  Doubtful out;
-  for (const Slot* slot : overdue) {
-    if (!would_be_up(*slot) || slot->evidence.port == Port::open) continue;
-    ++out.at_most;
-    if (!awaits_probe(*slot)) ++out.at_least;
-  }
+Observations Liveness::observe(const Slot& slot) const {
+  Observations out = is_checked(slot.entry->record) ? checks_.observe(slot) : observe_lease(slot);
+  out.port = slot.evidence.port;
+  out.has_successor = slot.evidence.has_successor;
+  out.hidden_earlier = slot.evidence.hidden_earlier;
+  if (out.sign == Sign::missing && !settings_.self_preservation.enabled) out.sign = Sign::late;
   return out;
 }
 
-}  // namespace
+Observations Liveness::observe_lease(const Slot& slot) const {
+  if (is_unreachable(slot.entry->record)) return {.sign = Sign::failed};
+  if (slot.lease == LeaseState::ok) return {.sign = Sign::on_time};
+  if (is_missing(slot)) return {.sign = Sign::missing};
+  return {.sign = slot.lease == LeaseState::late ? Sign::late : Sign::expired};
+}
 
-/// Whether an instance with an overdue lease is presumed dead unless its service is short.
-bool Liveness::looks_dead(const Slot& slot) const {
-  if (!settings_.self_preservation.enabled || !slot.evidence.closed() || !would_be_up(slot)) return false;
-  if (is_checked(slot.entry->record)) return true;
-  if (!settings_.crash_detection.enabled) return false;
-  if (slot.evidence.expired || slot.entry->presumed_dead()) return true;
+Monotonic Liveness::unheard_for(const Slot& slot) const {
+  return time_.running() - std::max(slot.renewed, membership_.confirmed(slot.entry->record.home.node));
+}
+
+/// Whether the port is closed, and the lease has run out. If the port refuses and no home node can find the crash, a
+/// late renewal is enough.
+bool Liveness::is_missing(const Slot& slot) const {
+  if (!slot.evidence.closed() || !settings_.crash_detection.enabled) return false;
+  if (slot.evidence.expired || slot.evidence.hidden_earlier || slot.entry->presumed_dead()) return true;
   const bool refused = slot.evidence.port == Port::refused;
   if (leases_.is_home(slot)) {
     const bool has_no_witness = settings_.peers > 0 && !membership_.any_linked();
     return refused && has_no_witness && time_.running() >= leases_.late_at(slot);
   }
-  const Record& record = slot.entry->record;
-  const Monotonic unheard = time_.running() - std::max(slot.renewed, membership_.confirmed(record.home.node));
-  const std::chrono::seconds interval(record.registration->lease.interval_s);
-  const std::chrono::seconds duration(record.registration->lease.duration_s);
-  return unheard >= (refused ? Monotonic(interval) * 3 / 2 : Monotonic(std::max(duration, interval + failover_time)));
+  const model::LeaseTerms& lease = slot.entry->record.registration->lease;
+  const std::chrono::seconds interval(lease.interval_s), duration(lease.duration_s);
+  return unheard_for(slot) >=
+         (refused ? Monotonic(interval) * 3 / 2 : Monotonic(std::max(duration, interval + failover_time)));
 }
 
-bool Liveness::is_below_floor(std::size_t doubtful, std::size_t all) const {
+Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t all) {
+  Census out{.all = all};
+  for (const Slot* slot : overdue) {
+    const PortEvidence& evidence = slot->evidence;
+    if (!would_be_up(*slot) || evidence.speaks_for_instance()) continue;
+    if (evidence.hidden_earlier || evidence.has_successor)
+      --out.all;
+    else if (awaits_probe(*slot))
+      ++out.undecided;
+    else
+      ++out.failing;
+  }
+  return out;
+}
+
+bool Liveness::is_below_floor(std::size_t failing, std::size_t all) const {
   const SelfPreservationSettings& rules = settings_.self_preservation;
-  return (all - doubtful) * 100 < all * rules.floor_percent &&
-         (doubtful >= rules.failing_min || rules.floor_percent == 100);
+  return (all - failing) * 100 < all * rules.floor_percent && failing >= rules.failing_min;
+}
+
+/// How a present or recent shortage makes a service fail open.
+FailOpen Liveness::aftermath(const Shortage& shortage, const Census& now, Monotonic interval) const {
+  const Monotonic ago = time_.running() - shortage.at;
+  if (ago <= second_look) return shortage.none_served ? FailOpen::none_serves : FailOpen::too_many_fail;
+  return now.failing < shortage.failing && ago <= 2 * interval ? FailOpen::too_many_fail : FailOpen::no;
 }
 
 void Liveness::review() {
   const Catalog& catalog = records_.catalog();
   const std::vector<Slot*> overdue(catalog.overdue().begin(), catalog.overdue().end());
-  next_review_ =
-      time_.running() + std::max(review_pause_min, review_pause_per_lease * static_cast<int>(overdue.size()));
-  const Doubtful doubtful = doubtful_among(overdue);
-  const std::size_t all = catalog.up() + catalog.presumed_dead();
+  const Monotonic now = time_.running();
+  next_review_ = now + std::max(review_pause_min, review_pause_per_lease * static_cast<int>(overdue.size()));
+  for (Slot* slot : overdue) watch(*slot, /*at_once=*/false);
+  const Census registry = census_of(overdue, catalog.up() + catalog.presumed_dead());
+  if (is_below_floor(registry.failing, registry.all))
+    registry_shortage_ = {now, static_cast<std::uint32_t>(registry.failing)};
   for (auto first = overdue.begin(); first != overdue.end();) {
     const auto end = first + static_cast<std::ptrdiff_t>((*first)->service->lease_states.size());
-    review_service({first, end}, is_below_floor(doubtful.at_least, all), is_below_floor(doubtful.at_most, all));
+    review_service({first, end}, registry);
     first = end;
   }
+  last_review_ = now;
 }
 
-void Liveness::review_service(std::span<Slot* const> overdue, bool registry_short, bool registry_may_be_short) {
+void Liveness::review_service(std::span<Slot* const> overdue, const Census& registry) {
   Service& service = *overdue.front()->service;
-  const std::size_t all = service.up() + service.presumed_dead;
-  const Doubtful doubtful = doubtful_among(overdue);
-  const auto too_few_serve = [&](std::size_t count) { return count == all || is_below_floor(count, all); };
-  const bool is_short = registry_short || too_few_serve(doubtful.at_least);
+  const Census census = census_of(overdue, service.up() + service.presumed_dead);
+  const Shortage before = service.shortage;
+  const bool none_serves = census.failing == census.all;
+  const bool is_short = none_serves || is_below_floor(census.failing, census.all);
+  const bool has_improved = before.at == last_review_ && (!is_short || (before.none_served && !none_serves));
+  const bool awaits_second_look = before.none_served && time_.running() - before.at <= second_look;
+  if (none_serves || (is_short && !awaits_second_look))
+    service.shortage = {time_.running(), static_cast<std::uint32_t>(census.failing), none_serves};
   // One late renewal must not bring back the dead. But until its probe has a result, nobody else is presumed dead.
-  const bool may_be_short = registry_may_be_short || too_few_serve(doubtful.at_most);
+  const std::size_t at_most = census.failing + census.undecided;
+  const bool may_be_short = at_most == census.all || is_below_floor(at_most, census.all) ||
+                            is_below_floor(registry.failing + registry.undecided, registry.all);
   for (Slot* slot : overdue) {
-    const bool checked = is_checked(slot->entry->record);
-    if (checked)
-      checks_.watch(*slot);
-    else if (settings_.self_preservation.enabled)
-      ports_.watch(*slot);
-    const bool dead = looks_dead(*slot);
-    if (dead && is_short) service.short_at = time_.running();
-    const Monotonic interval =
-        checked ? checks_.interval(*slot) : std::chrono::seconds(slot->entry->record.registration->lease.interval_s);
-    const bool waits = may_be_short && !slot->entry->presumed_dead();
-    records_.presume_dead(*slot, dead && !waits && time_.running() > service.short_at + 2 * interval);
+    const Monotonic interval = watch(*slot, has_improved);
+    FailOpen fail_open =
+        std::max(aftermath(service.shortage, census, interval), aftermath(registry_shortage_, registry, interval));
+    if (may_be_short && !slot->entry->presumed_dead()) fail_open = std::max(fail_open, FailOpen::too_many_fail);
+    apply(*slot, settings_.self_preservation.floor_percent == 100 ? FailOpen::always : fail_open, interval);
   }
 }
 
-Evidence Liveness::evidence_for_checked(const Slot& slot) const {
-  if (const auto evidence = checks_.evidence_of_reports(slot)) return *evidence;
-  if (!checks_.is_run(slot) && !is_unreachable(slot.entry->record)) return Evidence::not_checked;
-  if (awaits_first_check(slot.entry->record)) return Evidence::check_pending;
-  if (is_unreachable(slot.entry->record)) return Evidence::check_failed;
-  if (slot.lease == LeaseState::ok) return Evidence::check_passed;
-  if (!slot.evidence.closed()) return Evidence::check_late;
-  return looks_dead(slot) && !slot.entry->presumed_dead() ? Evidence::check_short : Evidence::check_silent;
+/// Keeps Slot::evidence up to date. Returns the interval at which the instance should give a sign of life.
+Monotonic Liveness::watch(Slot& slot, bool at_once) {
+  if (is_checked(slot.entry->record)) {
+    at_once ? checks_.hurry(slot) : checks_.watch(slot);
+    return checks_.interval(slot);
+  }
+  if (settings_.self_preservation.enabled) at_once ? ports_.hurry(slot) : ports_.watch(slot);
+  return std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
+}
+
+void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
+  const Observations seen = observe(slot);
+  const bool hidden = would_be_up(slot) && verdict_on(seen, fail_open).hidden;
+  records_.presume_dead(slot, hidden);
+  if (!hidden || seen.hidden_earlier || seen.sign != Sign::missing) return;
+  // Leases that fail together become late within one interval. Until then it is open whether this one failed alone.
+  if (seen.proof == Proof::lease && !slot.evidence.expired && unheard_for(slot) < interval * 5 / 2 + second_look)
+    return;
+  slot.evidence.hidden_earlier = true;
+  seen.proof == Proof::lease ? ports_.found_dead(slot) : checks_.found_dead(slot);
 }
 
 Evidence Liveness::evidence_for(const Slot& slot) const {
-  if (is_checked(slot.entry->record)) return evidence_for_checked(slot);
-  if (is_unreachable(slot.entry->record)) return Evidence::crashed;
-  if (slot.lease == LeaseState::ok) return Evidence::renewed;
-  if (slot.entry->presumed_dead()) return Evidence::port_closed;
-  if (looks_dead(slot)) return Evidence::service_short;
-  if (slot.lease == LeaseState::late) return Evidence::late;
-  if (slot.evidence.closed()) return Evidence::port_closed;
-  return slot.evidence.port == Port::open ? Evidence::port_open : Evidence::not_probed;
+  // The last review has decided whether the instance is spared.
+  return verdict_on(observe(slot), slot.entry->visible == Status::up ? FailOpen::always : FailOpen::no).evidence;
+}
+
+TroubledServices Liveness::troubled_services() const {
+  struct Counts {
+    std::size_t timing_out = 0, silent = 0, succeeded = 0;
+  };
+  const Catalog& catalog = records_.catalog();
+  std::map<std::string_view, Counts> services;
+  for (const Slot* slot : checks_.timing_out()) {
+    Counts& counts = services[*slot->service->name];
+    if (slot->entry->visible == Status::up) ++counts.timing_out;
+    if (is_unreachable(slot->entry->record)) ++counts.silent;
+  }
+  for (const Slot* slot : catalog.overdue())
+    if (slot->entry->presumed_dead() && slot->evidence.port == Port::silent) ++services[*slot->service->name].silent;
+  for (const Slot* slot : catalog.with_successors())
+    if (slot->evidence.has_successor && slot->entry->visible == Status::down)
+      ++services[*slot->service->name].succeeded;
+  TroubledServices out;
+  for (const auto& [name, counts] : services) {
+    const std::size_t up = catalog.find_service(name)->up();
+    if (up > 0 && counts.timing_out == up) out.checks_time_out.emplace_back(name);
+    if (up > 0 && counts.silent > up) out.mostly_silent.emplace_back(name);
+    if (up == 0 && counts.succeeded > 0) out.taken_over.emplace_back(name);
+  }
+  return out;
 }
 
 }  // namespace muster::core

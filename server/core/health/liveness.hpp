@@ -5,31 +5,27 @@
 
 #include "server/core/health/checks.hpp"
 #include "server/core/health/port_watch.hpp"
+#include "server/core/health/verdict.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/values/evidence.hpp"
 
 namespace muster::core {
 
-/// Decides whether callers are sent to an instance whose lease is overdue. Leases and SelfPreservation decide the other
-/// question: whether its record is kept.
+/// Applies verdict_on() to the instances whose lease is overdue, or whose check gets no response. Leases and
+/// SelfPreservation decide the other question: whether a record is kept.
 ///
-/// An instance is *presumed dead*, and shown as DOWN, if its port is closed and it has not renewed for its lease. If
-/// the port refuses and no home node can find the crash, a late renewal is enough. But nothing is presumed while its
-/// service is *short*, since the fault may then lie between this node and the instances:
+/// A service fails open if none of its instances serves. It also does so if at least `failing_min` fail together, and
+/// less than `floor_percent` serve, of the service or of the whole registry. When that ends, all are probed again
+/// before any is hidden. If some have returned, the rest get two more intervals, so that the first do not get all
+/// calls.
 ///
-/// * none of its instances that are UP renews or has an open port, or
-/// * less than `floor_percent` do, of the service or of the whole registry, and at least `failing_min` do not.
-///
-/// The same holds for an instance whose check gets no response: see Checks.
-///
-/// A service stays short for two more intervals, so that those who return first do not get all calls.
-///
-/// A presumption is neither stored nor replicated, so a healed split has nothing to undo. A renewal ends it.
+/// An instance that this class hides is *presumed dead*. Each node decides that for itself, so a healed split has
+/// nothing to undo.
 class Liveness {
  public:
   /// The references must outlive this object. `settings` may change.
   Liveness(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
-           Leases& leases, PortWatch& ports, const Checks& checks)
+           Leases& leases, PortWatch& ports, Checks& checks)
       : settings_(settings),
         time_(time),
         membership_(membership),
@@ -46,12 +42,26 @@ class Liveness {
 
   /// The row of the rule that applies to a live instance.
   Evidence evidence_for(const Slot& slot) const;
+  TroubledServices troubled_services() const;
 
  private:
-  bool looks_dead(const Slot& slot) const;
-  Evidence evidence_for_checked(const Slot& slot) const;
-  bool is_below_floor(std::size_t doubtful, std::size_t all) const;
-  void review_service(std::span<Slot* const> overdue, bool registry_short, bool registry_may_be_short);
+  /// Counts the instances that are UP or presumed dead, without those that were found dead earlier.
+  struct Census {
+    std::size_t all = 0;
+    std::size_t failing = 0;
+    std::size_t undecided = 0;  ///< overdue, but the first probes have no result yet
+  };
+
+  Observations observe(const Slot& slot) const;
+  Observations observe_lease(const Slot& slot) const;
+  Monotonic unheard_for(const Slot& slot) const;
+  bool is_missing(const Slot& slot) const;
+  static Census census_of(std::span<Slot* const> overdue, std::size_t all);
+  bool is_below_floor(std::size_t failing, std::size_t all) const;
+  FailOpen aftermath(const Shortage& shortage, const Census& now, Monotonic interval) const;
+  void review_service(std::span<Slot* const> overdue, const Census& registry);
+  Monotonic watch(Slot& slot, bool at_once);
+  void apply(Slot& slot, FailOpen fail_open, Monotonic interval);
 
   const Settings& settings_;
   const RunningTime& time_;
@@ -59,7 +69,9 @@ class Liveness {
   Records& records_;
   Leases& leases_;
   PortWatch& ports_;
-  const Checks& checks_;
+  Checks& checks_;
+  Shortage registry_shortage_;
+  Monotonic last_review_{0};
   Monotonic next_review_{0};
 };
 

@@ -1,9 +1,13 @@
 #include "server/core/health/port_watch.hpp"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
+
+#include "server/core/values/checked_record.hpp"
 
 namespace muster::core {
 namespace {
@@ -22,7 +26,17 @@ peer::OpenPort open_port_of(const Slot& slot) {
   const PortEvidence& evidence = slot.evidence;
   return {.second_port = evidence.second_port,
           .own_address = evidence.own_address,
-          .closed_now = evidence.closed() || evidence.contact == Contact::made_by_peer};
+          .closed_now = evidence.closed() || evidence.contact == Contact::made_by_peer,
+          .found_dead = evidence.hidden_earlier};
+}
+
+// The flags of a fingerprint. They are stored, so they never change.
+constexpr std::uint64_t second_port_flag = 1, own_address_flag = 2, found_dead_flag = 4, all_port_flags = 7;
+
+std::uint64_t fingerprint_of(const Slot& slot, std::uint64_t flags) {
+  const model::Addresses at = model::addresses_in(*slot.entry->record.registration->payload);
+  const std::uint64_t seed = std::uint64_t{at.port.number} << 32U | std::uint64_t{at.secure_port.number} << 16U | flags;
+  return (XXH3_64bits_withSeed(at.address.data(), at.address.size(), seed) & ~all_port_flags) | flags;
 }
 
 }  // namespace
@@ -31,6 +45,47 @@ void PortWatch::connected(Slot& slot, peer::OpenPort port) {
   slot.evidence.contact = Contact::made;
   slot.evidence.second_port = port.second_port;
   slot.evidence.own_address = port.own_address;
+  remember(slot);
+}
+
+void PortWatch::remember(const Slot& slot) {
+  const PortEvidence& evidence = slot.evidence;
+  fingerprints_[slot.key_hash] = fingerprint_of(
+      slot, (evidence.second_port ? second_port_flag : 0) | (evidence.own_address ? own_address_flag : 0));
+}
+
+std::vector<KnownPort> PortWatch::known() const {
+  std::vector<KnownPort> out;
+  out.reserve(fingerprints_.size());
+  for (const auto& [key_hash, fingerprint] : fingerprints_) out.push_back({key_hash, fingerprint});
+  for (const Slot* slot : records_.catalog().overdue())
+    if (const auto place = fingerprints_.find(slot->key_hash);
+        slot->evidence.hidden_earlier && place != fingerprints_.end())
+      out.push_back({slot->key_hash, fingerprint_of(*slot, (place->second & all_port_flags) | found_dead_flag)});
+  return out;
+}
+
+void PortWatch::restore(const KnownPort& port) {
+  Slot* slot = records_.catalog().find_live(port.key_hash);
+  const std::uint64_t flags = port.fingerprint & all_port_flags;
+  if (slot == nullptr || is_checked(slot->entry->record) || fingerprint_of(*slot, flags) != port.fingerprint) return;
+  connected(*slot, {.second_port = (flags & second_port_flag) != 0, .own_address = (flags & own_address_flag) != 0});
+  if ((flags & found_dead_flag) != 0) adopt_death(*slot);
+}
+
+void PortWatch::found_dead(const Slot& slot) {
+  remember(slot);
+  tell_peers(slot);
+}
+
+/// A peer or an earlier boot has found the instance dead. One failed probe of this node confirms that.
+void PortWatch::adopt_death(Slot& slot) {
+  PortEvidence& evidence = slot.evidence;
+  if (evidence.port == Port::open || evidence.hidden_earlier) return;
+  leases_.recall_failure(slot);
+  if (slot.lease == LeaseState::ok) return;
+  evidence.hidden_earlier = evidence.failed = true;
+  remember(slot);
 }
 
 void PortWatch::tell_peers(const Slot& slot) {
@@ -47,19 +102,21 @@ void PortWatch::permit(Slot& slot, peer::OpenPort port) {
 }
 
 void PortWatch::written(Slot& slot, const Record* before) {
-  if (slot.evidence.contact == Contact::none) return;
+  if (slot.evidence.contact == Contact::none || is_checked(slot.entry->record)) return;
   const auto& payload = slot.entry->record.registration->payload;
   const bool second = slot.evidence.second_port;
   if (before && (before->registration->payload == payload ||
                  target_of(*before->registration->payload, second) == target_of(*payload, second)))
     return;
   slot.evidence = {};
+  forget(slot);
 }
 
 void PortWatch::note(Slot& slot, ProbeResult result) {
   PortEvidence& evidence = slot.evidence;
   const bool open = result == ProbeResult::connected;
   if (evidence.contact == Contact::none || (result == ProbeResult::unknown && time_.behind())) return;
+  if (open && evidence.contact != Contact::made) remember(slot);
   if (open)
     evidence.contact = Contact::made;
   else if (evidence.contact == Contact::permitted)
@@ -70,7 +127,11 @@ void PortWatch::note(Slot& slot, ProbeResult result) {
   evidence.by_peer = false;
   const bool confirmed = open || evidence.failed;
   evidence.failed = !open;
-  if (confirmed) evidence.port = open ? Port::open : result == ProbeResult::refused ? Port::refused : Port::silent;
+  // Silence says nothing new about a port that has refused.
+  const bool refused = result == ProbeResult::refused || evidence.port == Port::refused;
+  if (confirmed) evidence.port = open ? Port::open : refused ? Port::refused : Port::silent;
+  if (evidence.closed()) evidence.was_closed = true;
+  if (evidence.speaks_for_instance()) evidence.hidden_earlier = false;
   evidence.next_probe_s = now_s + (confirmed ? probe_period_s(slot) : 1);
   if (open && membership_.any_linked()) to_tell_[slot.key()] = true;
 }
@@ -82,6 +143,7 @@ void PortWatch::note_open_to_peer(Slot& slot) {
   evidence.port = Port::open;
   evidence.failed = false;
   evidence.by_peer = true;
+  if (evidence.speaks_for_instance()) evidence.hidden_earlier = false;
   evidence.next_probe_s = whole_seconds(time_.running()) + probe_period_s(slot) + 2;
 }
 
@@ -92,6 +154,10 @@ void PortWatch::watch(Slot& slot) {
     evidence.port = Port::unknown;  // the result of a peer is too old
   else if (slot.port.check == 0 && !is_unreachable(slot.entry->record))
     enqueue(slot, overdue_);
+}
+
+void PortWatch::hurry(Slot& slot) {
+  if (slot.evidence.contact != Contact::none && !is_unreachable(slot.entry->record)) enqueue(slot, overdue_);
 }
 
 /// The home node has checked whether the instance calls from this address.
@@ -135,7 +201,7 @@ void PortWatch::receive(const Probed& probed) {
   if (!running) return;
   const auto& [key, target] = running.mapped();
   Slot* slot = records_.find(key);
-  if (!slot || !slot->live) return;
+  if (!slot || !slot->live || is_checked(slot->entry->record)) return;
   slot->evidence.probing = false;
   const bool current = allowed_target(*slot) == target;
   if (current && probed.tried) note(*slot, probed.result);
@@ -150,12 +216,14 @@ void PortWatch::receive(const Probed& probed) {
 void PortWatch::receive(const model::Origin& peer, const peer::OpenPorts& message) {
   for (const auto& [key, port] : message.ports) {
     Slot* slot = records_.find(key);
-    if (!slot || !slot->live) continue;
+    if (!slot || !slot->live || is_checked(slot->entry->record)) continue;
     const model::Origin& home = slot->entry->record.home.node;
-    if (port.open_now)
+    if (port.open_now) {
       note_open_to_peer(*slot);
-    else if (home == peer || (home != settings_.origin && !membership_.linked(home)))
+    } else if (home == peer || (home != settings_.origin && !membership_.linked(home))) {
       permit(*slot, port);
+      if (port.found_dead) adopt_death(*slot);
+    }
   }
 }
 
@@ -184,7 +252,7 @@ void PortWatch::tell_new_peers() {
     if (!member->known.covers(known)) return false;
     std::vector<std::pair<Key, peer::OpenPort>> ports;
     for (const Slot* slot : records_.catalog().slots_where([this](const Slot& each) {
-           return each.live && each.evidence.contact >= Contact::made_by_peer &&
+           return each.live && !is_checked(each.entry->record) && each.evidence.contact >= Contact::made_by_peer &&
                   !membership_.linked(each.entry->record.home.node);
          }))
       ports.emplace_back(slot->key(), open_port_of(*slot));

@@ -4,11 +4,16 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "server/core/base/outbox.hpp"
 #include "server/core/cluster/membership.hpp"
 #include "server/core/health/probes.hpp"
+#include "server/core/leases/leases.hpp"
 #include "server/core/records/records.hpp"
+#include "server/core/values/known_port.hpp"
 
 namespace muster::core {
 
@@ -19,21 +24,23 @@ namespace muster::core {
 /// * While a lease is late or preserved, each node probes the port once per renewal interval. A result changes after
 ///   one success, or after two failures in a row. A renewal ends it.
 /// * A port is open if it is open to any linked peer, since the fault then lies at this node.
-/// * A node that starts later cannot have connected to a port that is closed now. It takes the word of a peer that has.
+/// * A node that starts later cannot have connected to a port that is closed now. It takes the word of a peer that has,
+///   or that of its own earlier boot.
 class PortWatch {
  public:
   /// The references must outlive this object. `settings` may change.
   PortWatch(const Settings& settings, const RunningTime& time, const Membership& membership, Outbox& outbox,
-            Records& records, Probes& probes)
+            Records& records, Leases& leases, Probes& probes)
       : settings_(settings),
         time_(time),
         membership_(membership),
         outbox_(outbox),
         records_(records),
+        leases_(leases),
         probes_(probes) {}
 
   /// Call it when another part of this node has connected to the port of a live instance.
-  static void connected(Slot& slot, peer::OpenPort port);
+  void connected(Slot& slot, peer::OpenPort port);
   /// Asks the peers to connect to a port to which this node has connected.
   void tell_peers(const Slot& slot);
   /// Lets this node connect to the port of a live instance, unless it has done so.
@@ -41,9 +48,19 @@ class PortWatch {
   /// Call it with the result of each probe of a live instance that another part of this node has made.
   void note(Slot& slot, ProbeResult result);
   /// Call it after a live record was written. `before` is null if the instance was not live.
-  static void written(Slot& slot, const Record* before);
+  void written(Slot& slot, const Record* before);
   /// Probes the port of an instance with an overdue lease soon, if that is due.
   void watch(Slot& slot);
+  /// Does so even if it is not due.
+  void hurry(Slot& slot);
+  /// Call it after PortEvidence::hidden_earlier was set.
+  void found_dead(const Slot& slot);
+  /// Call it when an instance has ended.
+  void forget(const Slot& slot) { fingerprints_.erase(slot.key_hash); }
+
+  std::vector<KnownPort> known() const;
+  /// Call it at the start, after the records were restored.
+  void restore(const KnownPort& port);
 
   /// Call it when a link is up. `known` is what this node knows now.
   void up(const model::Origin& peer, const VersionVector& known) { new_peers_[peer] = known; }
@@ -54,6 +71,8 @@ class PortWatch {
  private:
   std::optional<ProbeTarget> allowed_target(const Slot& slot) const;
   void note_open_to_peer(Slot& slot);
+  void remember(const Slot& slot);
+  void adopt_death(Slot& slot);
   void enqueue(Slot& slot, std::deque<std::uint64_t>& queue);
   void begin_probes(std::deque<std::uint64_t>& queue, Probes::Urgency urgency);
   void tell_linked_peers();
@@ -64,7 +83,9 @@ class PortWatch {
   const Membership& membership_;
   Outbox& outbox_;
   Records& records_;
+  Leases& leases_;
   Probes& probes_;
+  boost::unordered_flat_map<std::uint64_t, std::uint64_t> fingerprints_;  ///< see KnownPort
   std::deque<std::uint64_t> first_contacts_, overdue_;            ///< Slot::key_hash of the instances whose probe waits
   std::map<std::uint64_t, std::pair<Key, ProbeTarget>> running_;  ///< by the id of the probe
   std::map<Key, bool> to_tell_;                                   ///< with peer::OpenPort::open_now

@@ -1,83 +1,252 @@
 #include "server/core/health/successors.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdlib>
 #include <utility>
+
+#include <xxhash.h>
+
+#include "server/core/values/failure_notes.hpp"
 
 namespace muster::core {
 namespace {
 
-/// A service of up to this size is also searched for a successor that registered before the connection was closed.
+/// A service of up to this size is searched for instances that WatchedEndpoints does not have.
 constexpr std::size_t instances_to_compare = 1'000;
 /// A registration at another node may seem this much earlier than it was.
 constexpr WallMs clocks_differ_ms = 250;
-/// More than one for each new watcher, so that obsolete ones leave faster than they come.
-constexpr std::size_t examined_per_watcher = 2, examined_per_timer = 16;
+/// A registration that arrives later has waited for a link. This node may then have been blind, and misjudge the port.
+constexpr WallMs arrival_max_ms = 2'000;
+constexpr Monotonic succession_pause_min{100'000}, succession_pause_per_instance{50};
+constexpr std::size_t examined_per_review = 16;
 
-bool has_target(const Record& record, const ProbeTarget& target) {
-  const std::string_view payload = *record.registration->payload;
-  return target_of(payload) == target || target_of(payload, /*second_port=*/true) == target;
+std::uint64_t hash_of_service(const Entry& entry) {
+  return XXH3_64bits(entry.service->data(), entry.service->size());
 }
 
-bool serves_at(const Entry& entry, const ProbeTarget& target) {
-  return !is_unreachable(entry.record) && has_target(entry.record, target);
+bool is_noted_successor(const Slot& successor, const Slot& of) {
+  return std::ranges::count(noted_successors(of.entry->record), successor.key_hash) > 0;
+}
+
+/// With a full note, there may be more companions than it names.
+bool is_noted_companion(const Entry& companion, const Slot& of) {
+  const std::vector<std::uint64_t> companions = noted_companions(of.entry->record);
+  return companions.size() >= noted_hashes_max || std::ranges::count(companions, hash_of_service(companion)) > 0;
 }
 
 }  // namespace
 
-void Successors::watch(const Slot& slot) {
-  drop_obsolete(examined_per_watcher);
-  const auto target = target_of(*slot.entry->record.registration->payload, slot.port.second_port);
-  if (!target) return;
-  watchers_.push_back({slot.key(), slot.port.closed_ms, target->text()});
-  ++ports_[watchers_.back().target].watchers;
+bool Successors::is_healthy(const Slot& slot) {
+  const Record& record = slot.entry->record;
+  return slot.lease == LeaseState::ok && record.registration->reported != Status::down &&
+         (!is_unreachable(record) || awaits_first_check(record));
 }
 
-void Successors::registered(const Slot& slot, const Record* before) {
-  const model::Payload& payload = slot.entry->record.registration->payload;
-  if (ports_.empty() || (before && before->registration->payload == payload)) return;
-  for (const bool second_port : {false, true}) {
-    const auto target = target_of(*payload, second_port);
-    const auto place = target ? ports_.find(target->text()) : ports_.end();
-    if (place == ports_.end() || (before && has_target(*before, *target))) continue;
-    place->second.newcomer = slot.key();
-    place->second.appeared_ms = slot.entry->times.registered_ms;
+void Successors::written(Slot& slot, const Record* before) {
+  const Record& record = slot.entry->record;
+  if (is_checked(record)) watched_.add(slot);
+  if (watched_.empty()) return;
+  if (slot.evidence.has_successor && !has_noted_successors(record)) set(slot, false);
+  if (before != nullptr && before->registration->payload == record.registration->payload) return;
+  for (const std::uint64_t endpoint : endpoints_of(record)) {
+    WatchedEndpoints::Newcomer* newcomer = watched_.newcomer_at(endpoint);
+    if (newcomer == nullptr || (before != nullptr && share_endpoint(endpoints_of(*before), {endpoint}))) continue;
+    *newcomer = {slot.key_hash, slot.entry->times.registered_ms};
+    if (has_just_appeared(slot, before != nullptr)) appeared(slot, watched_.at(endpoint));
   }
 }
 
-void Successors::pass_time() {
-  drop_obsolete(examined_per_timer);
+bool Successors::has_just_appeared(const Slot& slot, bool was_live) const {
+  if (slot.entry->record.registration->version.origin == records_.self()) return true;
+  const Times& times = slot.entry->times;
+  const WallMs since_ms =
+      was_live || times.up_since_ms == 0 ? times.registered_ms : std::min(times.registered_ms, times.up_since_ms);
+  return ready_ && std::abs(time_.wall_ms() - since_ms) < arrival_max_ms;
 }
 
-void Successors::drop_obsolete(std::size_t to_examine) {
-  for (std::size_t left = std::min(to_examine, watchers_.size()); left > 0; --left) {
-    Watcher watcher = std::move(watchers_.front());
-    watchers_.pop_front();
-    const Slot* slot = records_.find(watcher.key);
-    if (slot && slot->live && slot->port.connection == 0 && slot->port.closed_ms == watcher.closed_ms)
-      watchers_.push_back(std::move(watcher));
-    else if (const auto place = ports_.find(watcher.target); --place->second.watchers == 0)
-      ports_.erase(place);
+bool Successors::may_have_lost_port(const Slot& slot) const {
+  if (slot.evidence.has_successor) return true;
+  if (is_checked(slot.entry->record)) return checks_.may_have_lost_port(slot);
+  return slot.evidence.was_closed || is_unreachable(slot.entry->record);
+}
+
+void Successors::appeared(const Slot& newcomer, const std::vector<Slot*>& neighbours) {
+  std::vector<Slot*> failed;
+  std::vector<const Slot*>
+      sharers;  // each shows that the port is shared, unless it came before or after the failed one
+  for (Slot* slot : neighbours) {
+    if (slot == &newcomer) continue;
+    if (may_have_lost_port(*slot))
+      failed.push_back(slot);
+    else if (slot->entry->visible == Status::up && slot->lease == LeaseState::ok)
+      sharers.push_back(slot);
   }
+  if (failed.empty()) return;
+  for (const Slot* twin : twins_of(newcomer)) sharers.push_back(twin);
+  for (Slot* slot : failed) {
+    const auto was_beside_it = [&](const Slot* other) {
+      return other != slot && !is_noted_successor(*other, *slot) && !is_noted_successor(*slot, *other);
+    };
+    if (!is_noted_companion(*newcomer.entry, *slot) && std::ranges::none_of(sharers, was_beside_it))
+      add(*slot, newcomer);
+  }
+}
+
+/// The other instances of the same service at the same address and port.
+std::vector<const Slot*> Successors::twins_of(const Slot& slot) const {
+  std::vector<const Slot*> out;
+  if (slot.service->size > instances_to_compare) return out;
+  const Endpoints endpoints = endpoints_of(slot.entry->record);
+  records_.catalog().service_view(*slot.service->name)->for_each([&](const EntryPtr& entry) {
+    if (entry->id != slot.entry->id && share_endpoint(endpoints, endpoints_of(entry->record)))
+      out.push_back(records_.catalog().find(*entry->service, entry->id));
+  });
+  return out;
+}
+
+/// Only checked instances need the note: nothing but a check speaks for them when their process is back.
+void Successors::removed(const Entry& entry, bool was_healthy) {
+  if (watched_.empty() || has_noted_successors(entry.record)) return;
+  for (const std::uint64_t endpoint : endpoints_of(entry.record)) {
+    for (Slot* slot : watched_.at(endpoint)) {
+      const Record& before = slot->entry->record;
+      if (!is_checked(before) || has_noted_successors(before) || is_noted_companion(entry, *slot) ||
+          (!was_healthy && is_healthy(*slot)))
+        continue;
+      std::vector<std::uint64_t> companions = noted_companions(before);
+      companions.push_back(hash_of_service(entry));
+      Record changed = before;
+      note_companions(changed, companions, records_.next_version(changed));
+      records_.replace_quietly(*slot, std::move(changed));
+    }
+  }
+}
+
+void Successors::heard_from(Slot& slot) {
+  checks_.heard_from(slot);
+  if (has_noted_successors(slot.entry->record)) write(slot, {});
+  set(slot, false);
+  if (successions_.erase(slot.key_hash) == 0) return;
+  // It has taken its address back, so it may be the successor now.
+  for (const std::uint64_t endpoint : endpoints_of(slot.entry->record)) appeared(slot, watched_.at(endpoint));
 }
 
 /// A successor has registered after this instance last renewed. One process may register several services on one port.
 /// So an instance of another service counts only if it appeared there after the connection of this one was closed.
-std::string Successors::of(const Slot& slot, const ProbeTarget& target) const {
-  const ServiceViewPtr service = records_.catalog().service_view(*slot.service->name);
-  std::string out;
-  if (service && service->size <= instances_to_compare)
-    service->for_each([&](const EntryPtr& entry) {
-      if (entry->id != slot.entry->id && entry->times.registered_ms > slot.renewed_ms && serves_at(*entry, target))
-        out = entry->id;
-    });
-  const auto place = ports_.find(target.text());
-  if (!out.empty() || place == ports_.end()) return out;
+const Slot* Successors::find_after_closed_connection(Slot& slot) {
+  const Catalog& catalog = records_.catalog();
+  const Endpoints endpoints = endpoints_of(slot.entry->record);
+  const Slot* found = nullptr;
+  const auto consider = [&](const Slot* other) {
+    if (other != nullptr && other != &slot && is_healthy(*other) &&
+        share_endpoint(endpoints, endpoints_of(other->entry->record)))
+      found = other;
+  };
   const WallMs closed_ms = time_.wall_ms() - (static_cast<std::uint32_t>(time_.wall_ms()) - slot.port.closed_ms);
-  if (place->second.appeared_ms <= std::max(slot.renewed_ms, closed_ms - clocks_differ_ms)) return {};
-  const Slot* newcomer = records_.find(place->second.newcomer);
-  if (!newcomer || newcomer == &slot || !newcomer->live || !serves_at(*newcomer->entry, target)) return {};
-  // A reader of this service may not be allowed to know the name of another one.
-  return newcomer->service == slot.service ? newcomer->entry->id : "an instance of another service";
+  for (const std::uint64_t endpoint : endpoints)
+    if (const auto* newcomer = watched_.newcomer_at(endpoint);
+        newcomer != nullptr && newcomer->appeared_ms > std::max(slot.renewed_ms, closed_ms - clocks_differ_ms))
+      consider(catalog.find_live(newcomer->key_hash));
+  for (const Slot* twin : twins_of(slot))
+    if (twin->entry->times.registered_ms > slot.renewed_ms) consider(twin);
+  if (found != nullptr) add(slot, *found);
+  return found;
+}
+
+std::vector<const Slot*> Successors::registered_successors(const Slot& slot) const {
+  std::vector<const Slot*> out;
+  for (const std::uint64_t key_hash : noted_successors(slot.entry->record))
+    if (const Slot* other = records_.catalog().find_live(key_hash);
+        other != nullptr && share_endpoint(endpoints_of(slot.entry->record), endpoints_of(other->entry->record)))
+      out.push_back(other);
+  return out;
+}
+
+const Slot* Successors::of(const Slot& slot) const {
+  if (!slot.evidence.has_successor) return nullptr;
+  const Slot* out = nullptr;
+  for (const Slot* other : registered_successors(slot))
+    if (out == nullptr || !is_healthy(*out)) out = other;
+  return out;
+}
+
+void Successors::add(Slot& slot, const Slot& successor) {
+  if (!is_noted_successor(successor, slot)) {
+    std::vector<std::uint64_t> key_hashes = noted_successors(slot.entry->record);
+    if (key_hashes.size() >= noted_hashes_max) {
+      if (const Slot* present = of(slot); present != nullptr && is_healthy(*present)) return;
+      key_hashes.erase(key_hashes.begin());
+    }
+    key_hashes.push_back(successor.key_hash);
+    write(slot, std::move(key_hashes));
+  }
+  review(slot);
+}
+
+void Successors::write(Slot& slot, std::vector<std::uint64_t> key_hashes) {
+  Record changed = slot.entry->record;
+  note_successors(changed, std::move(key_hashes), records_.next_version(changed));
+  records_.replace_quietly(slot, std::move(changed));
+}
+
+void Successors::pass_time(bool ready) {
+  ready_ = ready;
+  if (time_.running() < next_review_) return;
+  const Catalog& catalog = records_.catalog();
+  const std::vector<Slot*> noted(catalog.with_successors().begin(), catalog.with_successors().end());
+  next_review_ = time_.running() +
+                 std::max(succession_pause_min,
+                          succession_pause_per_instance * static_cast<int>(noted.size() + catalog.overdue().size()));
+  watched_.drop_obsolete(examined_per_review);
+  for (const Slot* slot : catalog.overdue()) watched_.add(*slot);
+  for (Slot* slot : noted) review(*slot);
+  std::erase_if(successions_, [&](const auto& item) {
+    Slot* slot = catalog.find_live(item.first);
+    if (slot != nullptr && catalog.with_successors().contains(slot)) return false;
+    if (slot != nullptr) set(*slot, false);
+    return true;
+  });
+}
+
+void Successors::review(Slot& slot) {
+  const Monotonic now = time_.running();
+  const auto [place, is_new] = successions_.try_emplace(slot.key_hash, Succession{now, now});
+  Succession& succession = place->second;
+  const bool leased = !is_checked(slot.entry->record);
+  if (leased && leases_.is_home(slot) && slot.renewed > succession.noted_at) return write(slot, {});
+  if (leased && is_new) leases_.recall_failure(slot);
+  const bool may_wait = slot.evidence.has_successor || (is_new && slot.entry->visible != Status::up);
+  set(slot, std::ranges::any_of(registered_successors(slot), [&](const Slot* successor) {
+        if (!is_healthy(*successor)) return may_wait && waits_for_recovery(slot, *successor, succession);
+        succession.explained_at = now;
+        return true;
+      }));
+  // The successor may have registered before it listens.
+  if (leased && slot.evidence.has_successor && slot.entry->visible == Status::up &&
+      now - succession.probed_at >= std::chrono::seconds(1)) {
+    succession.probed_at = now;
+    ports_.hurry(slot);
+  }
+}
+
+/// When a successor restarts, its port may be found open before it is found healthy. So it gets one interval.
+bool Successors::waits_for_recovery(const Slot& slot, const Slot& successor, Succession& succession) const {
+  constexpr std::chrono::seconds time_to_confirm{3};
+  const bool responds =
+      is_checked(slot.entry->record) ? checks_.last(slot).result.passed() : slot.evidence.port == Port::open;
+  if (!responds) succession.explained_at = time_.running();
+  const Record& record = successor.entry->record;
+  const Monotonic interval =
+      is_checked(record) ? checks_.interval(successor) : std::chrono::seconds(record.registration->lease.interval_s);
+  return time_.running() - succession.explained_at < interval + time_to_confirm;
+}
+
+void Successors::set(Slot& slot, bool has_successor) {
+  if (slot.evidence.has_successor == has_successor) return;
+  slot.evidence.has_successor = has_successor;
+  if (is_checked(slot.entry->record)) checks_.hurry(slot);
 }
 
 }  // namespace muster::core

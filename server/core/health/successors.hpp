@@ -1,52 +1,76 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <string>
+#include <map>
+#include <vector>
 
-#include <boost/unordered/unordered_flat_map.hpp>
-
-#include "server/core/base/running_time.hpp"
-#include "server/core/records/records.hpp"
-#include "server/core/values/probe.hpp"
+#include "server/core/health/checks.hpp"
+#include "server/core/health/port_watch.hpp"
+#include "server/core/health/watched_endpoints.hpp"
 
 namespace muster::core {
 
-/// Finds the instance that has taken the address and port of another one. It watches the port of an instance from the
-/// end of its connection until its next renewal, and notes who appears there meanwhile.
+/// Finds the instances that have taken the address and port of a failed one, and keeps PortEvidence::has_successor up
+/// to date. A *successor* has first appeared there after the failure began, and is still registered and healthy.
+///
+/// The nodes that see a new instance appear note it in the record of the failed one. So no clocks are compared, and a
+/// node that was away learns of it. The note ends when the failed instance registers or renews.
+///
+/// Instances also share a port in one process, or behind a balancer. So a failure counts only if the port was closed,
+/// or if the client has closed its connection. And services that were there side by side, *companions*, never succeed
+/// each other.
 class Successors {
  public:
   /// The references must outlive this object.
-  Successors(const RunningTime& time, const Records& records) : time_(time), records_(records) {}
+  Successors(const RunningTime& time, Records& records, Leases& leases, PortWatch& ports, Checks& checks)
+      : time_(time), records_(records), leases_(leases), ports_(ports), checks_(checks), watched_(records.catalog()) {}
 
-  /// Call it when the client of a live instance has closed its connection, after `slot.port` was updated.
-  void watch(const Slot& slot);
   /// Call it after a live record was written. `before` is null if the instance was not live.
-  void registered(const Slot& slot, const Record* before);
-  void pass_time();
+  void written(Slot& slot, const Record* before);
+  /// Call it after this node has removed an instance. `was_healthy` is what is_healthy() said before.
+  void removed(const Entry& entry, bool was_healthy);
+  /// Call it when a checked instance has registered, renewed or reported. The renewal of a lease needs no call.
+  void heard_from(Slot& slot);
+  /// Call it when the client of a live instance has closed its connection, after `slot.port` was updated.
+  void connection_closed(const Slot& slot) { watched_.add(slot); }
+  /// Call it when the renewal of such an instance is late. Returns its successor, or null.
+  const Slot* find_after_closed_connection(Slot& slot);
+  /// `ready` is false while the node starts.
+  void pass_time(bool ready);
 
-  /// Returns the name of an instance that has followed this one at the target. Empty if there is none.
-  std::string of(const Slot& slot, const ProbeTarget& target) const;
+  /// Null if the instance has no successor.
+  const Slot* of(const Slot& slot) const;
+  /// An instance that is starting or drained owns its port too.
+  static bool is_healthy(const Slot& slot);
 
  private:
-  struct Port {
-    std::size_t watchers = 0;
-    Key newcomer;  ///< the last instance that appeared there
-    WallMs appeared_ms = 0;
-  };
-  struct Watcher {
-    Key key;
-    std::uint32_t closed_ms = 0;
-    std::string target;
+  /// About an instance whose record has a note.
+  struct Succession {
+    Monotonic noted_at{0};
+    Monotonic explained_at = never;  ///< when the port was last closed, or a successor healthy
+    Monotonic probed_at = never;
   };
 
-  void drop_obsolete(std::size_t to_examine);
+  bool has_just_appeared(const Slot& slot, bool was_live) const;
+  bool may_have_lost_port(const Slot& slot) const;
+  void appeared(const Slot& newcomer, const std::vector<Slot*>& neighbours);
+  std::vector<const Slot*> registered_successors(const Slot& slot) const;
+  std::vector<const Slot*> twins_of(const Slot& slot) const;
+  void add(Slot& slot, const Slot& successor);
+  void write(Slot& slot, std::vector<std::uint64_t> key_hashes);
+  void review(Slot& slot);
+  bool waits_for_recovery(const Slot& slot, const Slot& successor, Succession& succession) const;
+  void set(Slot& slot, bool has_successor);
 
   const RunningTime& time_;
-  const Records& records_;
-  boost::unordered_flat_map<std::string, Port> ports_;  ///< by ProbeTarget::text()
-  std::deque<Watcher> watchers_;                        ///< examined in turn, so that a heartbeat need not remove any
+  Records& records_;
+  Leases& leases_;
+  PortWatch& ports_;
+  Checks& checks_;
+  WatchedEndpoints watched_;
+  std::map<std::uint64_t, Succession> successions_;  ///< by Slot::key_hash
+  Monotonic next_review_{0};
+  bool ready_ = false;
 };
 
 }  // namespace muster::core

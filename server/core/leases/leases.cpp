@@ -45,7 +45,7 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 bool Leases::may_leave_isolated_node(const Slot& slot) const {
   const NodeChoice choice = slot.scopes.node_choice;
   if (choice == NodeChoice::avoids_isolated) return true;
-  return self_preservation_.isolated() && (!membership_.all_have_ended() || slot.evidence.port == Port::open ||
+  return self_preservation_.isolated() && (!membership_.all_have_ended() || slot.evidence.speaks_for_instance() ||
                                            (choice == NodeChoice::any && slot.roams));
 }
 
@@ -107,6 +107,13 @@ void Leases::suspect(Slot& slot) {
   self_preservation_.set_failing(slot, true);
   states_.set(slot, LeaseState::late);
   schedule(slot);
+}
+
+void Leases::recall_failure(Slot& slot) {
+  if (slot.lease != LeaseState::ok || is_home(slot)) return;
+  const bool has_heard_home = membership_.confirmed(slot.entry->record.home.node) != Monotonic{0};
+  if (states_.reported(slot) || (!has_heard_home && !slot.roams))
+    states_.set_of_other_home(slot, LeaseState::late, /*home_silent=*/true);
 }
 
 bool Leases::has_expired(Slot& slot) {

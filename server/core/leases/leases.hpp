@@ -44,6 +44,9 @@ class Leases {
   void renew(Slot& slot);
   /// Makes the lease late before its time, because the instance may have crashed. Precondition: this node is the home.
   void suspect(Slot& slot);
+  /// Makes a lease of another home node late, because the instance is known to have failed. That matters after a start,
+  /// which gives each lease a new term. Does nothing if the instance or its home node has said otherwise.
+  void recall_failure(Slot& slot);
   /// Writes that this node is the home. This also ends the finding that the instance is unreachable. If another node
   /// was the home, call renew() afterwards.
   void become_home(Slot& slot) { set_home(slot, settings_.origin); }

@@ -228,7 +228,8 @@ Scope* SelfPreservation::failing_scope_of(const Slot& slot) const {
 
 /// `scope` is the home node or the service of the instance.
 bool SelfPreservation::is_kept_by_open_port(const Slot& slot, const Scope& scope) const {
-  if (slot.evidence.port != Port::open || is_unreachable(slot.entry->record) || is_of_copy(slot.scopes)) return false;
+  if (!slot.evidence.speaks_for_instance() || is_unreachable(slot.entry->record) || is_of_copy(slot.scopes))
+    return false;
   if (scope.kind != ScopeKind::service) return scope.silent || may_wait_for_home(slot);
   const Service& service = *slot.service;
   const std::size_t overdue = service.lease_states.size();
@@ -389,7 +390,7 @@ std::vector<Preservation> SelfPreservation::preservations(Monotonic now, WallMs 
 }
 
 bool may_wait_for_home(const Slot& slot) {
-  return slot.scopes.node_choice == NodeChoice::sticky && slot.evidence.port == Port::open &&
+  return slot.scopes.node_choice == NodeChoice::sticky && slot.evidence.speaks_for_instance() &&
          !is_unreachable(slot.entry->record) && !is_of_copy(slot.scopes);
 }
 

@@ -135,11 +135,17 @@ Outcome Commands::gone_or_unknown(const Slot* slot) const {
   return out;
 }
 
+Result Commands::take_report(Slot& slot, const CheckReport& report) {
+  const Result result = checks_.report(slot, report, caller_);
+  if (executed(result)) successors_.heard_from(slot);
+  return result;
+}
+
 Result Commands::renew(const Renew& command) {
   const auto& [key, dirty_ms, rules, from_server, incarnation, report] = command;
   Slot* slot = records_.find(key);
   if (report) [[unlikely]]
-    return slot && slot->live ? checks_.report(*slot, *report) : unknown();
+    return slot && slot->live ? take_report(*slot, *report) : unknown();
   const bool later_incarnation =
       slot && incarnation && *incarnation > std::max(slot->incarnation, cancelled_incarnation(slot->entry->record));
   if (!slot || !slot->live || later_incarnation) {
@@ -342,6 +348,7 @@ Outcome Commands::execute(const ReadInstance& command) {
   Outcome out = answer(Result::ok, *slot);
   if (!is_checked(slot->entry->record)) out.state.not_probed = crashes_.not_probed(*slot);
   out.state.evidence = liveness_.evidence_for(*slot);
+  if (const Slot* successor = successors_.of(*slot)) out.state.successor = successor->entry;
   return out;
 }
 

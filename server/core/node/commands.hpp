@@ -32,8 +32,8 @@ class Commands {
   /// The references must outlive this object.
   Commands(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
            Leases& leases, Overrides& overrides, const Startup& startup, CrashDetector& crashes, Checks& checks,
-           const Liveness& liveness, ClusterPreservation& cluster_preservation, Lifecycle& lifecycle,
-           StatusWrites& status_writes, Registrations& registrations)
+           Successors& successors, const Liveness& liveness, ClusterPreservation& cluster_preservation,
+           Lifecycle& lifecycle, StatusWrites& status_writes, Registrations& registrations)
       : settings_(settings),
         time_(time),
         membership_(membership),
@@ -43,6 +43,7 @@ class Commands {
         startup_(startup),
         crashes_(crashes),
         checks_(checks),
+        successors_(successors),
         liveness_(liveness),
         cluster_preservation_(cluster_preservation),
         lifecycle_(lifecycle),
@@ -59,6 +60,7 @@ class Commands {
   Outcome execute_from_gateway(Command command, const Key& key);
   Result unknown() const;
   Outcome gone_or_unknown(const Slot* slot) const;
+  Result take_report(Slot& slot, const CheckReport& report);
   Result renew(const Renew& command);
   Outcome execute(const Register& command);
   Outcome execute(const Renew& command);
@@ -84,6 +86,7 @@ class Commands {
   const Startup& startup_;
   CrashDetector& crashes_;
   Checks& checks_;
+  Successors& successors_;
   const Liveness& liveness_;
   ClusterPreservation& cluster_preservation_;
   Lifecycle& lifecycle_;

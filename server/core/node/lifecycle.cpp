@@ -76,11 +76,15 @@ void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombsto
   const bool ends = has_status_override(record) || has_ended_override(record);
   const bool full = overrides_.orphaned().size() >= settings_.limits.orphaned_overrides;  // existing ones are kept
   if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
+  const EntryPtr entry = slot.entry;
+  const bool was_healthy = Successors::is_healthy(slot);
   end(slot, std::move(record), tombstone.cause());
+  successors_.removed(*entry, was_healthy);
 }
 
 void Lifecycle::end(Slot& slot, Record record, Cause cause) {
   if (is_checked(slot.entry->record)) checks_.end(slot);
+  crashes_.ended(slot);
   const Monotonic counts_on = leases_.end(slot, cause);
   records_.end(slot, std::move(record), cause);
   remember_end(slot, counts_on.count() ? counts_on : settings_.tombstone_retention);

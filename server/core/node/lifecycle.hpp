@@ -27,7 +27,7 @@ class Lifecycle {
  public:
   /// The references must outlive this object.
   Lifecycle(const Settings& settings, const RunningTime& time, Records& records, Leases& leases, Overrides& overrides,
-            Tombstones& tombstones, CrashDetector& crashes, Checks& checks)
+            Tombstones& tombstones, CrashDetector& crashes, Checks& checks, Successors& successors)
       : settings_(settings),
         time_(time),
         records_(records),
@@ -35,7 +35,8 @@ class Lifecycle {
         overrides_(overrides),
         tombstones_(tombstones),
         crashes_(crashes),
-        checks_(checks) {}
+        checks_(checks),
+        successors_(successors) {}
 
   /// The instance registers again after its end. Call it before the record is replaced.
   void revive(Slot& slot);
@@ -72,6 +73,7 @@ class Lifecycle {
   Tombstones& tombstones_;
   CrashDetector& crashes_;
   Checks& checks_;
+  Successors& successors_;
 };
 
 }  // namespace muster::core

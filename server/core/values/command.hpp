@@ -52,6 +52,7 @@ struct Caller {
   /// The client keeps its connection while it runs. So the end of the connection is a signal for crash detection at
   /// once, and not only after two renewals.
   bool keeps_connection = false;
+  bool through_proxy = false;  ///< headers show a proxy, whether or not the client behind it is known
 
   /// The name that people see in events and in `override.by`: the identity, or the address if there is none.
   const std::string& name() const { return identity.empty() ? address : identity; }

@@ -4,6 +4,7 @@
 #include <cstddef>
 
 #include "server/core/values/checked_record.hpp"
+#include "server/core/values/failure_notes.hpp"
 
 namespace muster::core {
 namespace {
@@ -12,7 +13,7 @@ struct EvidenceWords {
   std::string_view name, reason;
 };
 
-constexpr std::array<EvidenceWords, 14> evidence_words{{
+constexpr std::array<EvidenceWords, 15> evidence_words{{
     {"crashed", "crash detection found that its process has ended"},
     {"renewed", "it renews its lease"},
     {"late", "its renewal is late, but its lease still runs"},
@@ -33,8 +34,9 @@ constexpr std::array<EvidenceWords, 14> evidence_words{{
      "its check gets no response; but too few other instances are left, so it keeps its status for "
      "self_preservation.preserve_max_infrastructure_s"},
     {"not_checked", "it has neither a lease nor a check, so it keeps its status until it is cancelled"},
+    {"succeeded", "it has failed, and another instance has registered at its address and port since"},
 }};
-static_assert(evidence_words.size() == static_cast<std::size_t>(Evidence::not_checked) + 1);
+static_assert(evidence_words.size() == static_cast<std::size_t>(Evidence::succeeded) + 1);
 
 }  // namespace
 
@@ -47,6 +49,7 @@ std::string_view reason_of(Evidence evidence) {
 }
 
 std::string_view reason_of_presumption(const Record& record) {
+  if (has_noted_successors(record)) return reason_of(Evidence::succeeded);
   return reason_of(is_checked(record) ? Evidence::check_silent : Evidence::port_closed);
 }
 

@@ -1,13 +1,15 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "proto/model/record.hpp"
 
 namespace muster::core {
 
-/// What a node knows about the life of an instance: the rows of the table in docs/concepts.md. See liveness.hpp.
+/// What a node knows about the life of an instance: the rows of the table in docs/failures.md. See verdict.hpp.
 enum class Evidence : std::uint8_t {
   crashed,
   renewed,
@@ -24,6 +26,8 @@ enum class Evidence : std::uint8_t {
   check_silent,
   check_short,
   not_checked,
+  // Of both kinds:
+  succeeded,
 };
 
 /// The name in the API.
@@ -32,5 +36,12 @@ std::string_view to_string(Evidence evidence);
 std::string_view reason_of(Evidence evidence);
 /// Why an instance is presumed dead.
 std::string_view reason_of_presumption(const model::Record& record);
+
+/// Services whose callers may suffer from what the nodes have decided. The names are ordered.
+struct TroubledServices {
+  std::vector<std::string> checks_time_out;  ///< all instances that are UP have a check that gets no response
+  std::vector<std::string> mostly_silent;    ///< silence hides more instances than are UP
+  std::vector<std::string> taken_over;       ///< no instance is UP, and one is hidden because it has a successor
+};
 
 }  // namespace muster::core

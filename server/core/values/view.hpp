@@ -194,6 +194,7 @@ struct InstanceState {
   std::int64_t dirty_ms = 0;              ///< the newest dirty timestamp received
   NotProbed not_probed = {};              ///< only in the outcome of ReadInstance
   std::optional<Evidence> evidence = {};  ///< only there, too
+  EntryPtr successor = {};                ///< only there, too: the instance that has taken its address and port
 };
 
 using model::scope_kinds;

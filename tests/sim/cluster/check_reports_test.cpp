@@ -45,7 +45,9 @@ struct Reporters : Programs {
   }
   core::Result report(std::size_t node, CheckState state = CheckState::passing, std::string id = "a") {
     const auto told = std::make_shared<const core::CheckReport>(core::CheckReport{std::move(id), state});
-    return cluster.machine(node).ask(core::Renew{.key = key("0"), .report = told})->result;
+    return cluster.machine(node)
+        .ask(core::Renew{.key = key("0"), .report = told}, std::make_shared<const core::Caller>(caller))
+        ->result;
   }
   bool shows_after(Time span, Status wanted) {
     cluster.run_for(span);
@@ -54,6 +56,7 @@ struct Reporters : Programs {
 
   model::CheckOutcome port = model::CheckOutcome::passed;
   std::size_t runs = 0;
+  core::Caller caller{"10.0.1.0"};
 };
 
 }  // namespace
@@ -175,6 +178,34 @@ TEST_CASE("reports: if most instances fail together, they are kept longer") {
   Reporters all(1, 6, 60);
   CHECK(all.shows_after(15min, Status::down));
   CHECK(all.shows_after(2min, Status::unknown));
+}
+
+TEST_CASE("reports: a lost node casts doubt only on those that may have gone to it") {
+  Reporters all(3);
+  std::vector<std::size_t> nodes{0, 0, 0};
+  Status expected = Status::up;
+  SECTION("always to another node") {
+    expected = Status::down;
+  }
+  SECTION("to the lost node a short time ago") {
+    nodes = {2, 0, 0};
+  }
+  SECTION("to nodes in turn") {
+    nodes = {0, 1, 0};
+  }
+  SECTION("through a proxy that says so") {
+    all.caller.through_proxy = true;
+  }
+  SECTION("from another address") {
+    all.caller.address = "10.9.9.9";
+  }
+  for (const std::size_t node : nodes) {
+    all.report(node);
+    all.cluster.run_for(1s);
+  }
+  all.cluster.machine(2).pause();
+  all.cluster.run_for(31s);
+  for (const std::size_t node : {0u, 1u}) CHECK(all.status(node, "0") == expected);
 }
 
 }  // namespace muster::sim

@@ -46,6 +46,19 @@ struct Databases : Programs {
     cluster.run_for(11s);
   }
 
+  void register_at_one_port(const core::Key& name, const model::Check& check = {model::CheckKind::tcp}) {
+    model::Instance instance;
+    instance.host_name = instance.address = "10.0.1.0";
+    instance.port = {8080, true};
+    instance.check = model::stored_check(check);
+    cluster.machine(0).ask(core::Register{.key = name, .payload = model::pack(instance)});
+    cluster.run_for(1s);
+  }
+  void restart_all() {
+    for (const std::size_t node : cluster.members()) cluster.machine(node).kill();
+    for (const std::size_t node : cluster.members()) cluster.machine(node).start();
+    cluster.run_for(1s);
+  }
   /// All nodes see this of the first `count` instances.
   void fail(unsigned count, CheckOutcome outcome) {
     seen = [=](std::size_t, unsigned number) { return number < count ? outcome : CheckOutcome::passed; };
@@ -414,6 +427,105 @@ TEST_CASE("checks: after random faults of nodes and links, exactly the dead are 
       return each.change.entry->id >= "3" && each.change.new_status == model::Status::down;
     }));
   }
+}
+
+TEST_CASE("checks: those that were hidden earlier stay hidden while one passes, also when nodes restart") {
+  const std::size_t nodes = GENERATE(1u, 3u);
+  Databases all(8, nodes);
+  for (const unsigned dead : {4u, 5u, 7u}) {
+    all.fail(dead, CheckOutcome::timed_out);
+    all.cluster.run_for(32s);
+    for (unsigned i = 0; i < dead; ++i) CHECK(all.all_show(std::to_string(i), model::Status::down));
+  }
+  CHECK(all.accusations() == 7 * nodes);
+  CHECK(all.cluster.node(0).troubled_services().mostly_silent.size() == 1);
+  all.cluster.run_for(6s);
+  all.restart_all();
+  for (unsigned i = 0; i < 7; ++i) CHECK(all.all_show(std::to_string(i), model::Status::down));
+}
+
+TEST_CASE("checks: a slow firewall empties no service, and the earlier dead are hidden again when it is lifted") {
+  Databases all(3, GENERATE(1u, 3u));
+  for (const unsigned blocked : {1u, 2u, 3u}) {
+    all.fail(blocked, CheckOutcome::timed_out);
+    all.cluster.run_for(30s);
+  }
+  for (const char* id : {"0", "1", "2"}) CHECK(all.all_show(id, model::Status::up));
+  CHECK(all.cluster.node(0).troubled_services().checks_time_out.size() == 1);
+  all.fail(1, CheckOutcome::timed_out);
+  all.cluster.run_for(13s);
+  CHECK(all.all_show("0", model::Status::down));
+  CHECK(all.all_show("1", model::Status::up));
+  CHECK(all.cluster.node(0).troubled_services().checks_time_out.empty());
+}
+
+TEST_CASE("checks: a pass does not speak for a failed instance while its successor is registered") {
+  Databases all(0, GENERATE(1u, 3u));
+  const model::Check check{.kind = model::CheckKind::tcp, .remove_after_s = 90};
+  all.register_at_one_port(key("0"), check);
+  all.fail(1, GENERATE(CheckOutcome::timed_out, CheckOutcome::refused));
+  all.cluster.run_for(30s);
+  all.heal();
+  all.register_at_one_port({"billing", "new"});
+  for (int second = 0; second < 150; ++second) {
+    if (second == 20) all.restart_all();
+    all.fail(second >= 50 && second < 75 ? 1 : 0, CheckOutcome::refused);  // the successor restarts
+    REQUIRE(all.all_show("0", model::Status::down));
+    all.cluster.run_for(1s);
+  }
+  CHECK(all.evidence(0) == core::Evidence::succeeded);
+  CHECK(all.cluster.machine(0).ask(core::ReadInstance{key("0")})->state.successor->id == "new");
+  CHECK(all.cluster.node(0).troubled_services().taken_over.size() == 1);
+  SECTION("it registers") {
+    all.register_at_one_port(key("0"), check);
+  }
+  SECTION("it renews") {
+    all.cluster.machine(0).ask(core::Renew{key("0")});
+  }
+  SECTION("the successor leaves") {
+    all.cluster.machine(0).ask(core::Cancel{{"billing", "new"}});
+  }
+  all.cluster.run_for(2s);
+  CHECK(all.all_show("0", model::Status::up));
+  expect_agreement(all.cluster);
+}
+
+TEST_CASE("checks: a successor may listen a little before it registers") {
+  const auto [listens_for, expected] =
+      GENERATE(table<Time, model::Status>({{15s, model::Status::down}, {45s, model::Status::up}}));
+  Databases all(0);
+  all.register_at_one_port(key("0"));
+  all.fail(1, CheckOutcome::timed_out);
+  all.cluster.run_for(30s);
+  all.heal();
+  all.cluster.run_for(listens_for);
+  all.register_at_one_port({"billing", "new"});
+  CHECK(all.all_show("0", expected));
+}
+
+TEST_CASE("checks: services that share a process or a balancer do not succeed each other") {
+  Databases all(0, GENERATE(1u, 3u));
+  const auto fail = [&](CheckOutcome outcome) {
+    all.fail(1, outcome);
+    all.cluster.run_for(30s);
+  };
+  all.register_at_one_port(key("0"));
+  SECTION("the other comes back with a new id") {
+    all.register_at_one_port({"admin", "old"});
+    if (GENERATE(false, true)) all.cluster.machine(0).ask(core::Cancel{{"admin", "old"}});
+    fail(CheckOutcome::refused);
+  }
+  SECTION("the port has always answered") {
+    fail(CheckOutcome::http_status);
+  }
+  SECTION("the failed one registers first") {
+    fail(CheckOutcome::refused);
+    all.register_at_one_port(key("0"));
+  }
+  all.heal();
+  all.register_at_one_port({"admin", "new"});
+  all.cluster.run_for(13s);
+  CHECK(all.all_show("0", model::Status::up));
 }
 
 }  // namespace muster::sim

@@ -21,6 +21,7 @@ constexpr std::uint64_t reserved_ahead = std::uint64_t{10'000} << 16;
 
 void Disk::save(core::Node& node) {
   const core::Snapshot snapshot = node.snapshot();
+  known_ports_ = node.known_ports();
   std::vector<peer::KeyedRecord> records;
   const auto add = [&](const core::EntryPtr& entry) {
     records.push_back({{*entry->service, entry->id}, entry->record});
@@ -89,6 +90,7 @@ bool Disk::load(core::Node& node, const Generation& generation) const {
 void Disk::load(core::Node& node) {
   while (!generations_.empty() && !load(node, generations_.front())) generations_.pop_front();
   if (generations_.empty()) load_rows(node, {});
+  for (const core::KnownPort& port : known_ports_) node.restore_port(port);
 }
 
 void Disk::load_rows(core::Node& node, const model::VersionVector& known) const {

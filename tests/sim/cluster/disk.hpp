@@ -58,6 +58,7 @@ class Disk {
   void load_rows(core::Node& node, const model::VersionVector& known) const;
 
   std::deque<Generation> generations_;  ///< newest first
+  std::vector<core::KnownPort> known_ports_;
   std::uint64_t clock_mark_ = 0;
   bool served_ = false;
   std::map<core::Key, core::Record> rows_;

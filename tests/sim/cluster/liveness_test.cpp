@@ -398,4 +398,63 @@ TEST_CASE("a node that is behind hides nothing because its probes time out") {
   CHECK(zones.accusations() == 0);
 }
 
+TEST_CASE("containers that are killed one after the other are each DOWN within a second, also before a heartbeat") {
+  ClusterOptions options;
+  options.machines = GENERATE(1u, 3u);
+  Zones zones(12, options);
+  for (const auto& program : zones.programs) program->start();
+  zones.cluster.run_for(1s);
+  const Time address_lasts = GENERATE(values<Time>({20ms, 130ms}));
+  for (const auto& program : zones.programs) {
+    program->kill();
+    zones.cluster.run_for(address_lasts);
+    program->vanish();
+    zones.cluster.run_for(1s - address_lasts);
+    CHECK(zones.all_show(program->id(), model::Status::down));
+  }
+}
+
+TEST_CASE("a closed connection proves nothing if the port is only silent, or refuses only the home node") {
+  Zones zones(2);
+  zones.start();
+  zones.programs[0]->dropped = {0, 1, 2};
+  if (GENERATE(false, true)) zones.programs[0]->rejected = {0};
+  for (int i = 0; i < 5; ++i) {
+    zones.programs[0]->close_connection();
+    zones.cluster.run_for(10s);
+  }
+  CHECK(zones.accusations() == 0);
+}
+
+TEST_CASE("a single node still knows after its restart which ports were open") {
+  ClusterOptions options;
+  options.machines = 1;
+  options.snapshot_period = 5s;
+  Zones zones(2, options);
+  zones.start();
+  zones.cluster.machine(0).kill();
+  zones.programs[0]->kill();
+  zones.cluster.machine(0).start();
+  zones.cluster.run_for(11s);
+  CHECK(zones.status(0, "0") == model::Status::down);
+}
+
+TEST_CASE("the open port of a successor does not speak for a preserved lease, but a renewal does") {
+  Zones zones(3);
+  zones.start();
+  zones.lose_zone(0);
+  zones.cluster.run_for(30s);
+  zones.programs[0]->rename("new");
+  zones.programs[0]->move(1);
+  zones.programs[0]->start();
+  for (int second = 0; second < 20; ++second) {
+    zones.cluster.run_for(1s);
+    for (const std::size_t node : {1u, 2u}) REQUIRE(zones.status(node, "0") == model::Status::down);
+  }
+  CHECK(zones.evidence(2, "0") == Evidence::succeeded);
+  zones.cluster.machine(1).ask(core::Renew{key("0")});
+  zones.cluster.run_for(1s);
+  CHECK(zones.status(2, "0") == model::Status::up);
+}
+
 }  // namespace muster::sim

@@ -1,5 +1,6 @@
 muster_test_program(unit_core TEST unit_core LABELS unit
   LIBRARIES muster_core
+  DEFINITIONS MUSTER_FAILURES_PAGE="${PROJECT_SOURCE_DIR}/docs/failures.md"
   SOURCES
     base/hybrid_clock_test.cpp
     base/running_time_test.cpp
@@ -31,6 +32,7 @@ muster_test_program(unit_core TEST unit_core LABELS unit
     catalog/other_hosts_test.cpp
     health/crash_detector_test.cpp
     health/departures_test.cpp
+    health/verdict_test.cpp
     node/lowered_limits_test.cpp
     node/registering_test.cpp
     node_test.cpp

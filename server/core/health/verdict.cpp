@@ -1,0 +1,38 @@
+#include "server/core/health/verdict.hpp"
+
+namespace muster::core {
+namespace {
+
+bool is_spared(const Observations& seen, FailOpen service) {
+  if (!seen.hidden_earlier) return service != FailOpen::no;
+  return service == FailOpen::always || (service == FailOpen::none_serves && seen.port == Port::silent);
+}
+
+}  // namespace
+
+Verdict verdict_on(const Observations& seen, FailOpen service) {
+  using enum Evidence;
+  const bool leased = seen.proof == Proof::lease;
+  if (seen.sign == Sign::failed && leased) return {crashed, true};
+  if (seen.has_successor && (seen.sign >= Sign::missing || (seen.sign >= Sign::late && seen.port == Port::open)))
+    return {succeeded, true};
+  switch (seen.sign) {
+    case Sign::failed:
+      return {check_failed, true};
+    case Sign::pending:
+      return {check_pending, true};
+    case Sign::missing:
+      if (is_spared(seen, service)) return {leased ? service_short : check_short, false};
+      return {leased ? port_closed : check_silent, true};
+    case Sign::expired:
+      return {seen.port == Port::open ? port_open : not_probed, false};
+    case Sign::late:
+      return {leased ? late : check_late, false};
+    case Sign::on_time:
+      break;
+  }
+  if (seen.proof == Proof::none) return {not_checked, false};
+  return {leased ? renewed : check_passed, false};
+}
+
+}  // namespace muster::core
