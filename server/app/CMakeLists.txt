@@ -39,6 +39,7 @@ target_sources(muster_app PRIVATE
   process/signals.cpp
   registry/checked_instances.cpp
   registry/durable_store.cpp
+  registry/known_ports_file.cpp
   registry/registry_loop.cpp
   registry/retirements.cpp
   registry/saved_state.cpp

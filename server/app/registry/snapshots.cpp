@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/app/process/clock.hpp"
+#include "server/app/registry/known_ports_file.hpp"
 #include "server/app/registry/saved_state.hpp"
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/store/snapshot_file.hpp"
@@ -71,8 +72,10 @@ void Snapshots::write() {
   auto result = std::make_shared<Result>();
   const std::uint64_t mark = mark_wanted();
   under_way_ = true;
-  const auto job = [this, snapshot, result, mark, changed, retirements = retirements_.list(Clock::wall_ms())] {
+  const auto job = [this, snapshot, result, mark, changed, ports = registry_.core().known_ports(),
+                    retirements = retirements_.list(Clock::wall_ms())] {
     if (changed) *result = write_file(*snapshot, retirements);
+    write_ports(ports);
     if (auto problem = mark_.set(mark); problem && !result->problem) result->problem = std::move(problem);
   };
   const auto done = [this, snapshot, result, changed, content = registry_.content_root(),
@@ -102,6 +105,13 @@ Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot,
   return result;
 }
 
+/// A failure loses no data, and the clock mark shows the same fault of the disk. So it is only tried again.
+void Snapshots::write_ports(const std::vector<core::KnownPort>& ports) {
+  std::uint64_t sum = 0;
+  for (const core::KnownPort& port : ports) sum += port.key_hash ^ port.fingerprint;
+  if (sum != ports_written_ && !write_known_ports(directory_, ports)) ports_written_ = sum;
+}
+
 void Snapshots::finished(const Result& result) {
   if (result.problem) {
     ++figures_.failed;
@@ -122,6 +132,7 @@ bool Snapshots::write_last() {
   const core::Snapshot snapshot = registry_.snapshot();
   const std::uint64_t failed_before = figures_.failed;
   if (changed_since(snapshot)) finished(write_file(snapshot, retirements_.list(Clock::wall_ms())));
+  write_ports(registry_.core().known_ports());
   const auto problem = mark_.set(mark_wanted());
   if (problem) log_->error("{}", *problem);
   return !problem && figures_.failed == failed_before;

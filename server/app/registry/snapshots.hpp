@@ -60,6 +60,7 @@ class Snapshots final : public parts::Reporter {
 
   void wait(std::chrono::milliseconds span);
   void write();
+  void write_ports(const std::vector<core::KnownPort>& ports);
   void finished(const Result& result);
   Result write_file(const core::Snapshot& snapshot, const std::vector<peer::Retirement>& retirements);
   std::uint64_t mark_wanted() const;
@@ -81,6 +82,7 @@ class Snapshots final : public parts::Reporter {
   std::size_t instances_then_ = 0;         ///< when the last snapshot was started
   core::Monotonic next_{0};                ///< when the next one is due, unless the registry grows before
   model::VersionVector known_written_;
+  std::uint64_t ports_written_ = 0;  ///< a sum over them; only the thread that writes uses it
   std::string problem_;
   bool under_way_ = false;
   boost::asio::steady_timer timer_;

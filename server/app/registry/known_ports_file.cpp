@@ -1,0 +1,45 @@
+#include "server/app/registry/known_ports_file.hpp"
+
+#include <array>
+#include <bit>
+#include <cerrno>
+#include <fstream>
+
+#include <boost/endian/arithmetic.hpp>
+
+namespace muster::app {
+namespace {
+
+using StoredPort = std::array<boost::endian::little_uint64_t, 2>;
+using StoredPortBytes = std::array<char, sizeof(StoredPort)>;
+
+std::string known_ports_path(const std::string& data_directory) {
+  return data_directory + "/known-ports";
+}
+
+}  // namespace
+
+std::vector<core::KnownPort> read_known_ports(const std::string& data_directory) {
+  std::vector<core::KnownPort> out;
+  std::ifstream file(known_ports_path(data_directory), std::ios::binary);
+  for (StoredPortBytes bytes{}; file.read(bytes.data(), bytes.size());) {
+    const auto stored = std::bit_cast<StoredPort>(bytes);
+    out.push_back({stored[0], stored[1]});
+  }
+  return out;
+}
+
+store::Problem write_known_ports(const std::string& data_directory, const std::vector<core::KnownPort>& ports) {
+  std::string content;
+  for (const core::KnownPort& port : ports) {
+    const auto bytes = std::bit_cast<StoredPortBytes>(StoredPort{port.key_hash, port.fingerprint});
+    content.append(bytes.data(), bytes.size());
+  }
+  const std::string path = known_ports_path(data_directory), temporary = path + ".new";
+  store::FileDescriptor file = store::create_file(temporary);
+  if (const int error = file.is_open() ? store::write_all(file, content) : errno)
+    return store::failure(path, "written", error);
+  return store::publish(file, temporary, path, data_directory);
+}
+
+}  // namespace muster::app

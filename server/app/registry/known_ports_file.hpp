@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "server/core/values/known_port.hpp"
+#include "server/store/file.hpp"
+
+namespace muster::app {
+
+/// The file `known-ports` in the data directory has two little-endian numbers of 64 bits for each core::KnownPort. It
+/// is only a cache, and each entry checks itself. So an unreadable file counts as empty.
+std::vector<core::KnownPort> read_known_ports(const std::string& data_directory);
+store::Problem write_known_ports(const std::string& data_directory, const std::vector<core::KnownPort>& ports);
+
+}  // namespace muster::app
