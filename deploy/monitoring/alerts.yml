@@ -110,6 +110,33 @@ groups:
           description: "`muster why {{ $labels.service }}` has the cause. If it is gone for good, `muster retire` it."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-has-a-service-no-instance-up'
 
+      - alert: MusterChecksTimeOut
+        expr: max by (job, namespace, service) (muster_service_checks_time_out and on (job, instance) muster_ready == 1) > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "All checks time out in {{ $labels.service }}."
+          description: "Callers still get its instances. See `muster why {{ $labels.service }}`: they hang or are dead, or a firewall blocks the nodes."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-do-the-checks-of-a-service-time-out'
+
+      - alert: MusterServiceMostlySilent
+        expr: max by (job, namespace, service) (muster_service_mostly_silent and on (job, instance) muster_ready == 1) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Silence hides most instances of {{ $labels.service }}."
+          description: "If `muster instances {{ $labels.service }}` lists live ones as DOWN, let the nodes through the firewall. Cancel the dead ones."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-most-of-a-service-hidden'
+
+      - alert: MusterAddressTaken
+        expr: max by (job, namespace, service) (muster_service_address_taken and on (job, instance) muster_ready == 1) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Another instance has taken the address of {{ $labels.service }}."
+          description: "`muster why {{ $labels.service }}` names it. If the hidden instance still runs there, register it again. Otherwise cancel it."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-does-another-instance-hide-mine'
+
       - alert: MusterInstancesPreserved
         expr: max by (job, namespace) (muster_preserved_instances) > 0
         for: 1m

@@ -290,8 +290,9 @@ bool Reader::read_metadata(Element value, const std::string& path, model::Metada
 }
 
 bool Reader::lease(Element value, std::string_view) {
-  static constexpr std::array<std::string_view, 8> parts{"interval_s", "duration_s",    "state",    "renewed_at",
-                                                         "expires_at", "expires_in_ms", "evidence", "reason"};
+  static constexpr std::array<std::string_view, 9> parts{"interval_s", "duration_s", "state",
+                                                         "renewed_at", "expires_at", "expires_in_ms",
+                                                         "evidence",   "reason",     "successor"};
   return read_object(value, "lease.", parts, faults_, [&](std::size_t index, Element part) {
     if (part.is_null()) return true;
     const std::string field = "lease." + std::string(parts[index]);

@@ -68,6 +68,12 @@ void write_lease(JsonWriter& out, const InstanceOut& instance) {
   out.count("interval_s", instance.lease.interval_s).count("duration_s", instance.lease.duration_s);
   out.text("state", instance.lease_state);
   if (instance.evidence) out.text("evidence", instance.evidence->name).text("reason", instance.evidence->reason);
+  if (!instance.successor_id.empty())
+    out.key("successor")
+        .open_object()
+        .text("service", instance.successor_service)
+        .text("id", instance.successor_id)
+        .close_object();
   if (instance.live) {
     out.time("renewed_at", instance.live->renewed_ms);
     out.time("expires_at", instance.live->expires_ms);

@@ -81,6 +81,7 @@ struct InstanceOut {
   model::LeaseTerms lease;
   std::string_view lease_state;  ///< "ok", "late", "preserved"
   std::optional<EvidenceOut> evidence;
+  std::string_view successor_service, successor_id;  ///< empty if it has none
   const LastCheckOut* last_check = nullptr;
   model::Incarnation incarnation = 0;
   std::int64_t registered_ms = 0;

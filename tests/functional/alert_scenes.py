@@ -1,14 +1,16 @@
 """Real faults, one after the other, for the tests of what `muster status` and the console say about them."""
 import contextlib
+import http.server
 import re
 import signal
 import tempfile
+import threading
 from pathlib import Path
 from typing import NamedTuple
 
 import cluster
 import musterd
-from muster_command import closed_url, path, register
+from muster_command import SECONDS, closed_url, path, register
 from secured import Credentials
 
 RULES = Path(__file__).resolve().parents[2] / "deploy/monitoring/alerts.yml"
@@ -63,6 +65,50 @@ def of_services():
         for number in range(12):
             register(node, "orders", f"o{number}", address=f"10.{number}.0.1", lease={"interval_s": 1, "duration_s": 2})
         yield Scene(node, ["MusterInstancesPreserved", "No instance is UP and renews in orders, payments"])
+
+
+@contextlib.contextmanager
+def health_pages(hanging):
+    """Yields the port of a server that does not respond to the paths in this set."""
+    class Page(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            if self.path in hanging:
+                with contextlib.suppress(OSError):
+                    self.rfile.read()
+                return
+            self.send_response_only(204)
+            self.end_headers()
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Page) as server:
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        try:
+            yield server.server_port
+        finally:
+            server.shutdown()
+
+
+def check_is_up(node, service, name):
+    assert node.get(path(service, name)).json()["status"] == "UP"
+
+
+def of_failing_checks():
+    hanging = set()
+    with (musterd.Daemon(config='[checks]\nallow = ["127.0.0.0/8"]\n') as node,
+          health_pages(hanging) as shared_port, health_pages(hanging) as own_port):
+        def add(service, name, port):
+            register(node, service, name, address="127.0.0.1", port=port,
+                     check={"kind": "http", "path": f"/{name}", "interval_s": 1, "timeout_s": 1})
+            musterd.eventually(SECONDS, lambda: check_is_up(node, service, name))
+
+        for name in ("w1", "w2", "w3"):
+            add("web", name, shared_port)
+        add("orders", "o1", own_port)
+        hanging.update(("/w1", "/w2", "/o1"))
+        yield Scene(node, ["MusterChecksTimeOut", "All checks time out in orders",
+                           "MusterServiceMostlySilent", "Silence hides most instances of web"])
+        add("billing", "b1", own_port)
+        hanging.clear()
+        yield Scene(node, ["MusterAddressTaken", "has taken the address of orders"])
 
 
 def of_a_full_node():
@@ -143,4 +189,4 @@ def of_damaged_data():
         yield Scene(node, ["MusterDataDamaged", f"{newest.name}.damaged"])
 
 
-ALL = (of_one_node, of_services, of_a_full_node, of_a_cluster, of_a_removed_node, of_damaged_data)
+ALL = (of_one_node, of_services, of_failing_checks, of_a_full_node, of_a_cluster, of_a_removed_node, of_damaged_data)

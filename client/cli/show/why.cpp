@@ -44,6 +44,7 @@ void add_state(Table& table, const Document& instance) {
                             lease["interval_s"].text() + "s at " + place_of_renewals(instance)});
   }
   if (lease["evidence"]) table.add({"Evidence", lease["evidence"].text() + ": " + lease["reason"].text()});
+  if (lease["successor"]) table.add({"Successor", name_of(lease["successor"])});
   table.add({"Registered", time_since(instance["registered_at"]) + ", through the " + api_of(instance) + " API"});
   for (const auto& [key, change] : instance["metadata_overrides"].members()) {
     table.add({"Override", key + " was " + (change["value"] ? "set to " + change["value"].text() : "removed") + ", " +

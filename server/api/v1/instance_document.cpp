@@ -95,6 +95,10 @@ void InstanceDocument::write(muster::v1::JsonWriter& out, const core::InstanceSt
   if (state.not_probed.obstacle != core::ProbeObstacle::none)
     document.not_probed = {state.not_probed.since_ms, core::reason_of(state.not_probed.obstacle)};
   if (state.evidence) document.evidence = {core::to_string(*state.evidence), core::reason_of(*state.evidence)};
+  if (state.successor) {
+    document.successor_service = *state.successor->service;
+    document.successor_id = state.successor->id;
+  }
   document.last_check = last_check_ ? &*last_check_ : nullptr;
   document.warnings = warnings;
   muster::v1::write_instance(out, document);

@@ -138,6 +138,7 @@ std::string Alerts::document() {
       if (service.size > 0 && service.counts[static_cast<std::size_t>(core::Status::up)] == 0)
         facts.services_down.push_back(*service.name);
   facts.services_only_preserved = only_preserved_services(registry_.core());
+  facts.troubled = registry_.core().troubled_services();
   for (api::v1::GoneService& service : status_.gone_services()) facts.services_empty.push_back(std::move(service.name));
   facts.notes.losses = events_.events().losses(facts.cluster.now_ms - loss_memory.count());
   std::erase_if(facts.notes.losses, [this](const Loss& loss) {

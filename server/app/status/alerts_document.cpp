@@ -42,6 +42,12 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
      "Check the file, its rights and the free space; the node tries again by itself."},
     {"MusterNodeOverloaded", false, "why-is-a-node-slow", "Give it more CPU, or spread its clients over the nodes."},
     {"MusterNodeFull", false, "why-is-a-node-full", "Raise that limit, so that one node can take all clients."},
+    {"MusterChecksTimeOut", true, "why-do-the-checks-of-a-service-time-out",
+     "Callers still get its instances. See `muster why NAME`: they hang or are dead, or a firewall blocks the nodes."},
+    {"MusterServiceMostlySilent", false, "why-is-most-of-a-service-hidden",
+     "If `muster instances NAME` lists live ones as DOWN, let the nodes through the firewall. Cancel the dead ones."},
+    {"MusterAddressTaken", true, "why-does-another-instance-hide-mine",
+     "`muster why NAME` names it. If the hidden instance still runs there, register it again. Otherwise cancel it."},
     {"MusterServiceDown", true, "why-has-a-service-no-instance-up",
      "`muster why NAME` has the cause. After a failed deployment, roll it back. If the service is gone for good, "
      "run `muster retire NAME`."},
@@ -157,7 +163,20 @@ void add_node_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
   out.back().subject = out.back().node;
 }
 
+void add_troubled_services(const core::TroubledServices& troubled, std::vector<Alert>& out) {
+  const auto add = [&](const char* alert, const char* summary, std::vector<std::string> names) {
+    if (names.empty()) return;
+    for (std::string& name : names) name = model::name_with_slashes(name);
+    out.push_back({alert, "", summary + some_names(names)});
+    if (names.size() == 1) out.back().subject = names.front();
+  };
+  add("MusterChecksTimeOut", "All checks time out in ", troubled.checks_time_out);
+  add("MusterServiceMostlySilent", "Silence hides most instances of ", troubled.mostly_silent);
+  add("MusterAddressTaken", "Another instance has taken the address of ", troubled.taken_over);
+}
+
 void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
+  if (facts.not_ready.empty()) add_troubled_services(facts.troubled, out);
   std::vector<std::string> names;
   for (const auto* services : {&facts.services_down, &facts.services_only_preserved, &facts.services_empty})
     for (const std::string& service : *services) names.push_back(model::name_with_slashes(service));

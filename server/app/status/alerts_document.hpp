@@ -8,6 +8,7 @@
 #include "proto/peer/notices.hpp"
 #include "server/app/events/notes.hpp"
 #include "server/app/status/peers_document.hpp"
+#include "server/core/values/evidence.hpp"
 
 namespace muster::app {
 
@@ -22,6 +23,7 @@ struct AlertFacts {
   std::vector<std::string> missing_names;
   std::vector<std::string> services_down;            ///< with instances, but none that is UP
   std::vector<std::string> services_only_preserved;  ///< every instance that is UP is preserved
+  core::TroubledServices troubled;
   std::vector<std::string> services_empty;
   std::size_t preserved = 0;
   NoteFacts notes;

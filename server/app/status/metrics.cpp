@@ -119,11 +119,20 @@ void add_instances(Families& out, const MetricsSnapshot& now) {
 
 void add_registry(Families& out, const MetricsSnapshot& now) {
   add_instances(out, now);
-  if (!now.only_preserved_services.empty())
-    out.begin("muster_service_only_preserved",
-              "1 if the service has instances that are UP, but all of them are preserved.", MetricType::Gauge);
-  for (std::size_t i = 0; i < std::min(now.only_preserved_services.size(), now.services_max); ++i)
-    out.add({{"service", now.only_preserved_services[i]}}, 1);
+  const auto mark_services = [&](const char* name, const char* help, const std::vector<std::string>& services) {
+    if (!services.empty()) out.begin(name, help, MetricType::Gauge);
+    for (std::size_t i = 0; i < std::min(services.size(), now.services_max); ++i)
+      out.add({{"service", services[i]}}, 1);
+  };
+  mark_services("muster_service_only_preserved",
+                "1 if the service has instances that are UP, but all of them are preserved.",
+                now.only_preserved_services);
+  mark_services("muster_service_checks_time_out", "1 if the checks of all instances that are UP get no response.",
+                now.troubled.checks_time_out);
+  mark_services("muster_service_mostly_silent", "1 if silence hides more instances than are UP.",
+                now.troubled.mostly_silent);
+  mark_services("muster_service_address_taken", "1 if no instance is UP, and one is hidden because it has a successor.",
+                now.troubled.taken_over);
   out.gauge("muster_services", "Services with registered instances.", now.gauges.services);
   out.gauge("muster_late_instances", "Instances whose renewal is late.", now.gauges.late);
   out.gauge("muster_preserved_instances", "Instances that have expired and that self-preservation keeps listed.",

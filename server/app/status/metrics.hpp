@@ -31,6 +31,7 @@ struct MetricsSnapshot {
   core::ServicesViewPtr services;                    ///< never null
   std::vector<std::string> empty_services;           ///< those that have lost their last instance, the latest first
   std::vector<std::string> only_preserved_services;  ///< see only_preserved_services()
+  core::TroubledServices troubled;
   core::SelfPreservationView self_preservation;
   net::Stats net;
   std::vector<std::pair<std::string_view, api::CountedApi::Counts>> apis;

@@ -23,6 +23,7 @@ MetricsSnapshot MetricsPage::collect() {
   now.services = registry_.services();
   for (api::v1::GoneService& service : status_.gone_services()) now.empty_services.push_back(std::move(service.name));
   now.only_preserved_services = only_preserved_services(registry_.core());
+  now.troubled = registry_.core().troubled_services();
   now.self_preservation = registry_.self_preservation();
   Load load = load_();
   now.net = load.net;

@@ -22,7 +22,7 @@
  *   secure_health_check_url?: string, metadata: Record<string, string>,
  *   metadata_overrides?: Record<string, {value: string | null, registered: string | null, since: string}>,
  *   lease: {interval_s: number, duration_s: number, state: string, renewed_at?: string, expires_at?: string,
- *     evidence?: string, reason?: string},
+ *     evidence?: string, reason?: string, successor?: {service: string, id: string}},
  *   check?: Check, registered_at: string, api: string, home_node: string, why: Why[]}} Instance
  * @typedef {{total: number, counts: Counts, instances: Instance[], services: Record<string, ServiceState>,
  *   next: string | null, suggestion?: string}} InstancePage

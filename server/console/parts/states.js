@@ -15,6 +15,7 @@ export const LOOKS = {
   drained: { tone: 'paused', icon: 'paused', word: 'Drained' },
   unreachable: { tone: 'bad', icon: 'unreachable', word: 'Unreachable' },
   late: { tone: 'warn', icon: 'late', word: 'Late' },
+  check_fails: { tone: 'bad', icon: 'late', word: 'Check fails' },
   preserved: { tone: 'warn', icon: 'preserved', word: 'Preserved' },
   down: { tone: 'bad', icon: 'down', word: 'None up' },
   gone: { tone: 'bad', icon: 'gone', word: 'Gone' },
@@ -29,6 +30,7 @@ export function lookOf(instance) {
   const { status, lease } = instance;
   if (status === 'OUT_OF_SERVICE' && instance.override?.value === status) return LOOKS.drained;
   if (instance.unreachable) return LOOKS.unreachable;
+  if (instance.check && status === 'UP' && lease.state !== 'ok') return LOOKS.check_fails;
   return (status === 'UP' && lease.state !== 'ok' ? LOOKS[lease.state] : LOOKS[status]) ?? LOOKS.UNKNOWN;
 }
 
@@ -68,7 +70,7 @@ export function whySentence(instance, { cause, since, by }) {
     case 'check_pending':
       return ['Its check has had no result yet.'];
     case 'late':
-      if (instance.check) return ['Its check is silent', from, '.'];
+      if (instance.check) return ['Its check fails: it has had no response', from, '.'];
       return ['Its heartbeat is overdue', from, ` at ${node}, which expects one every ${interval}.`];
     case 'preserved':
       return ['Preserved', from, '. Its lease ran out, but it stays listed, since the network may be at fault. ',

@@ -41,6 +41,12 @@ class Status(AlertTest):
                     seen |= alert_scenes.names_in(texts)
         self.assertEqual(seen, alert_scenes.SHOWN)
 
+    def test_why_tells_of_failing_checks_and_names_the_successor(self):
+        with contextlib.closing(alert_scenes.of_failing_checks()) as scenes:
+            for (node, texts), line in zip(scenes, ("Why +its check fails", "Successor +billing b1"), strict=True):
+                self.says(node, *texts)
+                self.assertRegex(self.muster("why", "orders", "o1", "--nodes", url(node)).stdout, line)
+
     def test_a_service_that_is_only_preserved_is_down_until_one_renews(self):
         node = self.enterContext(musterd.Daemon())
         for number in range(12):

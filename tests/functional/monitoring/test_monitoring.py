@@ -69,6 +69,10 @@ class Series:
         self.values[f'{name}{{job="muster",{labels}}}'] = samples
         return self
 
+    def mark_service(self, trouble):
+        self.add(f"muster_service_{trouble}", 'instance="n0",service="orders"', 1)
+        return self
+
     def preserve_all(self, *nodes):
         for node in nodes:
             self.add("muster_service_only_preserved", f'instance="n{node}",service="orders"', 1)
@@ -144,6 +148,9 @@ class WithNodes(unittest.TestCase):
             (healthy().set("muster_peer_differing_records", 3).set("muster_peer_equal", 0), "RegistriesDiffer"),
             (healthy().set("muster_peer_differing_settings", 1), "SettingsDiffer"),
             (healthy().set("muster_instances", 0), "ServiceDown"),
+            (healthy().mark_service("checks_time_out"), "ChecksTimeOut"),
+            (healthy().mark_service("mostly_silent"), "ServiceMostlySilent"),
+            (healthy().mark_service("address_taken"), "AddressTaken"),
             (healthy().preserve_all(0, 1, 2), "ServiceDown"),
             (healthy().retire_n2().set('.*instance="n[12]"', "stale", range(20, STEPS + 1)), "NodesMissing"),
             (healthy().set("muster_preserved_instances", 5), "InstancesPreserved"),
