@@ -19,6 +19,7 @@ target_sources(muster_proto PRIVATE
   model/service_alias.cpp
   model/service_name.cpp
   model/tags.cpp
+  model/url_parts.cpp
   model/utf8.cpp
   model/version_vector.cpp
 )

@@ -53,6 +53,14 @@ constexpr std::array<std::pair<std::string_view, std::string Check::*>, 6> store
     {"description", &Check::description},
 }};
 
+constexpr std::array<std::pair<std::string_view, std::uint32_t CheckOptions::*>, 5> stored_option_numbers{{
+    {"interval_ms", &CheckOptions::interval_ms},
+    {"timeout_ms", &CheckOptions::timeout_ms},
+    {"passes_to_recover", &CheckOptions::passes_to_recover},
+    {"failures_to_warn", &CheckOptions::failures_to_warn},
+    {"failures_to_fail", &CheckOptions::failures_to_fail},
+}};
+
 void add_word(std::string& out, std::string_view name, std::string_view value) {
   if (value.empty()) return;
   out.append(" ").append(name).append("=");
@@ -77,6 +85,17 @@ std::string unescaped_value(std::string_view text) {
   return out;
 }
 
+void read_check_option(std::string_view name, std::string_view value, CheckOptions& out) {
+  using Transport = CheckOptions::Transport;
+  for (const auto& [known, member] : stored_option_numbers)
+    if (name == known) out.*member = take_number(value, 0, std::numeric_limits<std::uint32_t>::max());
+  out.timeout_ms = std::min(out.timeout_ms, CheckOptions::timeout_max_ms);
+  if (name == "transport") out.transport = static_cast<Transport>(take_number(value, 0, unsigned(Transport::plain)));
+  if (name == "no_redirects") out.no_redirects = value == "1";
+  if (name == "server_name") out.server_name = unescaped_value(value);
+  if (name == "body") out.body = unescaped_value(value);
+}
+
 void read_named_word(std::string_view word, Check& out) {
   const std::string_view name = word.substr(0, word.find('='));
   std::string_view value = word.substr(std::min(name.size() + 1, word.size()));
@@ -87,6 +106,7 @@ void read_named_word(std::string_view word, Check& out) {
   if (name == "starts_passed") out.starts_passed = value == "1";
   if (name == "remove_after") out.remove_after_s = take_number(value, 0, Check::span_max_s);
   if (name == "state") out.state = static_cast<CheckState>(take_number(value, 0, unsigned(CheckState::expired)));
+  read_check_option(name, value, out.options);
 }
 
 IpNetwork fixed_network(std::string_view text) {
@@ -119,6 +139,11 @@ std::string stored_check(const Check& check) {
   add_number("starts_passed", check.starts_passed);
   add_number("remove_after", check.remove_after_s);
   add_number("state", static_cast<unsigned>(check.state));
+  for (const auto& [name, member] : stored_option_numbers) add_number(name, check.options.*member);
+  add_number("transport", static_cast<unsigned>(check.options.transport));
+  add_number("no_redirects", check.options.no_redirects);
+  add_word(out, "server_name", check.options.server_name);
+  add_word(out, "body", check.options.body);
   return out;
 }
 
@@ -192,6 +217,7 @@ std::string_view to_string(CheckOutcome outcome) {
 }
 
 std::string describe(const CheckResult& result) {
+  if (result.passed() && result.warned != 0) return "passed with a warning: HTTP status 429";
   const std::string text(outcome_words[static_cast<std::size_t>(result.outcome)].text);
   const bool has_status = result.outcome == CheckOutcome::http_status || result.outcome == CheckOutcome::grpc_status;
   return has_status ? text + " " + std::to_string(result.status) : text;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -26,6 +27,27 @@ std::optional<CheckKind> parse_check_kind(std::string_view name);
 /// The values are stored.
 enum class CheckState : std::uint8_t { passing, warning, failing, expired };
 
+/// What only a named check can ask for. Nodes of 0.3.0 ignore all of it. Each number is 0 unless it was given.
+struct CheckOptions {
+  static constexpr std::uint32_t interval_max_ms = 30U * 24 * 3'600'000, timeout_max_ms = 300'000;
+  /// The values are stored.
+  enum class Transport : std::uint8_t { usual, tls, plain };
+
+  // These two are set if Check's whole seconds, within their limits, cannot say the same.
+  std::uint32_t interval_ms = 0;
+  std::uint32_t timeout_ms = 0;
+  // So many results in a row change the state.
+  std::uint32_t passes_to_recover = 0;
+  std::uint32_t failures_to_warn = 0;
+  std::uint32_t failures_to_fail = 0;
+  Transport transport = Transport::usual;
+  bool no_redirects = false;
+  std::string server_name = {};  ///< for TLS, in place of the host name
+  std::string body = {};
+
+  bool operator==(const CheckOptions&) const = default;
+};
+
 struct Check {
   static constexpr std::uint32_t interval_max_s = 3'600, timeout_max_s = 30;
   static constexpr std::uint32_t span_max_s = 365 * 24 * 3'600;  ///< of a TTL, and of `remove_after_s`
@@ -42,17 +64,25 @@ struct Check {
   std::vector<std::string> headers = {};  ///< each "Name: value"
   bool tls = false;                       ///< for gRPC, also at a port that is not the secure one
 
-  // The rest has no part in a run of the check.
+  // These have no part in a run of the check.
   bool starts_passed = false;        ///< a new instance is UP before the first result
   std::uint32_t remove_after_s = 0;  ///< the instance is removed when this check has failed for so long; 0 for never
   /// The last report of a `ttl`. Among several checks that the nodes run, `failing` marks those that had failed when
-  /// the instance last became unreachable.
+  /// the instance last became unreachable. A named check that they run can also have a `warning`.
   CheckState state = CheckState::passing;
   std::string note = {};  ///< of the report that changed the state
   std::string id = {};    ///< reports name it
   std::string name = {};
   std::string description = {};
 
+  CheckOptions options = {};
+
+  std::chrono::milliseconds interval() const {
+    return options.interval_ms != 0 ? std::chrono::milliseconds(options.interval_ms) : std::chrono::seconds(interval_s);
+  }
+  std::chrono::milliseconds timeout() const {
+    return options.timeout_ms != 0 ? std::chrono::milliseconds(options.timeout_ms) : std::chrono::seconds(timeout_s);
+  }
   /// Whether the nodes run it.
   bool is_run() const { return kind != CheckKind::none && kind != CheckKind::ttl; }
   bool fails() const { return state >= CheckState::failing; }
@@ -111,6 +141,7 @@ struct CheckResult {
   std::uint16_t status = 0;  ///< of `http_status` and `grpc_status`
   std::string address = {};  ///< the address that the host name has now; empty if it has not changed
   std::uint8_t failed = 0;   ///< a bit for each check that was run and has not passed
+  std::uint8_t warned = 0;   ///< a bit for each that has passed with a warning
 
   bool passed() const { return outcome == CheckOutcome::passed; }
   bool is_answer() const { return !passed() && outcome <= CheckOutcome::not_serving; }

@@ -230,6 +230,8 @@ void read(RecordReader& in, CheckNotes& message) {
     note.target = cbor.number("target");
     note.result.outcome = cbor.choice("outcome", model::CheckOutcome::untried);
     note.result.status = static_cast<std::uint16_t>(cbor.number("status", std::numeric_limits<std::uint16_t>::max()));
+    if (note.result.passed())
+      note.result.warned = static_cast<std::uint8_t>(std::exchange(note.result.status, std::uint16_t{0}));
     note.result.address = in.operators_text("address");
     if (note.result.address.size() > address_bytes_max) cbor.refuse("address", "is too long");
     note.node = cbor.number("node");

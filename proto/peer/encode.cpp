@@ -236,7 +236,7 @@ void write(RecordWriter& out, const CheckNotes& message) {
     cbor.number(note.round);
     cbor.number(note.target);
     cbor.number(static_cast<std::uint64_t>(note.result.outcome));
-    cbor.number(note.result.status);
+    cbor.number(note.result.passed() ? note.result.warned : note.result.status);  // a pass has no status
     cbor.text(note.result.address);
     cbor.number(note.node);
     cbor.number(note.witness);

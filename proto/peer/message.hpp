@@ -233,9 +233,9 @@ inline constexpr std::uint64_t direct_report = 1;
 
 struct CheckNote {
   CheckStep step = CheckStep::ask;
-  std::uint64_t round = 0;   ///< the same in a request and its answer
-  std::uint64_t target = 0;  ///< a hash of the check and its address
-  model::CheckResult result = {};
+  std::uint64_t round = 0;         ///< the same in a request and its answer
+  std::uint64_t target = 0;        ///< a hash of the check and its address
+  model::CheckResult result = {};  ///< in a request, `failed` has the checks to skip; 0.3.0 runs all
   // Only in a verdict:
   std::uint64_t node = 0;      ///< the node that saw the result
   std::uint64_t witness = 0;   ///< the node that confirmed a failure, or 0

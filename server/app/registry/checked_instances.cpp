@@ -64,7 +64,7 @@ void CheckedInstances::register_at_one_of(CheckedWrite write, const std::vector<
         std::ranges::find_if(addresses, [this](const auto& one) { return model::may_check(one, *allow_); });
     chosen = allowed != addresses.end() ? *allowed : addresses.front();
   }
-  if (!chosen && !target.stands_in)  // otherwise only its callers need the name
+  if (!chosen && !target.stands_in && target.needs_address())  // otherwise only its callers need the name
     return release(std::move(write), core::refused_check(core::CheckRefusal::unknown_name, name));
   if (chosen) registration.payload = model::with_address(*registration.payload, model::to_string(*chosen));
   await_room(std::move(write));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -20,10 +21,15 @@ struct CheckTarget {
   std::vector<CheckTarget> further = {};  ///< run one after the other; the first has the shortest interval of all
   /// The instance has only checks with a TTL. This one, of its port, is run while their reports may get lost.
   bool stands_in = false;
+  /// The check has an id. It then keeps its own interval and thresholds, follows redirects, and takes 429 for a
+  /// warning.
+  bool is_named = false;
 
+  /// False if all checks name another host to connect to.
+  bool needs_address() const { return check.host.empty() || std::ranges::any_of(further, &CheckTarget::needs_address); }
   /// How long a run takes at most.
   std::chrono::seconds timeout() const {
-    std::chrono::seconds out(check.timeout_s);
+    auto out = std::chrono::ceil<std::chrono::seconds>(check.timeout());
     for (const CheckTarget& next : further) out += next.timeout();
     return out;
   }
@@ -34,6 +40,7 @@ struct CheckTarget {
 struct CheckRun {
   std::uint64_t id = 0;
   CheckTarget target;
+  std::uint8_t skipped = 0;  ///< a bit for each of several checks whose turn it is not
 };
 
 struct Checked {

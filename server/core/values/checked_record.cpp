@@ -20,6 +20,12 @@ CheckTarget target_of_one(const model::Check& check, const model::PayloadView& v
   out.port = model::port_of(check, view.port, view.secure_port);
   const bool is_secure = check.tls || view.secure_port == model::Port{out.port, true};
   out.tls = check.kind == model::CheckKind::https || (check.kind == model::CheckKind::grpc && is_secure);
+  using Transport = model::CheckOptions::Transport;
+  if (check.options.transport != Transport::usual) out.tls = check.options.transport == Transport::tls;
+  out.is_named = !check.id.empty();
+  out.check.options = check.options;
+  // `interval_s` of the first check becomes the shortest of all.
+  if (out.is_named) out.check.options.interval_ms = static_cast<std::uint32_t>(check.interval().count());
   return out;
 }
 
@@ -59,7 +65,9 @@ void set_checks(Record& record, const std::vector<model::Check>& checks) {
 }
 
 std::uint64_t hash_of(const CheckTarget& target) {
-  std::string text = model::stored_check(target.check) + " " + target.address;
+  model::Check check = target.check;
+  check.options = {};  // so that a node of 0.3.0 can be a witness
+  std::string text = model::stored_check(check) + " " + target.address;
   for (const CheckTarget& next : target.further) text.append(" ").append(std::to_string(hash_of(next)));
   return XXH3_64bits_withSeed(text.data(), text.size(), target.port);
 }

@@ -76,6 +76,12 @@ bool has_same_definition(model::Check a, const model::Check& b) {
   return a == b;
 }
 
+/// A node of 0.3.0 drops the options when it writes a state. The note of the check still has them.
+bool lacks_only_options(const model::Check& known, model::Check noted) {
+  noted.options = {};
+  return has_same_definition(known, noted);
+}
+
 /// Without the check that stands for an empty list.
 std::vector<model::Check> real_checks(const Record& record) {
   std::vector<model::Check> checks = checks_of(record);
@@ -97,6 +103,8 @@ void put_or_remove(std::vector<model::Check>& checks, const model::Check& check)
     std::erase_if(checks, [&](const model::Check& each) { return each.id == check.id; });
   else if (known == nullptr)
     checks.push_back(check);
+  else if (lacks_only_options(*known, check))
+    known->options = check.options;
   else if (!has_same_definition(*known, check))
     *known = check;
 }

@@ -1,3 +1,3 @@
-target_sources(muster_app PRIVATE checker.cpp dialogue.cpp grpc_dialogue.cpp http_dialogue.cpp)
+target_sources(muster_app PRIVATE checker.cpp dialogue.cpp grpc_dialogue.cpp http_dialogue.cpp redirect.cpp)
 target_link_libraries(muster_app PRIVATE PkgConfig::nghttp2)
 target_include_directories(muster_app SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})

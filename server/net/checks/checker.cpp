@@ -18,6 +18,7 @@
 
 #include "proto/http/resolver.hpp"
 #include "server/net/checks/dialogue.hpp"
+#include "server/net/checks/redirect.hpp"
 #include "server/net/io/descriptors.hpp"
 
 namespace muster::net {
@@ -47,7 +48,7 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
  public:
   explicit CheckConnection(asio::io_context& loop) : socket_(loop), timer_(loop) {}
 
-  void close_after(std::chrono::milliseconds span) {
+  void close_after(std::chrono::steady_clock::duration span) {
     timer_.expires_after(span);
     timer_.async_wait([weak = weak_from_this()](const error_code& error) {
       const auto self = weak.lock();
@@ -72,7 +73,7 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
 
   awaitable<bool> shake_hands(asio::ssl::context& context, const core::CheckTarget& target) {
     SSL* const session = tls_.emplace(socket_, context).native_handle();
-    if (std::string name = server_name_of(target); !name.empty())
+    if (std::string name = tls_name_of(target); !name.empty())
       SSL_ctrl(session, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
     static constexpr std::array<unsigned char, 3> http2{2, 'h', '2'};
     if (target.check.kind == model::CheckKind::grpc) SSL_set_alpn_protos(session, http2.data(), http2.size());
@@ -158,7 +159,7 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
     CheckResult result{CheckOutcome::name_not_allowed};
     for (const std::string& address : addresses) {
       run.target.address = address;
-      CheckResult one = co_await run_at_address(run.target, allow);
+      CheckResult one = co_await run_at_address(run.target, run.skipped, allow);
       if (address != registered) one.address = address;
       if (address == addresses.front() || one.passed()) result = one;
       if (one.outcome != CheckOutcome::refused) break;  // many servers listen only for one IP version
@@ -179,22 +180,26 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
       else if (model::may_check(one, *allow))
         out.push_back(model::to_string(one));
     }
+    if (out.empty() && !target.needs_address()) out.push_back(target.address);
     co_return out;
   }
 
-  awaitable<CheckResult> run_at_address(core::CheckTarget target, Networks allow) {
+  awaitable<CheckResult> run_at_address(core::CheckTarget target, unsigned skipped, Networks allow) {
     std::vector<core::CheckTarget> all = std::exchange(target.further, {});
     if (target.check.is_run()) all.insert(all.begin(), target);
     CheckResult result{CheckOutcome::passed};
-    unsigned failed = 0;
+    unsigned failed = 0, warned = 0;
     for (std::size_t i = 0; i < all.size(); ++i) {
+      if ((skipped >> i & 1U) != 0) continue;
       all[i].address = target.address;
       const CheckResult one = co_await run_one(all[i], allow);
+      if (one.warned != 0) warned |= 1U << i;
       if (one.passed()) continue;
       if (result.passed() || one.outcome < result.outcome) result = one;  // the best evidence of a failure
       if (one.was_tried()) failed |= 1U << i;
     }
     result.failed = static_cast<std::uint8_t>(failed);
+    result.warned = static_cast<std::uint8_t>(warned);
     co_return result;
   }
 
@@ -212,15 +217,28 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
       if (allowed == found.end()) co_return CheckResult{CheckOutcome::name_not_allowed};
       target.address = model::to_string(*allowed);
     }
-    const auto connection = std::make_shared<CheckConnection>(own_loop_);
     CheckResult result;
     try {
-      result = co_await attempt(*connection, target);
+      result = co_await follow_redirects(target);
     } catch (const std::exception&) {  // it lacks memory, and stays `untried`
     }
-    const bool is_http = target.check.kind == model::CheckKind::http || target.check.kind == model::CheckKind::https;
-    if (is_http && (result.passed() || result.is_answer())) spawn(read_rest(connection));
     co_return result;
+  }
+
+  /// The time limit is for all requests together.
+  awaitable<CheckResult> follow_redirects(core::CheckTarget target) {
+    const auto deadline = std::chrono::steady_clock::now() + target.check.timeout();
+    const bool is_http = target.check.kind == model::CheckKind::http || target.check.kind == model::CheckKind::https;
+    for (unsigned redirects = 0;; ++redirects) {
+      const auto connection = std::make_shared<CheckConnection>(own_loop_);
+      connection->close_after(deadline - std::chrono::steady_clock::now());
+      std::string location;
+      CheckResult result = co_await attempt(*connection, target, location);
+      if (is_http && (result.passed() || result.is_answer())) spawn(read_rest(connection));
+      std::optional<core::CheckTarget> next = redirected(target, result.status, location);
+      if (!next || redirects == redirects_max) co_return result;
+      target = std::move(*next);
+    }
   }
 
   static awaitable<void> read_rest(std::shared_ptr<CheckConnection> connection) {
@@ -228,18 +246,19 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
     for (bool more = true; more;) more = !(co_await connection->read()).empty();
   }
 
-  awaitable<CheckResult> attempt(CheckConnection& connection, const core::CheckTarget& target) {
-    connection.close_after(std::chrono::seconds(target.check.timeout_s));
+  awaitable<CheckResult> attempt(CheckConnection& connection, const core::CheckTarget& target, std::string& location) {
     const tcp::endpoint to(asio::ip::make_address(target.address), target.port);
     const CheckOutcome connected = co_await connection.connect(to);
-    if (connected != CheckOutcome::passed || target.check.kind == model::CheckKind::tcp)
-      co_return CheckResult{connected};
+    if (connected != CheckOutcome::passed) co_return CheckResult{connected};
     if (target.tls) {
       const bool secured = co_await connection.shake_hands(tls_, target);
       if (!secured) co_return connection.failure();
     }
+    if (target.check.kind == model::CheckKind::tcp) co_return CheckResult{CheckOutcome::passed};
     const auto dialogue = target.check.kind == model::CheckKind::grpc ? grpc_dialogue(target) : http_dialogue(target);
-    co_return co_await connection.talk(*dialogue);
+    CheckResult result = co_await connection.talk(*dialogue);
+    location = dialogue->location();
+    co_return result;
   }
 
   awaitable<std::vector<model::IpAddress>> look_up(const std::string& name, std::chrono::seconds limit,

@@ -3,22 +3,46 @@
 #include <algorithm>
 #include <cctype>
 
+#include "proto/model/ascii.hpp"
 #include "proto/model/peer_address.hpp"
 
 namespace muster::net {
+namespace {
 
-std::string server_name_of(const core::CheckTarget& target) {
+std::string sendable_name(std::string name) {
   const auto fits = [](unsigned char c) {
     return c < 0x80 && (std::isalnum(c) != 0 || c == '.' || c == '-' || c == '_');
   };
-  std::string name = target.host_name;
   if (name.ends_with('.')) name.pop_back();  // RFC 6066 forbids it, and servers in Go end the handshake
   return std::ranges::all_of(name, fits) && !model::parse_ip_address(name) ? name : std::string();
 }
 
+}  // namespace
+
+std::string server_name_of(const core::CheckTarget& target) {
+  return sendable_name(target.host_name);
+}
+
+std::string tls_name_of(const core::CheckTarget& target) {
+  const std::string& given = target.check.options.server_name;
+  return sendable_name(given.empty() ? target.host_name : given);
+}
+
+bool is_header(std::string_view line, std::string_view name) {
+  return model::equal_ignoring_case(line.substr(0, line.find(':')), name);
+}
+
+std::string_view value_of_header(std::string_view line) {
+  line.remove_prefix(std::min(line.find_first_not_of(" \t", line.find(':') + 1), line.size()));
+  return line.substr(0, line.find_last_not_of(" \t\r") + 1);
+}
+
 std::string authority_of(const core::CheckTarget& target) {
   const std::string name = server_name_of(target);
-  return (name.empty() ? model::host_in_url(target.address) : name) + ":" + std::to_string(target.port);
+  std::string out = name.empty() ? model::host_in_url(target.address) : name;
+  const bool is_usual = target.check.kind != model::CheckKind::grpc && target.port == (target.tls ? 443 : 80);
+  if (!target.is_named || !is_usual) out.append(":").append(std::to_string(target.port));
+  return out;
 }
 
 }  // namespace muster::net

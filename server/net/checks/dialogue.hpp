@@ -17,16 +17,24 @@ class Dialogue {
   virtual std::string output() = 0;
   /// Returns the result as soon as it is known.
   virtual std::optional<model::CheckResult> input(std::string_view bytes) = 0;
+  /// After a result: where the server has redirected a check that may follow, or an empty text.
+  virtual std::string location() const { return {}; }
 };
 
-/// Sends one request. It passes with a status of 2xx, and reads no body.
+/// Sends one request. It passes with a status of 2xx, and reads no body. For a named check, 429 is a warning.
 std::unique_ptr<Dialogue> http_dialogue(const core::CheckTarget& target);
 /// Calls grpc.health.v1.Health/Check. It passes with SERVING.
 std::unique_ptr<Dialogue> grpc_dialogue(const core::CheckTarget& target);
 
 /// The host name of the instance, or nothing if it has none that may be sent.
 std::string server_name_of(const core::CheckTarget& target);
-/// HOST:PORT for the request.
+/// The name for the TLS handshake, or nothing.
+std::string tls_name_of(const core::CheckTarget& target);
+/// Whether a line of Check::headers has this name.
+bool is_header(std::string_view line, std::string_view name);
+/// Without the white space around it.
+std::string_view value_of_header(std::string_view line);
+/// HOST:PORT for the request. A named HTTP check leaves out the usual port.
 std::string authority_of(const core::CheckTarget& target);
 
 inline constexpr std::string_view check_user_agent = "musterd-check";
