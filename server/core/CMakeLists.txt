@@ -20,6 +20,7 @@ add_library(muster_core STATIC
   cluster/startup.cpp
   health/check_reports.cpp
   health/check_rounds.cpp
+  health/check_tallies.cpp
   health/check_verdicts.cpp
   health/checks.cpp
   health/crash_detector.cpp

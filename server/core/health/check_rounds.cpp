@@ -13,24 +13,26 @@ constexpr Monotonic witness_delay_max{2'000'000};
 
 }  // namespace
 
-void CheckRounds::begin(const Key& key, const CheckTarget& target, std::vector<model::Origin> witnesses) {
+void CheckRounds::begin(const Key& key, const CheckTarget& target, std::uint8_t skipped,
+                        std::vector<model::Origin> witnesses) {
   const Monotonic patience = target.timeout() + witness_delay_max;
   rounds_[++last_round_] = {{key, hash_of(target), {}}, std::move(witnesses), patience};
-  run({settings_.origin, key, last_round_}, target);
+  run({settings_.origin, key, last_round_, skipped}, target);
 }
 
 void CheckRounds::witness(const model::Origin& peer, const Key& key, const peer::CheckNote& note,
                           const CheckTarget* target) {
-  if (target != nullptr && running_.size() < in_flight_max) return run({peer, key, note.round}, *target);
+  if (target != nullptr && running_.size() < in_flight_max)
+    return run({peer, key, note.round, note.result.failed}, *target);
   finish({peer, key, note.round}, {});
 }
 
 void CheckRounds::run(Run run, const CheckTarget& target) {
   const auto address = model::parse_ip_address(target.address);
-  if (!address || !model::may_check(*address, settings_.checks.allow))
+  if (target.needs_address() && (!address || !model::may_check(*address, settings_.checks.allow)))
     return finish(run, {model::CheckOutcome::not_allowed});
-  running_[++total_] = std::move(run);
-  begun_.push_back({total_, target});
+  begun_.push_back({++total_, target, run.skipped});
+  running_[total_] = std::move(run);
 }
 
 void CheckRounds::receive(Checked checked) {
@@ -51,7 +53,10 @@ void CheckRounds::finish(const Run& run, model::CheckResult result) {
   if (result.passed()) round.awaited.clear();
   round.results.by_node.emplace_back(settings_.origin.node, std::move(result));
   if (round.awaited.empty()) return end(place);
-  const peer::CheckNote ask{.step = peer::CheckStep::ask, .round = run.round, .target = round.results.target_hash};
+  const peer::CheckNote ask{.step = peer::CheckStep::ask,
+                            .round = run.round,
+                            .target = round.results.target_hash,
+                            .result = {.failed = run.skipped}};
   for (const model::Origin& witness : round.awaited) to_send_[witness].emplace_back(run.key, ask);
   deadlines_.emplace(time_.awake() + round.patience, run.round);
 }

@@ -38,7 +38,9 @@ class CheckRounds {
       : settings_(settings), time_(time), membership_(membership), outbox_(outbox) {}
 
   bool may_begin() const { return running_.size() < in_flight_max / 2; }
-  void begin(const model::Key& key, const CheckTarget& target, std::vector<model::Origin> witnesses);
+  /// See CheckRun::skipped. The witnesses skip the same checks.
+  void begin(const model::Key& key, const CheckTarget& target, std::uint8_t skipped,
+             std::vector<model::Origin> witnesses);
   /// A peer asks for a check. `target` is null if this node does not know that check.
   void witness(const model::Origin& peer, const model::Key& key, const peer::CheckNote& note,
                const CheckTarget* target);
@@ -58,6 +60,7 @@ class CheckRounds {
     model::Origin asked_by;
     model::Key key;
     std::uint64_t round = 0;  ///< of that node
+    std::uint8_t skipped = 0;
   };
   struct Round {
     RoundResults results;

@@ -22,6 +22,19 @@ int rank_as_evidence(const model::CheckResult& result) {
   return result.passed() ? 0 : result.is_answer() ? 1 : !result.was_tried() ? 4 : result.is_silence() ? 3 : 2;
 }
 
+/// The state of each check that is run. If the instance is unreachable and no check is marked, all have failed.
+std::vector<model::CheckState> run_states_of(const Record& record) {
+  using model::CheckState;
+  std::vector<CheckState> out;
+  for (const model::Check& check : checks_of(record))
+    if (check.is_run()) out.push_back(check.state);
+  if (!is_unreachable(record))
+    std::ranges::replace(out, CheckState::failing, CheckState::passing);
+  else if (std::ranges::count(out, CheckState::failing) == 0)
+    std::ranges::fill(out, CheckState::failing);
+  return out;
+}
+
 }  // namespace
 
 void Checks::conclude_rounds() {
@@ -29,7 +42,7 @@ void Checks::conclude_rounds() {
     const auto place = states_.find(round.key);
     if (place == states_.end() || place->second.due || !is_run(*place->second.slot)) continue;
     auto& [key, state] = *place;
-    if (state.target_hash != round.target_hash) {
+    if (state.target_hash != round.target_hash || (state.target.is_named && !state.tallies.has_begun())) {
       schedule(key, state, time_.awake());
       continue;
     }
@@ -50,8 +63,10 @@ void Checks::conclude(State& state, const RoundResults& round) {
   const auto& [node, result] = round.by_node.front();
   const auto* const second =
       round.by_node.size() > 1 && round.by_node[1].second.was_tried() ? &round.by_node[1] : nullptr;
-  set_last(state, {result, time_.wall_ms(), node, second != nullptr && !result.passed() ? second->first : 0});
-  if (result.passed()) return on_pass(state);
+  if (!result.passed() || !state.tallies.has_skipped_a_failure())
+    set_last(state, {result, time_.wall_ms(), node, second != nullptr && !result.passed() ? second->first : 0});
+  if (result.passed())
+    return state.target.is_named ? count_named(state, result, Confirmation::given, /*silence=*/false) : on_pass(state);
   state.passes = 0;
   if (!result.was_tried()) {
     state.failures = 0;
@@ -66,7 +81,24 @@ void Checks::conclude(State& state, const RoundResults& round) {
     confirmation = Confirmation::given;
   // A firewall of one node may refuse what is silent to the others.
   const bool silence = result.is_silence() || (!result.is_answer() && second != nullptr && second->second.is_silence());
-  on_failure(state, confirmation, silence);
+  state.target.is_named ? count_named(state, result, confirmation, silence) : on_failure(state, confirmation, silence);
+}
+
+/// A result goes on to on_pass() or on_failure() only once the thresholds of the checks are reached.
+void Checks::count_named(State& state, const model::CheckResult& result, Confirmation confirmation, bool silence) {
+  Record changed = state.slot->entry->record;
+  const bool is_new = awaits_first_check(changed), was_down = is_unreachable(changed);
+  if (confirmation == Confirmation::missing && !is_new) return on_failure(state, confirmation, silence);
+  state.run_states = run_states_of(changed);
+  const CheckTallies::Round round{.result = result,
+                                  .is_new = is_new,
+                                  .was_silent = state.silent_since.has_value(),
+                                  .may_warn = confirmation == Confirmation::given && !silence};
+  if (state.tallies.count(state.target, round, state.run_states)) return on_failure(state, confirmation, silence);
+  state.failures = 0;
+  if (store_run_states(state, changed)) record(state, std::move(changed), Cause::changed);
+  if ((result.passed() || was_down) && std::ranges::count(state.run_states, model::CheckState::failing) == 0)
+    on_pass(state);
 }
 
 void Checks::on_pass(State& state) {
@@ -80,7 +112,7 @@ void Checks::on_pass(State& state) {
   note_silence_in_record(state, false);
   const Record& before = state.slot->entry->record;
   const bool has_failed = is_unreachable(before) && !awaits_first_check(before);
-  if (has_failed && ++state.passes < rounds_to_change) return;
+  if (has_failed && !state.target.is_named && ++state.passes < rounds_to_change) return;
   state.passes = 0;
   if (!is_unreachable(before) && !moves) return;
   Record changed = before;
@@ -118,7 +150,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   const Record& before = state.slot->entry->record;
   const bool is_new = awaits_first_check(before);
   if (is_unreachable(before) && !is_new) {
-    if (Record changed = before; confirmation == Confirmation::given && mark_failed_checks(state, changed))
+    if (Record changed = before; confirmation == Confirmation::given && store_run_states(state, changed))
       record(state, std::move(changed), Cause::changed);
     return;
   }
@@ -136,27 +168,28 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
     if (state.slot->evidence.hidden_earlier) found_dead(*state.slot);  // this node may not have owned the check then
     if (rules.enabled && time_.running() - since < rules.preserve_max_infrastructure) return;
   }
-  if (state.failures < rounds_to_change) return;
+  // A new instance gets a second try in any case, since many register just before they listen.
+  if (state.failures < rounds_to_change && (is_new || !state.target.is_named)) return;
   const std::string kind(model::to_string(state.target.check.kind));
   std::string reason =
       (state.target.further.empty() ? "its " + kind : "a") + " check failed at " + names_.name(state.last.node);
   if (state.last.witness != 0) reason += " and " + names_.name(state.last.witness);
   Record changed = state.slot->entry->record;
-  mark_failed_checks(state, changed);
+  store_run_states(state, changed);
   set_check_failed(changed, records_.next_version(changed), reason + ": " + model::describe(state.last.result));
   record(state, std::move(changed), Cause::unreachable);
 }
 
-/// Stores which of several checks have failed in the last round. Returns false if that is no change.
-bool Checks::mark_failed_checks(const State& state, Record& record) {
-  if (state.target.further.empty()) return false;
+/// Stores which of several checks have failed, and which warn. Returns false if that is no change.
+bool Checks::store_run_states(const State& state, Record& record) {
+  if (!state.target.is_named) return false;
   const std::vector<model::Check> before = checks_of(record);
   std::vector<model::Check> checks = before;
-  unsigned bits = state.last.result.failed;
+  auto next = state.run_states.begin();
   for (model::Check& check : checks) {
-    if (!check.is_run()) continue;
-    check.state = (bits & 1U) != 0 ? model::CheckState::failing : model::CheckState::passing;
-    bits >>= 1;
+    if (!check.is_run() || next == state.run_states.end()) continue;
+    check.state = *next++;
+    if (check.fails() && state.target.further.empty()) check.state = model::CheckState::passing;  // the status says it
   }
   if (checks == before) return false;
   set_checks(record, checks);

@@ -22,7 +22,7 @@ std::optional<Outcome> Checks::refusal(const Register& command, const Slot* slot
   if (can_be_run(target) && !target.stands_in) all.push_back(target);
   for (const CheckTarget& each : all) {
     const auto address = model::parse_ip_address(each.address), other = model::parse_ip_address(each.check.host);
-    if (!address || !model::may_check(*address, settings_.checks.allow))
+    if (each.check.host.empty() && (!address || !model::may_check(*address, settings_.checks.allow)))
       return refused_check(CheckRefusal::not_allowed, each.address);
     if (other && !model::may_check(*other, settings_.checks.allow))
       return refused_check(CheckRefusal::not_allowed, each.check.host);
@@ -57,6 +57,7 @@ void Checks::written(Slot& slot) {
   state.target_hash = hash_of(state.target);
   state.status_version = status_version;
   state.failures = state.passes = 0;
+  state.tallies = {};
   set_silent(state, std::nullopt);
   const bool was_found_dead = is_new && is_run(state) && has_noted_silence(record, state.target_hash);
   if (was_found_dead) set_silent(state, time_.running());
@@ -137,6 +138,7 @@ void Checks::pass_time(bool ready) {
       begin_round(key, state, peers);
     } else {
       state.failures = state.passes = 0;
+      state.tallies = {};
       state.passed_in_isolation = false;
       // The owner may die before the first result.
       const bool awaits = awaits_first_check(state.slot->entry->record);
@@ -188,7 +190,9 @@ void Checks::begin_round(const Key& key, State& state, std::vector<model::Origin
   const bool is_hidden = (is_unreachable(record) && !awaits_first_check(record)) || state.slot->evidence.closed();
   if (is_hidden && state.passes == 0 && witnesses.size() > 1)
     witnesses = {witnesses[state.rounds++ % witnesses.size()]};
-  rounds_.begin(key, state.target, std::move(witnesses));
+  const std::uint8_t skipped =
+      state.tallies.begin_round(state.target, clock_of_turns(state), state.silent_since.has_value());
+  rounds_.begin(key, state.target, skipped, std::move(witnesses));
 }
 
 /// The peers that can run a check.
@@ -227,10 +231,15 @@ void Checks::schedule(const Key& key, State& state, std::optional<Monotonic> due
 
 /// Each instance has its own place in the interval, so that instances that registered together are not checked
 /// together.
-Monotonic Checks::next_turn(const State& state) const {
-  const Monotonic span = std::chrono::seconds(state.target.check.interval_s);
+Monotonic Checks::clock_of_turns(const State& state) const {
+  const Monotonic span = state.target.is_named ? std::chrono::milliseconds(model::CheckOptions::interval_max_ms)
+                                               : state.target.check.interval();
   const auto offset = static_cast<Monotonic::rep>(state.slot->key_hash % static_cast<std::uint64_t>(span.count()));
-  return time_.awake() + span - (time_.awake() + Monotonic(offset)) % span;
+  return time_.awake() + Monotonic(offset);
+}
+
+Monotonic Checks::next_turn(const State& state) const {
+  return time_.awake() + until_next_turn(state.target, clock_of_turns(state));
 }
 
 void Checks::hurry(const Slot& slot) {

@@ -12,6 +12,7 @@
 
 #include "server/core/cluster/node_names.hpp"
 #include "server/core/health/check_rounds.hpp"
+#include "server/core/health/check_tallies.hpp"
 #include "server/core/health/port_outage.hpp"
 #include "server/core/health/report_paths.hpp"
 #include "server/core/health/verdict.hpp"
@@ -30,6 +31,7 @@ namespace muster::core {
 /// written to the record. A node that has no direct link to the owner runs the check for itself.
 ///
 /// * A round passes if any node passes. Two failed rounds in a row make a failure, and two passed ones end it.
+///   Named checks have their own intervals and thresholds instead: see CheckTallies.
 /// * A refusal or a bad response is recorded: the instance is DOWN.
 /// * Silence makes the lease late at every node, so that Liveness and its floor apply. It is recorded only after
 ///   `preserve_max_infrastructure`. Until then, a node that starts is told of it by its peers.
@@ -139,7 +141,9 @@ class Checks {
     unsigned failures = 0;    ///< rounds in a row, at this node
     unsigned passes = 0;
     unsigned rounds = 0;
-    bool began_in_isolation = false;  ///< the last round did
+    CheckTallies tallies;
+    std::vector<model::CheckState> run_states;  ///< what the last round says of each check that is run
+    bool began_in_isolation = false;            ///< the last round did
     bool passed_in_isolation = false;
     std::vector<Ttl> ttls;
     Incarnation incarnation = 0;            ///< a new one starts the TTLs and the time until a removal anew
@@ -165,6 +169,7 @@ class Checks {
   std::uint64_t owner_among(const std::vector<model::Origin>& peers, const Slot& slot) const;
   bool is_isolated() const { return membership_.isolated(settings_.peers, time_.running()); }
   void schedule(const Key& key, State& state, std::optional<Monotonic> due);
+  Monotonic clock_of_turns(const State& state) const;
   Monotonic next_turn(const State& state) const;
   void begin_round(const Key& key, State& state, std::vector<model::Origin> witnesses);
   peer::CheckNote verdict_of(const State& state) const;
@@ -172,11 +177,12 @@ class Checks {
   void tell_of_silence(const model::Origin& peer);
   void conclude_rounds();
   void conclude(State& state, const RoundResults& round);
+  void count_named(State& state, const model::CheckResult& result, Confirmation confirmation, bool silence);
   void on_pass(State& state);
   void on_pass_of_successor(State& state);
   void note_silence_in_record(const State& state, bool is_silent);
   void on_failure(State& state, Confirmation confirmation, bool silence);
-  bool mark_failed_checks(const State& state, Record& record);
+  bool store_run_states(const State& state, Record& record);
   void set_last(State& state, LastCheck last);
   void set_silent(State& state, std::optional<Monotonic> since);
   void record(State& state, Record record, Cause cause);
