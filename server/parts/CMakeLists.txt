@@ -1,4 +1,4 @@
-target_sources(muster_app PRIVATE parts.cpp)
+target_sources(muster_app PRIVATE interface/host_address.cpp parts.cpp)
 add_subdirectory(nacos)
 add_subdirectory(consul)
 add_subdirectory(dns)

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+
+#include "config/settings.hpp"
+
+namespace muster::parts {
+
+/// The IP address at which other hosts reach this one, for a part that listens at the address `listen_host`.
+///
+/// It is `listen_host`, or else that of `listen`, unless these are localhost or stand for every address. Then it is the
+/// address of an interface: one that `cluster.advertise_url` or `cluster.peers` has, or else that of the default route,
+/// or else the first. It is localhost if the node listens only there, or if the host has no other address.
+std::string host_address(const config::Settings& settings, const std::string& listen_host);
+
+}  // namespace muster::parts
