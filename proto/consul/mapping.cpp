@@ -6,14 +6,18 @@
 #include <string>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/endpoint.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/model/tags.hpp"
+#include "proto/model/url_parts.hpp"
 
 namespace muster::consul {
 namespace {
 
 constexpr std::string_view reserved_prefix = "consul-";
 constexpr std::string_view id_key = "consul-id", name_key = "consul-name", agent_key = "consul-agent";
+constexpr std::string_view url_key = "consul-url", region_key = "consul-region";
+constexpr std::string_view tag_override_key = "consul-tag-override";
 constexpr std::string_view weights_key = "consul-weights";  // "PASSING WARNING"
 /// A JSON array of texts, with the tag, the address and the port of each.
 constexpr std::string_view addresses_key = "consul-addresses";
@@ -45,13 +49,16 @@ std::vector<TaggedAddress> read_addresses(std::string_view text) {
 
 std::optional<model::FieldError> check_names(const Service& service, const model::InstanceLimits& limits) {
   const model::Key key = key_of(service);
-  for (const std::string* name : {&service.name, &key.service})
+  const std::string spelled = model::name_without_slashes(service.name);
+  for (const std::string* name : {&spelled, &key.service})
     if (const auto error = model::check_service_name(*name, limits)) return model::FieldError{"Name", error->message};
   if (const auto error = model::check_instance_id(key.id, limits)) return model::FieldError{"ID", error->message};
   const auto address = model::parse_ip_address(service.address);
   if (address ? model::is_unspecified(*address)
               : !model::is_request_text(service.address) || service.address.find_first_of(":/@") != std::string::npos)
-    return model::FieldError{"Address", "must be an IP address or a host name that callers can connect to"};
+    return model::FieldError{
+        "Address",
+        "must be an IP address or a host name that callers can connect to, or a URL of one without a password"};
   for (const auto& entry : service.meta)
     if (entry.first.starts_with(reserved_prefix)) return model::FieldError{"Meta", "keys must not begin with consul-"};
   return std::nullopt;
@@ -65,11 +72,29 @@ std::optional<model::FieldError> store_checks(const Service& service, model::Ins
     if (std::ranges::count(checks, check.id, &model::Check::id) > 1)
       return model::FieldError{"CheckID", "must differ for each check"};
     check.resolve = !model::parse_ip_address(service.address);
+    // Since 0.3.0, a gRPC check of a port with this metadata has TLS. No other mark of the port overrules GRPCUseTLS.
+    const bool has_tls =
+        check.tls || std::ranges::count(service.meta, model::Metadata::value_type("secure", "true")) > 0;
+    if (check.kind == model::CheckKind::grpc && out.secure_port.enabled && !has_tls)
+      check.options.transport = model::CheckOptions::Transport::plain;
   }
   if (checks.empty()) checks.emplace_back();
   out.check = model::stored_checks(checks);
   if (out.check.size() <= model::stored_checks_bytes_max) return std::nullopt;
   return model::FieldError{"Checks", "may have at most " + std::to_string(model::stored_checks_bytes_max) + " bytes"};
+}
+
+/// All tags are one value of the metadata, and some frameworks have a long tag for each method. So only the limit of
+/// the whole metadata applies to them.
+std::optional<model::FieldError> check_sizes(model::Instance instance, const model::InstanceLimits& limits) {
+  std::size_t bytes = 0;
+  for (auto& [key, value] : instance.metadata) {
+    bytes += key.size() + value.size();
+    if (key == model::tags_key) value.clear();
+  }
+  if (bytes <= limits.metadata_bytes) return model::check_instance(instance, limits);
+  return model::FieldError{"Tags", "and Meta may have " + std::to_string(limits.metadata_bytes) +
+                                       " bytes together; an operator can raise instance.metadata_bytes"};
 }
 
 using MetadataByKey = std::map<std::string_view, std::string_view>;
@@ -94,41 +119,63 @@ Weights take_weights(MetadataByKey& entries, bool follows_metadata) {
 
 }  // namespace
 
-model::Key key_of(const Service& service) {
-  return {model::service_key(service.name), service.id + "@" + service.address};
+std::string service_key_of(std::string_view name) {
+  return model::service_key(model::name_without_slashes(name));
 }
 
-void normalize(Service& service) {
+bool has_default_id(const Service& service) {
+  return model::equal_ignoring_case(service.id, service.name) ||
+         model::equal_ignoring_case(service.id, service.name + "-" + std::to_string(service.port));
+}
+
+model::Key key_of(const Service& service) {
+  return {service_key_of(service.name), service.id + "@" + service.address};
+}
+
+void normalize(Service& service, bool keeps_loopback) {
   const auto shortest = [](std::string& host) {
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
     const auto address = model::parse_ip_address(host);
     if (address) host = model::to_string(*address);
     return address;
   };
-  shortest(service.address);
+  if (!shortest(service.address) && service.address.find_first_of(":/") != std::string::npos) {
+    service.url = service.address;
+    if (const auto url = model::split_url(service.url); url && url->user_info.empty() && !url->host.empty())
+      shortest(service.address = url->host);
+  }
   for (model::Check& check : service.checks) {
     // Consul's agent runs on the host of the service.
     const auto address = shortest(check.host);
     const bool is_local = (address && model::is_unspecified(*address)) || check.host == "127.0.0.1" ||
                           check.host == "::1" || model::equal_ignoring_case(check.host, "localhost");
-    if (is_local || model::equal_ignoring_case(check.host, service.address)) check.host.clear();
+    if (is_local && !keeps_loopback) check.host.clear();
+    if (is_local && keeps_loopback && check.host != "::1") check.host = "127.0.0.1";
+    if (model::equal_ignoring_case(check.host, service.address)) check.host.clear();
   }
 }
 
 std::optional<model::FieldError> to_instance(const Service& service, const model::InstanceLimits& limits,
                                              model::Instance& out) {
   if (auto error = check_names(service, limits)) return error;
-  const std::string name = model::service_key(service.name);
+  const std::string name = service_key_of(service.name);
   const MetadataByKey given(service.meta.begin(), service.meta.end());
   out.native = true;
   out.host_name = out.address = service.address;
   out.vip_address = out.secure_vip_address = name;
   out.port = out.secure_port = {};
-  (value_or(given, "secure", "") == "true" ? out.secure_port : out.port) = {service.port, service.port != 0};
+  out.zone = service.locality.zone;
+  const bool is_secure =
+      model::is_marked_secure(service.meta, service.tags) || model::to_lower(service.url).starts_with("https://");
+  (is_secure ? out.secure_port : out.port) = {service.port, service.port != 0};
   out.metadata = service.meta;
   out.metadata.emplace_back(id_key, service.id);
   if (name != service.name) out.metadata.emplace_back(name_key, service.name);
   if (service.agent != service.address) out.metadata.emplace_back(agent_key, service.agent);
+  if (!service.url.empty()) out.metadata.emplace_back(url_key, service.url);
+  if (!service.node.empty()) out.metadata.emplace_back(node_key, service.node);
+  if (!service.locality.region.empty()) out.metadata.emplace_back(region_key, service.locality.region);
+  if (service.enables_tag_override) out.metadata.emplace_back(tag_override_key, "true");
   if (!service.tags.empty()) out.metadata.emplace_back(model::tags_key, model::tags_text(service.tags));
   if (!service.tagged_addresses.empty())
     out.metadata.emplace_back(addresses_key, addresses_text(service.tagged_addresses));
@@ -137,10 +184,7 @@ std::optional<model::FieldError> to_instance(const Service& service, const model
     if (weights.passing != 1 && !given.contains("weight"))
       out.metadata.emplace_back("weight", scaled_weight_of(weights));
   }
-  if (model::tags_text(service.tags).size() > limits.metadata_value_bytes)
-    return model::FieldError{"Tags", "may have " + std::to_string(limits.metadata_value_bytes) +
-                                         " bytes together; an operator can raise instance.metadata_value_bytes"};
-  if (auto error = model::check_instance(out, limits)) return error;
+  if (auto error = check_sizes(out, limits)) return error;
   return store_checks(service, out);
 }
 
@@ -153,19 +197,26 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
   // Other APIs can copy the metadata.
   const bool is_own = !view.check.empty() && key.id == out.id + "@" + std::string(view.host_name);
   const std::string_view spelled = value_or(entries, name_key, "");
-  out.name = !spelled.empty() && model::service_key(spelled) == key.service ? spelled : key.service;
-  out.address = is_own || view.address.empty() ? view.host_name : view.address;
-  const bool is_secure = view.secure_port.enabled && !view.port.enabled;
-  out.port = is_secure ? view.secure_port.number : view.port.enabled ? view.port.number : std::uint16_t{0};
+  out.name = !spelled.empty() && service_key_of(spelled) == key.service ? spelled : key.service;
+  const model::Endpoint endpoint = model::endpoint_of(view);
+  out.address = is_own ? view.host_name : endpoint.host;
+  out.port = endpoint.port;
   if (is_own) {
+    out.url = value_or(entries, url_key, "");
+    out.node = value_or(entries, node_key, "");
+    out.locality = {std::string(value_or(entries, region_key, "")), std::string(view.zone)};
+    out.enables_tag_override = entries.contains(tag_override_key);
     out.agent = value_or(entries, agent_key, view.host_name);
     out.checks = model::read_stored_checks(view.check);
     std::erase_if(out.checks, [](const model::Check& check) { return check.kind == model::CheckKind::none; });
-    for (model::Check& check : out.checks) check.resolve = false;
+    for (model::Check& check : out.checks) {  // store_checks() derives these
+      check.resolve = false;
+      if (check.kind == model::CheckKind::grpc) check.options.transport = model::CheckOptions::Transport::usual;
+    }
   } else {
     out.id = key.id;
-    if (is_secure) entries.emplace("secure", "true");
-    if (!view.zone.empty()) entries.emplace("zone", view.zone);
+    if (endpoint.tls) entries.emplace("secure", "true");
+    if (const std::string_view zone = model::effective_zone(view); !zone.empty()) entries["zone"] = zone;
   }
   const std::string_view registered_weight = value_or(entries, "weight", "");
   if (overrides != nullptr)

@@ -29,19 +29,32 @@ struct TaggedAddress {
   bool operator==(const TaggedAddress&) const = default;
 };
 
+struct Locality {
+  std::string region;
+  std::string zone;
+
+  bool operator==(const Locality&) const = default;
+};
+
 struct Service {
   std::string name;
   std::string id;
-  std::string address;  ///< an IP address or a host name; also the name of its node
+  std::string address;  ///< an IP address or a host name
+  std::string url;      ///< the Address as it was given, if it has a scheme or a port beside the host
+  std::string node;     ///< only if it was registered in the catalog
   std::uint16_t port = 0;
   std::vector<std::string> tags;
   std::vector<TaggedAddress> tagged_addresses;
   model::Metadata meta;
   Weights weights;
+  Locality locality;
+  bool enables_tag_override = false;
   std::vector<model::Check> checks;
   /// The address that has registered it, which stands for Consul's agent. Empty for an instance of another API.
   std::string agent;
 
+  const std::string& shown_address() const { return url.empty() ? address : url; }
+  const std::string& node_name() const { return node.empty() ? address : node; }
   bool operator==(const Service&) const = default;
 };
 

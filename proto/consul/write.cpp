@@ -28,6 +28,11 @@ void write_addresses(v1::JsonWriter& out, const char* key, const Service& servic
   out.close_object();
 }
 
+void write_locality(v1::JsonWriter& out, const char* key, const Locality& locality) {
+  if (locality != Locality{})
+    out.key(key).open_object().text("Region", locality.region).text("Zone", locality.zone).close_object();
+}
+
 /// Has the form of a UUID. Traefik tells the instances with one id apart by it.
 std::string node_id_of(std::string_view name) {
   const XXH128_hash_t hash = XXH3_128bits(name.data(), name.size());
@@ -39,7 +44,7 @@ std::string node_id_of(std::string_view name) {
 }
 
 void open_node(v1::JsonWriter& out, const Listed& listed, std::string_view datacenter) {
-  const std::string &name = listed.service.address, &address = listed.node_address;
+  const std::string &name = listed.service.node_name(), &address = listed.node_address;
   out.open_object().text("ID", node_id_of(name)).text("Node", name).text("Address", address);
   out.text("Datacenter", datacenter);
   out.key("TaggedAddresses").open_object().text("lan", address).text("wan", address).close_object();
@@ -52,21 +57,29 @@ void write_node(v1::JsonWriter& out, const Listed& listed, std::string_view data
   out.key("Meta").raw("{}").close_object();
 }
 
+void write_member(v1::JsonWriter& out, const Listed& listed, std::string_view datacenter) {
+  constexpr unsigned alive = 1;
+  out.open_object().text("Name", listed.service.node_name()).text("Addr", listed.node_address).count("Port", 0);
+  out.key("Tags").open_object().text("role", "node").text("dc", datacenter).close_object();
+  out.count("Status", alive).close_object();
+}
+
 void write_service(v1::JsonWriter& out, const Service& service, std::string_view datacenter) {
   out.open_object()
       .text("ID", service.id)
       .text("Service", service.name)
       .key("Tags")
       .raw(model::tags_text(service.tags));
-  out.text("Address", service.address).count("Port", service.port);
+  out.text("Address", service.shown_address()).count("Port", service.port);
   write_addresses(out, "TaggedAddresses", service);
   write_meta(out.key("Meta"), service.meta);
   write_weights(out.key("Weights"), service.weights);
-  out.boolean("EnableTagOverride", false).text("Datacenter", datacenter).close_object();
+  write_locality(out, "Locality", service.locality);
+  out.boolean("EnableTagOverride", service.enables_tag_override).text("Datacenter", datacenter).close_object();
 }
 
 void write_health(v1::JsonWriter& out, const Service& service, const Health& health) {
-  out.open_object().text("Node", service.address).text("CheckID", health.id).text("Name", health.name);
+  out.open_object().text("Node", service.node_name()).text("CheckID", health.id).text("Name", health.name);
   out.text("Status", health.status).text("Notes", health.notes).text("Output", health.output);
   out.text("ServiceID", service.id).text("ServiceName", service.name);
   out.key("ServiceTags").raw(model::tags_text(service.tags)).text("Type", health.type).close_object();
@@ -85,11 +98,12 @@ void write_catalog_entry(v1::JsonWriter& out, const Listed& listed, std::string_
   open_node(out, listed, datacenter);
   out.key("NodeMeta").raw("{}").text("ServiceKind", "").text("ServiceID", service.id).text("ServiceName", service.name);
   out.key("ServiceTags").raw(model::tags_text(service.tags));
-  out.text("ServiceAddress", service.address).count("ServicePort", service.port);
+  out.text("ServiceAddress", service.shown_address()).count("ServicePort", service.port);
   write_addresses(out, "ServiceTaggedAddresses", service);
   write_meta(out.key("ServiceMeta"), service.meta);
   write_weights(out.key("ServiceWeights"), service.weights);
-  out.boolean("ServiceEnableTagOverride", false).close_object();
+  write_locality(out, "ServiceLocality", service.locality);
+  out.boolean("ServiceEnableTagOverride", service.enables_tag_override).close_object();
 }
 
 }  // namespace muster::consul

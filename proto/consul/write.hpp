@@ -9,6 +9,8 @@
 namespace muster::consul {
 
 void write_node(v1::JsonWriter& out, const Listed& listed, std::string_view datacenter);
+/// An item of agent/members.
+void write_member(v1::JsonWriter& out, const Listed& listed, std::string_view datacenter);
 void write_service(v1::JsonWriter& out, const Service& service, std::string_view datacenter);
 void write_health(v1::JsonWriter& out, const Service& service, const Health& health);
 /// An item of health/service.

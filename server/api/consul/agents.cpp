@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "proto/model/ascii.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/core/values/checked_record.hpp"
 
@@ -48,6 +49,8 @@ void Agents::add(const core::Entry& entry) {
   if (service.agent.empty()) return;
   std::set<Name>& names = names_[entry.key()];
   names = {{By::agent, service.agent}, {By::service_id, service.id}, {By::service_id, entry.id}};
+  names.emplace(By::node, model::to_lower(service.node_name()));
+  if (is_in_maintenance(entry.record, host_maintenance_prefix)) names.emplace(By::agent_in_maintenance, service.agent);
   for (const model::Check& check : service.checks) names.emplace(By::check_id, check.id);
   for (const Name& name : names) keys_[name].insert(entry.key());
 }
@@ -67,7 +70,21 @@ std::vector<core::Key> Agents::keys(By by, const std::string& name) const {
   return found == keys_.end() ? std::vector<core::Key>() : std::vector(found->second.begin(), found->second.end());
 }
 
-Agents::Match Agents::choose(const std::vector<core::Key>& candidates, const std::string& caller) const {
+std::vector<core::Key> Agents::own_keys(const Exchange& exchange) const {
+  std::vector<core::Key> out = keys(By::agent, exchange.host);
+  if (const std::string& address = exchange.request.caller->address; address != exchange.host)
+    for (const core::Key& key : keys(By::agent, address)) out.push_back(key);
+  return out;
+}
+
+Agents::Match Agents::choose(const std::vector<core::Key>& candidates, const Exchange& exchange) const {
+  const std::string& address = exchange.request.caller->address;
+  Match match = choose_for(candidates, exchange.host);
+  if (!match.is_own && address != exchange.host) match = choose_for(candidates, address);
+  return match;
+}
+
+Agents::Match Agents::choose_for(const std::vector<core::Key>& candidates, const std::string& caller) const {
   const core::Node& core = registry_.core();
   const Name agent(By::agent, caller);
   const auto is_own = [&](const core::Key& key) { return names_.at(key).contains(agent); };

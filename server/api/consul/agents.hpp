@@ -19,7 +19,7 @@ namespace muster::api::consul {
 /// have ended as long as the core does, so that a repeated deregistration does not find the instance of another host.
 class Agents final : Follower {
  public:
-  enum class By : std::uint8_t { service_id, check_id, agent };
+  enum class By : std::uint8_t { service_id, check_id, agent, node, agent_in_maintenance };
 
   struct Match {
     core::EntryPtr entry;       ///< null if there is no live instance, or if it is ambiguous
@@ -33,13 +33,16 @@ class Agents final : Follower {
   /// The live and the ended instances with this id, or of this agent. ID@ADDRESS is a further id of each.
   std::vector<core::Key> keys(By by, const std::string& name) const;
   /// Chooses the instance that the caller has registered, or else the only one.
-  Match choose(const std::vector<core::Key>& candidates, const std::string& caller) const;
+  Match choose(const std::vector<core::Key>& candidates, const Exchange& exchange) const;
+  /// What the caller has registered. For one over loopback, 0.3.0 has stored that address as the agent.
+  std::vector<core::Key> own_keys(const Exchange& exchange) const;
 
  private:
   using Name = std::pair<By, std::string>;
 
   void on_changes(const std::vector<core::Change>& changes) override;
   void on_time() override;
+  Match choose_for(const std::vector<core::Key>& candidates, const std::string& caller) const;
   void add(const core::Entry& entry);
   void remove(const core::Key& key);
 

@@ -1,12 +1,12 @@
 #include "server/api/consul/blocking_queries.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <iterator>
 #include <utility>
 
 #include "proto/consul/scalars.hpp"
+#include "proto/model/service_alias.hpp"
 #include "server/api/common/doubt.hpp"
 #include "server/api/http/content.hpp"
 
@@ -20,27 +20,20 @@ constexpr std::uint64_t restless_lead_s = 300;
 constexpr core::Monotonic restless_pause{100'000};
 /// A node that is cut off may miss changes. It then ends each query after this time, so that the next can go elsewhere.
 constexpr core::Monotonic isolated_wait = std::chrono::seconds(5);
-/// An index with a lower counter is one of a real Consul.
-constexpr std::uint64_t own_counter_min = 1'000'000;
-constexpr std::uint64_t hash_mask = (std::uint64_t{1} << BlockingQueries::hash_bits) - 1;
 
-std::uint64_t counter_of(std::uint64_t index) {
-  return index >> BlockingQueries::hash_bits;
-}
-
-bool has_hash(std::uint64_t index, const Answer& answer) {
-  return index != 0 && (index & hash_mask) == (answer.hash & hash_mask);
+bool is_up_to_date(wire::Index index, const Answer& answer) {
+  const bool is_later = index.counter() >= answer.counter;
+  if (index.has_hash(answer.hash)) return is_later || !answer.has_collided;
+  // Otherwise a client that alternates between this node and one of 0.3.0 would never wait.
+  return is_later && index.is_long() && index.has_hash(answer.body_hash);
 }
 
 }  // namespace
 
 void BlockingQueries::ask(const Exchange& exchange, Question question) {
-  Client client{exchange.responder, nullptr, 0, accepts_gzip(exchange.request)};
-  const std::string_view index = exchange.target.parameter("index").value_or("");
-  const auto [end, error] = std::from_chars(index.data(), index.data() + index.size(), client.index);
-  if (!index.empty() && (error != std::errc() || end != index.data() + index.size()))
-    return exchange.fail(400, "Invalid index");
-  if ((counter_of(client.index) + 1) >> (index_bits - hash_bits) != 0) client.index = 0;
+  const auto index = wire::Index::parse(exchange.target.parameter("index").value_or(""));
+  if (!index) return exchange.fail(400, "Invalid index");
+  Client client{exchange.responder, nullptr, *index, accepts_gzip(exchange.request)};
   const std::string_view wait_text = exchange.target.parameter("wait").value_or("");
   const auto given = wire::parse_duration(wait_text.empty() ? "0" : wait_text);
   if (!given) return exchange.fail(400, "Invalid wait time");
@@ -51,16 +44,17 @@ void BlockingQueries::ask(const Exchange& exchange, Question question) {
   client.answer = lists_.find(std::move(question));
   const Question& asked = client.answer->question;
   const bool is_current = lists_.refresh(*client.answer);
-  const bool has_changed = !has_hash(client.index, *client.answer);
+  const bool has_changed = !is_up_to_date(client.index, *client.answer);
   if (has_changed) {
-    const bool is_restless = counter_of(client.index) > index_seconds(registry_.wall_ms()) + restless_lead_s;
+    const bool is_restless = client.index.counter() > wire::index_seconds(registry_.wall_ms()) + restless_lead_s;
     wait = is_restless ? std::min(wait, restless_pause) : core::Monotonic{0};
   }
   if (asked.is_of_one_service()) hub_.note_poll(exchange.request, asked.name, wait);
   if (wait.count() == 0) return respond(client, has_changed);
 
   WatchNames names;
-  if (asked.is_of_one_service()) names.services = {asked.name};
+  // An alias does not tell which service it will stand for, so each change is looked at.
+  if (asked.is_of_one_service() && !model::has_form_of_alias(asked.name)) names.services = {asked.name};
   const std::string& identity = exchange.request.caller->identity;
   if (const char* limit = hub_.refuse_if_full(identity, names))
     return exchange.fail(429, "Too many clients wait for changes at this node: see the setting " + std::string(limit));
@@ -76,13 +70,13 @@ void BlockingQueries::ask(const Exchange& exchange, Question question) {
 bool BlockingQueries::doubts_absence(const Client& client) const {
   const Question& question = client.answer->question;
   const bool of_one = question.is_of_one_service();
-  const std::uint64_t counter = counter_of(client.index);
-  if (counter >= own_counter_min && counter < started_s_ && registry_.core().refill().may_lack) {
+  if (client.index.is_of_another_life(started_s_, wire::index_seconds(registry_.wall_ms())) &&
+      registry_.core().refill().may_lack) {
     registry_.notice(core::Reader::of_earlier_life);
     return !of_one || *client.answer->plain == "[]";
   }
   if (!of_one && is_refilling(registry_)) return true;
-  const bool is_absent = of_one ? !registry_.service(question.name) : registry_.core().refill().empty;
+  const bool is_absent = of_one ? !lists_.service(question.name) : registry_.core().refill().empty;
   return is_absent && (is_refilling(registry_) || is_isolated());
 }
 
@@ -91,11 +85,10 @@ void BlockingQueries::respond(const Client& client, bool has_changed) {
     return client.responder->respond(
         plain_error(503, "This node may lack instances: it has started without data, or is cut off."));
   Answer& answer = *client.answer;
-  const std::uint64_t counter = std::max(counter_of(client.index) + 1, answer.counter);
-  const std::uint64_t index = has_changed ? counter << hash_bits | (answer.hash & hash_mask) : client.index;
+  const wire::Index index = has_changed ? client.index.next(answer.counter, answer.hash) : client.index;
   Response response = lists_.response(answer, client.accepts_gzip);
   response.header_lines.append("X-Consul-KnownLeader: true\r\nX-Consul-LastContact: 0\r\nX-Consul-Index: ")
-      .append(std::to_string(index))
+      .append(std::to_string(index.value()))
       .append("\r\n");
   client.responder->respond(std::move(response));
 }
@@ -119,7 +112,7 @@ void BlockingQueries::Waiting::serve() {
   // The response may bring the next request of the connection, which needs the place of this one.
   BlockingQueries& all = all_;
   const Client client = client_;
-  const bool has_changed = answer.hash != hash_ || !has_hash(client.index, answer);
+  const bool has_changed = answer.hash != hash_ || !is_up_to_date(client.index, answer);
   all.waiting_.erase(in_list);
   all.respond(client, has_changed);
 }

@@ -4,23 +4,19 @@
 #include <list>
 #include <memory>
 
+#include "proto/consul/index.hpp"
 #include "server/api/consul/lists.hpp"
 #include "server/api/watch/watch_hub.hpp"
 
 namespace muster::api::consul {
 
 /// Responds to requests for lists, at once or when the list has changed.
-///
-/// The next request of a client may reach another node, so an index cannot count the changes at one. Its low bits are a
-/// hash of the body, and a request waits only while the body has that hash. Above them is a counter, since some clients
-/// ignore a response unless its index has grown. Both together fit into a number of JavaScript.
+/// A request waits only while the list has the hash that its wire::Index has.
 class BlockingQueries {
  public:
-  static constexpr unsigned hash_bits = 22, index_bits = 53;
-
   /// The references must outlive this object.
   BlockingQueries(Registry& registry, WatchHub& hub, Lists& lists)
-      : registry_(registry), hub_(hub), lists_(lists), started_s_(index_seconds(registry.wall_ms())) {}
+      : registry_(registry), hub_(hub), lists_(lists), started_s_(wire::index_seconds(registry.wall_ms())) {}
 
   /// Reads the parameters `index` and `wait`.
   void ask(const Exchange& exchange, Question question);
@@ -29,7 +25,7 @@ class BlockingQueries {
   struct Client {
     Responder* responder = nullptr;
     std::shared_ptr<Answer> answer;
-    std::uint64_t index = 0;  ///< 0 if it has sent none
+    wire::Index index;
     bool accepts_gzip = false;
   };
 
@@ -48,7 +44,7 @@ class BlockingQueries {
     BlockingQueries& all_;
     const WatchPlaces::Place place_;
     const Client client_;
-    const std::uint64_t hash_;  ///< of the body at the beginning, with all bits
+    const std::uint64_t hash_;  ///< of the answer at the beginning, with all bits
   };
 
   void respond(const Client& client, bool has_changed);

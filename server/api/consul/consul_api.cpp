@@ -38,6 +38,9 @@ constexpr Route<Work> consul_routes[] = {
     get("/v1/catalog/service/{name...}", &Reads::list<Asked::catalog>),
     get("/v1/catalog/nodes", &Reads::list<Asked::nodes>),
     get("/v1/catalog/node/{node...}", &Reads::list<Asked::node>),
+    get("/v1/catalog/node-services/{node...}", &Reads::list<Asked::node_services>),
+    put("/v1/catalog/register", &Writes::register_in_catalog),
+    put("/v1/catalog/deregister", &Writes::deregister_in_catalog, Traffic::write, Role::register_or_operate),
     get("/v1/catalog/datacenters", &Reads::datacenters),
     get("/v1/status/leader", &Reads::leader, Role::open),
     get("/v1/status/peers", &Reads::peers, Role::open),
@@ -53,11 +56,15 @@ constexpr Route<Work> consul_routes[] = {
     get("/v1/agent/service/{id...}", &Reads::own_service),
     get("/v1/agent/services", &Reads::own_services),
     get("/v1/agent/checks", &Reads::own_checks),
+    get("/v1/agent/health/service/name/{name...}", &Reads::own_health_by_name),
+    get("/v1/agent/health/service/id/{id...}", &Reads::own_health_by_id),
+    put("/v1/agent/maintenance", &Writes::host_maintenance, Traffic::write, Role::register_or_operate),
+    get("/v1/agent/members", &Reads::list<Asked::members>),
     get("/v1/agent/self", &Reads::self),
 };
 
 /// Why muster lacks the paths that begin with these texts, and what to use.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 13> lacking_paths{{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 9> lacking_paths{{
     {"/v1/kv", "muster stores no keys; keep Consul for them, or use etcd"},
     {"/v1/txn", "muster stores no keys; keep Consul for them, or use etcd"},
     {"/v1/session", "muster has no sessions and no locks; keep Consul for them, or use etcd"},
@@ -67,10 +74,6 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 13> lacking_
     {"/v1/agent/connect", "muster has no service mesh"},
     {"/v1/health/connect", "muster has no service mesh"},
     {"/v1/query", "muster has no prepared queries; use /v1/health/service/NAME"},
-    {"/v1/catalog/register", "use /v1/agent/service/register, with Address"},
-    {"/v1/catalog/deregister", "use /v1/agent/service/deregister/ID"},
-    {"/v1/agent/maintenance", "muster has no agents on the hosts; use `muster drain`"},
-    {"/v1/agent/members", "muster has no agents on the hosts; use `muster nodes`"},
 }};
 
 /// Leaves Request::token empty if the client sends none in Consul's ways. Then `Authorization` counts.
@@ -111,7 +114,7 @@ bool ConsulApi::accepts_scope(const Exchange& exchange) {
     if (value.empty()) continue;
     if (name == "dc" && !model::equal_ignoring_case(value, settings_.datacenter))
       why = "This is the datacenter " + settings_.datacenter + ", and it knows no other: see consul.datacenter";
-    if (name == "filter" || name == "node-meta") why = "muster does not support " + name + "; select by tag";
+    if (name == "node-meta") why = "muster does not support node-meta; select by tag, or with filter";
     if (name == "peer" || name == "sameness-group" || ((name == "ns" || name == "partition") && value != "default"))
       why = "muster does not support " + name;
     if (why.empty()) continue;
@@ -145,10 +148,15 @@ void ConsulApi::handle(const Request& request, Responder& responder) {
     if (!name || !model::valid_utf8(*name)) return exchange.fail(400, "The path has an invalid escape");
     exchange.name = std::move(*name);
   }
+  // For a proxy, loopback is its own host, which need not be that of this node.
+  const core::Caller& caller = *exchange.request.caller;
+  const bool is_here =
+      is_localhost(caller.address) && !caller.behind_proxy && !caller.through_proxy && !request.has_header("Forwarded");
+  exchange.host = is_here && !is_localhost(settings_.host_address) ? settings_.host_address : caller.address;
   if (work.read) return registry_.ready() ? (reads_.*work.read)(exchange) : exchange.fail(503, starting);
   if (work.traffic == Traffic::heartbeat) request.connection->renews = true;
   exchange.request.token.reset();  // it may point into the query, which moves
-  (writes_.*work.write)(std::make_shared<const Exchange>(std::move(exchange)));
+  (writes_.*work.write)(std::make_shared<Exchange>(std::move(exchange)));
 }
 
 }  // namespace muster::api::consul

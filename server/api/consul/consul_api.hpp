@@ -13,17 +13,17 @@ namespace muster::api::consul {
 class ConsulApi final : public Handler {
  public:
   /// The references must outlive this object.
-  ConsulApi(Registry& registry, Access& access, WatchHub& hub, Lists::Slots slots)
+  ConsulApi(Registry& registry, Access& access, WatchHub& hub, ListEncoder::Slots slots, Writes::TryPort try_port)
       : registry_(registry),
         access_(access),
         agents_(registry),
         reads_(registry, access, hub, agents_, settings_, slots),
-        writes_(registry, access, hub, agents_, settings_) {}
+        writes_(registry, access, hub, agents_, settings_, std::move(try_port)) {}
 
   void handle(const Request& request, Responder& responder) override;
   void reconfigure(Settings settings) { settings_ = std::move(settings); }
   /// The number of requests for what this API lacks.
-  std::uint64_t unsupported() const { return unsupported_; }
+  std::uint64_t unsupported() const { return unsupported_ + reads_.refused_filters(); }
 
  private:
   void refuse_path(const Exchange& exchange);

@@ -26,10 +26,10 @@ void add_own_health(const core::Entry& entry, wire::Listed& out) {
     const std::string_view type = model::to_string(check.kind == CheckKind::https ? CheckKind::http : check.kind);
     wire::Health& health =
         out.health.emplace_back(wire::Health{check.id, check.name, wire::passing, type, check.description});
+    if (check.state == CheckState::warning) health.status = wire::warning;
     bool fails = check.fails();
     if (check.kind == CheckKind::ttl) {
       health.output = check.state == CheckState::expired ? "TTL expired" : check.note;
-      if (check.state == CheckState::warning) health.status = wire::warning;
     } else {
       fails = (is_unreachable || entry.presumed_dead()) && (fails || !knows_which);
       if (fails && !is_up) health.output = "It does not pass. `muster why " + *entry.service + "` has the reason.";
@@ -40,8 +40,8 @@ void add_own_health(const core::Entry& entry, wire::Listed& out) {
 
 }  // namespace
 
-bool is_in_maintenance(const core::Record& record) {
-  return is_drained(record) && record.override_->reason.starts_with(maintenance_prefix);
+bool is_in_maintenance(const core::Record& record, std::string_view prefix) {
+  return is_drained(record) && record.override_->reason.starts_with(prefix);
 }
 
 wire::Service registered_service(const core::Entry& entry) {
@@ -56,8 +56,11 @@ wire::Listed listed_of(const core::Entry& entry) {
   out.node_address = model::addresses_in(*record.registration->payload).address;
   if (out.node_address.empty()) out.node_address = service.address;
   add_own_health(entry, out);
-  if (is_drained(record)) {
-    // Clients look for this id and this name.
+  // Clients look for these ids and names.
+  if (is_in_maintenance(record, host_maintenance_prefix)) {
+    out.health.push_back({"_node_maintenance", "Node Maintenance Mode", wire::critical, "maintenance",
+                          record.override_->reason.substr(host_maintenance_prefix.size())});
+  } else if (is_drained(record)) {
     const std::string reason =
         record.override_->reason.substr(is_in_maintenance(record) ? maintenance_prefix.size() : 0);
     out.health.push_back(

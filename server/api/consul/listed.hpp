@@ -10,8 +10,10 @@ namespace muster::api::consul {
 /// Maintenance is a drain whose reason begins with this. Snapshots and peers of 0.3.0 have this text, so it must not
 /// change.
 inline constexpr std::string_view maintenance_prefix = "Consul maintenance: ";
+/// Likewise for the maintenance of a whole host, which outlasts a deregistration.
+inline constexpr std::string_view host_maintenance_prefix = "Consul node maintenance: ";
 
-bool is_in_maintenance(const core::Record& record);
+bool is_in_maintenance(const core::Record& record, std::string_view prefix = maintenance_prefix);
 
 /// The instance as it was registered, without what operators have changed.
 wire::Service registered_service(const core::Entry& entry);

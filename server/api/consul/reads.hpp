@@ -1,5 +1,10 @@
 #pragma once
 
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
 #include "server/api/access/access.hpp"
 #include "server/api/consul/agents.hpp"
 #include "server/api/consul/blocking_queries.hpp"
@@ -11,7 +16,7 @@ class Reads {
  public:
   /// The references must outlive this object.
   Reads(Registry& registry, Access& access, WatchHub& hub, const Agents& agents, const Settings& settings,
-        Lists::Slots slots)
+        ListEncoder::Slots slots)
       : registry_(registry),
         access_(access),
         agents_(agents),
@@ -28,13 +33,24 @@ class Reads {
   void datacenters(const Exchange& exchange);
   void leader(const Exchange& exchange);
   void peers(const Exchange& exchange);
+
+  // agent_reads.cpp has these.
   void self(const Exchange& exchange);
   void own_services(const Exchange& exchange);
   void own_checks(const Exchange& exchange);
   void own_service(const Exchange& exchange);
+  void own_health_by_name(const Exchange& exchange);
+  void own_health_by_id(const Exchange& exchange);
+
+  std::uint64_t refused_filters() const { return refused_filters_; }
 
  private:
   void ask(const Exchange& exchange, Question::Kind kind);
+  /// Puts its text into the question. Responds, and returns nothing, if it is refused.
+  std::optional<wire::Filter> read_filter(const Exchange& exchange, Question& question);
+  /// Responds, and returns null, if the agent has no instance with the id.
+  core::EntryPtr own_entry(const Exchange& exchange) const;
+  void suggest_shared_agent(const Exchange& exchange, std::size_t own_count);
   /// Tools delete what they do not know in the lists of their agent. So these have only the caller's instances.
   std::vector<wire::Listed> own(const Exchange& exchange) const;
 
@@ -44,6 +60,8 @@ class Reads {
   const Settings& settings_;
   Lists lists_;
   BlockingQueries queries_;
+  std::set<std::string> hosts_in_log_;  ///< by suggest_shared_agent()
+  std::uint64_t refused_filters_ = 0;
 };
 
 }  // namespace muster::api::consul

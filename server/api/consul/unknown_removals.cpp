@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "proto/model/ascii.hpp"
+#include "proto/consul/mapping.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/values/owner_writes.hpp"
@@ -16,9 +16,9 @@ namespace muster::api::consul {
 
 bool has_id_of_its_host(const core::Entry& entry) {
   const wire::Service service = registered_service(entry);
-  const bool is_default = model::equal_ignoring_case(service.id, service.name) ||
-                          model::equal_ignoring_case(service.id, service.name + "-" + std::to_string(service.port));
-  return is_default && service.agent == model::addresses_in(*entry.record.registration->payload).address;
+  return wire::has_default_id(service) &&
+         (is_localhost(service.address) ||
+          service.agent == model::addresses_in(*entry.record.registration->payload).address);
 }
 
 UnknownRemovals::UnknownRemovals(Registry& registry, const Agents& agents)

@@ -2,8 +2,11 @@
 
 #include <functional>
 #include <list>
+#include <optional>
 #include <string>
+#include <vector>
 
+#include "proto/consul/read.hpp"
 #include "server/api/access/access.hpp"
 #include "server/api/consul/agents.hpp"
 #include "server/api/consul/unknown_removals.hpp"
@@ -14,13 +17,26 @@ namespace muster::api::consul {
 /// The handlers of PUT. Every node takes them for every instance.
 class Writes {
  public:
+  /// Connects to a port within `checks.allow`, and later calls the function with the result.
+  using TryPort =
+      std::function<void(const std::string& host, std::uint16_t port, std::function<void(const model::CheckResult&)>)>;
+
   /// The references must outlive this object.
-  Writes(Registry& registry, Access& access, WatchHub& hub, const Agents& agents, const Settings& settings)
-      : registry_(registry), access_(access), hub_(hub), agents_(agents), settings_(settings) {}
+  Writes(Registry& registry, Access& access, WatchHub& hub, const Agents& agents, const Settings& settings,
+         TryPort try_port)
+      : registry_(registry),
+        access_(access),
+        hub_(hub),
+        agents_(agents),
+        settings_(settings),
+        try_port_(std::move(try_port)) {}
 
   void register_service(const ExchangePtr& exchange);
   void deregister_service(const ExchangePtr& exchange);
   void maintenance(const ExchangePtr& exchange);
+  void host_maintenance(const ExchangePtr& exchange);
+  void register_in_catalog(const ExchangePtr& exchange);
+  void deregister_in_catalog(const ExchangePtr& exchange);
   void register_check(const ExchangePtr& exchange);
   void deregister_check(const ExchangePtr& exchange);
   void update_check(const ExchangePtr& exchange);
@@ -30,6 +46,8 @@ class Writes {
   }
 
  private:
+  using Replaced = std::vector<core::EntryPtr>;  ///< the same instance at its earlier addresses
+
   /// A request for the instance that has an id.
   struct Search {
     ExchangePtr exchange;
@@ -54,17 +72,29 @@ class Writes {
     const Search search_;
   };
 
+  static void refuse_field(const Exchange& exchange, const model::FieldError& error);
+  static core::Cancel removal_of(core::Key key);
+  static void put_check(wire::Service& service, model::Check check);
+
   void find(Search search);
   Agents::Match match(const Search& search);
   void finish(const Search& search, const Agents::Match& match);
   void remove_unknown(const Search& search);
-  void cancel_all(const ExchangePtr& exchange, std::vector<core::Cancel> commands);
-  template <class Read, class Value>
-  bool read_body(const Exchange& exchange, Read read, Value& out) const;
-  void put_with_known_checks(const ExchangePtr& exchange, wire::Service service);
+  void execute_all(const ExchangePtr& exchange, std::vector<core::Command> commands);
+  /// Responds, and returns false, if the body is refused.
+  bool read_body(Exchange& exchange, const std::function<wire::Reading(std::string_view, int)>& read);
+  bool read_catalog_body(Exchange& exchange, decltype(wire::read_catalog_removal)& read, wire::Service& out);
+  void normalize(const Exchange& exchange, wire::Service& service) const;
+  void put_after_trying_old_addresses(const ExchangePtr& exchange, const wire::Service& service);
+  void put_with_known_checks(const ExchangePtr& exchange, wire::Service service, const Replaced& replaced);
+  void finish_registration(const ExchangePtr& exchange, const core::Key& key, const std::string& agent,
+                           const Replaced& replaced);
+  /// The drain for an instance of this agent, if its host is in maintenance.
+  std::optional<core::SetOverride> drain_of_host(const std::string& agent, const core::Key& key) const;
   void change_checks(const ExchangePtr& exchange, const core::Key& key, const std::string& check_id,
                      const std::function<void(wire::Service&)>& change);
-  void put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit);
+  void put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit,
+           const Replaced& replaced = {});
   void report(const ExchangePtr& exchange, model::CheckState state, std::string_view note);
   std::function<void(core::Outcome)> responding(const ExchangePtr& exchange);
 
@@ -73,6 +103,7 @@ class Writes {
   WatchHub& hub_;
   const Agents& agents_;
   const Settings& settings_;
+  const TryPort try_port_;
   UnknownRemovals unknown_removals_{registry_, agents_};
   std::list<Delayed> delayed_;  ///< at most one for each connection
 };

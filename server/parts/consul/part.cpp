@@ -5,6 +5,8 @@
 #include "config/key_table.hpp"
 #include "proto/model/peer_address.hpp"
 #include "server/api/consul/consul_api.hpp"
+#include "server/parts/consul/port_trials.hpp"
+#include "server/parts/interface/host_address.hpp"
 #include "server/parts/interface/start_refused.hpp"
 
 namespace muster::parts::consul {
@@ -13,6 +15,9 @@ namespace {
 struct Settings {
   std::string listen;
   std::string datacenter = "dc1";
+  std::string advertise_address;
+  bool shared_agent = false;
+  bool alias_odd_names = true;
 };
 
 constexpr std::string_view listen_key = "consul.listen";
@@ -27,11 +32,19 @@ const char* refuse_datacenter(std::string_view text) {
   return fits && text != "service" && text != "addr" ? nullptr : "must be a name of small letters, digits, - and _";
 }
 
+const char* refuse_advertise_address(std::string_view text) {
+  const auto address = model::parse_ip_address(text);
+  return text.empty() || (address && !model::is_unspecified(*address)) ? nullptr : "must be an IP address of this host";
+}
+
 using config::cluster_wide, config::key, config::Reload;
 
 constexpr config::Key keys[] = {
     key<&Settings::listen>(listen_key, Reload::no, {0, 300}, refuse_listen),
     cluster_wide(key<&Settings::datacenter>("consul.datacenter", Reload::no, {1, 63}, refuse_datacenter)),
+    key<&Settings::advertise_address>("consul.advertise_address", Reload::no, {0, 64}, refuse_advertise_address),
+    cluster_wide(key<&Settings::shared_agent>("consul.shared_agent", Reload::yes, {})),
+    cluster_wide(key<&Settings::alias_odd_names>("consul.alias_odd_names", Reload::no, {})),
 };
 
 class ConsulPart final : public Part {
@@ -39,13 +52,31 @@ class ConsulPart final : public Part {
   explicit ConsulPart(const Surroundings& surroundings)
       : surroundings_(surroundings),
         api_(surroundings.registry, surroundings.apis.access(), surroundings.apis.watch_hub(),
-             {surroundings.apis.new_slot(), surroundings.apis.new_slot()}) {}
+             {surroundings.apis.new_slot(), surroundings.apis.new_slot()},
+             [this](const std::string& host, std::uint16_t port, PortTrials::Done done) {
+               trials_.run(host, port, allow_, std::move(done));
+             }) {}
 
   void configure(const config::Settings& settings) override {
     const config::Endpoint& place = surroundings_.listen_addresses.at(listen_key);
-    if (!port_) listen(place);
-    api_.reconfigure({.datacenter = settings.parts.get<Settings>().datacenter,
-                      .address = model::host_in_url(place.host) + ":" + std::to_string(port_->http_port()),
+    const auto& own = settings.parts.get<Settings>();
+    if (!port_) {
+      const auto given = model::parse_ip_address(own.advertise_address);
+      host_address_ = given ? model::to_string(*given) : host_address(settings, place.host);
+      listen(place);
+    }
+    std::vector<model::IpNetwork> allow;
+    for (const std::string& text : settings.checks.allow)
+      if (const auto network = model::parse_ip_network(text)) allow.push_back(*network);
+    allow_ = std::make_shared<const std::vector<model::IpNetwork>>(std::move(allow));
+    const auto ip_of = [](std::string_view text) { return model::parse_ip_address(text).value_or(model::IpAddress{}); };
+    const std::string& api_host = model::is_unspecified(ip_of(place.host)) ? host_address_ : place.host;
+    api_.reconfigure({.datacenter = own.datacenter,
+                      .address = model::host_in_url(api_host) + ":" + std::to_string(port_->http_port()),
+                      .host_address = host_address_,
+                      .shared_agent = own.shared_agent,
+                      .alias_odd_names = own.alias_odd_names,
+                      .may_check_loopback = model::may_check(ip_of("127.0.0.1"), *allow_),
                       .version = surroundings_.version,
                       .instance = settings.instance,
                       .body_bytes_max = settings.http.inflated_body_bytes,
@@ -69,11 +100,15 @@ class ConsulPart final : public Part {
     } catch (const net::CannotListen& error) {
       throw StartRefused(std::string(listen_key) + ": " + error.what());
     }
-    surroundings_.inform("consul address=" + place.host + " consul_port=" + std::to_string(port_->http_port()));
+    surroundings_.inform("consul address=" + place.host + " consul_port=" + std::to_string(port_->http_port()) +
+                         " host=" + host_address_);
   }
 
   const Surroundings& surroundings_;
   api::consul::ConsulApi api_;
+  std::string host_address_;
+  net::Checker::Networks allow_;
+  PortTrials trials_{surroundings_.loop};
   std::unique_ptr<net::PortPair> port_;
 };
 

@@ -79,7 +79,7 @@ class OneNode(musterd.DaemonTest):
         for path in "health/service/calm?tag=a", "catalog/services?stale":
             before = self.consul.get(path)
             self.consul.put("agent/check/pass/service:calm?note=other")
-            self.consul.register("calm", ID="untagged", Port=len(path))
+            self.consul.register("calm", ID="untagged", Port=1)  # it is new only for the first path
             self.assertEqual(self.consul.get(path), before)
             self.assertEqual(self.consul.get(f"{path}&index={before.index}&wait=50ms"), before)
         replies = [(index, self.consul.send("GET", f"{path}?index={index}"))
@@ -133,7 +133,7 @@ class OneNode(musterd.DaemonTest):
                              ("ASCII", {"Check": {**http, "HTTP": "http://localhost/a b"}}),
                              ("Method", {"Check": {**http, "Method": "DELETE"}}),
                              ("Args", {"Check": {"Args": ["true"], "Interval": "1s"}}),
-                             ("instance.metadata_value_bytes", {"Tags": ["a" * 100] * 50}),
+                             ("instance.metadata_bytes", {"Tags": ["a" * 100] * 330}),
                              ("Chek", {"Chek": {"TTL": "5s"}}), ("TLL", {"Check": {"TLL": "5s"}}),
                              ("at most 8", {"Checks": [PASSING] * 9}),
                              ("mesh", {"Connect": {"SidecarService": {}}})]:
@@ -141,7 +141,7 @@ class OneNode(musterd.DaemonTest):
         self.assertEqual(self.consul.addresses("refused", ""), [])
         for query in "dc=dc2", "filter=x", "node-meta=a:b", "ns=a", "peer=a":
             self.assertEqual(self.consul.get(f"health/service/a?{query}").status, 400)
-        for path in "kv/config/app", "session/list", "acl/tokens", "agent/members":
+        for path in "kv/config/app", "session/list", "acl/tokens", "query":
             self.assertEqual(self.consul.get(path).status, 501)
         self.assertIn("muster_consul_unsupported_total 9", self.daemon.get("/metrics").text)
 

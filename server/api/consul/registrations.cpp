@@ -1,0 +1,156 @@
+#include <algorithm>
+#include <utility>
+
+#include "proto/consul/mapping.hpp"
+#include "proto/consul/scalars.hpp"
+#include "server/api/consul/listed.hpp"
+#include "server/api/consul/writes.hpp"
+
+// The registration of a service, and what it replaces.
+namespace muster::api::consul {
+namespace {
+
+/// Bounds the connections that one registration causes.
+constexpr std::size_t old_addresses_max = 16;
+
+}  // namespace
+
+/// Each node has another loopback. So only a node without peers can check a service of its own host there.
+void Writes::normalize(const Exchange& exchange, wire::Service& service) const {
+  const bool is_beside_node = exchange.host != exchange.request.caller->address && service.address == exchange.host;
+  wire::normalize(service, is_beside_node && settings_.may_check_loopback && registry_.core().refill().single);
+}
+
+void Writes::register_service(const ExchangePtr& exchange) {
+  const core::Caller& caller = *exchange->request.caller;
+  wire::Service service;
+  if (!read_body(*exchange, [&](auto body, int depth) { return wire::read_service(body, depth, service); })) return;
+  if (service.address.empty() && is_localhost(exchange->host) && !is_localhost(settings_.host_address) &&
+      !caller.behind_proxy)
+    return exchange->fail(400, "Address is missing, and the proxy names only loopback as that of the client");
+  if (service.address.empty() && caller.behind_proxy)
+    return exchange->fail(400,
+                          "Address is missing, and that of the client is unknown. " + std::string(trust_the_proxy));
+  service.agent = exchange->host;
+  if (service.address.empty()) service.address = exchange->host;
+  normalize(*exchange, service);
+  const core::Key key = wire::key_of(service);
+  if (const auto problem = access_.check_service(exchange->request, Role::register_, key.service))
+    return exchange->fail(*problem);
+  put_after_trying_old_addresses(exchange, service);
+}
+
+/// A known id at a new address is a container that has moved, or another host behind the same NAT. It counts as moved
+/// only if the id is no default one, and if nothing answers at the old address.
+void Writes::put_after_trying_old_addresses(const ExchangePtr& exchange, const wire::Service& service) {
+  struct Progress {
+    wire::Service service;
+    Replaced replaced = {};
+    std::size_t open = 1;
+  };
+  const core::Key key = wire::key_of(service);
+  const auto progress = std::make_shared<Progress>(Progress{service});
+  const auto one_done = [this, exchange, key, progress] {
+    if (--progress->open > 0) return;
+    registry_.after_earlier_writes(
+        key, [this, exchange, progress] { put_with_known_checks(exchange, progress->service, progress->replaced); });
+  };
+  const core::Caller& caller = *exchange->request.caller;
+  if (caller.behind_proxy) return one_done();
+  // 0.3.0 gave the address of loopback to such a definition.
+  if (service.address == exchange->host && exchange->host != caller.address) {
+    const core::EntryPtr entry = registry_.core().instance({key.service, service.id + "@" + caller.address}).entry;
+    if (entry && registered_service(*entry).agent == caller.address) progress->replaced.push_back(entry);
+  }
+  if (wire::has_default_id(service) || !progress->replaced.empty()) return one_done();
+  for (const core::Key& other : agents_.keys(Agents::By::service_id, service.id)) {
+    const core::EntryPtr entry = registry_.core().instance(other).entry;
+    if (!entry || other == key || other.service != key.service || progress->open > old_addresses_max) continue;
+    const wire::Service old = registered_service(*entry);
+    if (old.id != service.id || !exchange->has_registered(old) || wire::has_default_id(old)) continue;
+    ++progress->open;
+    const auto tried = [this, exchange, entry, progress, one_done](const model::CheckResult& result) {
+      if (!result.was_tried() || result.outcome == model::CheckOutcome::name_not_allowed)
+        access_.warn(
+            *exchange->request.caller, "old Consul address kept",
+            in_quotes(entry->id) +
+                " stays, since this node cannot try its port. Add its network to checks.allow, or deregister it");
+      else if (!result.passed())
+        progress->replaced.push_back(entry);
+      one_done();
+    };
+    const std::string address(model::addresses_in(*entry->record.registration->payload).address);
+    old.port == 0 ? tried({}) : try_port_(address, old.port, tried);
+  }
+  one_done();
+}
+
+void Writes::put_with_known_checks(const ExchangePtr& exchange, wire::Service service, const Replaced& replaced) {
+  const bool replaces =
+      wire::parse_flag(exchange->target.parameter("replace-existing-checks").value_or("0")).value_or(false);
+  const auto edit = std::make_shared<core::CheckEdit>();
+  for (const model::Check& check : service.checks) edit->ids.push_back(check.id);
+  core::EntryPtr known = registry_.core().instance(wire::key_of(service)).entry;
+  const bool moves = !known && !replaced.empty();
+  if (moves) known = replaced.front();
+  if (known) {
+    // As in Consul, checks that the request does not name stay, unless it asks otherwise.
+    const auto given = std::exchange(service.checks, registered_service(*known).checks);
+    if (replaces)
+      std::erase_if(service.checks,
+                    [&](const auto& check) { return std::ranges::count(given, check.id, &model::Check::id) == 0; });
+    for (const model::Check& check : given) put_check(service, check);
+  }
+  put(exchange, std::move(service), replaces || moves ? nullptr : edit, replaced);
+}
+
+void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit,
+                 const Replaced& replaced) {
+  model::Instance instance;
+  if (const auto error = wire::to_instance(service, settings_.instance, instance))
+    return refuse_field(*exchange, *error);
+  core::Register command{wire::key_of(service), model::pack(instance), model::reported_by(service.checks)};
+  command.check_edit = std::move(edit);
+  // The nodes write the states of the checks into the registration. Such a write must not undo a newer registration.
+  const core::EntryPtr known = registry_.core().instance(command.key).entry;
+  // And a program that has restarted gets the whole time of its checks again.
+  const auto has_timer = [&](const model::Check& check) {
+    return check.kind == model::CheckKind::ttl || (check.remove_after_s > 0 && known->visible != core::Status::up);
+  };
+  command.new_incarnation =
+      known && (registered_service(*known) != service || std::ranges::any_of(service.checks, has_timer));
+  const auto done = [this, exchange, key = command.key, agent = service.agent, replaced](core::Outcome outcome) {
+    if (!core::executed(outcome.result)) return responding(exchange)(std::move(outcome));
+    finish_registration(exchange, key, agent, replaced);
+  };
+  registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, done);
+}
+
+/// Removes what the instance replaces. A drain moves with it, and the maintenance of its host applies to it.
+void Writes::finish_registration(const ExchangePtr& exchange, const core::Key& key, const std::string& agent,
+                                 const Replaced& replaced) {
+  // The same id on the same host was of another service until now.
+  std::vector<core::Command> commands;
+  for (const core::Key& other : agents_.keys(Agents::By::service_id, key.id)) {
+    const core::EntryPtr entry = registry_.core().instance(other).entry;
+    if (entry && other.id == key.id && other != key &&
+        access_.has_role(exchange->request, Role::register_, other.service))
+      commands.emplace_back(removal_of(other));
+  }
+  std::optional<core::SetOverride> drain = drain_of_host(agent, key);
+  for (const core::EntryPtr& old : replaced) {
+    const core::EntryPtr entry = registry_.core().instance(old->key()).entry;
+    if (!entry || entry->record.registration->incarnation != old->record.registration->incarnation) continue;
+    commands.emplace_back(removal_of(entry->key()));
+    if (core::override_value(entry->record) != core::Status::out_of_service) continue;
+    const model::Override& set = *entry->record.override_;
+    drain = core::SetOverride{.key = key, .reason = set.reason, .by = set.by};
+    if (set.until_ms != 0)
+      drain->ttl = std::chrono::seconds(std::max<std::int64_t>((set.until_ms - registry_.wall_ms()) / 1000, 1));
+  }
+  const core::EntryPtr entry = registry_.core().instance(key).entry;
+  if (drain && entry && !core::override_value(entry->record)) commands.emplace_back(std::move(*drain));
+  execute_all(exchange, std::move(commands));
+}
+
+}  // namespace muster::api::consul

@@ -1,0 +1,141 @@
+#!/usr/bin/env python3
+"""Goal: hosts that share Consul's API find each other, and never remove each other's instances.
+Method: real nodes; the addresses of loopback stand for hosts."""
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+import cluster
+import musterd
+from check_targets import Target
+from consul_calls import Consul, consul_port
+from test_consul import CONFIG, PASSING, soon
+from test_consul_lists import filtered
+
+
+def config_with(line: str) -> str:
+    return CONFIG.replace("[consul]\n", f"[consul]\n{line}\n")
+
+
+class HostsTest(musterd.DaemonTest):
+    def host(self, number: int) -> Consul:
+        return Consul(consul_port(self.daemon), f"127.0.0.{number}")
+
+
+class OwnAgents(HostsTest):
+    config = config_with('advertise_address = "127.0.0.99"')
+
+    def test_only_a_filter_that_requires_a_name_looks_beyond_the_host(self) -> None:
+        for number in 2, 3:
+            self.host(number).register("orders", Port=1)
+        for text, count in [("Service == orders", 2), ("Port == 1 and (Service == orders)", 2), ("", 0),
+                            ("Service == orders or Port == 1", 0), ("Service != x", 0), ("not Service == x", 0),
+                            ("Service == orders or Service == x", 0), ("orders in Service", 0), ("ID == orders", 0)]:
+            self.assertEqual(len(filtered(self.host(4), "agent/services", text).json()), count, text)
+        self.daemon.wait_for_log(r"agent/services.*consul\.shared_agent")
+
+    def test_a_new_address_replaces_a_dead_one_and_keeps_its_checks_and_maintenance(self) -> None:
+        host, port = self.host(5), cluster.free_port()
+        host.register("moves", ID="m", Address="127.0.0.50", Port=port, Check=PASSING)
+        host.put("agent/service/maintenance/m?enable=true")
+        host.register("moves", ID="m", Address="127.0.0.51", Port=port)
+        self.assertEqual(host.addresses("moves", ""), ["127.0.0.51"])
+        self.assertEqual(host.states("moves"), {"service:m": "passing", "_service_maintenance:m": "critical"})
+        host.put("agent/service/deregister/m")
+        self.assertEqual(host.addresses("moves", ""), [])
+
+    def test_ten_hosts_behind_one_nat_coexist(self) -> None:
+        nat, port = self.host(6), cluster.free_port()
+        for number in range(60, 70):
+            target = self.enterContext(Target(address=f"127.0.0.{number}"))
+            nat.register("answers", ID="same", Address=target.address, Port=target.port)
+            nat.register("spring", ID=f"spring-{port}", Address=target.address, Port=port)
+            nat.register("plain", Address=target.address, Port=port)
+            nat.register("not-allowed", ID="n", Address=f"127.0.1.{number}", Port=port)
+            self.host(number).register("other-callers", ID="o", Port=port)
+        for name in "answers", "spring", "plain", "not-allowed", "other-callers":
+            self.assertEqual(len(nat.addresses(name)), 10, name)
+
+    def test_a_service_beside_the_node_gets_its_address_unless_it_names_loopback(self) -> None:
+        local, target = self.host(1), self.enterContext(Target())
+        local.register("beside", Check={"TCP": f"localhost:{target.port}", "Interval": "1s"})
+        local.register("explicit", Address="127.0.0.1")
+        soon(lambda: local.addresses("beside") + local.addresses("explicit"), ["127.0.0.99", "127.0.0.1"])
+        self.assertCountEqual(self.host(99).get("agent/services").json(), ["beside", "explicit"])
+
+    def test_the_maintenance_of_a_host_outlasts_restarts_and_leaves_that_of_a_service(self) -> None:
+        host = self.host(7)
+        self.host(8).register("kept", ID="elsewhere")
+        host.register("kept", ID="k1")
+        host.put("agent/maintenance?enable=true&reason=disk")
+        host.put("agent/service/deregister/k1")
+        for name in "k2", "k3":
+            host.register("kept", ID=name)
+        for path in "k2?enable=true", "k2?enable=false", "k3?enable=true":
+            host.put("agent/service/maintenance/" + path)
+        self.assertEqual(host.addresses("kept"), ["127.0.0.8"])
+        self.assertEqual(host.get("agent/checks").json()["_node_maintenance"]["Notes"], "disk")
+        host.put("agent/maintenance?enable=false")
+        host.register("kept", ID="k1")
+        self.assertEqual(host.states("kept"), {"_service_maintenance:k3": "critical"})
+
+    def test_the_health_of_an_own_service_is_the_status_of_the_response(self) -> None:
+        host = self.host(9)
+        host.register("well", Check=PASSING)
+        for verb, status in ("fail", 503), ("warn", 429), ("pass", 200):
+            host.put(f"agent/check/{verb}/service:well")
+            for by in "id", "name":
+                self.assertEqual(host.get(f"agent/health/service/{by}/well").status, status)
+                self.assertEqual(self.host(10).get(f"agent/health/service/{by}/well").status, 404)
+        self.assertEqual(host.get("agent/health/service/id/well?format=text").text, "passing")
+        self.assertIn("127.0.0.9", [one["Addr"] for one in host.get("agent/members").json()])
+
+    def test_an_external_service_belongs_to_its_node(self) -> None:
+        host = self.host(11)
+        for address in "192.0.2.1", "db.invalid":
+            entry = {"Node": "rds", "Address": address, "Service": {"Service": "db", "Port": 5432}}
+            self.assertIs(host.put("catalog/register", entry).json(), True)
+            self.assertEqual(host.addresses("db"), [address])
+        self.assertEqual(list(host.get("catalog/node/rds").json()["Services"]), ["db"])
+        self.assertEqual(host.get("agent/services").json(), {})
+        for status, count in ("critical", 0), ("passing", 1):
+            host.put("catalog/register", {**entry, "Check": {"Name": "c", "Status": status}})
+            self.assertEqual(len(host.addresses("db")), count)
+        host.put("catalog/deregister", {"Node": "rds", "ServiceIT": "x"}, 400)
+        for name, count in ("other", 1), ("db", 0):
+            host.put("catalog/deregister", {"Node": "rds", "ServiceID": name})
+            self.assertEqual(len(host.addresses("db")), count)
+
+
+class SharedAgent(HostsTest):
+    config = config_with("shared_agent = true")
+
+    def test_each_host_sees_and_deregisters_all(self) -> None:
+        self.host(2).register("orders", Check=PASSING)
+        other = self.host(3)
+        self.assertEqual(other.get("agent/services").json(), {"orders": other.get("agent/service/orders").json()})
+        self.assertEqual(list(other.get("agent/checks").json()), ["service:orders"])
+        other.put("agent/service/deregister/orders")
+        self.assertEqual(other.addresses("orders"), [])
+
+
+class TwoNodes(unittest.TestCase):
+    def test_callers_over_loopback_are_different_hosts(self) -> None:
+        addresses, ports = ["127.0.0.2", "127.0.0.3"], [cluster.free_port(), cluster.free_port()]
+        nodes = cluster.Cluster(2)
+        nodes.nodes = [cluster.Node(port, peers=[f"127.0.0.1:{one}" for one in ports],
+                                    config=config_with(f'advertise_address = "{address}"'))
+                       for address, port in zip(addresses, ports)]
+        first, second = (Consul(consul_port(node)) for node in self.enterContext(nodes))
+        for host in first, second:
+            host.register("exporter", ID="e", Port=cluster.free_port())
+        soon(lambda: first.addresses("exporter"), addresses)
+        first.put("agent/service/deregister/e")
+        self.assertEqual(first.get("agent/services").json(), {})
+        soon(lambda: second.addresses("exporter"), addresses[1:])
+
+
+if __name__ == "__main__":
+    musterd.main()
