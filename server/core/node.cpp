@@ -127,6 +127,7 @@ void Node::Impl::reconfigure(const Settings& changed) {
 Effects Node::Impl::handle(Event&& event, Now now) {
   time.advance(now);
   records.clock().own(HybridClock::clock_at(time.trusted().ms()));
+  records.clock().pass_time(time.trusted().ms(), time.monotonic());
   std::visit([this](auto& each) { on(std::move(each)); }, event);
   if (records.take_emptied()) liveness.review();
   // This is done at the end, because commands still use their slots.
@@ -206,7 +207,6 @@ void Node::Impl::on(Timer) {
 }
 
 void Node::Impl::follow_clock() {
-  records.clock().pass_time(time.trusted().ms(), time.monotonic());
   if (!beacons.has_member_without_notes()) records.clock().keep_lead();
   overrides.follow_clock();
 }

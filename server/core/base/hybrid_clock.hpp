@@ -42,12 +42,16 @@ class HybridClock {
   /// Call it while far_limit() applies, so that limit() will not refuse what all nodes follow already.
   void keep_lead() { kept_ = last_; }
 
-  /// Call it as time passes. Far ahead of the wall clock, this clock runs at half speed. So later writes still win over
-  /// earlier ones on the other side of a split, and the wall clock catches up in the end.
+  /// Ahead of the wall clock, this clock runs at half speed. So later writes still win over earlier ones on the other
+  /// side of a split, and the wall clock catches up in the end.
+  ///
+  /// Call it before each event. If a span were added after a peer's version that already includes it, busy nodes would
+  /// drive each other's clocks ahead for ever.
   void pass_time(WallMs wall_ms, Monotonic now) {
-    const Monotonic span = now - std::exchange(passed_, now).value_or(now);
-    if (last_ > clock_at(wall_ms) + clock_at(usual_lead_max_ms))
-      last_ = std::min(last_ + clock_at(span.count() / 2000), clock_last);
+    const Now before = std::exchange(passed_, Now{now, wall_ms}).value_or(Now{now, wall_ms});
+    if (static_cast<WallMs>(last_ >> counter_bits) <= before.wall_ms) return;
+    const auto span_us = static_cast<std::uint64_t>((now - before.monotonic).count());
+    last_ = std::min(last_ + span_us * clock_at(1) / 2000, clock_last);
   }
 
   /// The greatest clock that was created or received.
@@ -69,13 +73,12 @@ class HybridClock {
   static constexpr unsigned counter_bits = 16;
   static constexpr std::uint64_t clock_last = model::clock_max - 1;
   static constexpr WallMs wall_ms_max = static_cast<WallMs>(model::clock_max >> counter_bits) - 365 * ahead_max_ms;
-  static constexpr WallMs usual_lead_max_ms = 10'000;  ///< above the usual skew, and below the lead of a stored mark
 
   model::Origin origin_;
   std::uint64_t last_ = 0;
   std::uint64_t own_ = 0;
   std::uint64_t kept_ = 0;
-  std::optional<Monotonic> passed_;
+  std::optional<Now> passed_;
 };
 
 }  // namespace muster::core

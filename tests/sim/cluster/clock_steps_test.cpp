@@ -89,11 +89,14 @@ TEST_CASE("a node that starts with a wrong clock stays in the cluster, and ends 
   CHECK(fleet.listed_by_all("meanwhile"));
   fleet.step(0, -by);
   fleet.cluster.run_for(5s);
-  if (!writes_before_link) CHECK(fleet.lead(1) < 1s);
+  // A clock that was set back resumes at its stored mark, 10 s ahead. That lead shrinks by half a second each second.
+  if (!writes_before_link) CHECK(fleet.lead(1) < (by > 0s ? 1s : 5s));
 
   fleet.restart(0);
   fleet.add(0, "later");
-  fleet.cluster.run_for(47s);
+  fleet.cluster.run_for(10s);
+  if (!writes_before_link) CHECK(fleet.lead(1) < 100ms);
+  fleet.cluster.run_for(37s);
   CHECK(fleet.listed_by_all("later"));
   CHECK(fleet.drained("a") == 3);
   fleet.cluster.run_for(4s);
@@ -118,6 +121,40 @@ TEST_CASE("while versions are a week ahead, the later write wins after a split, 
   fleet.cluster.run_for(5s);
   CHECK(fleet.drained("a") == 0);
   CHECK(fleet.listed_by_all("19"));
+}
+
+TEST_CASE("the later write wins until the clocks have caught up with the versions") {
+  const WallSpan ahead = GENERATE(values<WallSpan>({700ms, 2s, 9s, 30s}));
+  CAPTURE(ahead.count());
+  SteppedFleet fleet;
+  fleet.step(0, ahead);
+  fleet.add(0, "a");
+  fleet.step(0, -ahead);
+  fleet.cluster.run_for(500ms);
+  fleet.cut_off(2);
+  for (int i = 0; i < 20; ++i) fleet.add(1, std::to_string(i));
+  fleet.drain(1, "a", 600s);
+  fleet.cluster.run_for(100ms);
+  fleet.cluster.machine(2).ask(core::ClearOverride{key("a")});
+  fleet.cluster.heal_all();
+  fleet.cluster.run_for(5s);
+  CHECK(fleet.drained("a") == 0);
+}
+
+TEST_CASE("the clocks catch up with the versions while all nodes write") {
+  SteppedFleet fleet;
+  for (std::size_t node = 0; node < 3; ++node) {  // so that their timers fire at different times
+    fleet.restart(node);
+    fleet.cluster.run_for(1033ms);
+  }
+  fleet.step(0, 12s);
+  fleet.add(0, "a");
+  fleet.step(0, -12s);
+  for (std::size_t i = 0; i < 2500; ++i) {
+    fleet.cluster.run_for(10ms);
+    fleet.drain(i % 3, "a", 600s);
+  }
+  CHECK(fleet.lead(1) < 100ms);
 }
 
 TEST_CASE("a node whose clock is set right believes it as soon as a peer agrees") {
