@@ -21,14 +21,19 @@ namespace muster::store {
 namespace {
 
 constexpr std::int64_t database_format = 1;
+constexpr int checkpoint_pages = 1000;  ///< SQLite's default
 constexpr std::uint64_t room_bytes_min = std::uint64_t{64} << 10;
 
 // With an exclusive lock, the WAL needs no file of shared memory, for which a full disk would have no room.
 constexpr const char* lock_sql = "PRAGMA locking_mode = EXCLUSIVE";
+// After a failed sync, Linux may show pages that are not on the disk, and never writes them. Commits behind such a gap
+// in the WAL would be lost with the power. So the checkpoint writes what an earlier connection has left anew.
 constexpr const char* schema_sql = R"(
   PRAGMA journal_mode = WAL;
   PRAGMA synchronous = FULL;
   PRAGMA journal_size_limit = 8388608;
+  PRAGMA temp_store = MEMORY;
+  PRAGMA wal_checkpoint(TRUNCATE);
   BEGIN;
   CREATE TABLE IF NOT EXISTS records (service TEXT, id TEXT, record BLOB, checksum INTEGER, PRIMARY KEY (service, id));
   CREATE TABLE IF NOT EXISTS commits AS SELECT 0 AS count;
@@ -103,6 +108,11 @@ std::int64_t read_content(const sqlite::Connection& connection, DatabaseReading&
   sqlite::Statement check(connection, "PRAGMA integrity_check(1)");
   if (!check.next() || check.bytes(0) != "ok") out.damage = "its pages do not fit together";
   return number_from(connection, "SELECT count FROM commits");
+}
+
+/// SQLite's own hook ignores errors, so the WAL would grow in silence while the database cannot be written.
+int checkpoint_if_due(void* /*context*/, sqlite3* connection, const char* name, int wal_pages) {
+  return wal_pages < checkpoint_pages ? SQLITE_OK : sqlite3_wal_checkpoint(connection, name);
 }
 
 ino_t inode_of(const std::string& path) {
@@ -211,12 +221,20 @@ Problem Database::open() {
   sqlite::Connection connection(std::filesystem::absolute(files_.database), SQLITE_OPEN_READWRITE);
   connection.execute(lock_sql);
   connection.execute(schema_sql);
+  sqlite3_wal_hook(connection.handle(), checkpoint_if_due, nullptr);
   open_.reset(new Open{std::move(connection), open_private(files_.commits), inode_of(files_.database),
                        inode_of(files_.wal)});  // NOLINT(modernize-make-unique)
-  if (write_count(open_->counter, open_->commits) && ::fsync(open_->counter.get()) == 0) return std::nullopt;
-  const int error = errno;
+  if (open_->commits < synced_commits_) return note_damage("has lost writes while the node was running");
+  const bool counted = write_count(open_->counter, open_->commits) && ::fsync(open_->counter.get()) == 0;
+  Problem problem = counted ? sync_names_in(directory) : failure(files_.commits, "written", errno);
+  if (problem) open_.reset();
+  return problem;
+}
+
+Problem Database::note_damage(const std::string& what) {
   open_.reset();
-  return failure(files_.commits, "written", error);
+  is_damaged_ = found_damage_ = true;
+  return files_.database + ": " + what;
 }
 
 Problem Database::set_aside_if_damaged() {
@@ -227,16 +245,14 @@ Problem Database::set_aside_if_damaged() {
     if (::rename(file.c_str(), (aside + file.substr(files_.database.size())).c_str()) != 0 && errno != ENOENT)
       return failure(file, "renamed", errno);
   is_damaged_ = false;
+  synced_commits_ = 0;
   return std::nullopt;
 }
 
 Problem Database::transact(const std::function<void()>& write) {
-  if (open_ && (inode_of(files_.database) != open_->inode ||
-                inode_of(files_.wal) != open_->wal_inode)) {  // writes to a removed file would succeed
-    open_.reset();
-    is_damaged_ = found_damage_ = true;
-    return files_.database + ": was removed or replaced while the node was running";
-  }
+  // Writes to a removed file would succeed.
+  if (open_ && (inode_of(files_.database) != open_->inode || inode_of(files_.wal) != open_->wal_inode))
+    return note_damage("was removed or replaced while the node was running");
   if (lack_of_room()) open_.reset();  // this frees the room of the WAL, if its pages fit into the database
   if (Problem problem = lack_of_room()) return problem;
   try {
@@ -253,7 +269,8 @@ Problem Database::transact(const std::function<void()>& write) {
       return failure(files_.database, "written", error.system_error);
     return files_.database + ": cannot be written: " + error.what();
   }
-  write_count(open_->counter, open_->commits);
+  synced_commits_ = open_->commits;
+  write_count(open_->counter, synced_commits_);
   return std::nullopt;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -57,6 +58,7 @@ class Database {
  private:
   struct Open;
   Problem open();
+  Problem note_damage(const std::string& what);
   Problem set_aside_if_damaged();
   Problem transact(const std::function<void()>& write);
 
@@ -64,6 +66,7 @@ class Database {
   const DatabaseFiles files_;
   bool is_damaged_;
   bool found_damage_ = false;
+  std::int64_t synced_commits_ = 0;  ///< the files must have these when they are opened again
   std::unique_ptr<Open> open_;
 };
 

@@ -3,6 +3,7 @@ muster_test_program(unit_store TEST unit_store LABELS unit
   SOURCES
     clock_mark_test.cpp
     data_directory_test.cpp
+    database_test.cpp
     faults.cpp
     snapshot_damage_test.cpp
     snapshot_failure_test.cpp

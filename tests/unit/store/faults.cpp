@@ -67,6 +67,10 @@ int fsync(int file) {
   return fails("fsync") ? -1 : next<int(int)>("fsync")(file);
 }
 
+int fdatasync(int file) {
+  return fails("fdatasync") ? -1 : next<int(int)>("fdatasync")(file);
+}
+
 int close(int file) {
   const bool failing = fails("close");
   const int error = errno;
@@ -107,6 +111,11 @@ Faults& Faults::fail(const std::string& call, int nth, int error) {
 Faults& Faults::fail_writes_from(int nth, int error) {
   plan->onwards = true;
   return fail("write", nth, error);
+}
+
+Faults& Faults::fail_data_syncs_from(int nth, int error) {
+  plan->onwards = true;
+  return fail("fdatasync", nth, error);
 }
 
 Faults& Faults::crash_at(int nth) {

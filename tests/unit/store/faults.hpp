@@ -4,8 +4,9 @@
 #include <string>
 #include <vector>
 
-/// Makes system calls fail in tests. faults.cpp defines open, read, write, fsync, close, rename and unlink; the linker
-/// prefers these definitions to those of the C library. The code under test needs no change. For one thread only.
+/// Makes system calls fail in tests. faults.cpp defines open, read, write, fsync, fdatasync, close, rename and unlink;
+/// the linker prefers these definitions to those of the C library. The code under test needs no change. For one thread
+/// only.
 namespace muster::store::testing {
 
 /// Active from construction to destruction. Only one object may exist at a time.
@@ -20,6 +21,8 @@ class Faults {
   Faults& fail(const std::string& call, int nth, int error);
   /// Makes every write from the nth on fail with this errno, like a full disk.
   Faults& fail_writes_from(int nth, int error);
+  /// The same for fdatasync, with which SQLite syncs.
+  Faults& fail_data_syncs_from(int nth, int error);
   /// Ends the process instead of its nth call of any kind.
   Faults& crash_at(int nth);
   /// Makes each write accept at most this many bytes.
