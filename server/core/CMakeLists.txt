@@ -58,6 +58,7 @@ add_library(muster_core STATIC
   values/evidence.cpp
   values/failure_notes.cpp
   values/gateway.cpp
+  values/inheritance.cpp
   values/metadata_undo.cpp
   values/owner_writes.cpp
   values/probe.cpp

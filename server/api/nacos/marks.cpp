@@ -1,5 +1,6 @@
 #include "server/api/nacos/marks.hpp"
 
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -43,6 +44,11 @@ std::string marked_keys_text(const MarkedKeys& keys) {
 bool has_marked_weight(const core::Record& record) {
   const auto exact = overridden_value(record, wire::exact_weight_key);
   return exact && overridden_value(record, wire::weight_key) == wire::scaled_weight(wire::exact_weight(*exact));
+}
+
+bool has_override_ended_with_instance(const core::Record& record) {
+  return record.override_ && record.override_->ends_with_cancel && record.tombstone &&
+         record.override_->version == record.tombstone->version();
 }
 
 constexpr const char* disabled_reason = "disabled through Nacos's API";
@@ -104,7 +110,7 @@ std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::H
   const bool replaces = update.kind == Kind::replace, removes = update.kind == Kind::remove_metadata;
   auto read = wire::to_changes(removes ? model::Metadata() : update.metadata, shown, limits);
   if (auto* failure = std::get_if<wire::Failure>(&read)) return std::move(*failure);
-  core::PatchMetadata patch{entry.key(), std::get<wire::MetadataChanges>(std::move(read))};
+  core::PatchMetadata patch{entry.key(), std::get<wire::MetadataChanges>(std::move(read)), /*heritable=*/true};
 
   const MarkedKeys before = marked_keys(record);
   MarkedKeys after = replaces || update.kind == Kind::replace_metadata ? MarkedKeys() : before;
@@ -148,7 +154,7 @@ std::vector<core::Command> after_end_of_override(const core::Entry& entry) {
   if (!record.override_ || record.override_->value || overridden_value(record, wire::enabled_key) != "false")
     return out;
   const bool has_run_out = record.override_->ends && !record.override_->ends_with_cancel;
-  if (has_run_out)
+  if (has_run_out || has_override_ended_with_instance(record))
     add_status_command(entry, /*of_nacos=*/true, /*enabled=*/false, out);
   else
     out.emplace_back(core::UndoMetadata{entry.key(), {std::string(wire::enabled_key)}});
@@ -165,22 +171,15 @@ void keep_mark(const core::Entry& entry, core::Register& registration) {
     registration.override_ = core::Status::up;
 }
 
-core::PatchMetadata inherit_mark(const core::Entry& ended, core::Register& registration) {
-  const core::Record& record = ended.record;
-  keep_mark(ended, registration);
-  MarkedKeys keys = marked_keys(record);
+void inherit_mark(const core::Record& ended, core::Register& registration) {
+  MarkedKeys keys = marked_keys(ended);
   keys.emplace(wire::marked_keys_key);
-  if (has_marked_weight(record)) keys.insert({std::string(wire::weight_key), std::string(wire::exact_weight_key)});
+  if (has_marked_weight(ended)) keys.insert({std::string(wire::weight_key), std::string(wire::exact_weight_key)});
   // `muster undrain` ends only the override. So the instance was disabled if the override has ended with it.
-  const bool had_override = record.override_ && record.override_->ends_with_cancel &&
-                            record.override_->version == record.tombstone->version();
-  const auto enabled = overridden_value(record, wire::enabled_key);
-  if (enabled == "false" && had_override) registration.override_ = core::Status::out_of_service;
-  if (enabled == "true" || had_override) keys.emplace(wire::enabled_key);
-  core::PatchMetadata out{ended.key()};
-  for (const std::string& key : keys)
-    if (auto value = overridden_value(record, key)) out.changes.emplace(key, std::move(value));
-  return out;
+  if (overridden_value(ended, wire::enabled_key) == "true" || has_override_ended_with_instance(ended))
+    keys.emplace(wire::enabled_key);
+  registration.inheritance =
+      std::make_shared<const core::Inheritance>(core::Inheritance{std::move(keys), std::string(wire::enabled_key)});
 }
 
 }  // namespace muster::api::nacos

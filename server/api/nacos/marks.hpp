@@ -28,14 +28,14 @@ std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::H
                                          const model::InstanceLimits& limits, std::vector<core::Command>& commands);
 
 /// The commands for a live instance that is marked as disabled, but has no override any more. If a drain has run out,
-/// it is disabled again. If an operator has ended the override, that ends the mark too.
+/// or the instance has outlived its removal at another node, it is disabled again. If an operator has ended the
+/// override, that ends the mark too.
 std::vector<core::Command> after_end_of_override(const core::Entry& entry);
 
 /// Lets the mark of a live instance win over its new registration.
 void keep_mark(const core::Entry& entry, core::Register& registration);
 
-/// Gives a registration the mark of the instance that has ended with its id. Execute the result after it, unless that
-/// has no changes.
-core::PatchMetadata inherit_mark(const core::Entry& ended, core::Register& registration);
+/// Gives a registration the mark of the instance that has ended with its id, also one that only another node knows yet.
+void inherit_mark(const core::Record& ended, core::Register& registration);
 
 }  // namespace muster::api::nacos

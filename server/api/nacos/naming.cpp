@@ -124,24 +124,19 @@ wire::OrFailure<core::Register> Naming::registration(const Request& request, con
 
 void Naming::register_instance(const core::CallerPtr& caller, core::Register command,
                                std::function<void(core::Outcome)> done) {
-  core::PatchMetadata mark;
-  if (const core::EntryPtr live = registry.core().instance(command.key).entry)
+  const core::Node& node = registry.core();
+  if (const core::EntryPtr live = node.instance(command.key).entry) {
     keep_mark(*live, command);
-  else if (const core::EntryPtr ended = registry.core().ended(command.key);
-           ended && ended->record.metadata_overrides && ended->record.registration &&
-           registry.wall_ms() < removal_ms(*ended) + mark_memory_ms)
-    mark = inherit_mark(*ended, command);
-  if (!model::has_check(*command.payload)) {
-    registry.execute(caller, std::move(command), std::move(done));
-    if (!mark.changes.empty()) registry.execute(caller, std::move(mark), [](const core::Outcome&) {});
-    return;
+  } else if (const core::EntryPtr ended = node.ended(command.key); ended && ended->record.registration) {
+    if (registry.wall_ms() < removal_ms(*ended) + mark_memory_ms) inherit_mark(ended->record, command);
+  } else if (node.version_ms(registry.monotonic()) < node.removed_ms(command.key) + core::Incarnation{mark_memory_ms}) {
+    inherit_mark({}, command);  // this node has seen only its removal
   }
-  // The instance may exist only after its name is resolved.
-  auto then = [this, caller, patch = std::move(mark), finish = std::move(done)](core::Outcome outcome) {
+  if (!model::has_check(*command.payload)) return registry.execute(caller, std::move(command), std::move(done));
+  auto then = [this, caller, finish = std::move(done)](core::Outcome outcome) {
     if (outcome.result == core::Result::check_refused)
       access.warn(*caller, "persistent Nacos instance refused", check_refusal_text(outcome));
-    if (!core::executed(outcome.result) || patch.changes.empty()) return finish(std::move(outcome));
-    registry.execute(caller, patch, [finish, outcome](const core::Outcome&) { finish(outcome); });
+    finish(std::move(outcome));
   };
   registry.execute(caller, std::move(command), /*confirm=*/true, std::move(then));
 }

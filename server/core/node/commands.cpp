@@ -284,7 +284,7 @@ Outcome Commands::execute(const PatchMetadata& command) {
   }
   if (!command.changes.empty()) {
     record.metadata_overrides = std::move(metadata_overrides);
-    note_patches(record, version);
+    note_patches(record, version, command.heritable);
     write_metadata(*slot, std::move(record));
   }
   return answer(same ? Result::unchanged : Result::ok, *slot);

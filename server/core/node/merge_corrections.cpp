@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/values/inheritance.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"
@@ -16,6 +17,7 @@ void MergeCorrections::apply(const Slot& slot, Record& record) {
   if (!record.registration) return;
   if (record.extensions) end_rewrite_of_removed(slot, record);
   if (record.tombstone) undo_earlier_cancel(record);
+  if (is_heir(record) && is_live(record)) inherit_at_merge(record, slot.entry->record, records_.next_version(record));
   if (!is_checked(record)) return;
   if (!is_live(record)) undo_automatic_removal(slot, record);
   if (!is_live(record)) return;

@@ -8,6 +8,7 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/leases/lease_terms.hpp"
 #include "server/core/values/gateway.hpp"
+#include "server/core/values/inheritance.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/registration_parts.hpp"
@@ -278,6 +279,8 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   if (before.tombstone && (!was_live || !is_live(record)) && applies(Rule::old_metadata_ends))
     supersede_end(record, record.registration->version);
   drop_ended_metadata(record);
+  if (command.inheritance && !was_live && record.superseded)
+    inherit(record, before, *command.inheritance, records_.next_version(record));
   if (is_gateway(caller) || slot.via_gateway)
     set_gateway(record, is_gateway(caller) ? caller->gateway : "", record.registration->version);
 

@@ -84,6 +84,7 @@ void StatusWrites::repeat_status(Slot& slot) {
     Record again = record;
     auto drain = std::make_shared<Override>(*record.override_);
     drain->version = records_.next_version(record);
+    drain->ends = {};
     again.override_ = std::move(drain);
     records_.replace_quietly(slot, std::move(again));
     overrides_.update(slot);

@@ -66,6 +66,12 @@ struct CheckEdit {
   std::optional<Incarnation> removed_as_of_ms = {};  ///< it only removes, and counts as made at this earlier time
 };
 
+/// What an instance takes over from its last life. See inheritance.hpp.
+struct Inheritance {
+  std::set<std::string> keys;  ///< of the patches that this node knows
+  std::string enabling_key;    ///< its inherited value "false" takes the instance out of service, and "true" puts it in
+};
+
 /// Registers an instance, or registers it again. Names and fields have been checked against model::InstanceLimits.
 /// If the payload has a check, the instance gets no lease.
 struct Register {
@@ -81,7 +87,8 @@ struct Register {
   /// Gives the instance an incarnation above all known ones, even if nothing else has changed. Renewals and cancels
   /// that name an earlier one are then ignored. No effect if `incarnation` is set.
   bool new_incarnation = false;
-  std::shared_ptr<const CheckEdit> check_edit = {};  ///< null if it replaces all checks
+  std::shared_ptr<const CheckEdit> check_edit = {};     ///< null if it replaces all checks
+  std::shared_ptr<const Inheritance> inheritance = {};  ///< ignored if the instance is live
 };
 
 /// What an instance reports for one of its checks with a TTL.
@@ -156,6 +163,7 @@ struct ClearOverride {
 struct PatchMetadata {
   Key key = {};
   std::map<std::string, std::optional<std::string>> changes = {};
+  bool heritable = false;  ///< a registration with an Inheritance gets it even if its node has not seen it
 };
 
 /// Brings back the registered values of metadata keys that were patched. See metadata_undo.hpp.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
@@ -32,7 +33,18 @@ bool undo_metadata(Record& record, const std::set<std::string>& keys, const Vers
 void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, const Version& version);
 
 /// Notes the patches of this version, so that they outlast a write of correct_patches() at another node.
-void note_patches(Record& record, const Version& version);
+void note_patches(Record& record, const Version& version, bool heritable);
+
+/// The keys whose present patch was noted as heritable, or is inherited. See inheritance.hpp.
+std::set<std::string> heritable_keys(const Record& record);
+
+/// The present patch of this key, if it is inherited. Its version has the clock of the original patch.
+std::optional<MetadataOverride> inherited_patch(const Record& record, std::string_view key);
+
+/// Takes over the requests in `earlier` that are later than `after_clock` and than those in `record`, with a write of
+/// this version. They keep their times. The patches of `keys` are inherited, and all others count as undone.
+void inherit_patches(Record& record, const Record& earlier, const std::set<std::string>& keys,
+                     std::uint64_t after_clock, const Version& version);
 
 /// Whether an undone override has another value than the registration, or an override is not as its last request says.
 /// Precondition: there is a registration.

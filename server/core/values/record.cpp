@@ -84,12 +84,6 @@ std::shared_ptr<const Superseded> merge_superseded(const std::shared_ptr<const S
       Superseded{std::max(a->cancel, b->cancel), std::max(a->eviction, b->eviction)});
 }
 
-/// The version that last ended an earlier incarnation. Zero if there is none.
-Version ended(const Record& record) {
-  return record.superseded ? std::max(record.superseded->cancel.cancelled, record.superseded->eviction.evicted)
-                           : Version{};
-}
-
 // The next functions serve both metadata overrides and extensions.
 using VersionedEntries = std::shared_ptr<const MetadataOverrides>;
 
@@ -185,10 +179,15 @@ void set_extension(Record& record, std::string_view name, MetadataOverride entry
   record.extensions = std::move(extensions);
 }
 
+Version end_of_last_life(const Record& record) {
+  return record.superseded ? std::max(record.superseded->cancel.cancelled, record.superseded->eviction.evicted)
+                           : Version{};
+}
+
 void drop_ended_metadata(Record& record) {
   if (!record.superseded) return;
-  drop_entries_before(record.metadata_overrides, ended(record));
-  drop_entries_before(record.extensions, ended(record));
+  drop_entries_before(record.metadata_overrides, end_of_last_life(record));
+  drop_entries_before(record.extensions, end_of_last_life(record));
 }
 
 Record written_anew(const Record& record, const Version& version) {

@@ -73,6 +73,9 @@ bool same_content(const Record& a, const Record& b);
 const MetadataOverride* find_extension(const Record& record, std::string_view name);
 void set_extension(Record& record, std::string_view name, MetadataOverride entry);
 
+/// The version that last ended an earlier incarnation. Zero if there is none.
+Version end_of_last_life(const Record& record);
+
 /// Drops metadata overrides and extensions that ended with an earlier incarnation. merge() does this too.
 void drop_ended_metadata(Record& record);
 

@@ -2,12 +2,14 @@
 """Goal: in each API, a request wins over an earlier one that its node has not seen.
 Method: of two nodes, only one runs at a time. Each case has a service of its own."""
 import unittest
+from collections.abc import Callable
 
-from durable_writes import CONFIG, consul, done, nacos, native
+from durable_writes import CONFIG, consul, done, instances, nacos, native
 
 # isort: split
 import cluster
 import musterd
+from muster_command import path
 
 REGISTER, DEREGISTER = consul("service/register", Name="{0}"), consul("service/deregister/{0}")
 MAINTAIN = consul("service/maintenance/{0}?enable=true")
@@ -45,8 +47,46 @@ CASES = {
 }
 
 
+def mark_cases(kind: str, write: Callable) -> dict:
+    """As CASES, but each ends with whether the instance is kept out of service, and its weight."""
+    start, start_disabled, stop = write("POST"), write("POST", enabled="false"), write("DELETE")
+    disable, enable = write("PUT", enabled="false", weight=5), write("PUT", enabled="true", weight=7)
+    drained, undrained = at_only_instance("PUT", "drain"), at_only_instance("DELETE", "drain")
+    cases = {
+        "unseen": ([start], [disable], [stop, start], (True, "500")),
+        "twice": ([start], [disable], [stop, start, stop, start], (True, "500")),
+        "replaced": ([start, disable], [enable], [stop, start], (False, "700")),
+        "later": ([start], [disable], [enable, stop, start], (False, "700")),
+        "after": ([start], [disable], [stop, start, enable], (False, "700")),
+        "both": ([start, enable], [disable, stop, start], [stop, start], (True, "500")),
+        "restart-first": ([start, disable], [stop, start], [enable], (False, "700")),
+        "online": ([start_disabled], [enable], [stop, start_disabled], (False, "700")),
+        "offline": ([start_disabled, enable], [disable], [stop, start_disabled], (True, "500")),
+        "undrained": ([start, disable], [undrained], [stop, start], (False, "500")),
+        "undrained-later": ([start], [disable], [undrained, stop, start], (False, "500")),
+        "drained": ([start, disable], [enable, drained], [stop, start], (True, "700")),
+        "reset": ([start], [enable], [at_only_instance("DELETE", "metadata"), stop, start], (False, "100")),
+    }
+    if write is persistent:
+        cases["moved"] = ([start, disable], [stop], [start], (True, "500"))
+        cases["unknown"] = ([], [start, disable], [stop, start], (True, "500"))
+    return {f"{kind}-{name}": case for name, case in cases.items()}
+
+
+def ephemeral(method: str, **fields: object) -> Callable:
+    lasting = '{"preserved.heart.beat.timeout":"600000","preserved.ip.delete.timeout":"600000"}'
+    return nacos(method, **fields, **({"metadata": lasting} if method == "POST" else {}))
+
+
+def at_only_instance(method: str, part: str) -> Callable:
+    return lambda node, name: node.request(method, f"{path(name, instances(node, name)[0]['id'])}/{part}", body={})
+
+
+MARK_CASES = mark_cases("persistent", persistent) | mark_cases("ephemeral", ephemeral)
+
+
 def send(node, step):
-    for name, case in CASES.items():
+    for name, case in (CASES | MARK_CASES).items():
         for write in case[step]:
             done(write(node, name))
 
@@ -69,6 +109,16 @@ class LaterWrite(unittest.TestCase):
             for name, (*_, statuses) in CASES.items():
                 with self.subTest(name):
                     musterd.eventually(10, lambda name=name, statuses=statuses: self.check(nodes, name, statuses))
+            for name, (*_, mark) in MARK_CASES.items():
+                with self.subTest(name):
+                    musterd.eventually(10, lambda name=name, mark=mark: self.check_mark(nodes, name, mark))
+            nodes.wait_equal()
+
+    def check_mark(self, nodes: cluster.Cluster, name: str, mark: tuple[bool, str]) -> None:
+        for node in nodes:
+            one, = instances(node, name)
+            status = one["override"]["value"] if one["override"] else one["reported_status"]
+            self.assertEqual((status == "OUT_OF_SERVICE", one["metadata"].get("weight", "100")), mark)
 
     def check(self, nodes, name, statuses):
         for node in nodes:

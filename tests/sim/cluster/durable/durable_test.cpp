@@ -1,6 +1,7 @@
 // Goal: what was acknowledged is kept, and the later write wins. Method: random histories under a judge, and scenarios.
 #include <catch2/catch.hpp>
 
+#include "server/core/values/metadata_undo.hpp"
 #include "tests/sim/cluster/durable/judge.hpp"
 #include "tests/sim/cluster/durable/scenarios.hpp"
 #include "tests/sim/cluster/durable/writes.hpp"
@@ -48,6 +49,21 @@ struct Trio : Fleet {
 
 core::SetOverride draining(std::string reason) {
   return {.key = key("db"), .reason = std::move(reason)};
+}
+
+/// Writes what Nacos's API writes for a mark.
+void set_mark(Trio& all, Machine& at, bool enabled, const std::string& weight) {
+  all.write(at, core::PatchMetadata{key("db"), {{"on", enabled ? "true" : "false"}, {"weight", weight}}, true});
+  if (enabled) return all.write(at, core::ClearOverride{key("db")});
+  all.write(at, core::SetOverride{.key = key("db"), .kind = core::OverrideKind::status});
+}
+
+void restart_program(Trio& all, Machine& at, bool inherits) {
+  const auto keys = core::heritable_keys(at.node().instance(key("db")).entry->record);
+  all.write(at, cancel("db"));
+  core::Register again = checked(at, "db");
+  if (inherits) again.inheritance = std::make_shared<const core::Inheritance>(core::Inheritance{keys, "on"});
+  all.write(at, again);
 }
 
 void remove_at_one_side(bool other_restarts) {
@@ -301,6 +317,46 @@ TEST_CASE("durable: checks that come and go do not grow a record") {
   const core::EntryPtr entry = all.c.node().instance(key("db")).entry;
   CHECK(entry->record.extensions->size() < 40);
   CHECK(core::checks_of(entry->record).size() == 2);
+}
+
+TEST_CASE("random marks and restarts at three sides leave the latest mark") {
+  for_seeds(30, [](std::uint64_t seed) {
+    Trio all;
+    Random random(seed);
+    bool enabled = true;
+    std::string weight;
+    all.split();
+    all.cluster.cut_both(0, 1);
+    for (int step = 0; step < 8; ++step) {
+      Machine& at = all.cluster.machine(random.below(3));
+      if (step > 0 && random.below(2) == 0) {
+        restart_program(all, at, /*inherits=*/true);
+      } else {
+        enabled = random.below(2) == 0;
+        weight = std::to_string(step);
+        set_mark(all, at, enabled, weight);
+      }
+    }
+    all.cluster.heal(0, 1);
+    all.cluster.heal(1, 0);
+    if (random.below(2) == 0) all.cluster.run_for(5s);
+    all.heal();
+    demand(all.all_show("weight", weight), "an earlier weight has won");
+    for (const std::size_t node : all.cluster.members())
+      demand(core::override_value(all.cluster.node(node).instance(key("db")).entry->record).has_value() != enabled,
+             "an earlier status has won");
+  });
+}
+
+TEST_CASE("durable: a mark does not pass a life that has inherited nothing") {
+  Trio all;
+  all.split();
+  set_mark(all, all.a, /*enabled=*/false, "5");
+  restart_program(all, all.c, /*inherits=*/false);
+  restart_program(all, all.c, /*inherits=*/true);
+  all.heal();
+  CHECK(all.all_show("weight", ""));
+  CHECK_FALSE(core::override_value(all.a.node().instance(key("db")).entry->record));
 }
 
 }  // namespace muster::sim::durable
