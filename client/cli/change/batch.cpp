@@ -29,10 +29,13 @@ void note_warning(const Admin::Response& response, BatchResult& result) {
 
 void reaffirm(Session& session, const Batch& batch, BatchResult& result) {
   if (batch.as_wanted.empty() || !session.may_lack_writes()) return;
+  const auto& write = batch.write_as_wanted ? batch.write_as_wanted : batch.write;
   for (const Document& instance : batch.as_wanted) {
-    const auto response = batch.write(instance["service"].text(), instance["id"].text());
+    const auto response = write(instance["service"].text(), instance["id"].text());
     if (response) {
       note_warning(*response, result);
+    } else if (is_of_earlier_release(response.error())) {
+      return note("warning: this node runs an earlier release, so it cannot undo what only an absent node knows");
     } else if (!is_one_of(response.error().problem, {"unknown-instance", "cancelled"})) {
       result.error = response.error();
       return;

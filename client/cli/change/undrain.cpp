@@ -1,3 +1,6 @@
+#include <strings.h>
+
+#include <algorithm>
 #include <set>
 
 #include "client/cli/absent_overrides.hpp"
@@ -43,6 +46,31 @@ void report_still_out(const std::vector<Document>& rows) {
     note("these registered through Nacos as disabled; `muster enable` puts them online: " + first_of(disabled));
 }
 
+/// The instances that the selection would also have if an absent node had drained them.
+std::vector<Document> select_possibly_drained(Session& session, Arguments arguments) {
+  constexpr std::size_t instances_max = 1000;  // each costs a write, and --drained alone covers the whole registry
+  const std::vector<std::string> statuses = arguments.texts("--status");
+  const bool by_status = std::ranges::any_of(
+      statuses, [](const std::string& one) { return ::strcasecmp(one.c_str(), "OUT_OF_SERVICE") == 0; });
+  if (!by_status && !arguments.has("--drained")) return {};
+  arguments.values.erase("--drained");
+  if (by_status) arguments.values.erase("--status");
+  std::vector<Document> rows;
+  read_selection(session, arguments, [&](const Document& row) {
+    if (!row["override"] && rows.size() <= instances_max) rows.push_back(row);
+  });
+  if (rows.size() <= instances_max) return rows;
+  note("warning: an absent node may have drained any of more than " + std::to_string(instances_max) +
+       " instances; to end such drains, select by SERVICE, --address or --host alone");
+  return {};
+}
+
+Result<Admin::Response> undrain_by_reason(Session& session, const std::string& instance_path,
+                                          const std::string& reason) {
+  return session.admin().request(
+      {.method = "DELETE", .path = instance_path + "/drain", .query = {{"reason", reason}, {"w", "2"}}});
+}
+
 int run_undrain(const Arguments& arguments) {
   Session session(arguments);
   Batch batch{.participle = "undrained",
@@ -59,23 +87,35 @@ int run_undrain(const Arguments& arguments) {
   }
   std::erase_if(absent.doubtful,
                 [&](const Document& row) { return seen.contains(key_of(row)) || !has_reason(row, arguments); });
-  if (rows.empty() && absent.doubtful.empty()) nothing_to_undrain(session, arguments);
-  for (const Document& row : rows) {
-    if (!row["override"]) {
-      // The write would also end an unseen drain with another reason.
-      if (!arguments.has("--reason")) batch.as_wanted.push_back(row);
-      continue;
-    }
-    const bool ends = has_reason(row, arguments) && (is_drained(row) || arguments.has("ID"));
-    (ends ? batch.instances : batch.kept).push_back(row);
+  const bool may_lack_drains = session.may_lack_writes();
+  if (may_lack_drains) {
+    note(
+        "warning: a node is absent, and drains that only it knows may remain; check `muster instances --drained` when "
+        "it is back");
+    for (const Document& row : select_possibly_drained(session, arguments))
+      if (!seen.contains(key_of(row))) batch.as_wanted.push_back(row);
   }
+  if (rows.empty() && batch.as_wanted.empty() && absent.doubtful.empty()) nothing_to_undrain(session, arguments);
+  for (const Document& row : rows) {
+    const bool ends = row["override"] && has_reason(row, arguments) && (is_drained(row) || arguments.has("ID"));
+    if (row["override"]) (ends ? batch.instances : batch.kept).push_back(row);
+    if (!row["override"] || !has_reason(row, arguments)) batch.as_wanted.push_back(row);
+  }
+  if (arguments.has("--reason")) {
+    batch.write_as_wanted = [&](const auto& service, const auto& id) {
+      return undrain_by_reason(session, Admin::instance_path(service, id), arguments.text("--reason"));
+    };
+  }
+  std::string mismatch;
   if (const auto reasons = drain_reasons(batch.instances); reasons.size() > 1 && !arguments.has("--force")) {
     batch.refusal = "these drains have different reasons: " + first_of(reasons) +
                     "; nothing was changed. Choose one with --reason, or end all with --force";
   } else if (const auto others = drain_reasons(batch.kept); batch.instances.empty() && !others.empty()) {
-    batch.refusal = "no selected drain has this reason, only " + first_of(others) + "; nothing was changed";
+    mismatch = "no selected drain has this reason, only " + first_of(others);
+    if (!may_lack_drains) batch.refusal = mismatch + "; nothing was changed";
   }
   run_batch(session, arguments, batch);
+  if (!mismatch.empty()) throw Failure(exit_failed, "at this node, " + mismatch);
   if (!batch.kept.empty()) note("`muster undrain SERVICE ID` ends a drain or override that was kept");
   report_still_out(rows);
   if (!absent.doubtful.empty()) throw Failure(exit_failed, doubtful_text(absent.doubtful));

@@ -280,18 +280,30 @@ void Writes::drain(const ExchangePtr& exchange) {
 }
 
 void Writes::undrain(const ExchangePtr& exchange) {
+  static constexpr std::array<std::string_view, 2> names{"reason", "w"};
+  core::ClearOverride command{exchange->key};
   WriteOptions options;
-  if (const auto problem = read_write_options(exchange->target.query, /*with_incarnation=*/false, options))
-    return refuse(*exchange, *problem);
-  run(exchange, core::ClearOverride{exchange->key}, options);
+  for (const auto& [name, value] : exchange->target.query) {
+    std::optional<Problem> problem;
+    if (name == "w")
+      problem = read_write_options({{name, value}}, /*with_incarnation=*/false, options);
+    else if (name != "reason")
+      problem = unknown_parameter(name, names);
+    else if (value.empty() || !command.reason.empty())
+      problem = query_problem(name, "reason must be given once, and not be empty. To end any drain, leave it out.");
+    else
+      command.reason = value;
+    if (problem) return refuse(*exchange, *problem);
+  }
+  run(exchange, std::move(command), options);
 }
 
 void Writes::enable(const ExchangePtr& exchange) {
-  const core::EntryPtr entry = registry_.core().instance(exchange->key).entry;
-  if (!entry || entry->record.registration->reported != core::Status::out_of_service) return undrain(exchange);
   WriteOptions options;
   if (const auto problem = read_write_options(exchange->target.query, /*with_incarnation=*/false, options))
     return refuse(*exchange, *problem);
+  const core::EntryPtr entry = registry_.core().instance(exchange->key).entry;
+  if (!entry || entry->record.registration->reported != core::Status::out_of_service) return undrain(exchange);
   if (core::is_checked(entry->record)) {  // an override to UP would hide a failure of its check
     registry_.execute(exchange->request.caller, core::SetStatus{exchange->key}, [](const core::Outcome&) {});
     return undrain(exchange);

@@ -322,6 +322,14 @@ Outcome Commands::execute(const ClearOverride& command) {
   Slot* slot = records_.find(command.key);
   if (!slot || (!slot->live && (!override_value(slot->entry->record) || command.kind == OverrideKind::status)))
     return gone_or_unknown(slot);
+  if (!command.reason.empty() &&
+      (!override_value(slot->entry->record) || slot->entry->record.override_->reason != command.reason)) {
+    Record record = slot->entry->record;
+    end_unseen_drain(record, command.reason, records_.next_version(record));
+    records_.replace_quietly(*slot, std::move(record));
+    lifecycle_.keep_end_of_override(*slot);
+    return answer(Result::unchanged, *slot);
+  }
   if (override_value(slot->entry->record)) lifecycle_.raise_dirty(*slot, command.dirty_ms);
   if (slot->live && has_status_override(slot->entry->record)) {
     status_writes_.clear_status_override(*slot, command);

@@ -13,6 +13,9 @@
 namespace muster::core {
 
 void MergeCorrections::apply(const Slot& slot, Record& record) {
+  if (const Record& before = slot.entry->record;
+      before.extensions && end_of_last_life(record) > end_of_last_life(before))
+    keep_ends_of_drains(record, before, records_.next_version(record));
   if (has_ended_override(record)) clear_override(record, records_.next_version(record));
   if (!record.registration) return;
   if (record.extensions) end_rewrite_of_removed(slot, record);

@@ -279,6 +279,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   if (before.tombstone && (!was_live || !is_live(record)) && applies(Rule::old_metadata_ends))
     supersede_end(record, record.registration->version);
   drop_ended_metadata(record);
+  if (before.extensions) keep_ends_of_drains(record, before, record.registration->version);
   if (command.inheritance && !was_live && record.superseded)
     inherit(record, before, *command.inheritance, records_.next_version(record));
   if (is_gateway(caller) || slot.via_gateway)

@@ -157,6 +157,8 @@ struct ClearOverride {
   std::optional<Status> status = {};        ///< the status afterwards, if the override was of the kind `status`
   /// If no override is known here: ends an earlier one of another node only if its reason begins with this.
   std::string reason_prefix = {};
+  /// If not empty: ends only an override with exactly this reason, also an earlier one of another node.
+  std::string reason = {};
 };
 
 /// Sets metadata keys, or removes those without a value.

@@ -1,7 +1,12 @@
 #include "server/core/values/status_rules.hpp"
 
+#include <xxhash.h>
+
 #include <algorithm>
+#include <charconv>
+#include <map>
 #include <memory>
+#include <string>
 #include <utility>
 
 namespace muster::core {
@@ -16,6 +21,29 @@ Version first_set(const Override& override_) {
 bool returned_since(const Record& record, const Version& version) {
   const auto& ends = record.superseded;
   return ends && version < std::max(ends->cancel.cancelled, ends->eviction.evicted);
+}
+
+/// The extension for a whole reason has its hash, a space, and the clock of the request as its value.
+constexpr std::string_view ended_reason_prefix = "ended.#";
+constexpr std::size_t ended_reasons_max = 16;
+
+std::string hash_of_reason(std::string_view reason) {
+  return std::to_string(XXH3_64bits(reason.data(), reason.size()));
+}
+
+std::uint64_t clock_of_ended_reason(const std::string& note) {
+  std::uint64_t clock = 0;
+  std::from_chars(note.data() + (note.find(' ') + 1), note.data() + note.size(), clock);
+  return clock;
+}
+
+/// The values of those extensions, by name.
+std::map<std::string, std::string> ended_reasons(const Record& record) {
+  std::map<std::string, std::string> out;
+  if (record.extensions)
+    for (const auto& [name, note] : *record.extensions)
+      if (name.starts_with(ended_reason_prefix) && note.value) out.emplace(name, *note.value);
+  return out;
 }
 
 }  // namespace
@@ -74,10 +102,29 @@ void end_unseen_override(Record& record, std::string_view reason_prefix, const V
   set_extension(record, std::string(ended_prefix).append(reason_prefix), {version, std::nullopt});
 }
 
+void end_unseen_drain(Record& record, std::string_view reason, const Version& version) {
+  const std::string hash = hash_of_reason(reason);
+  const auto notes = ended_reasons(record);
+  // An extension cannot leave a record, so the oldest is used again.
+  auto reused = std::ranges::find_if(notes, [&](const auto& item) { return item.second.starts_with(hash + " "); });
+  if (reused == notes.end() && notes.size() >= ended_reasons_max)
+    reused = std::ranges::min_element(notes, {}, [](const auto& item) { return clock_of_ended_reason(item.second); });
+  set_extension(record, reused != notes.end() ? reused->first : std::string(ended_reason_prefix).append(hash),
+                {version, hash + " " + std::to_string(version.clock)});
+}
+
+void keep_ends_of_drains(Record& record, const Record& before, const Version& version) {
+  for (const auto& [name, note] : ended_reasons(before))
+    if (find_extension(record, name) == nullptr) set_extension(record, name, {version, note});
+}
+
 bool has_ended_override(const Record& record) {
   if (!record.extensions || !override_value(record)) return false;
   return std::ranges::any_of(*record.extensions, [&](const auto& item) {
     const std::string_view name = item.first;
+    if (const auto& note = item.second.value; note && name.starts_with(ended_reason_prefix))
+      return note->starts_with(hash_of_reason(record.override_->reason) + " ") &&
+             clock_of_ended_reason(*note) > first_set(*record.override_).clock;
     return name.starts_with(ended_prefix) && item.second.version > first_set(*record.override_) &&
            record.override_->reason.starts_with(name.substr(ended_prefix.size()));
   });

@@ -50,6 +50,10 @@ inline std::optional<Status> replaced_status(const Record& record) {
 inline constexpr std::string_view ended_prefix = "ended.";
 /// Ends earlier overrides whose reason begins with this text, when they arrive.
 void end_unseen_override(Record& record, std::string_view reason_prefix, const Version& version);
+/// The same for exactly this reason. A record remembers the last 16 reasons.
+void end_unseen_drain(Record& record, std::string_view reason, const Version& version);
+/// Drains outlive their instance, so this copies what end_unseen_drain() has noted in an earlier life.
+void keep_ends_of_drains(Record& record, const Record& before, const Version& version);
 /// Whether such an override has arrived.
 bool has_ended_override(const Record& record);
 

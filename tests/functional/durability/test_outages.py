@@ -12,7 +12,7 @@ import cluster
 import faulty_disk
 import musterd
 from disk_nodes import on_own_disks
-from durable_writes import CANCEL, CHECKED, CONFIG, DRAIN, WEIGHT, count, done, overridden, weights
+from durable_writes import CANCEL, CHECKED, CONFIG, DRAIN, WEIGHT, count, done, native, overridden, weights
 from muster_command import CommandTest, url
 
 
@@ -25,7 +25,8 @@ class Outages(CommandTest):
         filed = {"service": "filed", "id": "i", "address": "127.0.0.1", "check": {"kind": "none"}}
         file.write_text(json.dumps([filed]))
         self.muster("apply", file)
-        stays_drained = {"named": False, "whole": False, "enabled": False, "dry": True, "reason": True}
+        stays_drained = {"named": False, "whole": False, "enabled": False, "dry": True, "reason": True,
+                         "mine": False, "drained": False, "status": False}
         for name in (*stays_drained, "kept"):
             done(CHECKED(here, name))
         done(DRAIN(here, "kept"))
@@ -33,14 +34,17 @@ class Outages(CommandTest):
         here.stop()
         here.close_log()
         for name in stays_drained:
-            done(DRAIN(absent, name))
+            done(native("PUT", "/drain", {"reason": "mine" if name == "mine" else "mine too"})(absent, name))
         done(WEIGHT(absent, "named"))
         done(CANCEL(absent, "filed"))
         absent.crash()
         here.restart()
         for words in ("undrain named i", "undrain whole", "enable enabled i", "undrain dry i --dry-run",
-                      "undrain reason --reason mine"):
+                      "undrain reason --reason mine", "undrain drained --drained",
+                      "undrain status --status out_of_service"):
             self.assertEqual(self.json(*words.split())["results"], [])
+        said = self.muster("undrain", "--drained", "--reason", "mine", code=1).stderr  # it sees only that of "kept"
+        self.assertIn("drains that only it knows may remain", said)
         self.assertEqual([row["result"] for row in self.json("apply", file)["results"]], ["kept"])
         self.start("weight", "named", "i", "--reset").process.wait(30)  # it fails once the node counts as isolated
         self.assertIn("an absent node", self.muster("drain", "kept", "--reason", "mine").stderr)
@@ -50,6 +54,15 @@ class Outages(CommandTest):
         self.assertEqual({name: overridden(here, name)[0] for name in stays_drained}, stays_drained)
         self.assertEqual(count(here, "filed"), 1)
         self.assertEqual(weights(here, "named"), [None])
+
+    def test_the_api_ends_a_drain_only_for_its_whole_reason(self) -> None:
+        node = self.enterContext(musterd.Daemon(config=CONFIG))
+        done(CHECKED(node, "db"))
+        done(native("PUT", "/drain", {"reason": "disk swap"})(node, "db"))
+        for reason, status, stays in (("", 400, True), ("a&reason=b", 400, True), ("disk", 200, True),
+                                      ("disk%20swap", 200, False)):
+            self.assertEqual(native("DELETE", f"/drain?reason={reason}")(node, "db").status, status)
+            self.assertEqual(overridden(node, "db"), [stays])
 
     def test_cancel_names_the_disk_until_the_removal_is_stored(self):
         nodes = self.enterContext(on_own_disks(cluster.Cluster(3, CONFIG)))

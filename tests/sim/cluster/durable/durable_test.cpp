@@ -359,4 +359,20 @@ TEST_CASE("durable: a mark does not pass a life that has inherited nothing") {
   CHECK_FALSE(core::override_value(all.a.node().instance(key("db")).entry->record));
 }
 
+TEST_CASE("durable: an end by reason ends only earlier drains with that reason, also across a restart") {
+  Trio all;
+  const std::string reason = GENERATE("update", "update 2");
+  const bool is_later = GENERATE(false, true);
+  const std::size_t restarts_at = GENERATE(0u, 2u);
+  all.split();
+  all.write(all.c, draining(reason));
+  for (int i = 0; i < 40; ++i)
+    all.ask(all.a, core::ClearOverride{.key = key("db"), .reason = i == 24 ? "update" : std::to_string(i)});
+  CHECK(all.a.node().instance(key("db")).entry->record.extensions->size() < 30);
+  if (is_later) all.write(all.c, draining(reason));
+  restart_program(all, all.cluster.machine(restarts_at), /*inherits=*/false);
+  all.heal();
+  CHECK(all.all_show("drain", reason == "update" && !is_later ? "" : reason));
+}
+
 }  // namespace muster::sim::durable
