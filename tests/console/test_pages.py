@@ -2,7 +2,9 @@
 """Goal: an operator finds what is registered and acts on it, with mouse or keys, and whatever text is registered.
 Method: Chromium uses the console of one daemon. Each action is checked through the API."""
 import json
+import tempfile
 import unittest
+from pathlib import Path
 from urllib.parse import quote
 
 from scene import SHORT_LEASE, done, path_of, register, shop
@@ -384,6 +386,21 @@ class Acting(ConsoleTest):
         tab.click("End drain")
         tab.sees("Ended the drain of 2 instances.")
         self.assertEqual((self.drained(), self.node.get("/v1/overrides").json()["total"]), ([], 0))
+
+    def test_an_action_that_no_disk_has_stored_shows_the_warning(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        node = self.enterContext(Daemon(data_dir=folder))
+        self.url = f"http://127.0.0.1:{node.port}"
+        shop(node)
+        Path(folder, "checked").touch()  # in the place of the database's directory
+        tab = self.open("#/services/orders", "orders-1")
+        tab.click("Drain orders / orders-1")
+        tab.sees("Drain orders / orders-1", within="dialog h2")
+        tab.fill("Reason", "reboot")
+        tab.click("Drain")
+        tab.sees("Done, with a warning", "Drained orders / orders-1.", "not on any disk", within="dialog")
+        tab.click("Close")
+        tab.sees("reboot", absent=["Done, with a warning"])
 
     def test_a_service_is_retired(self):
         shop(self.node)

@@ -1,8 +1,9 @@
 // The one dialog, and the message that confirms an action.
 /** @import {Attributes, Child} from '../lib/dom.js' */
-import { messageOf } from '../lib/api.js';
+import { messageOf, warnings } from '../lib/api.js';
 import { h, render } from '../lib/dom.js';
 import { session } from '../lib/session.js';
+import { sentence } from '../lib/text.js';
 import { button, callout } from '../parts/layout.js';
 
 const element = /** @type {HTMLDialogElement} */ (document.getElementById('dialog'));
@@ -23,6 +24,8 @@ export class Dialog {
   open = true;
   busy = false;
   error = '';
+  /** @type {string[]} */
+  warnings = [];
 
   /** @param {() => Form} form */
   constructor(form) {
@@ -48,7 +51,7 @@ export class Dialog {
     this.open = false;
   }
 
-  /** Runs one piece of work at a time, and shows its error. @param {() => Promise<unknown>} work */
+  /** Runs one piece of work at a time, and shows its error and warnings. @param {() => Promise<unknown>} work */
   async run(work) {
     if (this.busy) return;
     Object.assign(this, { busy: true, error: '' });
@@ -60,6 +63,14 @@ export class Dialog {
       if (!this.open) announce(this.error);
     }
     this.busy = false;
+    this.warnings = [...warnings];
+    warnings.clear();
+    if (!this.open && this.warnings.length > 0) { // a message would vanish before it is read
+      const notice = new Dialog(() => ({ title: 'Done, with a warning', body: h('p.why', null, message.text),
+        leave: 'Close' }));
+      notice.warnings = this.warnings;
+      notice.show();
+    }
     this.repaint();
   }
 
@@ -74,7 +85,8 @@ export class Dialog {
     render(element, h('form', { onsubmit, 'aria-busy': String(this.busy) },
       h('h2', { id: 'dialog-title' }, title),
       h('div.body', null, body),
-      h('div.error', { role: 'alert' }, this.error && callout('bad', this.error)),
+      h('div.error', { role: 'alert' }, this.error && callout('bad', this.error),
+        this.warnings.map((text) => callout('warn', sentence(text)))),
       h('footer', null, button(leave, () => this.close(), { key: 'leave' }), buttons)));
     if (!focused?.isConnected) element.querySelector('button')?.focus();
   }

@@ -16,6 +16,9 @@ let token = stored((storage) => storage.getItem(TOKEN_KEY));
 /** What the headers of the latest response said. */
 export const node = { isolated: false };
 
+/** @type {Set<string>} the Muster-Warning headers of writes, until they are shown */
+export const warnings = new Set();
+
 export class ApiError extends Error {
   /** @param {number} status 0 if the node did not respond @param {string} message */
   constructor(status, message) {
@@ -91,7 +94,10 @@ export async function tryToken(candidate) {
 export async function write(method, target, body) {
   for (let attempts = 5; ; --attempts) {
     try {
-      return await exchange(method, target, body ? { 'Content-Type': 'application/json' } : {}, body);
+      const result = await exchange(method, target, body ? { 'Content-Type': 'application/json' } : {}, body);
+      const warning = result.response.headers.get('Muster-Warning');
+      if (warning) warnings.add(warning);
+      return result;
     } catch (error) {
       if (!hasStatus(error, 429) || attempts === 1) throw error;
       await new Promise((resolve) => setTimeout(resolve, 1000));
