@@ -4,11 +4,12 @@ Method: of two nodes, only one runs at a time. Each case has a service of its ow
 import unittest
 from collections.abc import Callable
 
-from durable_writes import CONFIG, consul, done, instances, nacos, native
+from durable_writes import CANCEL, CONFIG, consul, done, instances, nacos, native
 
 # isort: split
 import cluster
 import musterd
+from consul_calls import Consul, consul_port
 from muster_command import path
 
 REGISTER, DEREGISTER = consul("service/register", Name="{0}"), consul("service/deregister/{0}")
@@ -113,6 +114,19 @@ class LaterWrite(unittest.TestCase):
                 with self.subTest(name):
                     musterd.eventually(10, lambda name=name, mark=mark: self.check_mark(nodes, name, mark))
             nodes.wait_equal()
+
+    def test_an_archived_removal_at_one_host_leaves_the_check_of_another(self) -> None:
+        node = self.enterContext(musterd.Daemon(config=CONFIG + "[limits]\ntombstones = 1\n"))
+        stays, leaves = (Consul(consul_port(node), source) for source in ("127.0.0.1", "127.0.0.2"))
+        for host in (stays, leaves):
+            host.register("web", ID="web-http", Port=80, Check={"TTL": "1h", "Status": "passing"})
+        leaves.put("agent/service/deregister/web-http")
+        leaves.put("agent/check/deregister/service:web-http")
+        for report, status in (("fail", "DOWN"), ("pass", "UP"), ("fail", "DOWN")):
+            for write in (UNCHECKED, CANCEL):  # its tombstone pushes the other into the archive
+                done(write(node, "filler"))
+            stays.put(f"agent/check/{report}/service:web-http")
+            self.check([node], "web", [status])
 
     def check_mark(self, nodes: cluster.Cluster, name: str, mark: tuple[bool, str]) -> None:
         for node in nodes:

@@ -375,4 +375,27 @@ TEST_CASE("durable: an end by reason ends only earlier drains with that reason, 
   CHECK(all.all_show("drain", reason == "update" && !is_later ? "" : reason));
 }
 
+TEST_CASE("durable: a removal outlasts an absence of almost seven days") {
+  Trio all;
+  all.split();
+  all.write(all.c, checked(all.c, "db", "moved"));
+  all.write(all.c, checked(all.c, "new"));
+  all.write(all.a, cancel("db"));
+  // To run through the week would take minutes. So it passes while all nodes are down, except for its end.
+  for (Machine* each : {&all.a, &all.b, &all.c}) {
+    each->save();
+    each->kill();
+    each->clock().step_wall(7 * 24h - 15min);
+  }
+  all.a.start();
+  all.b.start();
+  const bool in_time = GENERATE(true, false);
+  all.cluster.run_for(in_time ? 14min : 16min);
+  CHECK((all.a.node().removed_ms(key("db")) != 0) == in_time);
+  all.c.start();
+  all.heal();
+  CHECK(all.listed_by_all("new"));
+  if (in_time) CHECK(all.listed_by_none("db"));
+}
+
 }  // namespace muster::sim::durable
