@@ -125,12 +125,20 @@ std::string as_shell_word(const std::string& path) {
   return word + "'";
 }
 
+/// A running node checks this too. It must not open its database, since closing any descriptor of a file ends all POSIX
+/// locks that the process has on it, also SQLite's.
+int read_error(const std::string& path, const std::string& data_directory) {
+  if (path == database_files(data_directory).database)
+    return ::faccessat(AT_FDCWD, path.c_str(), R_OK, AT_EACCESS) != 0 && errno == EACCES ? EACCES : 0;
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  return file.is_open() ? 0 : errno;
+}
+
 /// Names the first file that the node needs and may not read. Without it, the node would serve a part of its data as
 /// if that were all.
 Problem forbidden_read(const std::string& path) {
   for (std::string& needed : needed_paths(path)) {
-    const FileDescriptor file(::open(needed.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-    const int error = file.is_open() ? 0 : errno;
+    const int error = read_error(needed, path);
     if (error != EACCES && error != EPERM) continue;
     if (needed.ends_with("/.")) needed.resize(needed.size() - 2);
     std::string problem = "data_dir: " + failure(needed, "read", error);

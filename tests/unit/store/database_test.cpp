@@ -2,8 +2,11 @@
 // Method: system calls fail under the real SQLite.
 #include "server/store/database.hpp"
 
+#include <fcntl.h>
+
 #include <cerrno>
 
+#include "server/store/data_directory.hpp"
 #include "tests/unit/store/faults.hpp"
 #include "tests/unit/store/store_support.hpp"
 
@@ -34,6 +37,16 @@ TEST_CASE_METHOD(FreshDatabase, "database: no commit is appended to a WAL whose 
   REQUIRE_FALSE(put("unsynced-row"));
   CHECK(content_of(files.database).find("unsynced-row") != std::string::npos);
   CHECK_FALSE(database.take_damage());
+}
+
+TEST_CASE_METHOD(FreshDatabase, "database: it stays locked when a reload checks the directory") {
+  REQUIRE_FALSE(put("first"));
+  CHECK(DataDirectory::problem_of(directory.path).empty());
+  const FileDescriptor file(::open(files.database.c_str(), O_RDONLY | O_CLOEXEC));
+  struct flock lock {};
+  lock.l_type = F_RDLCK;
+  REQUIRE(::fcntl(file.get(), F_OFD_GETLK, &lock) == 0);  // unlike F_GETLK, it sees the locks of this process
+  CHECK(lock.l_type == F_WRLCK);
 }
 
 TEST_CASE_METHOD(FreshDatabase, "database: a failed checkpoint is reported") {
