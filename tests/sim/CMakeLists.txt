@@ -57,6 +57,7 @@ muster_test_program(sim_tests
   LIBRARIES muster_sim
   SOURCES
     cluster/check_reports_test.cpp
+    cluster/named_checks_test.cpp
     cluster/checks_test.cpp
     cluster/clock_steps_test.cpp
     cluster/crash_test.cpp

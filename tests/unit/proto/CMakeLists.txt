@@ -4,6 +4,7 @@ muster_test_program(unit_proto TEST unit_proto LABELS unit
   SOURCES
     batch_test.cpp
     check_test.cpp
+    consul_index_test.cpp
     dialect_test.cpp
     golden_test.cpp
     ip_address_test.cpp
