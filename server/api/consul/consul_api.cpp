@@ -150,8 +150,7 @@ void ConsulApi::handle(const Request& request, Responder& responder) {
   }
   // For a proxy, loopback is its own host, which need not be that of this node.
   const core::Caller& caller = *exchange.request.caller;
-  const bool is_here =
-      is_localhost(caller.address) && !caller.behind_proxy && !caller.through_proxy && !request.has_header("Forwarded");
+  const bool is_here = is_localhost(caller.address) && !caller.behind_proxy && !caller.through_proxy;
   exchange.host = is_here && !is_localhost(settings_.host_address) ? settings_.host_address : caller.address;
   if (work.read) return registry_.ready() ? (reads_.*work.read)(exchange) : exchange.fail(503, starting);
   if (work.traffic == Traffic::heartbeat) request.connection->renews = true;
