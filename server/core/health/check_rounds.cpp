@@ -31,7 +31,8 @@ void CheckRounds::run(Run run, const CheckTarget& target) {
   const auto address = model::parse_ip_address(target.address);
   if (target.needs_address() && (!address || !model::may_check(*address, settings_.checks.allow)))
     return finish(run, {model::CheckOutcome::not_allowed});
-  begun_.push_back({++total_, target, run.skipped});
+  begun_.push_back({++total_, target});
+  begun_.back().target.skipped = run.skipped;
   running_[total_] = std::move(run);
 }
 

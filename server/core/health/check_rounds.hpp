@@ -38,7 +38,7 @@ class CheckRounds {
       : settings_(settings), time_(time), membership_(membership), outbox_(outbox) {}
 
   bool may_begin() const { return running_.size() < in_flight_max / 2; }
-  /// See CheckRun::skipped. The witnesses skip the same checks.
+  /// See CheckTarget::skipped. The witnesses skip the same checks.
   void begin(const model::Key& key, const CheckTarget& target, std::uint8_t skipped,
              std::vector<model::Origin> witnesses);
   /// A peer asks for a check. `target` is null if this node does not know that check.

@@ -24,7 +24,7 @@ class CheckTallies {
     bool may_warn = true;     ///< false if a failure may be the fault of the network
   };
 
-  /// Returns CheckRun::skipped for a round that begins now. Silence is tried again in each round.
+  /// Returns CheckTarget::skipped for a round that begins now. Silence is tried again in each round.
   std::uint8_t begin_round(const CheckTarget& target, Monotonic clock, bool is_silent);
   /// Whether begin_round() has been called for this definition.
   bool has_begun() const { return !tallies_.empty(); }

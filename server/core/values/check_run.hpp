@@ -24,6 +24,7 @@ struct CheckTarget {
   /// The check has an id. It then keeps its own interval and thresholds, follows redirects, and takes 429 for a
   /// warning.
   bool is_named = false;
+  std::uint8_t skipped = 0;  ///< only in a CheckRun: a bit for each of several checks whose turn it is not
 
   /// False if all checks name another host to connect to.
   bool needs_address() const { return check.host.empty() || std::ranges::any_of(further, &CheckTarget::needs_address); }
@@ -40,7 +41,6 @@ struct CheckTarget {
 struct CheckRun {
   std::uint64_t id = 0;
   CheckTarget target;
-  std::uint8_t skipped = 0;  ///< a bit for each of several checks whose turn it is not
 };
 
 struct Checked {

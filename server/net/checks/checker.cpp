@@ -159,7 +159,7 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
     CheckResult result{CheckOutcome::name_not_allowed};
     for (const std::string& address : addresses) {
       run.target.address = address;
-      CheckResult one = co_await run_at_address(run.target, run.skipped, allow);
+      CheckResult one = co_await run_at_address(run.target, allow);
       if (address != registered) one.address = address;
       if (address == addresses.front() || one.passed()) result = one;
       if (one.outcome != CheckOutcome::refused) break;  // many servers listen only for one IP version
@@ -184,13 +184,13 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
     co_return out;
   }
 
-  awaitable<CheckResult> run_at_address(core::CheckTarget target, unsigned skipped, Networks allow) {
+  awaitable<CheckResult> run_at_address(core::CheckTarget target, Networks allow) {
     std::vector<core::CheckTarget> all = std::exchange(target.further, {});
     if (target.check.is_run()) all.insert(all.begin(), target);
     CheckResult result{CheckOutcome::passed};
     unsigned failed = 0, warned = 0;
     for (std::size_t i = 0; i < all.size(); ++i) {
-      if ((skipped >> i & 1U) != 0) continue;
+      if ((unsigned{target.skipped} >> i & 1U) != 0) continue;
       all[i].address = target.address;
       const CheckResult one = co_await run_one(all[i], allow);
       if (one.warned != 0) warned |= 1U << i;
