@@ -14,7 +14,11 @@ func (b *balancer) automatic(of *kind, usable *pool, how choice, known evidence)
 		return b.unlessHarmful(usable.draw(b.rng), usable, known)
 	}
 	if near := of.near.without(how.except); b.staysInZone(near, usable) {
-		return b.firstOrBetter(b.unlessHarmful(near.inTurn(&of.nearTurn), near, known), usable, known)
+		own := b.unlessHarmful(near.inTurn(&of.nearTurn), near, known)
+		if better := b.firstOrBetter(own, usable, known); !wouldOverload(own, better) {
+			return better
+		}
+		return own
 	}
 	return b.unlessHarmful(usable.inTurn(&of.turn), usable, known)
 }

@@ -55,9 +55,7 @@ func (f *flight) measure(now time.Duration) {
 	if f.status == http.StatusTooManyRequests || f.status == http.StatusServiceUnavailable {
 		all.limitUntil = now + refusalMemory
 	} else if f.status < http.StatusBadRequest { // a quick refusal says nothing about speed
-		t.lastLength, t.measuredAt = logLength(now-f.began), now
-		t.length.add(t.lastLength, lengthsMax)
-		t.base.add(t.lastLength, baseMax)
+		t.addLength(logLength(now-f.began), now)
 		all.length.add(t.lastLength, callsMax)
 		all.longest = math.Max(t.lastLength, all.longest-1.0/callsMax)
 	}

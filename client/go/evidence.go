@@ -18,6 +18,8 @@ const (
 	firstCallMs   = 200 // stands for the usual length of an endpoint with few calls
 	manyCalls     = 5
 	canaryRatio   = 4 // of weights
+
+	strainedFailureRate = 0.1
 )
 
 // mayMove keeps calls from an endpoint that refuses them at once, and so only seems idle.
@@ -27,6 +29,16 @@ func mayMove(first, second *target) bool { return first.traffic.refused || !seco
 func isBusier(first *target, own int, second *target, other int, cost float64) bool {
 	greater, margin := math.Max(first.weight, second.weight), math.Abs(first.weight-second.weight)
 	return cost*(float64(own)*second.weight+greater) > float64(other)*first.weight+greater+margin
+}
+
+// wouldOverload bounds what automatic moves: a strained endpoint takes another's calls only while, for its weight, at
+// most half as many wait for it.
+func wouldOverload(first, second *target) bool {
+	other := &second.traffic
+	if 2*float64(other.waiting)*first.weight <= float64(first.traffic.waiting)*second.weight {
+		return false
+	}
+	return other.failures.value > strainedFailureRate || slowerBy(other.length.value, other.base.value) > math.Ln2
 }
 
 type evidence struct {
@@ -43,15 +55,17 @@ func (e evidence) isSuspect(first *traffic) bool {
 
 // harm is for the policy automatic: the first endpoint keeps exp(-harm) of its turns.
 func (e evidence) harm(first, second *target) float64 {
+	if wouldOverload(first, second) {
+		return 0
+	}
 	own, other, ratio := &first.traffic, &second.traffic, first.weight/second.weight
 	rate, slow := own.failures.value, e.slowness(own)
 	urgent := e.pile(first, second) - e.trouble(second, first)
-	toleratedSlowdown := 0.15 + 2*rate + slow/8
-	if slowerBy(other.length.value, other.base.value) > toleratedSlowdown {
-		return urgent
-	}
 	failed := e.failing(own, other.failures)
-	delay := math.Min(slow-e.slowness(other), harmMax) * leftAfter(own.measuredAt, e.now)
+	delay := 0.0
+	if own.length.count > 0 { // else measuredAt is not set
+		delay = math.Min(slow-e.slowness(other), harmMax) * leftAfter(own.measuredAt, e.now)
+	}
 	if isCrowded(own) {
 		delay += limitedHarm(2*(float64(own.waiting)-float64(other.waiting+1)*ratio), crowdHarmMax)
 	}

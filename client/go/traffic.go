@@ -13,6 +13,9 @@ const (
 	baseMax    = 2000
 )
 
+// A call to an endpoint that has slowed counts as this much above the base, so an overload stays unusual.
+const baseRise = 0.1
+
 // mean is the mean of some values, and how many there were.
 type mean struct{ value, count float64 }
 
@@ -77,4 +80,14 @@ func (t *traffic) addResult(bad bool, now time.Duration) {
 	} else {
 		t.failures.add(0, callsMax)
 	}
+}
+
+func (t *traffic) addLength(length float64, now time.Duration) {
+	if hasSlowed := t.length.value > t.base.value+math.Ln2; hasSlowed {
+		t.base.add(t.base.value+baseRise, baseMax)
+	} else {
+		t.base.add(length, baseMax)
+	}
+	t.length.add(length, lengthsMax)
+	t.lastLength, t.measuredAt = length, now
 }

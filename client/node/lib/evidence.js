@@ -16,6 +16,7 @@ const HARMLESS_MS = 5; // as a difference of lengths
 const FIRST_CALL_MS = 200; // stands for the usual length of an endpoint with few calls
 const MANY_CALLS = 5;
 const CANARY_RATIO = 4; // of weights
+const STRAINED_FAILURE_RATE = 0.1;
 
 /**
  * An endpoint that refuses calls at once only seems idle.
@@ -43,6 +44,16 @@ const slowerBy = (length, other) => Math.log((Math.exp(length) + HARMLESS_MS) / 
 /** @param {History} history */
 const isCrowded = ({ waiting, crowd, length }) => waiting > crowd.value + 1 && length.count > 0;
 
+/**
+ * A strained endpoint takes another's calls only while, for its weight, at most half as many wait for it.
+ * @type {(first: Target, second: Target) => boolean}
+ */
+export const wouldOverload = (first, second) => {
+  const { waiting, failures, length, base } = second.history;
+  if (2 * waiting * first.currentWeight <= first.history.waiting * second.currentWeight) return false;
+  return failures.value > STRAINED_FAILURE_RATE || slowerBy(length.value, base.value) > Math.LN2;
+};
+
 export class Evidence {
   #usual;
   #longest;
@@ -67,11 +78,10 @@ export class Evidence {
 
   /** @type {(first: Target, second: Target) => number} for `automatic`: the first keeps exp(-harm) of its turns */
   harm(first, second) {
+    if (wouldOverload(first, second)) return 0;
     const [own, other, ratio] = [first.history, second.history, first.currentWeight / second.currentWeight];
     const [rate, slow] = [own.failures.value, this.#slowness(own)];
     const urgent = this.#pile(first, second) - this.#trouble(second, first);
-    const toleratedSlowdown = 0.15 + 2 * rate + slow / 8;
-    if (slowerBy(other.length.value, other.base.value) > toleratedSlowdown) return urgent;
     const failed = Math.min(this.#failing(own, other.failures), HARM_MAX * (this.isAtLimit ? rate : 1));
     let delay = Math.min(slow - this.#slowness(other), HARM_MAX) * leftAfter(own.measuredAt, this.#now);
     if (isCrowded(own)) delay += limited(2 * (own.waiting - (other.waiting + 1) * ratio), CROWD_HARM_MAX);

@@ -4,6 +4,8 @@ const LENGTHS_MAX = 20; // that the means remember
 const TURNS_MAX = 20;
 const CALLS_MAX = 200;
 const BASE_MAX = 2000;
+// A call to an endpoint that has slowed counts as this much above the base, so an overload stays unusual.
+const BASE_RISE = 0.1;
 const FADE_MS = 4000;
 
 /** @type {(since: number, now: number) => number} what is left of evidence that no call has renewed */
@@ -77,8 +79,9 @@ export class History {
 
   /** @type {(length: number, now: number) => void} */
   addLength(length, now) {
+    const hasSlowed = this.length.value > this.base.value + Math.LN2;
+    this.base.add(hasSlowed ? this.base.value + BASE_RISE : length);
     this.length.add(length);
-    this.base.add(length);
     this.lastLength = length;
     this.measuredAt = now;
   }

@@ -12,7 +12,7 @@ from .call import Call
 from .choice import Choice, Metadata, Wanted, choice_of
 from .clock import Clock
 from .errors import NoEndpoint
-from .evidence import Evidence, Weighted
+from .evidence import Evidence, Weighted, would_overload
 from .group import Group
 from .hashing import slot_of
 from .listing import Endpoint, Listing, read_weight
@@ -169,7 +169,9 @@ class Balancer:
             return pool.unless_harmful(pool.by_weight(), evidence)
         zone = self._settings.zone
         if zone and self._uses_zone(group.pool(secure, now, zone), pool):
-            return pool.first_or_better(group.automatic(secure, evidence, zone), evidence)
+            own = group.automatic(secure, evidence, zone)
+            better = pool.first_or_better(own, evidence)
+            return own if would_overload(own, better) else better
         return group.automatic(secure, evidence)
 
     def _skips_turn(self, evidence: Evidence) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from typing import NamedTuple
 
-from .load import Load, Mean, ServiceLoad, left_after, log_length
+from .load import MUCH_SLOWER, Load, Mean, ServiceLoad, left_after, log_length
 
 FAILURE_MEMORY_MS = 60_000
 REFUSAL_MEMORY_MS = 600_000  # of a 429 or 503
@@ -14,8 +14,8 @@ CROWD_HARM_MAX = 3
 HARMLESS_MS = 5       # as a difference of lengths
 FIRST_CALL_MS = 200   # stands for the usual length of an endpoint with few calls
 MANY_CALLS = 5
-MUCH_SLOWER = math.log(2)
 CANARY_RATIO = 4      # of weights
+STRAINED_FAILURE_RATE = 0.1
 
 
 class Weighted(NamedTuple):
@@ -32,6 +32,15 @@ def is_busier(first: Weighted, own: int, second: Weighted, other: int, cost: flo
     """Compares two counts of calls. With a cost of 0.5, the first endpoint must be more than twice as busy."""
     greater = max(first.weight, second.weight)
     return cost * (own * second.weight + greater) > other * first.weight + greater + abs(first.weight - second.weight)
+
+
+def would_overload(first: Weighted, second: Weighted) -> bool:
+    """A strained endpoint takes another's calls only while, for its weight, at most half as many wait for it."""
+    other = second.load
+    if 2 * other.waiting * first.weight <= first.load.waiting * second.weight:
+        return False
+    has_slowed = _slower_by(other.length.value, other.base.value) > MUCH_SLOWER
+    return has_slowed or other.failures.value > STRAINED_FAILURE_RATE
 
 
 def _slower_by(length: float, other: float) -> float:
@@ -57,12 +66,11 @@ class Evidence(NamedTuple):
 
     def harm(self, first: Weighted, second: Weighted) -> float:
         """For `automatic`: the first endpoint keeps exp(-harm) of its turns."""
+        if would_overload(first, second):
+            return 0
         own, other, ratio = first.load, second.load, first.weight / second.weight
         rate, slow = own.failures.value, self._slowness(own)
         urgent = self._pile(first, second) - self._trouble(second, first)
-        tolerated_slowdown = 0.15 + 2 * rate + slow / 8
-        if _slower_by(other.length.value, other.base.value) > tolerated_slowdown:
-            return urgent
         failed = min(self._failing(own, other.failures), HARM_MAX * (rate if self.is_at_limit else 1))
         delay = min(slow - self._slowness(other), HARM_MAX) * left_after(own.measured_at, self.now)
         if _is_crowded(own):

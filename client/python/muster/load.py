@@ -10,6 +10,9 @@ from .outcomes import FAILURES, NETWORK_ERROR, NOT_SENT, REJECTED, SERVER_ERROR,
 POINTS_OF = {SUCCESS: 1, REJECTED: 1, TIMEOUT: -5, SERVER_ERROR: -5, NETWORK_ERROR: -10, NOT_SENT: -10}  # what each outcome adds
 POINTS, POINTS_MAX = 100, 200
 LENGTHS_MAX, TURNS_MAX, CALLS_MAX, BASE_MAX = 20, 20, 200, 2000  # that the means remember
+MUCH_SLOWER = math.log(2)
+# A call to an endpoint that has slowed counts as this much above the base, so an overload stays unusual.
+BASE_RISE = 0.1
 FADE_MS = 4000
 LONG_AGO = float("-inf")
 
@@ -85,8 +88,9 @@ class Load:
         self.unanswered = min(self.unanswered, self.waiting)
 
     def add_length(self, length: float, now: float) -> None:
+        has_slowed = self.length.value > self.base.value + MUCH_SLOWER
+        self.base.add(self.base.value + BASE_RISE if has_slowed else length)
         self.length.add(length)
-        self.base.add(length)
         self.last_length, self.measured_at = length, now
 
     def add_result(self, is_bad: bool, now: float) -> None:

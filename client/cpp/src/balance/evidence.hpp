@@ -13,8 +13,9 @@
 ///   draws one random number, and compares a suspect with up to eight others, until `harm` exceeds `-ln(1 - random)`.
 ///   * After any failure, the next first attempt is treated as a retry if `random >= 1/3`, unless the service
 ///     `is_at_limit`. Otherwise a program that repeats its paths in order could send each bad one to the same endpoint.
-///   * With a `zone`, it chooses in that zone, and goes on as `adaptive`. A retry ignores zones. So does a call with
-///     `random >= 2 * (mean weight in the zone) / (mean weight of all)`, so that a canary keeps a small share.
+///   * With a `zone`, it chooses in that zone, and goes on as `adaptive`, unless that `would_overload` an endpoint.
+///     A retry ignores zones. So does a call with `random >= 2 * (mean weight in the zone) / (mean weight of all)`, so
+///     that a canary keeps a small share.
 /// * `adaptive` draws the first endpoint by weight times points. The second one takes the call if the first `is_busier`
 ///   with waiting calls, at the cost `exp(difference) / 2`.
 /// * `least_active` draws it by weight, and counts all calls in flight at the cost 1 (Mitzenmacher, "The power of two
@@ -28,8 +29,8 @@ constexpr float crowd_harm_max = 3;   ///< A crowd is the weakest evidence.
 constexpr float harmless_ms = 5;      ///< Differences of this size do no harm.
 constexpr float first_call_ms = 200;  ///< Stands for the usual length of an endpoint with few calls.
 constexpr float many_calls = 5;
-constexpr float much_slower = 2;
-constexpr float canary_ratio = 4;  ///< Of weights.
+constexpr float canary_ratio = 4;              ///< Of weights.
+constexpr float strained_failure_rate = 0.1F;  ///< Lower rates may be those of bad requests.
 
 inline float weight_of(const Instance& instance) noexcept {
   return static_cast<float>(instance.weight.load(std::memory_order_relaxed));
@@ -63,21 +64,29 @@ class Evidence {
            is_crowded(first) || slowness(first) > 0;
   }
 
+  /// Bounds what `automatic` moves. An endpoint is strained if it has become much slower than it was, or often fails.
+  /// It then takes another's calls only while, for its weight, at most half as many wait for it. Otherwise its queue
+  /// would grow until its own calls time out too, and the loss of one endpoint of two would become the loss of both.
+  static bool would_overload(const Instance& first, const Instance& second) noexcept {
+    if (2 * waiting(second) * weight_of(first) <= waiting(first) * weight_of(second)) return false;
+    const History& other = second.history;
+    return other.failures.get().value > strained_failure_rate ||
+           slower_by(other.length.get().value, other.base.get().value) > std::log(much_slower);
+  }
+
   /// The first endpoint keeps `exp(-harm)` of its turns. Without evidence, the harm is exactly 0.
   ///
   /// A call that moves may overload the second endpoint, so the weaker the reason, the more room that one must have:
-  /// * Silence always moves calls.
-  /// * Failures do until the second endpoint gets slower than it was; the worse the first one is, the more is allowed.
-  ///   At the service's limit, they move calls only in proportion to their rate.
+  /// * Silence and failures move calls unless that `would_overload` it. At the service's limit, failures move calls
+  ///   only in proportion to their rate.
   /// * A crowd or slowness is worth no risk. It moves nothing at the limit, and nothing to a canary, to an endpoint of
   ///   which little is known, or to one that has already got its part of a burst.
   float harm(const Instance& first, const Instance& second) const noexcept {
+    if (would_overload(first, second)) return 0;
     const History& other = second.history;
     const float rate = first.history.failures.get().value;
     const float slow = slowness(first);
     const float urgent = pile(first, second) - trouble(second, first);
-    const float tolerated_slowdown = 0.15F + 2 * rate + slow / 8;
-    if (slower_by(other.length.get().value, other.base.get().value) > tolerated_slowdown) return urgent;
     const float failed = std::min(failing(first.history, other.failures.get()), harm_max * (is_at_limit() ? rate : 1));
     const float ratio = weight_of(first) / weight_of(second);
     const float crowd = is_crowded(first) ? waiting(first) - (waiting(second) + 1) * ratio : 0;

@@ -61,6 +61,10 @@ constexpr float lengths_remembered = 20;
 constexpr float turns_remembered = 20;
 constexpr float calls_remembered = 200;
 constexpr float base_remembered = 2000;
+constexpr float much_slower = 2;
+/// While an endpoint is much slower than its base, each call counts as only this much above it. So an overload does not
+/// soon pass for normal, but a lasting change does in the end: the base doubles within 14,000 calls.
+constexpr float base_rise = 0.1F;
 constexpr Time long_ago{-std::chrono::years(1)};
 
 /// The calls to all endpoints.
@@ -85,8 +89,10 @@ struct History {
   }
 
   void add_length(float added, Time now) noexcept {
+    const Mean before = base.get();
+    const bool has_slowed = length.get().value > before.value + std::log(much_slower);
+    base = before.with(has_slowed ? before.value + base_rise : added, base_remembered);
     length = length.get().with(added, lengths_remembered);
-    base = base.get().with(added, base_remembered);
     last_length = added;
     measured_at = now;
   }

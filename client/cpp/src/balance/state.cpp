@@ -246,8 +246,10 @@ Instance* State::choose(const CallOptions& options, std::uint32_t& attempt, Time
   const bool takes_turn = !follows_failure || evidence.is_at_limit() || random_.between(0, 3) < 1;
   if (takes_turn && !settings_.zone.empty() && uses_own_zone(options.secure)) {
     Instance* own = own_zone(options.secure).pick(options, attempt, true, random_, evidence);
-    if (own != nullptr && !own->ejected.load(std::memory_order_relaxed))
-      return all.first_or_better(own, random_, evidence);
+    if (own != nullptr && !own->ejected.load(std::memory_order_relaxed)) {
+      Instance* better = all.first_or_better(own, random_, evidence);
+      return Evidence::would_overload(*own, *better) ? own : better;
+    }
   }
   return all.pick(options, attempt, takes_turn, random_, evidence);
 }

@@ -1,12 +1,14 @@
 /** `automatic`: round robin, but a call moves to another endpoint on evidence of harm. */
-import { isBusier, mayMove } from '../evidence.js';
+import { isBusier, mayMove, wouldOverload } from '../evidence.js';
 
 const COMPARISONS = 8; // of a suspect with other endpoints
 const TWICE_AS_BUSY = 2;
 
 export function automatic(choice) {
   if (choice.skipsTurn || !usesOwnZone(choice)) return inTurn(choice);
-  return firstOrBetter(inTurn({ ...choice, ...choice.ownZone }), choice);
+  const own = inTurn({ ...choice, ...choice.ownZone });
+  const better = firstOrBetter(own, choice);
+  return wouldOverload(own, better) ? own : better;
 }
 
 /** Returns `first`, or a random other endpoint if that is more than twice as good. */
