@@ -86,6 +86,24 @@ void add_gains(std::vector<Goal>& goals) {
                    [](auto seed) { return 100 * simulate(weak_server(), automatic, seed).failed_part(); }});
 }
 
+/// Avoiding one of two servers must pay while the other one has room, and must not overload it otherwise. The limits
+/// at the low load are nine tenths of what 0.3.0 gained, which had no bound on the calls that move.
+void add_two_servers(std::vector<Goal>& goals) {
+  const auto add = [&goals](const char* title, double limit, const Scenario& scenario) {
+    const auto points_gained = [scenario](std::uint64_t seed) {
+      return 100 *
+             (simulate(scenario, round_robin, seed).failed_part() - simulate(scenario, automatic, seed).failed_part());
+    };
+    goals.push_back({quick, "G5", title, limit, true, points_gained});
+  };
+  add("one of two fails, load 40 %: fewer failed calls than `round_robin`, points", 1.03, one_of_two_fails(0.4));
+  add("the same if it hangs", 1.32, one_of_two_hangs(0.4));
+  Scenario busy = one_of_two_hangs(0.85);
+  add("the same with a load of 85 %", -3, busy);
+  busy.zone = "near";
+  add("the same in the caller's zone", -3, busy);
+}
+
 void add_speed(std::vector<Goal>& goals) {
   const auto add = [&goals](const char* id, const char* title, double limit, const auto& measure_it) {
     goals.push_back({speed, id, title, limit, false, [measure_it](auto) { return measure_it(); }});
@@ -133,6 +151,7 @@ std::vector<Goal> goals() {
   add_different_servers(goals, "fastest", fastest, 15, 105);
   add_different_servers(goals, "automatic", automatic, 29, 200);  // twice the figures of 0.2.0
   add_gains(goals);
+  add_two_servers(goals);
 
   for (const double load : {0.7, 0.9, 0.95}) {
     const std::string title = "queues, load " + std::to_string(std::lround(100 * load)) +

@@ -1,5 +1,6 @@
 //   balancing            checks the quick goals with three seeds, the cells with up to five servers, and a short search
-//   balancing search N   looks in N scenarios for those in which `automatic` loses to `round_robin`
+//   balancing search N   looks in N scenarios for those in which `automatic` loses to `round_robin`;
+//                        a second number skips so many scenarios first
 //   balancing SEEDS      checks all goals, and compares all policies; prints figures for docs/benchmarks.md
 #include <algorithm>
 #include <cstdio>
@@ -57,20 +58,23 @@ bool report_cells(std::size_t servers_max) {
 }
 
 /// Prints each loss. Returns whether there is none.
-bool search(std::uint64_t scenarios) {
+bool search(std::uint64_t scenarios, std::uint64_t first = 0) {
   std::printf("\n| scenario | failed, %% (round robin) | p99, ms (round robin) | |\n|---|---|---|---|\n");
   int losses = 0;
   int trades = 0;
-  for (std::uint64_t number = 0; number < scenarios; ++number) {
+  double worst_points = 0;
+  for (std::uint64_t number = first; number < first + scenarios; ++number) {
     const std::optional<Loss> loss = find_loss(number);
     if (!loss) continue;
     ++(loss->is_trade ? trades : losses);
+    worst_points = std::max(worst_points, loss->automatic.failed_percent - loss->round_robin.failed_percent);
     std::printf("| %s | %.2f (%.2f) | %.1f (%.1f) | %s |\n", loss->scenario.c_str(), loss->automatic.failed_percent,
                 loss->round_robin.failed_percent, loss->automatic.p99, loss->round_robin.p99,
                 loss->is_trade ? "trade" : "loss");
   }
   std::printf("\n%d losses, and %d trades of a longer p99 for fewer failed calls. The goal is none. Reached: %s\n",
               losses, trades, losses + trades == 0 ? "yes" : "NO");
+  std::printf("At worst, %.1f points more calls fail.\n", worst_points);
   return losses + trades == 0;
 }
 
@@ -123,6 +127,9 @@ void compare(std::uint64_t seeds) {
   row("long requests, 1 caller: p99, ms", long_requests(1), p99);
   row("long requests, 20 callers: p99, ms", long_requests(20), p99);
   row("weak server: failed calls, %", weak_server(), failed);
+  row("one of two fails, load 40 %: failed calls, %", one_of_two_fails(0.4), failed);
+  row("one of two hangs, load 40 %: failed calls, %", one_of_two_hangs(0.4), failed);
+  row("one of two hangs, load 85 %: failed calls, %", one_of_two_hangs(0.85), failed);
   row("black hole: failed calls, %", black_hole(false), failed);
   row("dead majority: failed calls, %", dead_majority(), failed);
   row("load peak, 50 s later: failed calls, %", load_peak(), failed);
@@ -151,8 +158,10 @@ void compare_with_keys(std::uint64_t seeds) {
 
 int main(int count, char** arguments) {
   using namespace muster::balancing;
-  if (count == 3 && std::string_view(arguments[1]) == "search")
-    return search(std::strtoull(arguments[2], nullptr, 10)) ? 0 : 1;
+  if ((count == 3 || count == 4) && std::string_view(arguments[1]) == "search") {
+    const std::uint64_t first = count == 4 ? std::strtoull(arguments[3], nullptr, 10) : 0;
+    return search(std::strtoull(arguments[2], nullptr, 10), first) ? 0 : 1;
+  }
   const bool all = count > 1;
   const std::uint64_t seeds = all ? std::strtoull(arguments[1], nullptr, 10) : 3;
   if (all) std::printf("From the simulator, with %s seeds. scenarios.hpp explains the rows.\n\n", arguments[1]);

@@ -22,6 +22,14 @@ Scenario many_servers(std::size_t callers, double rate) {
   return scenario;
 }
 
+Scenario two_servers(double load) {
+  Scenario scenario = many_servers(1, load * 2 * 4 * 100);
+  scenario.servers = 2;
+  scenario.length = 40s;
+  scenario.limit = 1s;
+  return scenario;
+}
+
 }  // namespace
 
 Scenario slow_server() {
@@ -144,6 +152,20 @@ Scenario weak_return() {
   scenario.service = [](std::size_t server, Duration now, Random& random) {
     return times(server == 0 && now >= 40s ? 20ms : 10ms, random.exponential());
   };
+  return scenario;
+}
+
+Scenario one_of_two_hangs(double load) {
+  Scenario scenario = two_servers(load);
+  scenario.service = [](std::size_t server, Duration now, Random& random) {
+    return times(server == 0 && now >= 10s && now < 20s ? 10s : 10ms, random.exponential());
+  };
+  return scenario;
+}
+
+Scenario one_of_two_fails(double load) {
+  Scenario scenario = two_servers(load);
+  scenario.fails = [](std::size_t server, Duration now) { return server == 0 && now >= 10s && now / 1us % 10 == 0; };
   return scenario;
 }
 

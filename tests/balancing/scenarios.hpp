@@ -37,5 +37,10 @@ Scenario weak_server();
 /// As `black_hole` with ten busy servers. When the one that failed comes back, it is half as fast as before. Callers
 /// wait for a quarter of a second at most. Only the time after the return counts.
 Scenario weak_return();
+/// One of two servers takes a thousand times as long for requests that it begins from 10 s to 20 s. Callers wait for
+/// one second at most. With a `load` above 0.5, the other server cannot take all calls.
+Scenario one_of_two_hangs(double load);
+/// One of two servers fails a tenth of its requests instead, from 10 s on.
+Scenario one_of_two_fails(double load);
 
 }  // namespace muster::balancing

@@ -68,12 +68,14 @@ class World {
       endpoints[i].id = std::to_string(i);
       endpoints[i].status = Status::up;
       endpoints[i].address = "server";
+      endpoints[i].zone = scenario.zone;
       endpoints[i].port = static_cast<std::uint16_t>(i + 1);
       if (!scenario.weights.empty()) endpoints[i].weight = scenario.weights[i];
       if (i + scenario.big_servers >= scenario.servers) endpoints[i].metadata = {{"group", "big"}};
     }
     for (std::size_t i = 0; i < scenario.callers; ++i) {
       BalancerSettings settings;
+      settings.zone = scenario.zone;
       settings.random = [own = Random(random_.next())]() mutable { return own.uniform(); };
       if (!scenario.ejections) settings.eject_after = std::numeric_limits<unsigned>::max();
       if (scenario.big_servers > 0) settings.metadata = {{"group", is_big(i) ? "big" : ""}};

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <queue>
+#include <string>
 #include <vector>
 
 #include "muster/balancer.hpp"
@@ -64,6 +65,7 @@ struct Scenario {
   Outcome failure = Outcome::network_error;  ///< What callers report if a server `fails`,
   Outcome given_up = Outcome::timeout;       ///< and at the `limit`.
 
+  std::string zone;       ///< Of all callers and servers.
   bool ejections = true;  ///< Balancers eject servers that fail.
   bool has_steps = true;  ///< Else the result has one step for all the time, which is quicker if calls are rare.
 
