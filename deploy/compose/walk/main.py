@@ -71,6 +71,7 @@ class Walk:
             import browser  # pylint: disable=import-outside-toplevel  # only this step needs it
             self.step("open the page in a browser", lambda: browser.look(self.processes.place.url("shop"), screenshot, say))
         self.step("ask without permission", steps.ask_without_permission)
+        self.step("kill a container", steps.kill_a_container, repeated=True)
         self.step("kill a node", steps.kill_a_node)
         self.step("kill all nodes, restart shop", steps.kill_all_and_restart_the_shop, away=True)
         self.step("cut one off", steps.cut_one_off)

@@ -9,6 +9,7 @@ import endings
 PAUSE_SECONDS = 0.02  # the pause between two attempts
 START_SECONDS = 60
 STOP_SECONDS = 20
+ADDRESS_SECONDS = 0.1  # Docker removes the address of a killed container after about this time
 
 
 def eventually(seconds, attempt, what):
@@ -103,6 +104,12 @@ class Processes:
     def kill(self, name, number=1):
         """Kills the process and removes its address, as a power cut does."""
         self.crash(name, number)
+        self.place.network.unplug(self.place.address(name, number))
+
+    def kill_as_container(self, name: str, number: int) -> None:
+        """Kills the process. Its port refuses connections for a moment, and then its address is gone."""
+        self.crash(name, number)
+        time.sleep(ADDRESS_SECONDS)
         self.place.network.unplug(self.place.address(name, number))
 
     def vanish(self, *which):

@@ -14,6 +14,7 @@ RESPONSE_SECONDS = 10
 LEASE_SECONDS = 6        # the lease duration of prices, orders and shop
 SOON_SECONDS = 15        # the time limit for a poll, a quarantine or the end of a lease, enough for a busy machine
 ZONE_SECONDS = 15        # README.md promises that the instances of a lost zone are not UP after this time
+DOWN_SECONDS = 2         # for a killed container, on a busy machine; its lease would last at least 4 s more
 NODES = ("node1", "node2", "node3")
 
 
@@ -140,6 +141,17 @@ class Steps:
         self.after_calls(25)
         self.say("a stranger cannot read, and no service can remove an instance of another one")
 
+    def kill_a_container(self) -> None:
+        """It kills a further instance, so that the later steps still notice an eviction of the usual ones."""
+        self.processes.start("prices", 6)
+        eventually(SOON_SECONDS, lambda: self.answered("prices", "prices-6"), "calls of prices-6")
+        self.after_calls(250)  # two heartbeats
+        self.killed.add("prices-6")
+        self.processes.kill_as_container("prices", 6)
+        eventually(DOWN_SECONDS, lambda: self.listed("prices").get("prices-6") == "DOWN", "prices-6 being down")
+        self.say("prices-6 is killed, and the shop has it as DOWN long before its lease ends")
+        self.all_is_well()
+
     def kill_a_node(self):
         node = eventually(SOON_SECONDS, self.source, "a node sending the shop its list")
         self.say(f"{node} sent the shop its list; killing it")
@@ -255,7 +267,7 @@ class Steps:
     def kill_an_instance(self):
         self.killed.add("prices-2")
         self.processes.kill("prices", 2)
-        self.say("prices-2 is killed; until its lease ends, calls of it are repeated at another instance")
+        self.say("prices-2 is killed; until it is down or gone, calls of it are repeated at another instance")
         self.wait_for_list("prices", (1, 3), LEASE_SECONDS + SOON_SECONDS)
         if "prices-2" not in {event["id"] for event in self.evictions("prices")}:
             raise AssertionError("the events do not show that prices-2 was evicted")
