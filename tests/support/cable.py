@@ -13,6 +13,7 @@ class Cable:
         self.port = self.listener.getsockname()[1]
         self.sockets, self.lock = [], threading.Lock()
         self.bytes_left, self.silenced = None, None
+        self.breaks_at = ()  # a connection closes in place of a message that begins with one of these
         self.beginnings = {}  # the first bytes that each socket has sent
 
     def __enter__(self):
@@ -64,6 +65,8 @@ class Cable:
     def _copy(self, source, target, bytes_left):
         with contextlib.suppress(OSError):
             while bytes_left != 0 and (piece := source.recv(min(65536, bytes_left or 65536))):
+                if piece.startswith(self.breaks_at):
+                    break
                 self.beginnings.setdefault(source, piece[:100])
                 if not self.silenced or self.silenced not in self.beginnings.get(target, b""):
                     target.sendall(piece)

@@ -11,6 +11,7 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr std::chrono::seconds connect_time_max(2);
+constexpr const char* login_route = "auth/authenticate";
 constexpr std::size_t quoted_bytes_max = 200;
 
 /// gRPC's codes cancelled, deadline exceeded, internal and unavailable. Another server may do better.
@@ -49,18 +50,24 @@ asio::awaitable<Result<Reply>> Gateway::call(std::string route, std::string body
   if (target_.user.empty() || token_) {
     const http::Request first = request_of(route, body, limit);
     Result<Reply> reply = co_await send(first, stop);
-    if (reply || !asks_for_login(reply.error(), token_ == "")) co_return reply;
+    const bool may_be_void = !reply && reply.error().problem == hung_up && !target_.user.empty();
+    if (reply || !(may_be_void || asks_for_login(reply.error(), token_ == ""))) co_return reply;
     if (target_.user.empty())
       co_return Error(ErrorKind::refused, name_of(turn_) + ": etcd requires a login; give --user and --password-file");
-    token_.reset();
+    if (!may_be_void) token_.reset();
   }
   const std::string password = target_.newest_password ? target_.newest_password() : target_.password;
-  http::Request request = request_of("auth/authenticate", login_request(target_.user, password), request_time_max);
+  http::Request request = request_of(login_route, login_request(target_.user, password), request_time_max);
   Result<Reply> login = co_await send(request, stop);
   if (!login && !says(login.error(), "authentication is not enabled")) co_return login;
   token_ = login ? login->token : "";
   request = request_of(route, std::move(body), limit);
-  co_return co_await send(request, stop);
+  Result<Reply> reply = co_await send(request, stop);
+  if (reply || reply.error().problem != hung_up) co_return reply;
+  // The server has just answered the login, so it is this request that it does not take.
+  Error refusal(ErrorKind::refused, reply.error().message + "; the login works, so a permission may be missing");
+  refusal.problem = hung_up;
+  co_return refusal;
 }
 
 asio::awaitable<Result<std::shared_ptr<http::Stream>>> Gateway::watch(std::string body, http::Stop& stop) {
@@ -101,7 +108,7 @@ http::Request Gateway::request_of(const std::string& route, std::string body, st
                      {"User-Agent", "muster-sync"},
                      {"Content-Type", "application/json"},
                      {"Grpc-Metadata-hasleader", "true"}};
-  if (token_ && !token_->empty()) request.headers.emplace_back("Authorization", *token_);
+  if (token_ && !token_->empty() && route != login_route) request.headers.emplace_back("Authorization", *token_);
   request.body = std::move(body);
   request.connect_timeout = connect_time_max;
   request.timeout = limit;
@@ -112,16 +119,27 @@ http::Request Gateway::request_of(const std::string& route, std::string body, st
 asio::awaitable<Result<Reply>> Gateway::send(const http::Request& request, http::Stop& stop) {
   if (stop.requested()) co_return Error(ErrorKind::closed, "muster-sync is stopping");
   const std::size_t began = turn_;
+  const auto deadline = std::chrono::steady_clock::now() + request.timeout;
   const http::Response response = co_await client_.send(request, stop);
   if (response.failure && response.failure->kind == http::Failure::Kind::too_large)
     co_return Error(ErrorKind::limit, name_of(began) + ": a response is larger than 64 MiB");
-  if (response.failure) co_return leave(began, why_no_response(*response.failure, target_, may_lack_tls_));
-  std::optional<Reply> reply = read_reply(response.body);
-  if (!reply) co_return leave(began, why_no_reply(response));
+  std::optional<Reply> reply = response.failure ? std::nullopt : read_reply(response.body);
+  if (!reply) {
+    const auto& failure = response.failure;
+    Error error = leave(began, failure ? why_no_response(*failure, target_, may_lack_tls_) : why_no_reply(response));
+    // A proxy turns a closed connection into 502.
+    if (failure ? failure->connected() && std::chrono::steady_clock::now() < deadline : response.status == 502)
+      error.problem = hung_up;
+    co_return error;
+  }
   may_lack_tls_ = false;
   if (is_fault_of_server(reply->code)) co_return leave(began, reply->error);
   if (reply->code != 0) co_return Error(ErrorKind::refused, name_of(began) + ": " + reply->error);
   co_return std::move(*reply);
+}
+
+bool may_mean(const Error& error, std::string_view words) {
+  return error.problem == hung_up || says(error, words);
 }
 
 bool says(const Error& error, std::string_view words) {

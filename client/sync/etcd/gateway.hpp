@@ -15,6 +15,9 @@ namespace muster::sync::etcd {
 
 inline constexpr std::size_t reply_bytes_max = 64 << 20;
 inline constexpr std::chrono::seconds request_time_max(5);
+/// The `problem` of an error: the server has closed the connection in place of a reply. Some builds of etcd do that
+/// whenever they refuse a request.
+inline constexpr const char* hung_up = "hung-up";
 
 /// Sends requests to one of etcd's servers, and logs in when needed. If that server fails or has no leader, the request
 /// ends with `ErrorKind::unavailable`, and later ones go to the next server. Runs on the registry's loop.
@@ -55,5 +58,7 @@ class Gateway {
 
 /// Whether etcd has refused a request with these words.
 bool says(const Error& error, std::string_view words);
+/// The same, or it has hung up without saying why.
+bool may_mean(const Error& error, std::string_view words);
 
 }  // namespace muster::sync::etcd

@@ -147,9 +147,9 @@ class EtcdRegistry final : public Registry {
     const std::string request = write_request(writes, lease_);
     http::Stop never;
     Result<Reply> reply = co_await gateway_.call("kv/txn", request, request_time_max, never);
-    if (reply || !says(reply.error(), "lease not found")) co_return reply;
+    if (reply || !may_mean(reply.error(), "lease not found")) co_return reply;
     reply = co_await gateway_.call("lease/grant", grant_request(lease_, target_.lease), request_time_max, never);
-    if (!reply && !says(reply.error(), "lease already exists")) co_return reply;
+    if (!reply && !may_mean(reply.error(), "lease already exists")) co_return reply;
     co_return co_await gateway_.call("kv/txn", request, request_time_max, never);
   }
 
