@@ -9,6 +9,7 @@
 
 #include "client/cpp/src/registry/json.hpp"
 #include "client/cpp/src/registry/names.hpp"
+#include "proto/model/ascii.hpp"
 #include "proto/model/service_name.hpp"
 
 namespace muster::sync::consul {
@@ -65,6 +66,14 @@ void add_consul_metadata(const Json& service, Entry& entry) {
   if (!addresses.empty()) entry.metadata["consul-addresses"] = Json(addresses).dump();
 }
 
+/// As model::is_marked_secure(), which needs the libraries of the server.
+bool is_marked_secure(const Json& service) {
+  const Json &mark = member(member(service, "Meta"), "secure"), &tags = member(service, "Tags");
+  if (!mark.is_null()) return model::equal_ignoring_case(mark.get<std::string>(), "true");
+  return std::any_of(tags.begin(), tags.end(),
+                     [](const Json& tag) { return model::equal_ignoring_case(tag.get<std::string>(), "secure=true"); });
+}
+
 Entry entry_of(const Json& service) {
   Entry entry{
       .service = text_in(service, "Service"), .id = text_in(service, "ID"), .host = text_in(service, "Address")};
@@ -73,11 +82,12 @@ Entry entry_of(const Json& service) {
   if (const std::uint64_t port = number_in(service, "Port", 0); port <= std::numeric_limits<std::uint16_t>::max())
     entry.port = static_cast<std::uint16_t>(port);
   for (const auto& one : member(service, "Meta").items()) entry.metadata[one.key()] = one.value().get<std::string>();
-  entry.secure = member(member(service, "Meta"), "secure") == "true";
+  entry.secure = is_marked_secure(service);
   const std::string status = text_in(service, "Status");
   entry.up = status != "critical";
   const std::uint64_t weight = number_in(member(service, "Weights"), status == "warning" ? "Warning" : "Passing", 1);
   if (weight != 1) entry.metadata.emplace("weight", std::to_string(std::min(weight * weight_factor, weight_max)));
+  if (weight * weight_factor > weight_max) entry.metadata["consul-weights"] = std::to_string(weight) + " 1";
   add_consul_metadata(service, entry);
   return entry;
 }

@@ -70,6 +70,14 @@ class Copies(ImportTest):
         self.assertEqual([(one["port"], one["secure_port"]) for one in self.muster.instances("shop")], [(None, 80)])
         self.assertEqual((self.muster.endpoints("local"), self.muster.endpoints("consul")), (["127.0.0.1:81"], []))
 
+    def test_the_tag_for_tls_and_large_weights_survive(self):
+        for number, weight in (1, 1000), (2, 100):
+            self.other.add("shop", number, Tags=["secure=true"], Weights={"Passing": weight, "Warning": 1})
+        self.start_sync("import")
+        self.assertEqual([one["secure_port"] for one in self.muster.instances("shop")], [80, 80])
+        listed = Consul(consul_port(self.muster)).get("catalog/service/shop").json()
+        self.assertEqual([one["ServiceWeights"]["Passing"] for one in listed], [1000, 100])
+
     def test_copies_follow_checks_maintenance_and_registrations(self):
         self.other.add("web", 1, Check=PASSING)
         self.other.add("web", 2, Check={"TTL": "1h"})
