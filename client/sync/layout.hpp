@@ -42,6 +42,9 @@ inline bool list_has(std::string_view list, std::string_view member) {
 struct Obstacle {
   std::string service = {};  ///< As it is spelled. It does not concern other spellings.
   std::string why = {};
+  /// `read` refuses the key, so it may be a stray one. It does not count beside an original, which shows that callers
+  /// cope with this layout.
+  bool may_be_stray = false;
 
   bool operator==(const Obstacle&) const = default;
 };

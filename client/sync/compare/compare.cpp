@@ -73,8 +73,7 @@ class Comparison {
   }
 
   Plan plan() && {
-    if (side_ == Side::other)
-      for (const auto& [key, obstacle] : state_.obstacles) barred_.try_emplace(obstacle.service, obstacle.why);
+    if (side_ == Side::other) note_obstacles();
     switch (around_.sources[opposite(side_)]) {
       case Source::unreachable:
         for (const auto& [key, item] : here_)
@@ -101,6 +100,16 @@ class Comparison {
  private:
   void add(Write write, const Entry& copy, const std::string& source = {}, bool restores = false) {
     plan_.steps.push_back({std::move(write), address_of(copy), source, restores, copy.service});
+  }
+
+  void note_obstacles() {
+    if (state_.obstacles.empty()) return;
+    std::set<std::string_view> with_originals;
+    for (const auto& [key, item] : here_)
+      if (item.is_original()) with_originals.insert(item.entry.service);
+    for (const auto& [key, obstacle] : state_.obstacles)
+      if (!obstacle.may_be_stray || !with_originals.contains(obstacle.service))
+        barred_.try_emplace(obstacle.service, obstacle.why);
   }
 
   bool is_of_other_link(const Item& item) const {
@@ -189,6 +198,7 @@ class Comparison {
 
   void skip_foreign_records() {
     for (const auto& [key, obstacle] : state_.obstacles) {
+      if (obstacle.may_be_stray) continue;  // it is reported as unreadable
       if (state_.items.other.contains(key) || !origin_of_id(key.substr(key.rfind('/') + 1)).empty()) continue;
       plan_.skipped[key] = "it is of another framework, which needs a link with its own --layout";
     }

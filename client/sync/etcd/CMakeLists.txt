@@ -3,6 +3,7 @@ add_library(muster_sync_etcd STATIC
   endpoints.cpp
   follower.cpp
   foreign_copies.cpp
+  foreign_records.cpp
   gateway.cpp
   go_zero.cpp
   layouts.cpp

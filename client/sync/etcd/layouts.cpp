@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "client/sync/etcd/foreign_records.hpp"
+
 namespace muster::sync::etcd {
 namespace {
 
@@ -64,7 +66,8 @@ Result<std::optional<Entry>> PrefixLayout::read(const std::string& key, const st
   const auto slash = key.find('/', root_.size());
   // The first slash may also be that of an id such as grpc://HOST:PORT.
   if (slash == std::string::npos || (root_.size() > 1 && key.compare(slash - 1, 3, "://") == 0)) {
-    if (!done) return std::optional<Entry>();
+    const bool is_instance = done || (done.error().problem.empty() && names_an_address(key.substr(root_.size())));
+    if (!is_instance) return std::optional<Entry>();
     Error error = wrong_depth(key, root_.size(), "shorter than");
     error.problem = above_services;
     return error;
@@ -75,6 +78,17 @@ Result<std::optional<Entry>> PrefixLayout::read(const std::string& key, const st
   entry.id = key.substr(slash + 1);
   entry.origin = origin_of_id(entry.id);
   return std::optional(std::move(entry));
+}
+
+std::optional<Obstacle> PrefixLayout::obstacle(const std::string& key, const std::string& value) const {
+  const std::vector<std::string> services = services_at(key);
+  if (services.empty()) return std::nullopt;
+  Entry entry;
+  if (const auto done = read_value(value, entry); done || done.error().problem == withdrawn) return std::nullopt;
+  const std::string id = key.substr(root_.size() + services.front().size() + 1);
+  if (!origin_of_id(id).empty() || !(names_an_address(id) || describes_an_instance(value))) return std::nullopt;
+  return Obstacle{services.front(), "the service has instances in another layout, whose callers would misread a copy",
+                  /*may_be_stray=*/true};
 }
 
 Result<std::vector<Record>> PrefixLayout::write(const Entry& copy) const {

@@ -20,6 +20,7 @@ class PrefixLayout : public Layout {
   bool follows(const std::string& key) const final;
   std::vector<std::string> services_at(const std::string& key) const final;
   Result<std::optional<Entry>> read(const std::string& key, const std::string& value) const final;
+  std::optional<Obstacle> obstacle(const std::string& key, const std::string& value) const final;
   Result<std::vector<Record>> write(const Entry& copy) const final;
 
  private:

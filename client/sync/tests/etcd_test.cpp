@@ -49,6 +49,21 @@ TEST_CASE("endpoints are read as Go reads them") {
     CHECK_FALSE(layout->read("a/1", value));
 }
 
+TEST_CASE("instances of other frameworks are obstacles, and settings and damaged copies are not") {
+  const auto layout = *(GENERATE(true, false) ? make_endpoints_layout : make_go_zero_layout)("/s");
+  for (const char* value : {R"({"network":"tcp","address":"h:1"})", R"({"id":"1","endpoints":["grpc://h:1"]})",
+                            R"({"nodes":[{"address":"h:1"}]})", R"({"Host":"h","Port":1})", "http://h:1/x"}) {
+    INFO(value);
+    CHECK(layout->obstacle("/s/Orders/1", value).value_or(Obstacle()).service == "Orders");
+    CHECK_FALSE(layout->obstacle("/s/Orders/muster-sync.east.h:1", value));
+    CHECK(layout->read("/s/h:1", value).error().problem == above_services);
+  }
+  CHECK(layout->obstacle("/s/a/tcp@h:1", "group=a"));
+  CHECK(layout->obstacle("/s/a/1", "h:1").has_value() != layout->obstacle("/s/a/1", R"({"Addr":"h:1"})").has_value());
+  for (const char* value : {"", "on", "{damaged", R"({"timeout":5})"}) CHECK_FALSE(layout->obstacle("/s/a/x", value));
+  CHECK_FALSE((*make_endpoints_layout("/s"))->obstacle("/s/a/h:1", R"({"Op":1,"Addr":"h:1"})"));
+}
+
 TEST_CASE("a range has all keys of its prefix") {
   CHECK(range_of("/a/").begin == "/a/");
   CHECK(range_of("/a/").end == "/a0");

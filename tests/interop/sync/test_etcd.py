@@ -215,6 +215,25 @@ class Mistakes(EtcdTest):
         self.expect(self.other, "mail", B)
         self.wait(lambda: self.assertTrue(sync.ready()))
 
+    def test_a_service_has_no_copies_while_all_its_instances_are_of_another_framework(self):
+        for service in ("orders", "mail"):
+            self.register(service, B)
+        sync = self.start_sync("both")
+        self.expect(self.other, "orders", B)
+
+        def expect_copies(count):
+            self.wait(lambda: self.assertEqual(sum("muster-sync" in key for key in self.other.births("orders")), count))
+        self.other.write(self.other.key("orders", A), json.dumps({"network": "tcp", "address": A, "weight": 10}))
+        expect_copies(0)
+        self.expect_output(sync, "whose callers would misread a copy")
+        self.expect(self.other, "mail", B)
+        self.other.put([("orders", C)])
+        expect_copies(1)
+        self.other.delete("orders", C)
+        expect_copies(0)
+        self.other.delete("orders", A)
+        expect_copies(1)
+
     def test_the_path_that_it_suggests_works(self):
         for key, path in (("/services/prod/a/1", "/services/prod"), ("/services/1", "/.%2F")):
             self.other.write(key, self.other.value(A))
@@ -335,6 +354,19 @@ class Login(EtcdTest):
         self.other.member.call("auth/user/changepw", name="sync", password="changed")
         self.settle()
         self.assertNotIn("pässword", sync.output())
+
+    def test_it_works_with_an_etcd_that_closes_the_connection_in_place_of_each_refusal(self):
+        """That etcd refuses the notes, a write before the lease exists, and a void token."""
+        require_login(self.other.member, "/services/")
+        self.fill()
+        cable = self.cable(self.other.ports[0])
+        cable.breaks_at = (b"HTTP/1.1 4",)
+        self.start_sync("both", "--user", "sync", ports=[cable.port], variables=PASSWORD)
+        self.expect_both(A, B)
+        self.other.member.call("auth/user/changepw", name="sync", password=PASSWORD["SYNC_PASSWORD"])
+        cable.cut()
+        cable.heal()
+        self.settle()
 
     def test_a_missing_or_wrong_password_is_named(self):
         require_login(self.other.member)
