@@ -11,12 +11,24 @@ inline constexpr std::size_t header_bytes = 12;
 /// A longer query counts as malformed. A question has at most 259 bytes, and EDNS pads a query to 128 bytes.
 inline constexpr std::size_t query_bytes_max = 1024;
 inline constexpr std::size_t plain_udp_bytes_max = 512;
-/// Fits into the smallest packet of IPv6, so that no response is fragmented.
-inline constexpr std::size_t udp_bytes_max = 1232;
+/// What responses offer. It fits into the smallest packet of IPv6.
+inline constexpr std::size_t offered_udp_bytes = 1232;
+/// For a client that offers as much. HAProxy does not ask again over TCP, so its users raise its offer instead.
+inline constexpr std::size_t udp_bytes_max = 16'384;
 inline constexpr std::size_t tcp_bytes_max = 65'535;
 
 /// A query may have any other value too.
-enum class Type : std::uint16_t { a = 1, ns = 2, soa = 6, aaaa = 28, srv = 33, ixfr = 251, axfr = 252, any = 255 };
+enum class Type : std::uint16_t {
+  a = 1,
+  ns = 2,
+  cname = 5,
+  soa = 6,
+  aaaa = 28,
+  srv = 33,
+  ixfr = 251,
+  axfr = 252,
+  any = 255
+};
 
 enum class Code : std::uint8_t {
   no_error = 0,

@@ -71,6 +71,10 @@ std::string address_record(const model::IpAddress& address, std::uint32_t ttl_s)
   return encode_record(type, ttl_s, owned(ldns_rdf_new_frm_data(field, bytes.size(), bytes.data())));
 }
 
+std::string canonical_name_record(std::string_view target, std::uint32_t ttl_s) {
+  return encode_record(Type::cname, ttl_s, name_field(target));
+}
+
 std::string service_record(std::string_view target, std::uint16_t port, std::uint16_t weight, std::uint32_t ttl_s) {
   constexpr std::uint16_t priority = 1;
   return encode_record(Type::srv, ttl_s, short_field(priority), short_field(weight), short_field(port),

@@ -23,6 +23,7 @@ Type type_of(const model::IpAddress& address);
 std::string_view bytes_of(const model::IpAddress& address);
 
 std::string address_record(const model::IpAddress& address, std::uint32_t ttl_s);
+std::string canonical_name_record(std::string_view target, std::uint32_t ttl_s);
 std::string service_record(std::string_view target, std::uint16_t port, std::uint16_t weight, std::uint32_t ttl_s);
 /// A node does not know its own name, so these two name the zone as its server, as the zones of RFC 6303 do.
 std::string name_server_record(std::string_view zone, std::uint32_t ttl_s);

@@ -50,7 +50,7 @@ void ResponseWriter::append_edns(Code code, const std::optional<Reason>& reason)
   const std::string_view text = has_reason && reason_bytes + reason->text.size() <= room() ? reason->text : "";
   out_[size_++] = 0;  // the root as the owner
   append(LDNS_RR_TYPE_OPT);
-  append(udp_bytes_max);
+  append(offered_udp_bytes);
   append(static_cast<std::size_t>(code) >> header_code_bits << 8);  // and version 0
   append(query_.dnssec_ok ? dnssec_ok_flag : 0U);
   append(has_reason ? reason_bytes + text.size() : 0);

@@ -7,6 +7,7 @@
 
 #include "proto/dns/records.hpp"
 #include "server/api/common/slots.hpp"
+#include "server/api/common/weight.hpp"
 #include "server/api/dns/dns_api.hpp"
 #include "server/core/cluster/refill.hpp"
 #include "tests/support/node_registry.hpp"
@@ -25,6 +26,7 @@ struct Served {
     registry.advance(core::Refill::span_max);
     for (const char* service : {"a", "b.c", "d@@e@@f"})
       for (const char* address : {"10.0.0.1", "2001:db8::1", "host.example"}) add(service, address, address, "7");
+    add("db", "1", "db.example", "1");
     for (int i = 0; i < 40; ++i) add("many", std::to_string(i), "10.0.1." + std::to_string(i), "1");
   }
 
@@ -46,8 +48,9 @@ struct Served {
   }
 
   test::NodeRegistry registry;
-  api::dns::DnsApi api{
-      registry, {api::first_free_slot, api::first_free_slot + 1}, {.allow = {{allowed}}, .services = {}}};
+  api::dns::DnsApi api{registry,
+                       {api::first_free_slot, api::first_free_slot + 1},
+                       {.allow = {{allowed}}, .services = {}, .datacenter = "dc1", .consul_address = allowed}};
 };
 
 }  // namespace
@@ -59,6 +62,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   served.check(text, allowed, Transport::tcp);
   served.check(text, stranger, Transport::udp);
   if (dns::is_host_name(text)) static_cast<void>(dns::service_record(text, 1, 1, 1));
-  static_cast<void>(api::dns::weight_of(text));
+  static_cast<void>(api::read_weight(text));
   return 0;
 }

@@ -1,5 +1,6 @@
 target_sources(muster_api PRIVATE
   dns_api.cpp
+  hosts.cpp
   names.cpp
   record_set.cpp
   targets.cpp

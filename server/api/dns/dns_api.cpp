@@ -24,7 +24,8 @@ std::size_t DnsApi::respond(std::string_view message, const model::IpAddress& cl
                             std::span<char> out) {
   if (!wire::read_query(message, query_)) return 0;
   const bool allowed = allows(client);
-  std::size_t bytes_max = transport == Transport::udp ? query_.udp_bytes : wire::tcp_bytes_max;
+  std::size_t bytes_max =
+      transport == Transport::udp ? std::min(query_.udp_bytes, settings_.udp_bytes) : wire::tcp_bytes_max;
   // The address may be forged. Then its owner gets no more than the forger has sent.
   if (!allowed) bytes_max = std::min(bytes_max, message.size());
   wire::ResponseWriter writer(query_, out.first(bytes_max));

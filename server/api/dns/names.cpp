@@ -52,6 +52,21 @@ NameKind read_kind(std::string_view text, const Settings& settings, Name& out) {
   return read_service(text, out);
 }
 
+std::string_view without_datacenter(std::string_view text, std::string_view datacenter) {
+  std::string_view rest = text;
+  const std::string_view last = take_last_label(rest);
+  return last == datacenter || (last == "dc" && (rest.empty() || take_last_label(rest) == datacenter)) ? rest : text;
+}
+
+NameKind read_tagged_kind(std::string_view text, const Settings& settings, Name& out) {
+  if (text.empty() || text == "node") return NameKind::branch;
+  out.label = text;
+  const std::string_view last = take_last_label(out.label);
+  if (last == "nacos" || text.find('?') != std::string_view::npos) return NameKind::nothing;
+  if (last == "node") return NameKind::host;
+  return last.starts_with('_') ? read_service(text, out) : read_kind(text, settings, out);
+}
+
 std::string path_of(std::string_view scope, std::string_view rest) {
   return std::string(scope).append(" ").append(rest.rbegin(), rest.rend());
 }
@@ -63,17 +78,16 @@ void read_name(std::string_view text, const Settings& settings, Name& out) {
 }
 
 void read_tagged_name(std::string_view text, const Settings& settings, const Registry& registry, Name& out) {
-  std::string_view rest = text;
-  std::string_view last = take_last_label(rest);
-  if (last == settings.datacenter) {
-    text = rest;
-    last = take_last_label(rest);
-  }
   out.tag.clear();
-  out.kind = text.empty() ? NameKind::branch : last == "nacos" ? NameKind::nothing : read_kind(text, settings, out);
+  out.only_srv = false;
+  out.kind = read_tagged_kind(without_datacenter(text, settings.datacenter), settings, out);
   if (out.kind != NameKind::service || out.only_srv || registry.service(out.service)) return;
+  std::string_view rest = out.label;
   const std::string_view label = take_last_label(rest);
-  if (rest.empty()) return;
+  if (rest.empty()) {
+    if (label.starts_with('_')) out.kind = NameKind::branch;  // the parent of _SERVICE._TAG
+    return;
+  }
   if (label.starts_with('_') && rest.starts_with('_')) {
     out.only_srv = true;
     out.service = rest.substr(1);

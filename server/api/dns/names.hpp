@@ -14,15 +14,17 @@
 //
 //     SERVICE.service    SERVICE.GROUP.NAMESPACE.nacos    HEX.addr
 //
-// SERVICE may have dots. For SRV it can also be written `_SERVICE._tcp`. The zone `consul` has these:
+// SERVICE may have dots. For SRV it can also be written `_SERVICE._tcp`. The zone `consul` has these, each of which
+// may be followed by DATACENTER or DATACENTER.dc:
 //
-//     [TAG.]SERVICE.service[.DATACENTER]    _SERVICE._TAG.service[.DATACENTER]    HEX.addr[.DATACENTER]
+//     [TAG.]SERVICE.service    _SERVICE._TAG[.service]    HOST.node    HEX.addr
 namespace muster::api::dns {
 
 enum class NameKind : std::uint8_t {
   nothing,
   branch,  ///< it has no records, but names below it may have some
   address,
+  host,
   service,
 };
 
@@ -32,7 +34,7 @@ struct Name {
   /// The key in the registry. Empty if the name fits no service, but could be the parent of one.
   std::string service;
   std::string scope;       ///< what the key begins with: "NAMESPACE@@GROUP@@", or nothing
-  std::string_view label;  ///< SERVICE or _SERVICE; it points into the text that was read
+  std::string_view label;  ///< SERVICE, _SERVICE or HOST; it points into the text that was read
   bool only_srv = false;   ///< it has `_tcp`, or `_TAG`
   std::string tag;         ///< empty for all instances
 };

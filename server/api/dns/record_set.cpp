@@ -28,20 +28,26 @@ struct Candidate {
 std::vector<Candidate> candidates_of(std::span<const Target> targets, wire::Type type) {
   const bool srv = type == wire::Type::srv;
   std::vector<Candidate> out;
+  const auto has_address = [](const Target& target) { return target.address.has_value(); };
+  if (type == wire::Type::cname && std::ranges::any_of(targets, has_address)) return out;
   for (const Target& target : targets)
-    if (srv ? target.port != 0 : target.address && wire::type_of(*target.address) == type)
+    if (srv ? target.port != 0 : type == (target.address ? wire::type_of(*target.address) : wire::Type::cname))
       out.push_back({target.address ? wire::bytes_of(*target.address) : target.host_name,
                      srv ? target.port : std::uint16_t{0}, &target});
-  std::ranges::sort(out, {}, [](const Candidate& one) { return std::tuple(one.host, one.port, -one.target->weight); });
+  std::ranges::sort(
+      out, {}, [](const Candidate& one) { return std::tuple(one.host, one.port, -std::int64_t{one.target->weight}); });
   const auto same = [](const Candidate& a, const Candidate& b) { return a.host == b.host && a.port == b.port; };
   out.erase(std::unique(out.begin(), out.end(), same), out.end());
   return out;
 }
 
-std::string srv_record(const Target& target, std::string_view zone, std::uint32_t ttl_s) {
+std::string record_of(const Target& target, wire::Type type, std::string_view zone, std::uint32_t ttl_s) {
+  if (type != wire::Type::srv)
+    return target.address ? wire::address_record(*target.address, ttl_s)
+                          : wire::canonical_name_record(target.host_name, ttl_s);
   const std::string name =
       target.address ? name_of(*target.address).append(".").append(zone) : std::string(target.host_name);
-  return wire::service_record(name, target.port, target.weight, ttl_s);
+  return wire::service_record(name, target.port, static_cast<std::uint16_t>(target.weight), ttl_s);
 }
 
 }  // namespace
@@ -62,8 +68,7 @@ RecordSet::RecordSet(std::span<const Target> targets, wire::Type type, std::stri
   rows_.reserve(candidates.size());
   for (const Candidate& one : candidates) {
     rows_.push_back({one.place, static_cast<std::uint32_t>(answers_.size()), one.host_number});
-    wire::ResponseWriter::append_answer(
-        answers_, srv ? srv_record(*one.target, zone, ttl_s) : wire::address_record(*one.target->address, ttl_s));
+    wire::ResponseWriter::append_answer(answers_, record_of(*one.target, type, zone, ttl_s));
   }
 }
 
@@ -81,14 +86,18 @@ RecordSet::Window RecordSet::window(std::size_t room, const model::IpAddress& cl
 }
 
 void RecordSet::write(wire::ResponseWriter& out, const model::IpAddress& client, std::size_t random) const {
+  if (type_ == wire::Type::cname) {
+    const std::size_t row = random % rows_.size();
+    return offset(row + 1) - offset(row) <= out.room() ? write_answers(out, {row, row + 1}) : out.set_truncated();
+  }
   const auto [begin, end] = window(out.room(), client);
   if (end - begin < rows_.size()) out.set_truncated();
   if (begin == end) return;
   const std::size_t answers_at = out.size();
-  const std::size_t first = type_ == wire::Type::srv ? begin : begin + random % (end - begin);
+  const std::size_t first = begin + random % (end - begin);
   write_answers(out, {first, end});
   write_answers(out, {begin, first});
-  if (type_ == wire::Type::srv) write_addresses(out, {begin, end}, answers_at);
+  if (type_ == wire::Type::srv) write_addresses(out, {begin, end}, first, answers_at);
 }
 
 void RecordSet::write_answers(wire::ResponseWriter& out, Window window) const {
@@ -98,16 +107,18 @@ void RecordSet::write_answers(wire::ResponseWriter& out, Window window) const {
   out.add_answers(all.substr(0, size - to_the_end.size()), 0);
 }
 
-/// Adds as many as fit. Clients ask for the others, so the response does not count as truncated.
-void RecordSet::write_addresses(wire::ResponseWriter& out, Window window, std::size_t answers_at) const {
+/// Adds as many as fit, and the same ones whichever row is the `first` answer. Clients ask for the others, so the
+/// response does not count as truncated.
+void RecordSet::write_addresses(wire::ResponseWriter& out, Window window, std::size_t first,
+                                std::size_t answers_at) const {
   constexpr std::size_t target_at = wire::ResponseWriter::owner_bytes + wire::service_target_at;
   std::vector<bool> written(addresses_.size());
   for (std::size_t index = window.begin; index < window.end; ++index) {
     const std::size_t host = rows_[index % rows_.size()].host;
     if (written[host] || addresses_[host].empty()) continue;
-    const std::size_t record_at = answers_at + offset(index) - offset(window.begin);
-    if (!out.add(wire::Section::additional, record_at + target_at, addresses_[host])) return;
-    written[host] = true;
+    const std::size_t wrapped = index < first ? offset(window.end) - offset(window.begin) : 0;
+    const std::size_t record_at = answers_at + wrapped + offset(index) - offset(first);
+    written[host] = out.add(wire::Section::additional, record_at + target_at, addresses_[host]);
   }
 }
 

@@ -21,11 +21,13 @@ namespace wire = muster::dns;
 /// instance replaces at most one of them, and different clients use different instances.
 class RecordSet {
  public:
-  /// `type` is A, AAAA or SRV. The targets of SRV get names in `zone`.
+  /// `type` is A, AAAA, SRV or CNAME. The targets of SRV get names in `zone`. A CNAME would hide all addresses, so
+  /// there is one only if no target has an address.
   RecordSet(std::span<const Target> targets, wire::Type type, std::string_view zone, std::uint32_t ttl_s);
 
   bool empty() const { return rows_.empty(); }
-  /// `random` chooses the first address, since most clients use only that. Precondition: not empty().
+  /// `random` chooses the first record, since most clients use only that, and the only CNAME. Precondition: not
+  /// empty().
   void write(wire::ResponseWriter& out, const model::IpAddress& client, std::size_t random) const;
 
  private:
@@ -44,7 +46,7 @@ class RecordSet {
   std::size_t offset(std::size_t index) const;
   Window window(std::size_t room, const model::IpAddress& client) const;
   void write_answers(wire::ResponseWriter& out, Window window) const;
-  void write_addresses(wire::ResponseWriter& out, Window window, std::size_t answers_at) const;
+  void write_addresses(wire::ResponseWriter& out, Window window, std::size_t first, std::size_t answers_at) const;
 
   wire::Type type_;
   std::vector<Row> rows_;               ///< ordered by place

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "proto/dns/query.hpp"
 #include "proto/model/ip_address.hpp"
 #include "server/api/http/roles.hpp"
 
@@ -16,10 +17,18 @@ struct Settings {
   std::optional<Roles> services;
   std::uint32_t ttl_s = 5;
   std::uint32_t negative_ttl_s = 1;
+  std::size_t udp_bytes = muster::dns::udp_bytes_max;
   /// The namespace and group whose services have their bare names in the registry, in lower case.
   std::string shared_namespace = "public";
   std::string shared_group = "default_group";
   std::string datacenter = {};  ///< if it is not empty, the zone `consul` is served too
+  /// Where clients reach Consul's API at this node.
+  std::optional<model::IpAddress> consul_address = {};
+  std::uint16_t consul_port = 0;
+
+  bool shows(const std::string& service) const {
+    return !services || services->allow(Role::register_, service, Matching::by_parts);
+  }
 };
 
 }  // namespace muster::api::dns

@@ -14,12 +14,12 @@ namespace muster::api::dns {
 struct Target {
   std::optional<model::IpAddress> address;
   std::string_view host_name;  ///< only without an address; it points into the instance
-  std::uint16_t port = 0;      ///< the plain port, or else the secure one; 0 if it has neither
-  std::uint16_t weight = 0;    ///< from 1, scaled for SRV
+  std::uint16_t port = 0;      ///< 0 if it has none
+  std::uint32_t weight = 1;    ///< from 1 to 65535, scaled for SRV
 };
 
-/// Reads the metadata `weight` as the clients do: client/testdata/weights.json has the cases.
-unsigned weight_of(std::string_view text);
+/// Sets the address or the host name. Eureka and Nacos accept any text there: returns false if no caller could use it.
+bool read_host(const model::PayloadView& payload, Target& out);
 
 /// The instances that show UP, and have the tag unless that is empty.
 /// Those of weight 0 are left out, unless all have it.

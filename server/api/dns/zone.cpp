@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "proto/dns/records.hpp"
+#include "proto/model/service_alias.hpp"
 #include "server/api/common/doubt.hpp"
+#include "server/api/dns/hosts.hpp"
 
 namespace muster::api::dns {
 namespace {
@@ -19,7 +21,13 @@ constexpr std::uint32_t refilling_ttl_s = 1;
 /// For how many tags of one service the records are kept.
 constexpr std::size_t cached_tags_max = 64;
 /// ANY gets the first of these that has records, as RFC 8482 allows.
-constexpr std::array service_types{Type::a, Type::aaaa, Type::srv};
+constexpr std::array service_types{Type::a, Type::aaaa, Type::srv, Type::cname};
+/// Consul lists its servers as this service, and programs use that name to find the registry.
+constexpr std::string_view registry_service = "consul";
+
+bool is_answer_to(Type asked, Type type) {
+  return asked == type || asked == Type::any || (type == Type::cname && (asked == Type::a || asked == Type::aaaa));
+}
 
 Outcome cannot_tell(std::string_view doubt) {
   return {Code::server_failure, wire::Reason{wire::Reason::not_ready, doubt}};
@@ -30,6 +38,7 @@ Outcome cannot_tell(std::string_view doubt) {
 /// Only the registry loop uses it, so it may change although its view does not.
 struct Zone::Cached {
   Cached(const core::ServiceView& service, const std::string& tag) : targets(targets_of(service, tag)) {}
+  Cached(std::vector<Target> given, std::uint32_t given_ttl_s) : targets(std::move(given)), ttl_s(given_ttl_s) {}
 
   const std::vector<Target> targets;
   std::uint32_t ttl_s = 0;
@@ -60,6 +69,8 @@ Outcome Zone::answer(const wire::Query& query, const model::IpAddress& client, w
       return answer_service(query, client, out);
     case NameKind::address:
       return answer_address(query, out);
+    case NameKind::host:
+      return answer_host(query, client, out);
     case NameKind::branch:
       return deny(Code::no_error, query, out);
     case NameKind::nothing:
@@ -82,20 +93,39 @@ Outcome Zone::answer_address(const wire::Query& query, wire::ResponseWriter& out
 }
 
 Outcome Zone::answer_service(const wire::Query& query, const model::IpAddress& client, wire::ResponseWriter& out) {
-  const bool is_shown = asked_.service.empty() || !settings_.services ||
-                        settings_.services->allow(Role::register_, asked_.service, Matching::by_parts);
+  if (model::has_form_of_alias(asked_.service))
+    if (const core::ServiceViewPtr named = aliases_.service(asked_.service)) asked_.service = named->name;
+  const bool is_shown = asked_.service.empty() || settings_.shows(asked_.service);
   const core::ServiceViewPtr service = is_shown ? view_of(asked_.service) : nullptr;
-  if (service) {
-    Cached& known = cached(*service);
-    if (const RecordSet* const set = records(known, query.type)) {
-      set->write(out, client, random_());
-      return {};
-    }
-    // Resolvers ask for A and AAAA at once, and some fail if either fails.
-    if (!known.targets.empty()) return deny(Code::no_error, query, out);
+  if (service)
+    if (Cached& known = cached(*service); !known.targets.empty()) return answer_with(known, query, client, out);
+  if (has_tags_ && asked_.service == registry_service && asked_.tag.empty() && settings_.consul_address) {
+    Cached this_node({Target{settings_.consul_address, {}, settings_.consul_port}}, settings_.ttl_s);
+    return answer_with(this_node, query, client, out);
   }
   const bool exists = service || parents_.has_children(asked_, registry_);
   if (!is_shown && !exists) return {Code::refused, wire::Reason{wire::Reason::prohibited, "not in dns.services"}};
+  return deny_unless_in_doubt(exists, query, out);
+}
+
+Outcome Zone::answer_host(const wire::Query& query, const model::IpAddress& client, wire::ResponseWriter& out) {
+  const core::RegistryViewPtr all = registry_.registry();
+  Host host = find_host(asked_.label, *all, slot_, settings_);
+  if (host.targets.empty()) return deny_unless_in_doubt(host.exists, query, out);
+  Cached known(std::move(host.targets), settings_.ttl_s);
+  return answer_with(known, query, client, out);
+}
+
+/// A missing type is never in doubt: resolvers ask for A and AAAA at once, and some fail if either fails.
+Outcome Zone::answer_with(Cached& known, const wire::Query& query, const model::IpAddress& client,
+                          wire::ResponseWriter& out) {
+  const RecordSet* const set = records(known, query.type);
+  if (set == nullptr) return deny(Code::no_error, query, out);
+  set->write(out, client, random_());
+  return {};
+}
+
+Outcome Zone::deny_unless_in_doubt(bool exists, const wire::Query& query, wire::ResponseWriter& out) const {
   // After a loss of data, a heartbeat gives that away before its instance returns. So the first one shows a new
   // cluster.
   const bool has_had_instances = registry_.core().revision() > 0;
@@ -136,7 +166,7 @@ Zone::Cached& Zone::cached(const core::ServiceView& service) const {
 /// Null if there are none.
 const RecordSet* Zone::records(Cached& known, Type type) const {
   for (std::size_t i = 0; i < service_types.size(); ++i) {
-    if ((type != service_types[i] && type != Type::any) || (asked_.only_srv && service_types[i] != Type::srv)) continue;
+    if (!is_answer_to(type, service_types[i]) || (asked_.only_srv && service_types[i] != Type::srv)) continue;
     if (!known.sets[i]) known.sets[i].emplace(known.targets, service_types[i], name_, known.ttl_s);
     if (!known.sets[i]->empty()) return &*known.sets[i];
   }

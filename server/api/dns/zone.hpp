@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "proto/dns/response.hpp"
+#include "server/api/common/aliases.hpp"
 #include "server/api/common/registry.hpp"
 #include "server/api/dns/names.hpp"
 #include "server/api/dns/record_set.hpp"
@@ -46,6 +47,10 @@ class Zone {
   Outcome answer_top(const wire::Query& query, wire::ResponseWriter& out) const;
   Outcome answer_address(const wire::Query& query, wire::ResponseWriter& out) const;
   Outcome answer_service(const wire::Query& query, const model::IpAddress& client, wire::ResponseWriter& out);
+  Outcome answer_host(const wire::Query& query, const model::IpAddress& client, wire::ResponseWriter& out);
+  Outcome answer_with(Cached& known, const wire::Query& query, const model::IpAddress& client,
+                      wire::ResponseWriter& out);
+  Outcome deny_unless_in_doubt(bool exists, const wire::Query& query, wire::ResponseWriter& out) const;
   Outcome deny(wire::Code code, const wire::Query& query, wire::ResponseWriter& out) const;
   core::ServiceViewPtr view_of(const std::string& service);
   Cached& cached(const core::ServiceView& service) const;
@@ -61,6 +66,7 @@ class Zone {
   std::map<std::string, core::ServiceViewPtr> held_;
   core::Monotonic held_until_{0};
   Name asked_;
+  Aliases aliases_{registry_};
   ParentNames parents_;
   std::minstd_rand random_;
 };

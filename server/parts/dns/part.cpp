@@ -12,6 +12,7 @@
 #include "server/net/io/ports.hpp"
 #include "server/parts/dns/settings.hpp"
 #include "server/parts/interface/all_keys.hpp"
+#include "server/parts/interface/host_address.hpp"
 #include "server/parts/interface/start_refused.hpp"
 
 namespace muster::parts::dns {
@@ -35,7 +36,7 @@ void read_lower_case_setting(const config::Settings& settings, std::string_view 
   if (!text.empty()) out = model::to_lower(text);
 }
 
-api::dns::Settings api_settings(const config::Settings& settings) {
+api::dns::Settings api_settings(const config::Settings& settings, const Surroundings& surroundings) {
   const auto& own = settings.parts.get<Settings>();
   api::dns::Settings out;
   for (const std::string& network : own.allow) out.allow.push_back(model::parse_ip_network(network).value());
@@ -45,11 +46,19 @@ api::dns::Settings api_settings(const config::Settings& settings) {
   }
   out.ttl_s = own.ttl_s;
   out.negative_ttl_s = own.negative_ttl_s;
+  out.udp_bytes = own.udp_bytes;
   read_lower_case_setting(settings, "nacos.default_namespace", out.shared_namespace);
   read_lower_case_setting(settings, "nacos.default_group", out.shared_group);
-  std::string consul_listen;
-  read_lower_case_setting(settings, "consul.listen", consul_listen);
-  if (!consul_listen.empty()) read_lower_case_setting(settings, "consul.datacenter", out.datacenter);
+  if (const auto consul = surroundings.listen_addresses.find("consul.listen");
+      consul != surroundings.listen_addresses.end()) {
+    const config::Endpoint& place = consul->second;
+    read_lower_case_setting(settings, "consul.datacenter", out.datacenter);
+    out.consul_port = place.port;
+    const auto bound = model::parse_ip_address(place.host);
+    std::string host = bound && !model::is_unspecified(*bound) ? place.host : host_address(settings, place.host);
+    if (host != place.host) read_lower_case_setting(settings, "consul.advertise_address", host);
+    out.consul_address = model::parse_ip_address(host);
+  }
   return out;
 }
 
@@ -61,7 +70,7 @@ class DnsPart final : public Part {
         alarm_(surroundings.loop) {}
 
   void configure(const config::Settings& settings) override {
-    api_.reconfigure(api_settings(settings));
+    api_.reconfigure(api_settings(settings, surroundings_));
     if (!port_) listen(settings.parts.get<Settings>());
   }
   std::vector<Metric> metrics() const override;

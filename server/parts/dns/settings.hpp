@@ -6,6 +6,7 @@
 
 #include "config/endpoint.hpp"
 #include "config/key_table.hpp"
+#include "proto/dns/query.hpp"
 #include "proto/model/ip_address.hpp"
 #include "server/api/http/roles.hpp"
 
@@ -17,6 +18,7 @@ struct Settings {
   config::Texts services{"*"};
   std::uint32_t ttl_s = 5;
   std::uint32_t negative_ttl_s = 1;
+  std::size_t udp_bytes = muster::dns::udp_bytes_max;
 };
 
 inline constexpr std::string_view listen_key = "dns.listen";
@@ -47,6 +49,8 @@ inline constexpr config::Key keys[] = {
     key<&Settings::services>("dns.services", Reload::yes, {0, 256}, refuse_pattern),
     key<&Settings::ttl_s>("dns.ttl_s", Reload::yes, {0, 3600}),
     key<&Settings::negative_ttl_s>("dns.negative_ttl_s", Reload::yes, {0, 3600}),
+    key<&Settings::udp_bytes>("dns.udp_bytes", Reload::yes,
+                              {muster::dns::plain_udp_bytes_max, muster::dns::udp_bytes_max}),
 };
 
 }  // namespace muster::parts::dns

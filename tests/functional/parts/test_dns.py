@@ -68,6 +68,12 @@ class Answers(DnsTest):
                              ["1 25600 80 7f010004.addr.muster."])
         self.assertEqual(metric(self.node, r'muster_dns_responses_total\{code="NOERROR"\}'), 6)
 
+    def test_the_name_of_the_registry_leads_to_consuls_api(self):
+        port = cluster.free_port()
+        self.start(*DNS, "--consul-listen", f"127.0.0.7:{port}")
+        self.assertEqual(dig(self.port, "consul.service.consul").answers, ["127.0.0.7"])
+        self.assertEqual(dig(self.port, "consul.service.consul", "SRV").answers, [f"1 1 {port} 7f000007.addr.consul."])
+
     def test_dig_gets_a_long_answer_by_asking_again_over_tcp(self):
         self.start()
         for number in range(100):

@@ -2,6 +2,8 @@
 """Goal: with the recipes of docs/dns.md, a new instance gets calls and a drained one gets none, while a node is killed,
 and no call fails. Method: glibc, Go, nginx, HAProxy and Caddy call all the time. They run in the namespaces of
 tests/support/isolated, so the recipes keep their addresses. The argument is the program that is built from caller/."""
+import contextlib
+import functools
 import http.client
 import os
 import re
@@ -181,6 +183,49 @@ class Recipes(unittest.TestCase):
 
     def test_more_instances_than_udp_has_room_for(self):
         self.follow(32)
+
+
+class HaproxySizes(unittest.TestCase):
+    """HAProxy reports no error if it uses only some instances."""
+
+    def expect_all(self, endpoints: list[tuple[str, int]], *changes: tuple[str, str]) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        for address in NODES:
+            node = Node(folder, address)
+            node.launch()
+            self.addCleanup(node.stop)
+
+        def register(address: str, port: int) -> None:
+            with contextlib.closing(http.client.HTTPConnection(NODES[0], 8761, timeout=SOON_S)) as connection:
+                connection.request("PUT", f"/v1/services/orders/instances/{address}:{port}", f'{{"address": "{address}"}}')
+                self.assertLess(connection.getresponse().status, 300)
+        for endpoint in endpoints:
+            eventually(SOON_S, functools.partial(register, *endpoint))
+        proxy = next(one for one in programs(folder) if one.name == "haproxy")
+        for old, new in changes:
+            self.assertIn(old, proxy.text)
+            proxy.text = proxy.text.replace(old, new)
+        proxy.text += '    http-request return status 200 content-type text/plain lf-string "%[nbsrv(orders)]"\n'
+        self.enterContext(proxy)
+
+        def uses_all() -> None:
+            self.assertEqual(get("127.0.0.1", proxy.port), str(len(endpoints)))
+        eventually(SOON_S, uses_all)
+        register("10.0.9.9", 8080)  # to see that later answers, in another order, displace none
+        endpoints.append(("10.0.9.9", 8080))
+        eventually(SOON_S, uses_all)
+        self.assertNotIn("going DOWN", proxy.log.read_text(encoding="utf-8"))
+
+    def test_instances_that_share_a_host(self) -> None:
+        self.expect_all([("10.0.1.1", port) for port in range(8080, 8140)])
+
+    def test_the_resolver_of_consuls_users(self) -> None:
+        self.expect_all([(f"10.0.1.{number}", 8080) for number in range(1, 200)],
+                        ("tcp@", ""), ("65535", "8192"), ("orders 100", "orders 250"))
+
+    def test_600_instances(self) -> None:
+        self.expect_all([(f"10.0.{1 + number // 200}.{1 + number % 200}", 8080) for number in range(600)],
+                        ("orders 100", "orders 700"))
 
 
 def main():

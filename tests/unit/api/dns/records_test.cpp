@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "server/api/common/weight.hpp"
 #include "tests/unit/api/dns/fixture.hpp"
 
 namespace muster::test {
@@ -46,7 +47,7 @@ TEST_CASE("weights are read as the clients read them") {
   REQUIRE(cases.size() > 10);
   for (const auto& one : cases) {
     INFO(one.dump());
-    CHECK(api::dns::weight_of(one.at("metadata").value("weight", "")) == one.at("weight").get<unsigned>());
+    CHECK(api::read_weight(one.at("metadata").value("weight", "")) == one.at("weight").get<unsigned>());
   }
 }
 
@@ -84,16 +85,46 @@ TEST_CASE("each instance gives the records that its address and ports allow, and
   CHECK(node.ask(orders, Type::srv).additional.size() == 2);
 }
 
-TEST_CASE("each address comes first sometimes") {
+TEST_CASE("each record comes first sometimes, and the addresses of SRV targets stay the same") {
+  const Type type = GENERATE(Type::a, Type::srv);
   DnsNode node;
-  node.add_many("orders", 4);
+  node.add_many("orders", 25);
+  const Texts additional = node.ask(orders, type).additional;
   std::set<std::string> first;
-  for (int i = 0; i < 50; ++i) first.insert(node.ask(orders).answers.front());
-  CHECK(first.size() == 4);
+  for (int i = 0; i < 300; ++i) {
+    const DnsReply reply = node.ask(orders, type);
+    first.insert(reply.answers.front());
+    REQUIRE(reply.additional == additional);
+  }
+  CHECK(first.size() == 25);
+}
+
+TEST_CASE("a service that has only host names is a CNAME for one of them") {
+  DnsNode node;
+  node.add("orders", "a.example.com");
+  for (const Type type : {Type::a, Type::aaaa, Type::cname})
+    CHECK(node.ask(orders, type).answers == Texts{"orders.service.muster. 5 IN CNAME a.example.com."});
+  CHECK(node.data(orders, Type::srv) == Texts{"1 25600 80 a.example.com."});
+  node.add("orders", "b.example.com");
+  std::set<Texts> seen;
+  for (int i = 0; i < 30; ++i) seen.insert(node.data(orders));
+  CHECK(seen == std::set{Texts{"a.example.com."}, Texts{"b.example.com."}});
+  node.add("orders", "10.0.0.1");
+  CHECK(node.data(orders) == Texts{"10.0.0.1"});
+  CHECK(node.data(orders, Type::aaaa) == Texts{"NODATA"});
+}
+
+TEST_CASE("UDP carries as much as the client offers, up to a limit") {
+  DnsNode node;
+  node.add_many("orders", 500);
+  CHECK(node.send(dns_query(orders, Type::srv, 8192)).answers.size() == 203);
+  CHECK(node.send(dns_query(orders, Type::srv, 65'535)).answers.size() == 408);
 }
 
 TEST_CASE("an answer that does not fit is filled, and marked as truncated") {
   DnsNode node;
+  node.settings.udp_bytes = 1232;
+  node.api.reconfigure(node.settings);
   node.add_many("orders", 100);
   for (const auto& [offered, limit] : {std::pair(0U, 512U), {100, 512}, {800, 800}, {4096, 1232}}) {
     const std::string bytes = node.respond(dns_query(orders, Type::a, offered));
