@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/endpoint.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/model/sorting.hpp"
 #include "proto/nacos/read.hpp"
@@ -221,10 +222,8 @@ OrFailure<MappedHost> to_instance(Host host, const ServiceName& name, const mode
   instance.vip_address = instance.secure_vip_address = name.spelled;
   instance.metadata = std::move(host.metadata);
   normalize(instance.metadata);
-  const auto secure = find_entry(instance.metadata, secure_key);
   instance.port = instance.secure_port = {};
-  (secure != instance.metadata.end() && secure->second == "true" ? instance.secure_port : instance.port) = {
-      host.port, host.port != 0};
+  (model::is_marked_secure(instance.metadata) ? instance.secure_port : instance.port) = {host.port, host.port != 0};
   instance.metadata.emplace_back(spelling_key, name.spelled);
   add_weight(instance.metadata, std::min(host.weight, weight_max));
 
@@ -284,11 +283,12 @@ std::string_view spelling_of(const model::PayloadView& payload, std::string_view
 
 void to_host(const model::PayloadView& payload, const model::MetadataOverrides* overrides, bool spelled,
              std::string_view zone, HostOut& out) {
-  const bool secure = payload.secure_port.enabled && !payload.port.enabled;
+  const model::Endpoint endpoint = model::endpoint_of(payload);
   out.check = payload.check;
   // The address of a persistent instance may be what its name resolves to.
-  out.ip = payload.address.empty() || (spelled && !out.check.empty()) ? payload.host_name : payload.address;
-  out.port = (secure ? payload.secure_port : payload.port).number;
+  const bool shows_name = endpoint.host == payload.host_name || (spelled && !out.check.empty());
+  out.ip = shows_name || payload.address.empty() ? payload.host_name : payload.address;
+  out.port = endpoint.tls ? endpoint.port : payload.port.number;
   out.cluster = spelled ? payload.zone : zone;
   if (out.cluster.empty()) out.cluster = default_cluster;
   out.weight = 1;
@@ -314,7 +314,7 @@ void to_host(const model::PayloadView& payload, const model::MetadataOverrides* 
       if (change.value) out.metadata.emplace_back(key, *change.value);
     }
   }
-  if (secure && find_entry(out.metadata, secure_key) == out.metadata.end())
+  if (endpoint.tls && find_entry(out.metadata, secure_key) == out.metadata.end())
     out.metadata.emplace_back(secure_key, "true");
 }
 

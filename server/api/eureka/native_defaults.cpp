@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proto/eureka/text.hpp"
+#include "proto/model/endpoint.hpp"
 #include "proto/model/ip_address.hpp"
 
 namespace muster::api::eureka {
@@ -104,7 +105,7 @@ void NativeDefaults::apply(model::PayloadView& instance, std::string_view id, st
 /// The paths are those of Spring Cloud's client.
 void NativeDefaults::add_urls(model::PayloadView& instance) {
   constexpr std::string_view health_path = "/actuator/health";
-  const bool secure = instance.secure_port.enabled && !instance.port.enabled;
+  const bool secure = model::needs_tls(instance.port, instance.secure_port);
   const auto complete = [&](std::string_view& url, std::string& buffer, bool with_tls, std::string_view usual_path) {
     if (!is_usable_url(url)) url = usual_path;
     if (url.starts_with('/')) url = instance_url(buffer, instance, with_tls, url);

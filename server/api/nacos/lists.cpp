@@ -12,9 +12,11 @@
 #include <xxhash.h>
 
 #include "proto/model/service_name.hpp"
+#include "server/api/common/weight.hpp"
 #include "server/api/http/content.hpp"
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/values/checked_record.hpp"
+#include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::api::nacos {
@@ -106,6 +108,9 @@ const wire::HostOut* Lists::describe(const core::Entry& entry, const wire::Servi
   wire::to_host(payload_, entry.record.metadata_overrides.get(), !spelling.empty(),
                 core::zone_of(entry.record, payload_), host_);
   host_.id = entry.id;
+  if (host_.weight_is_scaled && core::registered_value(payload_, "consul-weights"))
+    host_.weight =
+        std::min(static_cast<double>(current_weight(entry.record, payload_)) / usual_weight, wire::weight_max);
   // A check with a TTL records its failure as the reported status.
   const bool has_failed = !host_.of_nacos && !host_.check.empty() && entry.visible == core::Status::down;
   host_.dead = entry.presumed_dead() || core::is_unreachable(entry.record) || has_failed;

@@ -44,7 +44,7 @@ void PrometheusApi::handle(const Request& request, Responder& responder) {
   if (!services) return responder.respond(failure(400, "The only parameter is service=NAME, which may be repeated."));
   std::vector<core::Slice> instances;
   if (!collect(*services, instances) || !registry_.ready() || is_refilling(registry_))
-    if (const std::string_view doubt = doubt_about_absence(registry_, false); !doubt.empty())
+    if (const std::string_view doubt = doubt_about_absence(registry_, !instances.empty()); !doubt.empty())
       return responder.respond(failure(503, "The list may be incomplete: " + std::string(doubt) + "."));
   encode(admitted, responder, std::move(instances));
 }

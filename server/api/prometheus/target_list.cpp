@@ -7,6 +7,8 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/check.hpp"
+#include "proto/model/endpoint.hpp"
+#include "proto/model/peer_address.hpp"
 #include "proto/v1/json_writer.hpp"
 
 namespace muster::api::prometheus {
@@ -40,13 +42,12 @@ std::string port_text(model::Port port) {
 }
 
 void write_target(muster::v1::JsonWriter& out, const core::Entry& entry, const model::PayloadView& payload) {
-  const std::string port = port_text(payload.port), secure_port = port_text(payload.secure_port);
-  std::string host(payload.address.empty() ? payload.host_name : payload.address);
-  if (host.empty() || (port.empty() && secure_port.empty())) return;
-  if (host.find(':') != std::string::npos && !host.starts_with('[')) host = '[' + host + ']';
-  out.open_object().key("targets").open_array().text(host + ':' + (port.empty() ? secure_port : port)).close_array();
+  const model::Endpoint endpoint = model::endpoint_of(payload);
+  if (endpoint.host.empty() || endpoint.port == 0) return;
+  const std::string target = model::host_in_url(std::string(endpoint.host)) + ':' + std::to_string(endpoint.port);
+  out.open_object().key("targets").open_array().text(target).close_array();
   out.key("labels").open_object();
-  if (port.empty()) out.text("__scheme__", "https");
+  if (endpoint.tls) out.text("__scheme__", "https");
   out.text("__meta_muster_service", *entry.service)
       .text("__meta_muster_id", entry.id)
       .text("__meta_muster_status", model::to_string(entry.visible))
@@ -55,8 +56,8 @@ void write_target(muster::v1::JsonWriter& out, const core::Entry& entry, const m
       .text("__meta_muster_host_name", payload.host_name)
       .text("__meta_muster_check",
             payload.check.empty() ? "" : model::to_string(model::read_stored_check(payload.check).kind))
-      .text("__meta_muster_port", port)
-      .text("__meta_muster_secure_port", secure_port);
+      .text("__meta_muster_port", port_text(payload.port))
+      .text("__meta_muster_secure_port", port_text(payload.secure_port));
   write_metadata(out, entry.record, payload);
   out.close_object().close_object();
 }

@@ -30,6 +30,12 @@ class Targets(unittest.TestCase):
     def test_it_is_off_by_default(self):
         self.assertEqual(self.enterContext(musterd.Daemon()).get(TARGETS).status, 404)
 
+    def test_a_service_that_a_new_cluster_lacks_does_not_hold_back_another(self):
+        node = self.enterContext(musterd.Daemon(config=ON))
+        register(node, "a", "one", port=80)
+        reply = node.get(TARGETS + "?service=a&service=later")
+        self.assertEqual((reply.status, len(reply.json())), (200, 1))
+
     def test_targets_have_a_usable_port_and_can_be_selected(self):
         node = self.enterContext(musterd.Daemon(config=ON + "[lease]\ninterval_s = 1\n"))
         self.assertEqual(node.get(TARGETS).status, 503)
