@@ -42,6 +42,7 @@ need_consul_libraries() {
   fi
   # Neither Debian nor conda-forge has consul-template.
   (cd "$source/go" && GOFLAGS=-mod=readonly go build -o "$target/go-program" . &&
+    GOFLAGS=-mod=readonly go build -o "$target/gokit" ./gokit &&
     GOFLAGS=-mod=readonly go build -o "$target/consul-template" github.com/hashicorp/consul-template)
 }
 
@@ -49,7 +50,8 @@ run_consul_programs() {
   need_packages iproute2
   need_conda_programs consul=1.7.3 prometheus=2.34.0 traefik=3.7.1
   need_consul_libraries
-  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_programs.py"
+  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_programs.py" || return
+  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_frameworks.py"
 }
 
 # need_consul_spring NAME CLIENT BOOT CLOUD

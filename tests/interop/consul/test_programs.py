@@ -85,6 +85,9 @@ class Readers(ProgramsTest):
             if number < 4:
                 Consul(8500, target.address).register("web", Port=target.port)
         native = self.register("web", "n", address="127.0.0.4", port=targets[4].port)
+        idle = self.enterContext(HttpTarget(address="127.0.0.5"))  # nobody may list or call it
+        self.register("web", "idle", address=idle.address, port=idle.port, metadata={"weight": "0"})
+        self.register("prod@@shop@@providers:stock:", "odd", address=idle.address, port=idle.port, status="DOWN")
         proxy = self.enterContext(traefik(self.folder))
         prometheus, rendered = self.start_prometheus(), self.start_template()
 

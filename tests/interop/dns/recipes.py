@@ -197,7 +197,8 @@ class HaproxySizes(unittest.TestCase):
 
         def register(address: str, port: int) -> None:
             with contextlib.closing(http.client.HTTPConnection(NODES[0], 8761, timeout=SOON_S)) as connection:
-                connection.request("PUT", f"/v1/services/orders/instances/{address}:{port}", f'{{"address": "{address}"}}')
+                connection.request("PUT", f"/v1/services/orders/instances/{address}:{port}",
+                                   f'{{"address": "{address}"}}')
                 self.assertLess(connection.getresponse().status, 300)
         for endpoint in endpoints:
             eventually(SOON_S, functools.partial(register, *endpoint))

@@ -4,7 +4,11 @@ go 1.26.7
 
 tool github.com/hashicorp/consul-template
 
-require github.com/hashicorp/consul/api v1.34.5
+require (
+	github.com/go-kit/kit v0.13.0
+	github.com/go-kit/log v0.2.0
+	github.com/hashicorp/consul/api v1.34.5
+)
 
 require (
 	dario.cat/mergo v1.0.2 // indirect
@@ -18,6 +22,7 @@ require (
 	github.com/davecgh/go-spew v1.1.2-0.20180830191138-d8f796af33cc // indirect
 	github.com/fatih/color v1.19.0 // indirect
 	github.com/go-jose/go-jose/v4 v4.1.1 // indirect
+	github.com/go-logfmt/logfmt v0.5.1 // indirect
 	github.com/go-viper/mapstructure/v2 v2.5.0 // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/gorilla/websocket v1.5.0 // indirect
