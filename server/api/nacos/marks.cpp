@@ -51,6 +51,15 @@ bool has_override_ended_with_instance(const core::Record& record) {
          record.override_->version == record.tombstone->version();
 }
 
+/// Otherwise a peer has ended it for a restart that has not arrived here yet, and that will inherit the mark.
+bool has_caller_ended_override(core::Record record) {
+  if (!record.override_->ends) return true;
+  auto as_set = std::make_shared<core::Override>(*record.override_);
+  as_set->value = core::Status::out_of_service;
+  record.override_ = std::move(as_set);
+  return core::has_ended_override(record);
+}
+
 constexpr const char* disabled_reason = "disabled through Nacos's API";
 
 core::SetOverride disabling(const core::Entry& entry) {
@@ -156,7 +165,7 @@ std::vector<core::Command> after_end_of_override(const core::Entry& entry) {
   const bool has_run_out = record.override_->ends && !record.override_->ends_with_cancel;
   if (has_run_out || has_override_ended_with_instance(record))
     add_status_command(entry, /*of_nacos=*/true, /*enabled=*/false, out);
-  else
+  else if (has_caller_ended_override(record))
     out.emplace_back(core::UndoMetadata{entry.key(), {std::string(wire::enabled_key)}});
   return out;
 }

@@ -3,6 +3,8 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
+#include "server/api/nacos/marks.hpp"
+#include "server/core/values/status_rules.hpp"
 #include "tests/unit/api/nacos/fixture.hpp"
 
 namespace muster::test::nacos {
@@ -107,6 +109,17 @@ TEST_CASE("a disabled instance stays so when a drain runs out") {
   CHECK(node.hosts("Orders").empty() == stays_disabled);
   node.write("PUT", "");
   CHECK(node.hosts("Orders").size() == 1);
+}
+
+TEST_CASE("a peer's end of the override ends the mark only if a caller has asked for it") {
+  Marked node;
+  node.write("PUT", "enabled=false");
+  core::Entry entry = *node.registry.core().instance(node.key).entry;
+  const core::Version of_peer{core::newest(entry.record).clock + 1, {2, 1}};
+  core::clear_override(entry.record, of_peer);
+  CHECK(api::nacos::after_end_of_override(entry).empty());
+  core::end_unseen_override(entry.record, "disabled", of_peer);
+  CHECK(api::nacos::after_end_of_override(entry).size() == 1);
 }
 
 TEST_CASE("only an update with a weight replaces one that muster's command has set") {
