@@ -115,7 +115,9 @@ core::Effects Machine::handle(core::Event event) {
 void Machine::probe(const core::Probe& probe, std::uint64_t boot) {
   const core::ProbeResult result = connect_ ? connect_(probe.target) : core::ProbeResult::unknown;
   const bool again = result == core::ProbeResult::refused && probe.attempts > 1;
-  const Time delay = again ? 100ms : result == core::ProbeResult::unknown ? 500ms : 1ms;
+  const Time delay = again                                                                      ? 100ms
+                     : result == core::ProbeResult::unknown && has_route_(probe.target.address) ? 500ms
+                                                                                                : 1ms;
   schedule_.after(delay, [this, next = probe, boot, result, again]() mutable {
     if (!alive() || settings_.origin.boot != boot) return;
     --next.attempts;
@@ -125,7 +127,7 @@ void Machine::probe(const core::Probe& probe, std::uint64_t boot) {
 
 void Machine::check(const core::CheckRun& run) {
   const model::CheckResult result = check_ ? check_(run.target) : model::CheckResult{model::CheckOutcome::timed_out};
-  const Time timeout = std::chrono::seconds(run.target.check.timeout_s);
+  const Time timeout = has_route_(run.target.address) ? std::chrono::seconds(run.target.check.timeout_s) : 1ms;
   schedule_.after(result.is_silence() ? timeout : 1ms, [this, id = run.id, result, boot = settings_.origin.boot] {
     if (settings_.origin.boot == boot) deliver(core::Checked{id, result});
   });

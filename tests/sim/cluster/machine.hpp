@@ -65,6 +65,8 @@ class Machine {
   void connect_by(Connect connect) { connect_ = std::move(connect); }
   /// Without this, all checks time out.
   void check_by(Check check) { check_ = std::move(check); }
+  /// Probes and checks of an address without a route fail at once. Without this, all addresses have one.
+  void route_by(std::function<bool(const std::string& address)> has_route) { has_route_ = std::move(has_route); }
 
   /// Delivers the event at once, or when a paused process continues.
   void deliver(core::Event event);
@@ -94,6 +96,7 @@ class Machine {
   Post post_;
   Connect connect_;
   Check check_;
+  std::function<bool(const std::string&)> has_route_ = [](const std::string&) { return true; };
   Disk disk_;
   DiskHealth disk_health_ = DiskHealth::works;
   EffectsHash effects_hash_;

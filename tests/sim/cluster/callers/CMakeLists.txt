@@ -6,8 +6,10 @@ add_library(muster_sim_callers OBJECT
   instance.cpp
   judge.cpp
   kinds.cpp
+  limits.cpp
   nodes.cpp
   route.cpp
+  scenes.cpp
   site.cpp
   trial.cpp
 )
@@ -22,5 +24,6 @@ add_dependencies(simulators sim_callers)
 muster_test_program(sim_callers_tests TEST callers LABELS sim
   LIBRARIES muster_sim_callers muster_sim
   DEFINITIONS BASELINE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/baseline.txt"
+              RELEASE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/release/figures.txt"
   SOURCES goals_test.cpp judge_test.cpp
 )

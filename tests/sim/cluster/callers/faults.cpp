@@ -18,7 +18,7 @@ std::string named(const Instances& instances) {
 }
 
 std::string named(Path path) {
-  return path == Path::silent ? "dropped" : "rejected";
+  return path == Path::silent ? "dropped" : path == Path::no_route ? "not routed" : "rejected";
 }
 
 bool is_among(const Host& host, const Instances& instances) {
@@ -133,6 +133,25 @@ void Faults::vanish(const Instances& instances) const {
 void Faults::freeze(const Instances& instances) const {
   during(named(instances) + " are frozen", for_each(site_, instances, &Instance::freeze),
          for_each(site_, instances, &Instance::thaw));
+}
+
+void Faults::kill_containers(const Instances& instances, Time refusing, Path afterwards) const {
+  part(0s, 24h).kill(instances);
+  part(refusing, 24h)
+      .block((afterwards == Path::silent ? "nothing answers for " : "no route leads to ") + named(instances),
+             [=](const Host&, const Host& to) { return is_among(to, instances) ? afterwards : Path::open; });
+}
+
+void Faults::reuse_addresses(const Instances& instances, std::size_t service) const {
+  at_beginning('s' + std::to_string(service) + " gets the addresses of " + named(instances), [=](Site& site) {
+    for (std::size_t i = 0; i < instances.size(); ++i)
+      if (instances[i]) site.deploy_at(service, site.instances()[i].host());
+  });
+}
+
+void Faults::at_beginning(const std::string& what, std::function<void(Site&)> action) const {
+  if (story_) *story_ << "at " << in_seconds(begin_) << ": " << what << '\n';
+  site_.nodes().schedule().at(begin_, [&site = site_, action = std::move(action)] { action(site); });
 }
 
 void Faults::replace(std::size_t service) const {

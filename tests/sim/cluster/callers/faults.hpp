@@ -39,6 +39,11 @@ class Faults {
   void kill(const Instances& instances) const;
   void vanish(const Instances& instances) const;  ///< their hosts stop without a sign
   void freeze(const Instances& instances) const;
+  /// Kills them for good. Their connections close, their ports refuse for a moment, and then their addresses are gone.
+  void kill_containers(const Instances& instances, Time refusing, Path afterwards) const;
+  /// New instances of `service` get their addresses.
+  void reuse_addresses(const Instances& instances, std::size_t service) const;
+  void at_beginning(const std::string& what, std::function<void(Site&)> action) const;
   /// Replaces the instances that serve, one after another. Each leaves some time after its successor has started.
   void replace(std::size_t service) const;
 

@@ -6,10 +6,17 @@
 #include <stdexcept>
 #include <tuple>
 
-#include "tests/sim/cluster/callers/kinds.hpp"
+#include "tests/sim/cluster/callers/scenes.hpp"
 
 namespace muster::sim::callers {
 namespace {
+
+bool is_selected(std::string_view kind, std::string_view which) {
+  if (which == "scenes") return find_scene(kind) != nullptr;
+  if (which == "+leases") return find_scene(kind) == nullptr && kind.find('+') == std::string_view::npos;
+  if (which.starts_with('+')) return kind.ends_with(which);
+  return which.empty() || kind == which;
+}
 
 std::string rounded(double seconds) {
   return std::to_string(std::llround(seconds));
@@ -17,7 +24,7 @@ std::string rounded(double seconds) {
 
 std::string row_name(const std::string& kind, bool probes) {
   std::ostringstream out;
-  out << std::left << std::setw(21) << kind << std::setw(10) << (probes ? "probes" : "no-probes");
+  out << std::left << std::setw(30) << kind << std::setw(10) << (probes ? "probes" : "no-probes");
   return out.str();
 }
 
@@ -52,18 +59,11 @@ void print_worse_cells(std::ostream& out, const Figures& before, const Figures& 
 
 }  // namespace
 
-Figures measure(std::uint64_t seeds, std::string_view kind) {
+Figures measure(std::uint64_t seeds, std::string_view which) {
   Figures figures;
-  const auto run_all = [&](std::string_view name) {
-    for (const bool probes : {false, true})
-      for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-        const Trial trial{std::string(name), probes, seed};
-        figures[trial] = run(trial);
-      }
-  };
-  if (!kind.empty()) run_all(kind);
-  for (const Kind& each : kinds())
-    if (kind.empty()) run_all(each.name);
+  for (const Trial& trial : all_trials(seeds))
+    if (is_selected(trial.kind, which)) figures[trial] = run(trial);
+  if (figures.empty()) throw std::invalid_argument("no trial matches these seeds and '" + std::string(which) + "'");
   return figures;
 }
 
@@ -107,7 +107,7 @@ void print_table(std::ostream& out, const Figures& figures) {
   std::map<std::pair<std::string, bool>, Harms> rows;
   for (const auto& [trial, harms] : figures)
     for (const std::size_t size : service_sizes) rows[{trial.kind, trial.probes}][size] += harm_of(harms, size);
-  out << "seconds missing/dead UP/empty  ";
+  out << "seconds missing/dead UP/empty           ";
   for (const std::size_t size : service_sizes) out << std::setw(width) << "size " + std::to_string(size);
   for (const auto& [key, harms] : rows) {
     out << '\n' << row_name(key.first, key.second);
@@ -130,7 +130,7 @@ bool print_comparison(std::ostream& out, const Figures& before, const Figures& n
   }
   const Totals earlier = totals(same_trials);
   bool holds = true;
-  out << "seconds, before -> now         ";
+  out << "seconds, before -> now                  ";
   for (const char* title : {"missing", "of it, returning", "dead UP", "empty"}) out << std::setw(width) << title;
   out << '\n';
   for (const auto& [key, is] : totals(now)) {

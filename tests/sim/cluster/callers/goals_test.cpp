@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/callers/faults.hpp"
-#include "tests/sim/cluster/callers/figures.hpp"
+#include "tests/sim/cluster/callers/limits.hpp"
 
 // Goal: callers lose the dead soon where probes allow it, and keep the living at least as well as without that.
 // Method: the judge watches named faults with a lease of 10 s, and the random faults whose figures baseline.txt has.
@@ -27,6 +27,14 @@ Instances everybody(Site& site) {
   Instances all;
   for (const Instance& instance : site.instances()) all.set(instance.host().number);
   return all;
+}
+
+void check_beside_release(const Figures& figures) {
+  std::ifstream file(RELEASE_FILE);
+  std::ostringstream table;
+  const bool within_limits = print_verdicts(table, read_figures(file), figures);
+  INFO(table.str());
+  CHECK(within_limits);
 }
 
 }  // namespace
@@ -104,7 +112,7 @@ TEST_CASE("no kind of fault leaves services empty for longer than in the baselin
   std::ifstream file(BASELINE_FILE);
   const Figures baseline = read_figures(file);
   REQUIRE_FALSE(baseline.empty());
-  const Figures figures = measure(baseline.rbegin()->first.seed);
+  const Figures figures = measure(baseline.rbegin()->first.seed, "+leases");
   std::ostringstream table;
   print_comparison(table, baseline, figures);
   INFO(table.str() << "To see what happens in a trial, run: sim_callers story KIND probes|no-probes SEED");
@@ -118,6 +126,11 @@ TEST_CASE("no kind of fault leaves services empty for longer than in the baselin
   }
   CAPTURE(missing_more, empty_longer);
   CHECK((missing_more.empty() && empty_longer.empty()));
+  check_beside_release(figures);
+}
+
+TEST_CASE("the scenes of containers, checks and TTLs keep their limits beside 0.3.0") {
+  check_beside_release(measure(2, "scenes"));
 }
 
 }  // namespace muster::sim::callers

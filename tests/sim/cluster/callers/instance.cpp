@@ -17,6 +17,12 @@ model::NodeChoice node_choice_of(Api api) {
   return api == Api::eureka ? model::NodeChoice::sticky : model::NodeChoice::any;
 }
 
+model::Check check_of(const InstanceOptions& options) {
+  if (options.health == Health::ttl)
+    return {.kind = model::CheckKind::ttl, .interval_s = options.lease.duration_s, .id = "ttl"};
+  return {.kind = model::CheckKind::http, .interval_s = options.lease.interval_s, .timeout_s = 1, .path = "/"};
+}
+
 }  // namespace
 
 Instance::Instance(Nodes& nodes, InstanceOptions options, Random random)
@@ -55,17 +61,25 @@ void Instance::leave() {
 
 void Instance::act_after(Time delay) {
   nodes_.schedule().after(delay, [this, plan = ++plan_] {
-    if (plan == plan_ && serves()) act();
+    if (plan == plan_ && kills_ == 0 && freezes_ == 0) act();
   });
 }
 
 void Instance::act() {
+  if (registered_ && options_.health == Health::check) return;
   const auto request = [this, renews = registered_](std::size_t node) {
+    if (renews && options_.health == Health::ttl) return pass_ttl(node);
     // A registration over gRPC belongs to its connection.
     const bool moved = options_.manner == Manner::nacos_grpc && route_.connection(node) != registered_over_;
     return renews && !moved ? renew(node) : enrol(node);
   };
-  route_.send(request, [this](bool served) { act_after(pause_after(served)); });
+  route_.send(request, [this](bool served) {
+    act_after(pause_after(served));
+    if (!closes_idle_) return;
+    nodes_.schedule().after(1s, [this, plan = plan_] {
+      if (plan == plan_) route_.close_all();
+    });
+  });
 }
 
 Time Instance::pause_after(bool served) {
@@ -81,6 +95,10 @@ core::Register Instance::registration() const {
   instance.host_name = instance.address = host().address();
   instance.port = {8080, true};
   if (options_.names_zone) instance.zone = "zone" + std::to_string(host().zone);
+  if (options_.health != Health::lease) {
+    instance.check = model::stored_check(check_of(options_));
+    return {.key = key_, .payload = model::pack(instance), .new_incarnation = true};
+  }
   instance.native = api != Api::eureka;
   instance.node_choice = node_choice_of(api);
   core::Register command;
@@ -117,7 +135,15 @@ Response Instance::renew(std::size_t node) {
   return registered_ && is_sent_away(node) ? Response::failed : response;
 }
 
+Response Instance::pass_ttl(std::size_t node) {
+  const auto report = std::make_shared<const core::CheckReport>(core::CheckReport{check_of(options_).id});
+  const auto outcome = ask(node, core::Renew{.key = key_, .report = report});
+  if (outcome && outcome->result == core::Result::unknown_instance) registered_ = false;
+  return response_of(node, outcome);
+}
+
 bool Instance::is_sent_away(std::size_t node) {
+  if (options_.health != Health::lease) return false;
   Door& door = nodes_.door(node);
   const core::Monotonic now = nodes_.machine(node).now().monotonic;
   if (options_.manner == Manner::nacos_grpc) return door.closes(host().address(), route_.connection(node), now);
@@ -128,9 +154,12 @@ bool Instance::is_sent_away(std::size_t node) {
 
 std::optional<core::Outcome> Instance::ask(std::size_t node, core::Command command) {
   auto caller = std::make_shared<core::Caller>();
-  caller->address = options_.behind_nat ? "192.0.2.1" : host().address();
+  const bool proxied = options_.manner == Manner::proxied;
+  // The nodes know only every second proxy as one.
+  caller->behind_proxy = proxied && host().number % 2 == 0;
+  caller->address = options_.behind_nat || proxied ? "192.0.2.1" : host().address();
   caller->connection = route_.connection(node);
-  caller->keeps_connection = options_.manner == Manner::nacos_grpc;
+  caller->keeps_connection = options_.manner == Manner::nacos_grpc && options_.health == Health::lease;
   return nodes_.machine(node).ask(std::move(command), std::move(caller));
 }
 

@@ -10,6 +10,9 @@
 
 namespace muster::sim::callers {
 
+/// How nodes learn that an instance lives. A check has the interval of the lease terms, and a TTL their duration.
+enum class Health : std::uint8_t { lease, check, ttl };
+
 struct InstanceOptions {
   Host host;
   std::string service;
@@ -18,6 +21,7 @@ struct InstanceOptions {
   model::LeaseTerms lease;
   bool names_zone = true;
   bool behind_nat = false;  ///< nodes see another address than the one that it registers
+  Health health = Health::lease;
 };
 
 /// A program that serves on a port, and keeps itself registered. Its id is the number of its host. Faults may overlap:
@@ -32,10 +36,14 @@ class Instance {
   void freeze();  ///< its port stays open
   void thaw();
   void leave();  ///< cancels its registration, and ends for good
+  /// From now on it closes its connections a second after each request, unless it uses gRPC.
+  void close_idle_connections() { closes_idle_ = options_.manner != Manner::nacos_grpc; }
+  /// Its port refuses for this time, although it registers and renews.
+  void open_port_after(Time delay) { port_opens_ = nodes_.now() + delay; }
 
   const InstanceOptions& options() const { return options_; }
   const Host& host() const { return options_.host; }
-  bool listens() const { return kills_ == 0; }
+  bool listens() const { return kills_ == 0 && nodes_.now() >= port_opens_; }
   bool serves() const { return listens() && freezes_ == 0; }
 
  private:
@@ -45,6 +53,7 @@ class Instance {
   core::Register registration() const;
   Response enrol(std::size_t node);
   Response renew(std::size_t node);
+  Response pass_ttl(std::size_t node);
   bool is_sent_away(std::size_t node);
   std::optional<core::Outcome> ask(std::size_t node, core::Command command);
   Response response_of(std::size_t node, const std::optional<core::Outcome>& outcome);
@@ -58,6 +67,8 @@ class Instance {
   unsigned freezes_ = 0;
   std::uint64_t plan_ = 0;     ///< the number of the latest timer; earlier timers are ignored
   core::WallMs dated_ms_ = 0;  ///< the incarnation, or Eureka's dirty timestamp
+  Time port_opens_{0};
+  bool closes_idle_ = false;
   bool registered_ = false;
   std::uint64_t registered_over_ = 0;  ///< a connection
 };

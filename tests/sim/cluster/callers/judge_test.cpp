@@ -3,7 +3,7 @@
 #include <sstream>
 
 #include "tests/sim/cluster/callers/faults.hpp"
-#include "tests/sim/cluster/callers/figures.hpp"
+#include "tests/sim/cluster/callers/limits.hpp"
 
 // Goal: the judge counts what callers suffer, and a comparison finds a core that misses more.
 // Method: faults whose harm follows from the lease alone, since probes and self-preservation are of no use in them.
@@ -24,7 +24,8 @@ Figures parsed(const std::string& text) {
 }  // namespace
 
 TEST_CASE("without a fault, no caller suffers") {
-  Site site({.services = {1, 10}});
+  const Health health = GENERATE(Health::lease, Health::check, Health::ttl);
+  Site site({.services = {1, 10}, .health = health});
   CHECK(Judge(site).watch(30s) == std::vector<Harm>(2));
 }
 
@@ -84,6 +85,21 @@ TEST_CASE("a comparison fails if a kind misses more, and names the seed") {
   CHECK(print_comparison(out, before, parsed("a probes 1  10 9 0 0 5\n")));
   CHECK_THAT(out.str(), Catch::Contains("size 10: missing 4 -> 5, most in seed 2"));
   CHECK_THROWS(print_comparison(out, before, parsed("a probes 3\n")));
+}
+
+TEST_CASE("each kind is held to its own limits") {
+  const auto holds = [](const std::string& kind, const std::string& harm) {
+    std::ostringstream out;
+    return print_verdicts(out, parsed(kind + " probes 1  10 100 1000 0 0"), parsed(kind + " probes 1  10 " + harm));
+  };
+  CHECK(holds("container-killed", "101 100 0 0"));
+  CHECK_FALSE(holds("container-killed", "100 101 0 0"));
+  CHECK_FALSE(holds("container-killed", "103 0 0 0"));
+  CHECK(holds("node-dies", "100 1000 0 0"));
+  CHECK_FALSE(holds("node-dies", "100 1200 0 0"));
+  CHECK_FALSE(holds("policy-drops", "0.25 0 0 0.25"));
+  CHECK(holds("firewall-spares-checked", "900 0 0 0"));
+  CHECK_FALSE(holds("firewall-spares-checked", "900 0 0.25 0"));
 }
 
 }  // namespace muster::sim::callers

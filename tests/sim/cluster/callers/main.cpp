@@ -5,13 +5,14 @@
 #include <string>
 #include <vector>
 
-#include "tests/sim/cluster/callers/figures.hpp"
+#include "tests/sim/cluster/callers/limits.hpp"
 
 namespace muster::sim::callers {
 namespace {
 
 constexpr std::string_view usage = R"(usage: sim_callers COMMAND
-  measure SEEDS [KIND]                print the figures of each trial
+  measure SEEDS [KIND]                print the figures of each trial; KIND may also be scenes, +leases, +checks or +ttls
+  judge RELEASE NOW                   compare with the figures of 0.3.0; exit with 1 if NOW exceeds a limit
   table FILE                          sum such figures by kind of fault and size of service
   compare BEFORE NOW                  compare two files; exit with 1 if NOW misses more in a kind
   story KIND probes|no-probes SEED    print what happens in one trial
@@ -33,6 +34,8 @@ int execute(const std::vector<std::string>& words) {
     print_table(std::cout, figures_in(words[1]));
   } else if (is("compare", 2)) {
     return print_comparison(std::cout, figures_in(words[1]), figures_in(words[2])) ? 0 : 1;
+  } else if (is("judge", 2)) {
+    return print_verdicts(std::cout, figures_in(words[1]), figures_in(words[2])) ? 0 : 1;
   } else if (is("story", 3) && (words[2] == "probes" || words[2] == "no-probes")) {
     const Trial trial{words[1], words[2] == "probes", std::stoull(words[3])};
     write_figures(std::cout, {{trial, run(trial, &std::cout)}});

@@ -7,7 +7,8 @@ namespace muster::sim::callers {
 
 std::string Host::address() const {
   const std::size_t network = 10 * static_cast<std::size_t>(role) + zone;
-  return "10." + std::to_string(network) + '.' + std::to_string(rack) + '.' + std::to_string(number + 1);
+  return "10." + std::to_string(network) + '.' + std::to_string(rack) + '.' +
+         std::to_string(address_of.value_or(number) + 1);
 }
 
 Nodes::Nodes(const ClusterOptions& options)

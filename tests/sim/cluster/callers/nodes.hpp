@@ -21,13 +21,14 @@ struct Host {
   Role role = Role::node;
   std::size_t number = 0;  ///< among the hosts of its role
   std::size_t zone = 0;
-  std::size_t rack = 0;  ///< each rack of a zone is a subnet
+  std::size_t rack = 0;                        ///< each rack of a zone is a subnet
+  std::optional<std::size_t> address_of = {};  ///< the number of an earlier host in its rack, whose address it has
 
   std::string address() const;
 };
 
 /// What happens to a connection, from the best to the worst.
-enum class Path : std::uint8_t { open, rejected, silent };
+enum class Path : std::uint8_t { open, rejected, no_route, silent };
 
 /// A fault of the network: what it does to the connections that one host opens to another.
 using Obstacle = std::function<Path(const Host& from, const Host& to)>;

@@ -9,6 +9,7 @@ namespace {
 constexpr std::size_t attempts_max = 3;  ///< of muster's and Eureka's clients
 constexpr Time retransmission = 250ms;
 constexpr Time quarantine = 1s, quarantine_max = 60s;
+constexpr Time proxy_keeps_node = 20s;
 
 }  // namespace
 
@@ -26,9 +27,13 @@ void Route::send(Ask ask, Done done) {
 
 void Route::reset() {
   abandon();
-  for (const std::size_t node : order_) close(node);
+  close_all();
   known_.assign(known_.size(), {});
   current_.reset();
+}
+
+void Route::close_all() {
+  for (const std::size_t node : order_) close(node);
 }
 
 std::uint64_t Route::connection(std::size_t node) {
@@ -38,6 +43,13 @@ std::uint64_t Route::connection(std::size_t node) {
 
 std::vector<std::size_t> Route::candidates() {
   if (manner_ == Manner::eureka) return eureka_candidates();
+  if (manner_ == Manner::proxied) {
+    if (nodes_.now() >= proxy_picks_at_) {
+      last_ = random_.below(order_.size());
+      proxy_picks_at_ = nodes_.now() + proxy_keeps_node;
+    }
+    return {order_[last_]};
+  }
   std::vector<std::size_t> out = order_;
   if (manner_ == Manner::muster) {
     std::stable_partition(out.begin(), out.end(), [this](std::size_t node) { return !avoids(node); });

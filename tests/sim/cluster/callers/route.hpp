@@ -16,6 +16,7 @@ enum class Manner : std::uint8_t {
   eureka,      ///< the last node that worked; after a failure, it begins again at the top of its list
   nacos_http,  ///< a random node, then the following ones
   nacos_grpc,  ///< the node of its connection, then the following ones
+  proxied,     ///< a proxy picks a random node now and then; it does not retry, and does not notice a lost node
 };
 
 enum class Response : std::uint8_t { served, served_isolated, failed };
@@ -35,6 +36,8 @@ class Route {
   void abandon() { ++request_; }
   /// Closes all connections, and forgets which nodes have failed.
   void reset();
+  /// Closes all connections, as a pool does with idle ones.
+  void close_all();
 
   /// The number of the connection to a node. It changes after each failure.
   std::uint64_t connection(std::size_t node);
@@ -65,6 +68,7 @@ class Route {
   std::vector<Known> known_;
   std::optional<std::size_t> current_;  ///< the node that served last, unless one has failed since
   std::size_t last_ = 0;                ///< the place in `order_` of the node that served last
+  Time proxy_picks_at_{0};
 
   std::uint64_t request_ = 0;
   Ask ask_;

@@ -8,7 +8,9 @@
 namespace muster::sim::callers {
 namespace {
 
-constexpr std::array manner_names{"muster's", "Eureka's", "Nacos's HTTP", "Nacos's gRPC"};
+constexpr std::array manner_names{"muster's", "Eureka's", "Nacos's HTTP", "Nacos's gRPC", "proxied"};
+constexpr std::size_t direct_manners = 4;
+constexpr std::array health_names{"lease", "check", "TTL"};
 constexpr std::array probes_names{"work", "are disabled", "are not allowed behind NAT", "are dropped by a firewall"};
 
 ClusterOptions cluster_options(const SiteOptions& site) {
@@ -16,6 +18,7 @@ ClusterOptions cluster_options(const SiteOptions& site) {
   options.seed = site.seed;
   options.machines = site.nodes;
   options.settings.crash_detection.enabled = site.probes != Probes::disabled;
+  if (const auto all = model::parse_ip_network("10.0.0.0/8")) options.settings.checks.allow = {*all};
   options.snapshot_period = std::chrono::seconds(site.lease.interval_s) * 2;
   return options;
 }
@@ -26,8 +29,8 @@ std::string SiteOptions::describe() const {
   std::ostringstream out;
   out << nodes << " nodes; services of";
   for (const std::size_t size : services) out << ' ' << size;
-  out << "; lease " << lease.interval_s << '/' << lease.duration_s << " s; probes "
-      << probes_names.at(static_cast<std::size_t>(probes)) << "; "
+  out << "; " << health_names.at(static_cast<std::size_t>(health)) << ' ' << lease.interval_s << '/' << lease.duration_s
+      << " s; probes " << probes_names.at(static_cast<std::size_t>(probes)) << "; "
       << (manner ? manner_names.at(static_cast<std::size_t>(*manner)) : "mixed") << " clients"
       << (prefer_own_zone ? " that prefer their zone" : "") << ", of which " << one_node_permille / 10
       << " % know one node" << (name_zones ? "" : "; zones have no names");
@@ -39,8 +42,13 @@ Site::Site(SiteOptions options)
       random_(~options_.seed),
       nodes_(cluster_options(options_)),
       members_(options_.services.size()) {
-  for (std::size_t node = 0; node < nodes_.size(); ++node)
+  for (std::size_t node = 0; node < nodes_.size(); ++node) {
     nodes_.machine(node).connect_by([this, node](const core::ProbeTarget& target) { return probe(node, target); });
+    nodes_.machine(node).check_by(
+        [this, node](const core::CheckTarget& target) { return model::CheckResult{check(node, target)}; });
+    nodes_.machine(node).route_by(
+        [this, node](const std::string& address) { return path_to(node, address) != Path::no_route; });
+  }
   run_for(4s);  // until all nodes are ready
   for (std::size_t service = 0; service < options_.services.size(); ++service) {
     names_.push_back("s" + std::to_string(service));
@@ -54,20 +62,34 @@ Site::Site(SiteOptions options)
   run_for(interval());
 }
 
-void Site::deploy(std::size_t service, std::size_t zone) {
-  add(service, zone).start();
+Instance& Site::deploy(std::size_t service, std::size_t zone) {
+  Instance& instance = add(service, zone);
+  instance.start();
+  return instance;
+}
+
+Instance& Site::deploy_at(std::size_t service, const Host& earlier) {
+  Instance& instance = add(service, {Role::instance, instances_.size(), earlier.zone, earlier.rack,
+                                     earlier.address_of.value_or(earlier.number)});
+  instance.start();
+  return instance;
 }
 
 Instance& Site::add(std::size_t service, std::size_t zone) {
+  return add(service, {Role::instance, instances_.size(), zone, random_.below(2)});
+}
+
+Instance& Site::add(std::size_t service, const Host& host) {
   InstanceOptions options;
-  options.host = {Role::instance, instances_.size(), zone, random_.below(2)};
+  options.host = host;
+  options.health = options_.health;
   options.service = names_[service];
-  options.manner = options_.manner.value_or(static_cast<Manner>(random_.below(manner_names.size())));
+  options.manner = options_.manner.value_or(static_cast<Manner>(random_.below(direct_manners)));
   options.order = order_from(0);
   random_.shuffle(options.order);
   if (options_.prefer_own_zone)
     std::stable_partition(options.order.begin(), options.order.end(),
-                          [zone](std::size_t node) { return Nodes::host(node).zone == zone; });
+                          [zone = host.zone](std::size_t node) { return Nodes::host(node).zone == zone; });
   if (random_.permille(options_.one_node_permille)) options.order.resize(1);
   options.lease = options_.lease;
   options.names_zone = options_.name_zones;
@@ -81,7 +103,8 @@ Instance& Site::add(std::size_t service, std::size_t zone) {
 void Site::add_callers() {
   const auto add_caller = [this](std::size_t zone, std::vector<std::size_t> order) {
     const Host host{Role::caller, callers_.size(), zone};
-    callers_.emplace_back(nodes_, host, std::move(order), names_, interval() / 3, random_.fork());
+    callers_.emplace_back(nodes_, host, std::move(order), names_, options_.poll_period.value_or(interval() / 3),
+                          random_.fork());
   };
   for (std::size_t zone = 0; zone < zones; ++zone)
     for (std::size_t first = 0; first < std::min(zones, nodes_.size()); ++first) add_caller(zone, order_from(first));
@@ -97,9 +120,23 @@ std::vector<std::size_t> Site::order_from(std::size_t first) const {
 
 core::ProbeResult Site::probe(std::size_t node, const core::ProbeTarget& target) const {
   const Instance& instance = *by_address_.at(target.address);
-  const Path path = nodes_.path(Nodes::host(node), instance.host());
-  if (path == Path::silent || options_.probes == Probes::firewalled) return core::ProbeResult::unknown;
+  const Path path = path_to(node, target.address);
+  if (path >= Path::no_route || options_.probes == Probes::firewalled) return core::ProbeResult::unknown;
   return path == Path::open && instance.listens() ? core::ProbeResult::connected : core::ProbeResult::refused;
+}
+
+model::CheckOutcome Site::check(std::size_t node, const core::CheckTarget& target) const {
+  using model::CheckOutcome;
+  const Instance& instance = *by_address_.at(target.address);
+  const Path path = path_to(node, target.address);
+  if (path >= Path::no_route) return path == Path::silent ? CheckOutcome::timed_out : CheckOutcome::no_route;
+  if (path == Path::rejected || !instance.listens()) return CheckOutcome::refused;
+  return instance.serves() || target.check.kind == model::CheckKind::tcp ? CheckOutcome::passed
+                                                                         : CheckOutcome::timed_out;
+}
+
+Path Site::path_to(std::size_t node, const std::string& address) const {
+  return nodes_.path(Nodes::host(node), by_address_.at(address)->host());
 }
 
 }  // namespace muster::sim::callers

@@ -26,6 +26,8 @@ struct SiteOptions {
   unsigned one_node_permille = 0;     ///< the chance that an instance knows only one node
   bool name_zones = true;
   bool one_node_callers = true;
+  Health health = Health::lease;
+  std::optional<Time> poll_period = {};  ///< of the callers; if empty, a third of the interval
 
   std::string describe() const;
 };
@@ -50,13 +52,18 @@ class Site {
   const Instances& members(std::size_t service) const { return members_[service]; }
 
   /// Starts an instance on a new host.
-  void deploy(std::size_t service, std::size_t zone);
+  Instance& deploy(std::size_t service, std::size_t zone);
+  /// Starts an instance at the address and port of an earlier one. From now on, probes and checks reach the new one.
+  Instance& deploy_at(std::size_t service, const Host& earlier);
 
  private:
   Instance& add(std::size_t service, std::size_t zone);
+  Instance& add(std::size_t service, const Host& host);
   void add_callers();
   std::vector<std::size_t> order_from(std::size_t first) const;
   core::ProbeResult probe(std::size_t node, const core::ProbeTarget& target) const;
+  model::CheckOutcome check(std::size_t node, const core::CheckTarget& target) const;
+  Path path_to(std::size_t node, const std::string& address) const;
 
   SiteOptions options_;
   Random random_;

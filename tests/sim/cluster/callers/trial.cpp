@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <ostream>
 #include <stdexcept>
+#include <utility>
 #include <vector>
 
 #include "tests/sim/cluster/callers/kinds.hpp"
+#include "tests/sim/cluster/callers/scenes.hpp"
 
 namespace muster::sim::callers {
 namespace {
@@ -59,31 +61,68 @@ void tell_changes(Site& site, Time since, std::ostream& story) {
               << to_string(change.cause) << '\n';
 }
 
+Harms harms_within(Time span, Site& site, std::ostream* story) {
+  const Time began = site.nodes().now();
+  const std::vector<Harm> harms = Judge(site, story).watch(span);
+  if (story) tell_changes(site, began, *story);
+  Harms out;
+  for (std::size_t service = 0; service < harms.size(); ++service)
+    if (harms[service] != Harm{}) out[site.options().services[service]] = harms[service];
+  return out;
+}
+
+Harms run_kind(const Kind& kind, Health health, const Trial& trial, std::ostream* story) {
+  Random random(seed_of(trial));
+  SiteOptions options = random_site(trial, random);
+  options.health = health;
+  Site site(std::move(options));
+  if (story) *story << site.options().describe() << '\n';
+  const Time from{random.between(0, site.interval().count())};
+  Faults faults(site, from, random_length(site, random), story);
+  faults.for_good = random.permille(500);
+  kind.plan(faults, random);
+  return harms_within(from + faults.length() + site.lease() * 3, site, story);
+}
+
+Harms run_scene(const Scene& scene, const Trial& trial, std::ostream* story) {
+  Random random(seed_of(trial));
+  SiteOptions options = scene.site(trial.seed);
+  options.seed = random.next();
+  if (!trial.probes) options.probes = Probes::disabled;
+  Site site(std::move(options));
+  if (story) *story << site.options().describe() << '\n';
+  site.run_for(40s + Time{random.between(0, site.interval().count())});  // nodes that have just started are cautious
+  scene.plan(Faults(site, 0s, 24h, story), random);
+  return harms_within(scene.watched, site, story);
+}
+
+constexpr std::pair<Health, const char*> health_suffixes[] = {
+    {Health::lease, ""}, {Health::check, "+checks"}, {Health::ttl, "+ttls"}};
+
 }  // namespace
 
 std::string Trial::name() const {
   return kind + (probes ? " probes " : " no-probes ") + std::to_string(seed);
 }
 
-Harms run(const Trial& trial, std::ostream* story) {
-  const auto all = kinds();
-  const auto kind = std::ranges::find(all, trial.kind, &Kind::name);
-  if (kind == all.end()) throw std::invalid_argument("no kind of fault has the name " + trial.kind);
-  Random random(seed_of(trial));
-  Site site(random_site(trial, random));
-  if (story) *story << site.options().describe() << '\n';
-
-  const Time began = site.nodes().now(), from{random.between(0, site.interval().count())};
-  Faults faults(site, from, random_length(site, random), story);
-  faults.for_good = random.permille(500);
-  kind->plan(faults, random);
-  const std::vector<Harm> harms = Judge(site, story).watch(from + faults.length() + site.lease() * 3);
-  if (story) tell_changes(site, began, *story);
-
-  Harms out;
-  for (std::size_t service = 0; service < harms.size(); ++service)
-    if (harms[service] != Harm{}) out[site.options().services[service]] = harms[service];
+std::vector<Trial> all_trials(std::uint64_t seeds) {
+  std::vector<Trial> out;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    for (const Scene& scene : scenes()) out.push_back({std::string(scene.name), true, seed});
+    for (const Kind& kind : kinds()) {
+      out.push_back({std::string(kind.name), false, seed});
+      for (const auto& [health, suffix] : health_suffixes) out.push_back({std::string(kind.name) + suffix, true, seed});
+    }
+  }
   return out;
+}
+
+Harms run(const Trial& trial, std::ostream* story) {
+  if (const Scene* scene = find_scene(trial.kind)) return run_scene(*scene, trial, story);
+  for (const Kind& kind : kinds())
+    for (const auto& [health, suffix] : health_suffixes)
+      if (trial.kind == std::string(kind.name) + suffix) return run_kind(kind, health, trial, story);
+  throw std::invalid_argument("no kind of fault has the name " + trial.kind);
 }
 
 }  // namespace muster::sim::callers
