@@ -42,7 +42,7 @@ void Checks::follow_stored_states(State& state, const Record& record) {
     if (const Monotonic span = std::chrono::seconds(check.remove_after_s); fails && span.count() > 0)
       remove_after = std::min(span, remove_after.value_or(span));
     if (check.kind != CheckKind::ttl) continue;
-    Ttl ttl{hash_of_id(check.id), std::chrono::seconds(check.interval_s), check.state, time_.running()};
+    Ttl ttl{hash_of_id(check.id), check.interval(), check.state, time_.running()};
     if (const auto known = std::ranges::find(before, ttl.id, &Ttl::id); known != before.end()) {
       ttl.paths = known->paths;
       if (known->state == ttl.state) ttl.reported_here_ms = known->reported_here_ms;

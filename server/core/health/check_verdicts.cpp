@@ -216,6 +216,7 @@ void Checks::set_last(State& state, LastCheck last) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
     state.slot->renewed_ms = last.at_ms;
+state.responded_at = time_.running();
     note_pass(state);
   }
   state.last = std::move(last);
@@ -233,7 +234,8 @@ void Checks::watch(Slot& slot) const {
   const bool has_lasted = state.silent_since && time_.running() - *state.silent_since >= wait;
   PortEvidence& evidence = slot.evidence;
   evidence.contact = Contact::made;
-  if (!evidence.hidden_earlier) evidence.hidden_earlier = has_noted_silence(slot.entry->record, state.target_hash);
+  // The note is for a node that was away. One that has seen a pass lately knows better.
+if (!evidence.hidden_earlier && state.silence_confirmed && time_.running() - state.responded_at >= wait) evidence.hidden_earlier = has_noted_silence(slot.entry->record, state.target_hash);
   evidence.port = has_lasted || evidence.hidden_earlier ? Port::silent : Port::unknown;
 }
 

@@ -91,7 +91,7 @@ void Checks::up(const model::Origin& peer, bool runs_checks) {
     tell_of_silence(peer);
   }
   for (auto& [key, state] : states_)
-    if (state.silent_since && state.due) schedule(key, state, time_.awake());
+    if (state.silent_since) hurry(*state.slot);
 }
 
 void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message) {
@@ -109,8 +109,8 @@ void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message)
       set_last(*state, {note.result, time_.wall_ms(), note.node, note.witness});
       if (note.result.passed() && !state->slot->evidence.has_successor) set_silent(*state, std::nullopt);
       if (note.silent_s == 0) continue;
-      // The sender may have just started.
-      const Monotonic told = time_.running() - std::chrono::seconds(note.silent_s - 1);
+      // The sender may have just started, or have been cut off from the instance.
+const Monotonic told = std::max(time_.running() - std::chrono::seconds(note.silent_s - 1), state->responded_at);
       set_silent(*state, state->silence_confirmed ? std::min(told, state->silent_since.value_or(told)) : told);
       state->silence_confirmed = true;
     }

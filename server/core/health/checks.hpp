@@ -134,6 +134,7 @@ class Checks {
     Version status_version;        ///< of the write that last decided the status
     std::optional<Monotonic> due;  ///< in awake time; empty while a round runs
     std::optional<Monotonic> silent_since;
+Monotonic responded_at = never;  ///< the last pass that this node knows of
     bool silence_confirmed = false;  ///< otherwise this node may be blind, and tells no peer of it
     LastCheck last;
     PortOutage outage;
