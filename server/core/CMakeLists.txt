@@ -28,6 +28,7 @@ add_library(muster_core STATIC
   health/crash_detector_ports.cpp
   health/kept_connections.cpp
   health/liveness.cpp
+  health/port_outage.cpp
   health/port_watch.cpp
   health/probes.cpp
   health/successors.cpp

@@ -260,7 +260,7 @@ void Node::Impl::on(PeerUp up) {
   leases.states().send_all(up.peer);
   ports.up(up.peer, replication.known());
   checks.up(up.peer, up.runs_checks);
-  if (up.stores) durable_writes.up(up.peer);
+  up.stores ? durable_writes.up(up.peer) : successors.up_with_earlier_release(up.peer);
   cluster_preservation.send_first_report(up.peer, time.now());
 }
 
@@ -271,6 +271,7 @@ void Node::Impl::on(PeerDown down) {
   anti_entropy.down(peer);
   leases.states().down(peer);
   checks.down(peer);
+  successors.down(peer);
   durable_writes.down(peer);
 }
 

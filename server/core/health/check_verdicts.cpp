@@ -210,13 +210,12 @@ void Checks::record(State& state, Record record, Cause cause) {
 }
 
 void Checks::set_last(State& state, LastCheck last) {
-  state.outage.note(last.result, has_confirmed_failure(state), state.slot->entry->record.registration->rank,
-                    time_.running());
+  state.outage.note(last.result, moment_of(state));
   if (last.result.passed() && state.slot->evidence.has_successor) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
     state.slot->renewed_ms = last.at_ms;
-state.responded_at = time_.running();
+    state.responded_at = time_.running();
     note_pass(state);
   }
   state.last = std::move(last);
@@ -235,14 +234,14 @@ void Checks::watch(Slot& slot) const {
   PortEvidence& evidence = slot.evidence;
   evidence.contact = Contact::made;
   // The note is for a node that was away. One that has seen a pass lately knows better.
-if (!evidence.hidden_earlier && state.silence_confirmed && time_.running() - state.responded_at >= wait) evidence.hidden_earlier = has_noted_silence(slot.entry->record, state.target_hash);
+  if (!evidence.hidden_earlier && state.silence_confirmed && time_.running() - state.responded_at >= wait)
+    evidence.hidden_earlier = has_noted_silence(slot.entry->record, state.target_hash);
   evidence.port = has_lasted || evidence.hidden_earlier ? Port::silent : Port::unknown;
 }
 
 bool Checks::may_have_lost_port(const Slot& slot) const {
   const State& state = state_of(slot);
-  return state.outage.may_have_changed_hands(has_confirmed_failure(state), slot.entry->record.registration->rank,
-                                             time_.running());
+  return state.outage.may_have_changed_hands(moment_of(state));
 }
 
 Observations Checks::observe(const Slot& slot) const {

@@ -62,8 +62,7 @@ void Checks::written(Slot& slot) {
   const bool was_found_dead = is_new && is_run(state) && has_noted_silence(record, state.target_hash);
   if (was_found_dead) set_silent(state, time_.running());
   if (was_found_dead) state.silence_confirmed = true;
-  if (is_new && !awaits_first_check(record))
-    state.outage.resume(has_confirmed_failure(state), record.registration->rank);
+  if (is_new && !awaits_first_check(record)) state.outage.resume(moment_of(state));
   // If another node has changed the status, it may have been cut off.
   if (!is_run(state))
     schedule(key, state, std::nullopt);
@@ -110,7 +109,7 @@ void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message)
       if (note.result.passed() && !state->slot->evidence.has_successor) set_silent(*state, std::nullopt);
       if (note.silent_s == 0) continue;
       // The sender may have just started, or have been cut off from the instance.
-const Monotonic told = std::max(time_.running() - std::chrono::seconds(note.silent_s - 1), state->responded_at);
+      const Monotonic told = std::max(time_.running() - std::chrono::seconds(note.silent_s - 1), state->responded_at);
       set_silent(*state, state->silence_confirmed ? std::min(told, state->silent_since.value_or(told)) : told);
       state->silence_confirmed = true;
     }

@@ -134,7 +134,7 @@ class Checks {
     Version status_version;        ///< of the write that last decided the status
     std::optional<Monotonic> due;  ///< in awake time; empty while a round runs
     std::optional<Monotonic> silent_since;
-Monotonic responded_at = never;  ///< the last pass that this node knows of
+    Monotonic responded_at = never;  ///< the last pass that this node knows of
     bool silence_confirmed = false;  ///< otherwise this node may be blind, and tells no peer of it
     LastCheck last;
     PortOutage outage;
@@ -163,6 +163,11 @@ Monotonic responded_at = never;  ///< the last pass that this node knows of
   }
   static Version status_version_of(const Record& record) {
     return is_unreachable(record) ? record.unreachable->version : record.home.version;
+  }
+  PortOutage::Moment moment_of(const State& state) const {
+    const Entry& entry = *state.slot->entry;
+    return {time_.running(), entry.record.registration->rank, has_confirmed_failure(state),
+            entry.visible == Status::down};
   }
   const State& state_of(const Slot& slot) const { return *by_slot_.at(&slot); }
   std::vector<model::Origin> candidates() const;

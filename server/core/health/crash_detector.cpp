@@ -21,6 +21,8 @@ constexpr Monotonic results_max{3'000'000};
 constexpr Monotonic reset_within{100'000};
 /// After so many connections with one request each, their end is no signal.
 constexpr unsigned short_connections_max = 3;
+/// Nor is the end of such a connection right after its response.
+constexpr Monotonic closes_after_response{250'000};
 constexpr Monotonic until_allowance{100'000};
 constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 
@@ -130,6 +132,7 @@ void CrashDetector::connection_closed(std::uint64_t connection, bool by_client) 
         successors_.connection_closed(*slot);
       else if (slot->port.short_connections < short_connections_max)
         ++slot->port.short_connections;
+      if (!slot->port.keeps_connections && time_.running() - slot->renewed < closes_after_response) continue;
       end ? departed(*slot, *end) : suspect(*slot);
     }
 }

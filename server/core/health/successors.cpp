@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdlib>
+#include <limits>
 #include <utility>
 
 #include <xxhash.h>
@@ -21,6 +22,24 @@ constexpr WallMs clocks_differ_ms = 250;
 constexpr WallMs arrival_max_ms = 2'000;
 constexpr Monotonic succession_pause_min{100'000}, succession_pause_per_instance{50};
 constexpr std::size_t examined_per_review = 16;
+constexpr std::size_t arrivals_max = 1'000;
+constexpr WallMs arrival_memory_ms = 120'000;
+/// So many services at one port are behind a balancer, unless the newcomer calls from that address.
+constexpr std::size_t services_of_balancer = 3;
+/// A note outlasts a restart of the successor, during which the failed instance may pass.
+constexpr std::chrono::minutes note_memory{5};
+constexpr Monotonic search_pause_min{2'000'000}, search_pause_per_instance{100};
+
+WallMs appeared_ms(const Slot& slot) {
+  const Times& times = slot.entry->times;
+  return times.up_since_ms == 0 ? times.registered_ms : std::min(times.registered_ms, times.up_since_ms);
+}
+
+/// Only the node that took the registration knows this.
+bool registered_from_own_address(const Slot& slot) {
+  const Caller itself{std::string(model::addresses_in(*slot.entry->record.registration->payload).address)};
+  return slot.caller == hash_of_caller(&itself);
+}
 
 std::uint64_t hash_of_service(const Entry& entry) {
   return XXH3_64bits(entry.service->data(), entry.service->size());
@@ -54,44 +73,90 @@ void Successors::written(Slot& slot, const Record* before) {
     WatchedEndpoints::Newcomer* newcomer = watched_.newcomer_at(endpoint);
     if (newcomer == nullptr || (before != nullptr && share_endpoint(endpoints_of(*before), {endpoint}))) continue;
     *newcomer = {slot.key_hash, slot.entry->times.registered_ms};
-    if (has_just_appeared(slot, before != nullptr)) appeared(slot, watched_.at(endpoint));
+    const Arrival arrival{slot.key_hash, endpoint, time_.wall_ms()};
+    if (has_just_appeared(slot, before != nullptr) && !judge(arrival, /*is_first_look=*/true) &&
+        arrivals_.size() < arrivals_max)
+      arrivals_.push_back(arrival);
   }
 }
 
 bool Successors::has_just_appeared(const Slot& slot, bool was_live) const {
   if (slot.entry->record.registration->version.origin == records_.self()) return true;
-  const Times& times = slot.entry->times;
-  const WallMs since_ms =
-      was_live || times.up_since_ms == 0 ? times.registered_ms : std::min(times.registered_ms, times.up_since_ms);
+  const WallMs since_ms = was_live ? slot.entry->times.registered_ms : appeared_ms(slot);
   return ready_ && std::abs(time_.wall_ms() - since_ms) < arrival_max_ms;
 }
 
 bool Successors::may_have_lost_port(const Slot& slot) const {
   if (slot.evidence.has_successor) return true;
-  if (is_checked(slot.entry->record)) return checks_.may_have_lost_port(slot);
+  if (is_checked(slot.entry->record))
+    return earlier_releases_.empty() && (has_noted_successors(slot.entry->record) || checks_.may_have_lost_port(slot));
   return slot.evidence.was_closed || is_unreachable(slot.entry->record);
 }
 
-void Successors::appeared(const Slot& newcomer, const std::vector<Slot*>& neighbours) {
+/// Notes the newcomer in the instances that it follows. Returns false if that is still open for one of them.
+bool Successors::judge(const Arrival& arrival, bool is_first_look) {
+  const Slot* newcomer = records_.catalog().find_live(arrival.key_hash);
+  if (newcomer == nullptr) return true;
   std::vector<Slot*> failed;
-  std::vector<const Slot*>
-      sharers;  // each shows that the port is shared, unless it came before or after the failed one
-  for (Slot* slot : neighbours) {
-    if (slot == &newcomer) continue;
-    if (may_have_lost_port(*slot))
-      failed.push_back(slot);
-    else if (slot->entry->visible == Status::up && slot->lease == LeaseState::ok)
-      sharers.push_back(slot);
+  std::vector<const Slot*> sharers;  // each shows that the port is shared, if it was there with the failed one
+  std::set<const Service*> services;
+  bool is_decided = true;
+  for (Slot* slot : watched_.at(arrival.endpoint)) {
+    if (slot == newcomer) continue;
+    const Record& record = slot->entry->record;
+    const bool awaits_pass = is_checked(record) && checks_.is_run(*slot) && slot->renewed_ms < arrival.at_ms;
+    if (!has_noted_successors(record)) services.insert(slot->service);
+    if (may_have_lost_port(*slot)) {
+      if (is_first_look || awaits_pass) failed.push_back(slot);
+    } else if (slot->entry->visible == Status::up) {
+      if (slot->lease == LeaseState::ok) sharers.push_back(slot);
+      is_decided = is_decided && !awaits_pass;
+    }
   }
-  if (failed.empty()) return;
-  for (const Slot* twin : twins_of(newcomer)) sharers.push_back(twin);
-  for (Slot* slot : failed) {
-    const auto was_beside_it = [&](const Slot* other) {
-      return other != slot && !is_noted_successor(*other, *slot) && !is_noted_successor(*slot, *other);
-    };
-    if (!is_noted_companion(*newcomer.entry, *slot) && std::ranges::none_of(sharers, was_beside_it))
-      add(*slot, newcomer);
-  }
+  if (sharers.size() > noted_hashes_max ||
+      (services.size() >= services_of_balancer && !registered_from_own_address(*newcomer)))
+    return true;
+  if (failed.empty()) return is_decided;
+  for (const Slot* twin : twins_of(*newcomer)) sharers.push_back(twin);
+  for (Slot* slot : failed)
+    if (!is_noted_companion(*newcomer->entry, *slot) &&
+        std::ranges::none_of(sharers, [&](const Slot* other) { return were_side_by_side(*slot, *other); }))
+      add(*slot, *newcomer);
+  return is_decided;
+}
+
+bool Successors::were_side_by_side(const Slot& a, const Slot& b) const {
+  const auto healthy_until_ms = [this](const Slot& slot) -> WallMs {
+    if (is_healthy(slot) && !has_noted_successors(slot.entry->record)) return time_.wall_ms();
+    if (is_checked(slot.entry->record)) return slot.renewed_ms + checks_.interval(slot).count() / 1000;
+    return (WallMs{slot.lease_since_s} + 1) * 1000;
+  };
+  return &a != &b && !is_noted_successor(a, b) && !is_noted_successor(b, a) && appeared_ms(a) <= healthy_until_ms(b) &&
+         appeared_ms(b) <= healthy_until_ms(a);
+}
+
+/// If an instance is lost with its home node, its address may be taken before any node probes it. Both instances must
+/// call from that address, so it is no balancer's.
+void Successors::search_after_lost_node() {
+  const Catalog& catalog = records_.catalog();
+  next_search_ =
+      time_.running() + std::max(search_pause_min, search_pause_per_instance * static_cast<int>(catalog.live()));
+  const auto lost_ms = [this](const Slot& slot) {
+    const bool is_lost = slot.lease != LeaseState::ok && slot.scopes.home_silent && slot.evidence.own_address &&
+                         slot.evidence.speaks_for_instance() && time_.running() >= leases_.end_of(slot);
+    return is_lost ? time_.wall_ms() - (time_.running() - slot.renewed - Membership::beacon_period).count() / 1000
+                   : std::numeric_limits<WallMs>::max();
+  };
+  WallMs earliest_ms = time_.wall_ms();
+  for (const Slot* slot : catalog.overdue()) earliest_ms = std::min(earliest_ms, lost_ms(*slot));
+  if (earliest_ms == time_.wall_ms()) return;
+  const auto is_new = [&](const Slot& slot) {
+    return slot.live && slot.evidence.own_address && appeared_ms(slot) > earliest_ms;
+  };
+  for (const Slot* newcomer : catalog.slots_where(is_new))
+    for (const std::uint64_t endpoint : endpoints_of(newcomer->entry->record))
+      for (Slot* slot : watched_.at(endpoint))
+        if (is_healthy(*newcomer) && appeared_ms(*newcomer) > lost_ms(*slot)) add(*slot, *newcomer);
 }
 
 /// The other instances of the same service at the same address and port.
@@ -130,7 +195,8 @@ void Successors::heard_from(Slot& slot) {
   set(slot, false);
   if (successions_.erase(slot.key_hash) == 0) return;
   // It has taken its address back, so it may be the successor now.
-  for (const std::uint64_t endpoint : endpoints_of(slot.entry->record)) appeared(slot, watched_.at(endpoint));
+  for (const std::uint64_t endpoint : endpoints_of(slot.entry->record))
+    judge({slot.key_hash, endpoint, time_.wall_ms()}, /*is_first_look=*/true);
 }
 
 /// A successor has registered after this instance last renewed. One process may register several services on one port.
@@ -202,6 +268,10 @@ void Successors::pass_time(bool ready) {
   watched_.drop_obsolete(examined_per_review);
   for (const Slot* slot : catalog.overdue()) watched_.add(*slot);
   for (Slot* slot : noted) review(*slot);
+  std::erase_if(arrivals_, [this](const Arrival& arrival) {
+    return std::abs(time_.wall_ms() - arrival.at_ms) > arrival_memory_ms || judge(arrival, /*is_first_look=*/false);
+  });
+  if (time_.running() >= next_search_) search_after_lost_node();
   std::erase_if(successions_, [&](const auto& item) {
     Slot* slot = catalog.find_live(item.first);
     if (slot != nullptr && catalog.with_successors().contains(slot)) return false;
@@ -217,17 +287,21 @@ void Successors::review(Slot& slot) {
   const bool leased = !is_checked(slot.entry->record);
   if (leased && leases_.is_home(slot) && slot.renewed > succession.noted_at) return write(slot, {});
   if (leased && is_new) leases_.recall_failure(slot);
-  const bool may_wait = slot.evidence.has_successor || (is_new && slot.entry->visible != Status::up);
+  const bool is_listed = slot.entry->visible == Status::up;
+  if (is_listed && !leased && now - succession.explained_at > note_memory) return write(slot, {});
+  if (is_new) succession.was_proven = is_unreachable(slot.entry->record);  // as after a start
+  const bool may_wait = succession.was_proven && (slot.evidence.has_successor || is_new);
   set(slot, std::ranges::any_of(registered_successors(slot), [&](const Slot* successor) {
         if (!is_healthy(*successor)) return may_wait && waits_for_recovery(slot, *successor, succession);
         succession.explained_at = now;
+        if (awaits_first_check(successor->entry->record)) return !is_listed;
+        succession.was_proven = true;
         return true;
       }));
   // The successor may have registered before it listens.
-  if (leased && slot.evidence.has_successor && slot.entry->visible == Status::up &&
-      now - succession.probed_at >= std::chrono::seconds(1)) {
+  if (slot.evidence.has_successor && is_listed && now - succession.probed_at >= std::chrono::seconds(1)) {
     succession.probed_at = now;
-    ports_.hurry(slot);
+    leased ? ports_.hurry(slot) : checks_.hurry(slot);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "server/core/health/checks.hpp"
@@ -35,6 +36,10 @@ class Successors {
   void connection_closed(const Slot& slot) { watched_.add(slot); }
   /// Call it when the renewal of such an instance is late. Returns its successor, or null.
   const Slot* find_after_closed_connection(Slot& slot);
+  /// A node of 0.3.0 writes nothing when a checked instance repeats its registration, so that would end no note. While
+  /// one is linked, checked instances get none.
+  void up_with_earlier_release(const model::Origin& peer) { earlier_releases_.insert(peer); }
+  void down(const model::Origin& peer) { earlier_releases_.erase(peer); }
   /// `ready` is false while the node starts.
   void pass_time(bool ready);
 
@@ -49,11 +54,20 @@ class Successors {
     Monotonic noted_at{0};
     Monotonic explained_at = never;  ///< when the port was last closed, or a successor healthy
     Monotonic probed_at = never;
+    bool was_proven = false;  ///< a successor has passed or renewed
+  };
+  /// A new instance, beside a checked one whose next result may show that it had failed before.
+  struct Arrival {
+    std::uint64_t key_hash = 0;
+    std::uint64_t endpoint = 0;
+    WallMs at_ms = 0;
   };
 
   bool has_just_appeared(const Slot& slot, bool was_live) const;
   bool may_have_lost_port(const Slot& slot) const;
-  void appeared(const Slot& newcomer, const std::vector<Slot*>& neighbours);
+  bool judge(const Arrival& arrival, bool is_first_look);
+  bool were_side_by_side(const Slot& a, const Slot& b) const;
+  void search_after_lost_node();
   std::vector<const Slot*> registered_successors(const Slot& slot) const;
   std::vector<const Slot*> twins_of(const Slot& slot) const;
   void add(Slot& slot, const Slot& successor);
@@ -69,7 +83,10 @@ class Successors {
   Checks& checks_;
   WatchedEndpoints watched_;
   std::map<std::uint64_t, Succession> successions_;  ///< by Slot::key_hash
+  std::vector<Arrival> arrivals_;
+  std::set<model::Origin> earlier_releases_;
   Monotonic next_review_{0};
+  Monotonic next_search_{0};
   bool ready_ = false;
 };
 

@@ -8,14 +8,19 @@ bool is_spared(const Observations& seen, FailOpen service) {
   return service == FailOpen::always || (service == FailOpen::none_serves && seen.port == Port::silent);
 }
 
+/// An open port does not count here. A closed one may still be the work of a firewall.
+bool has_failed(const Observations& seen, FailOpen service) {
+  if (seen.sign == Sign::missing) return seen.hidden_earlier || service == FailOpen::no;
+  return seen.sign == Sign::failed || (seen.sign >= Sign::late && seen.port == Port::open);
+}
+
 }  // namespace
 
 Verdict verdict_on(const Observations& seen, FailOpen service) {
   using enum Evidence;
   const bool leased = seen.proof == Proof::lease;
   if (seen.sign == Sign::failed && leased) return {crashed, true};
-  if (seen.has_successor && (seen.sign >= Sign::missing || (seen.sign >= Sign::late && seen.port == Port::open)))
-    return {succeeded, true};
+  if (seen.has_successor && has_failed(seen, service)) return {succeeded, true};
   switch (seen.sign) {
     case Sign::failed:
       return {check_failed, true};

@@ -494,13 +494,53 @@ TEST_CASE("checks: a successor may listen a little before it registers") {
   const auto [listens_for, expected] =
       GENERATE(table<Time, model::Status>({{15s, model::Status::down}, {45s, model::Status::up}}));
   Databases all(0);
+  all.cluster.machine(0).ask(checked_registration(1));
   all.register_at_one_port(key("0"));
   all.fail(1, CheckOutcome::timed_out);
   all.cluster.run_for(30s);
+  all.fail(1, CheckOutcome::refused);  // while it starts
+  all.cluster.run_for(11s);
   all.heal();
   all.cluster.run_for(listens_for);
   all.register_at_one_port({"billing", "new"});
   CHECK(all.all_show("0", expected));
+}
+
+TEST_CASE("checks: a newcomer that has never passed hides no instance behind a firewall") {
+  Databases all(0);
+  all.register_at_one_port(key("0"));
+  all.fail(1, CheckOutcome::timed_out);
+  all.cluster.run_for(30s);
+  all.register_at_one_port({"reports", "new"});
+  all.cluster.run_for(40s);
+  CHECK(all.all_show("0", model::Status::up));
+}
+
+TEST_CASE("checks: a successor is found however its predecessor has failed") {
+  Databases all(0, GENERATE(1u, 3u));
+  const auto see = [&](CheckOutcome outcome) {
+    all.fail(1, outcome);
+    all.cluster.run_for(25s);
+  };
+  all.register_at_one_port(key("0"));
+  SECTION("no node has seen the failure yet") {
+    all.fail(1, CheckOutcome::refused);
+  }
+  SECTION("it registered once more in a crash loop") {
+    see(CheckOutcome::refused);
+    all.register_at_one_port(key("0"));
+    see(CheckOutcome::timed_out);
+  }
+  SECTION("an earlier successor has deregistered before it stopped") {
+    see(CheckOutcome::refused);
+    all.register_at_one_port({"billing", "old"});
+    all.cluster.machine(0).ask(core::Cancel{{"billing", "old"}});
+    see(CheckOutcome::passed);
+  }
+  all.register_at_one_port({"billing", "new"});
+  all.cluster.run_for(15s);
+  see(CheckOutcome::passed);
+  CHECK(all.all_show("0", model::Status::down));
 }
 
 TEST_CASE("checks: services that share a process or a balancer do not succeed each other") {
@@ -517,6 +557,15 @@ TEST_CASE("checks: services that share a process or a balancer do not succeed ea
   }
   SECTION("the port has always answered") {
     fail(CheckOutcome::http_status);
+  }
+  SECTION("a balancer in front of three services has failed") {
+    for (const char* service : {"carts", "search"}) all.register_at_one_port({service, "1"});
+    fail(CheckOutcome::refused);
+  }
+  SECTION("it has recovered from a silence that did not hide it") {
+    fail(CheckOutcome::timed_out);
+    all.heal();
+    all.cluster.run_for(16s);
   }
   SECTION("the failed one registers first") {
     fail(CheckOutcome::refused);

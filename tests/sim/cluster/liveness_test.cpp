@@ -426,6 +426,16 @@ TEST_CASE("a closed connection proves nothing if the port is only silent, or ref
   CHECK(zones.accusations() == 0);
 }
 
+TEST_CASE("a firewall that rejects the nodes hides no young instance that closes each connection") {
+  Zones zones(1);
+  zones.programs[0]->keep_connection(false);
+  zones.programs[0]->start();
+  zones.cluster.run_for(1s);
+  zones.programs[0]->rejected = {0, 1, 2};
+  zones.cluster.run_for(30s);
+  CHECK(zones.accusations() == 0);
+}
+
 TEST_CASE("a single node still knows after its restart which ports were open") {
   ClusterOptions options;
   options.machines = 1;
@@ -440,13 +450,15 @@ TEST_CASE("a single node still knows after its restart which ports were open") {
 }
 
 TEST_CASE("the open port of a successor does not speak for a preserved lease, but a renewal does") {
+  const Time until_reuse = GENERATE(values<Time>({2s, 30s}));
   Zones zones(3);
   zones.start();
   zones.lose_zone(0);
-  zones.cluster.run_for(30s);
+  zones.cluster.run_for(until_reuse);
   zones.programs[0]->rename("new");
   zones.programs[0]->move(1);
   zones.programs[0]->start();
+  zones.cluster.run_for(30s - until_reuse);
   for (int second = 0; second < 20; ++second) {
     zones.cluster.run_for(1s);
     for (const std::size_t node : {1u, 2u}) REQUIRE(zones.status(node, "0") == model::Status::down);

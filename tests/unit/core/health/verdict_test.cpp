@@ -34,7 +34,9 @@ std::vector<VerdictRow> verdict_rows() {
   };
   return {
       {"has crashed", lease, {{.sign = failed}, followed({.sign = failed})}},
-      {"has failed, and has a successor", both, {followed(silent), followed({.sign = late, .port = Port::open})}},
+      {"has failed, and has a successor",
+       both,
+       {followed(earlier(silent)), followed({.sign = late, .port = Port::open})}},
       {"fails its check, or its TTL has run out", check, {{.sign = failed}}},
       {"waits for the first result of its check", check, {{.sign = pending}}},
       {"renews or passes", both, {{.sign = on_time}, followed({.sign = on_time})}},
@@ -47,7 +49,10 @@ std::vector<VerdictRow> verdict_rows() {
       {"cannot be reached, and the floor is 100 %", both, {silent, earlier(silent), earlier(refused)}, {always}},
       {"was hidden earlier by silence, and none of its service serves", both, {earlier(silent)}, {none_serves}},
       {"was hidden earlier", both, {earlier(silent), earlier(refused)}, {no, too_many_fail}},
-      {"cannot be reached, and its service fails open", both, {silent, refused}, {too_many_fail, none_serves}},
+      {"cannot be reached, and its service fails open",
+       both,
+       {silent, refused, followed(silent)},
+       {too_many_fail, none_serves}},
       {"cannot be reached", both, {silent, refused}, {no}},
   };
 }
