@@ -260,7 +260,8 @@ void Node::Impl::on(PeerUp up) {
   leases.states().send_all(up.peer);
   ports.up(up.peer, replication.known());
   checks.up(up.peer, up.runs_checks);
-  up.stores ? durable_writes.up(up.peer) : successors.up_with_earlier_release(up.peer);
+  if (up.stores) durable_writes.up(up.peer);
+  if (!up.knows_successors) successors.up_with_earlier_release(up.peer);
   cluster_preservation.send_first_report(up.peer, time.now());
 }
 

@@ -19,6 +19,7 @@ constexpr std::string_view lasting_capability = "lasting";  ///< the node has a 
 
 net::PeerIdentity with_capabilities(net::PeerIdentity identity, bool lasting) {
   if (lasting) identity.capabilities.emplace_back(lasting_capability);
+  identity.capabilities.emplace_back(peer::successors_capability);
   if (lasting) identity.capabilities.emplace_back(peer::stores_capability);
   identity.capabilities.emplace_back(peer::extensions_capability);
   identity.capabilities.emplace_back(peer::data_report_capability);
@@ -140,7 +141,8 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
     settings_.link_up_without_digests(peer.origin, peer.address);
   send_settings();
   registry_.notify(core::PeerUp{peer.origin, has(lasting_capability), peer.address, peer.dialect,
-                                has(peer::checks_capability), has(peer::stores_capability)});
+                                has(peer::checks_capability), has(peer::stores_capability),
+                                has(peer::successors_capability)});
 }
 
 void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) {

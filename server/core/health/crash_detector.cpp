@@ -96,7 +96,9 @@ void CrashDetector::became_home(Slot& slot, const Caller* caller) {
 
 void CrashDetector::status_set(Slot& slot, const Caller* caller) {
   // Only the address of the instance itself tells whether this node may connect to it.
-  if (leases_.is_home(slot) && slot.caller == hash_of_caller(caller)) became_home(slot, caller);
+  if (!caller || !leases_.is_home(slot) || slot.caller != hash_of_caller(caller)) return;
+  if (!slot.port.followed) slot.port.connection = caller->connection;
+  became_home(slot, caller);
 }
 
 /// Whether the instance itself has sent its last two renewals to this node. A balancer calls from another address, and
