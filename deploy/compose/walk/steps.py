@@ -145,7 +145,7 @@ class Steps:
         """It kills a further instance, so that the later steps still notice an eviction of the usual ones."""
         self.processes.start("prices", 6)
         eventually(SOON_SECONDS, lambda: self.answered("prices", "prices-6"), "calls of prices-6")
-        self.after_calls(250)  # two heartbeats
+        self.after_calls(50)
         self.killed.add("prices-6")
         self.processes.kill_as_container("prices", 6)
         eventually(DOWN_SECONDS, lambda: self.listed("prices").get("prices-6") == "DOWN", "prices-6 being down")

@@ -75,7 +75,9 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
 void CrashDetector::follow(Slot& slot, const Caller& caller) {
   const PortState& port = slot.port;
   if (caller.connection == 0 || (!port.keeps_connections && port.short_connections == short_connections_max)) return;
-  if (port.open_in != round_ && port.check == 0 && !port.queued && !caller.keeps_connection) return;
+  if (port.open_in != round_ && port.check == 0 && !port.queued && !caller.keeps_connection &&
+      should_listen(slot.entry->record))
+    return;
   auto& keys = followed_[caller.connection];
   slot.port.followed = keys.size() < (caller.keeps_connection ? keys_per_kept_connection : keys_per_connection);
   if (slot.port.followed) keys.insert(slot.key_hash);

@@ -65,6 +65,10 @@ class CrashDetector {
     ports_.written(slot, before);
     successors_.written(slot, before);
     note_return(slot, before);
+    // A client that has just discovered the other nodes may report UP to one of them.
+    if (before && !should_listen(*before) && slot.port.followed && leases_.is_home(slot) &&
+        slot.port.open_in != round_ && slot.entry->record.registration->version.origin != settings_.origin)
+      learn_port(slot, nullptr);
   }
   /// Call it when an instance has ended.
   void ended(const Slot& slot) { ports_.forget(slot); }

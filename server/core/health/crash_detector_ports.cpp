@@ -34,9 +34,10 @@ bool CrashDetector::may_open() const {
 /// no request of the instance caused this; an earlier one has then shown whether it calls from its own address.
 void CrashDetector::learn_port(Slot& slot, const Caller* caller) {
   PortState& port = slot.port;
-  if (port.failures >= failures_max || port.check != 0 || !should_listen(slot.entry->record)) return;
+  if (port.failures >= failures_max || port.check != 0) return;
   const auto target = target_of(*slot.entry->record.registration->payload, port.second_port);
   if (target && caller) port.own_address = calls_from(*caller, *target);
+  if (!should_listen(slot.entry->record)) return;
   const bool allowed = target && may_connect(slot, *target);
   if (!can_decide()) {
     if (allowed) ports_.permit(slot, {.second_port = port.second_port, .own_address = port.own_address});

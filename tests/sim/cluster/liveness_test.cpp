@@ -436,6 +436,19 @@ TEST_CASE("a firewall that rejects the nodes hides no young instance that closes
   CHECK(zones.accusations() == 0);
 }
 
+TEST_CASE("a crash before the first heartbeat is found, at whichever node the instance has reported UP") {
+  Zones zones(1);
+  zones.programs[0]->first_status = model::Status::starting;
+  zones.programs[0]->start();
+  zones.cluster.run_for(200ms);
+  const auto itself = std::make_shared<core::Caller>(core::Caller{zones.programs[0]->target().address});
+  zones.cluster.machine(GENERATE(0u, 1u)).ask(core::SetStatus{key("0")}, itself);
+  zones.cluster.run_for(500ms);
+  zones.programs[0]->kill();
+  zones.cluster.run_for(1s);
+  CHECK(zones.all_show("0", model::Status::down));
+}
+
 TEST_CASE("a single node still knows after its restart which ports were open") {
   ClusterOptions options;
   options.machines = 1;

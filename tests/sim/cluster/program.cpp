@@ -55,6 +55,7 @@ void Program::act() {
   if (closed_plain_port != 0) instance.secure_port = std::exchange(instance.port, {closed_plain_port, true});
   core::Register command;
   command.key = key(id_);
+  command.reported = first_status;
   command.payload = model::pack(instance);
   command.lease = {interval / 1s, 3 * (interval / 1s)};
   registered_ = ask(std::move(command)).has_value();

@@ -38,6 +38,7 @@ class Program {
   std::set<std::size_t> dropped;  ///< the same for a firewall that does not answer
   bool behind_proxy = false;      ///< something else accepts the connections to its port
 
+  model::Status first_status = model::Status::up;
   model::NodeChoice node_choice = model::NodeChoice::sticky;
   /// If not 0, the program registers this port too, but listens only on its secure port.
   std::uint16_t closed_plain_port = 0;
