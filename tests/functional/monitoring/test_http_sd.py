@@ -64,8 +64,8 @@ class RealPrometheus(unittest.TestCase):
         self.assertEqual(node.get(TARGETS, authorization="Bearer muster_wrong").status, 401)
         odd = {"management.port": "2", "odd key:": 'a"b\n', "1": "2", "区域": "东", "__address__": "x"}
         register(node, "orders", "o1", port=1, metadata=odd)
-        register(node, "carts", "c1", port=3)
-        register(node, "db", "d1", port=4, lease=None, check={"kind": "none"})
+        register(node, "carts", "c1", port=3, lease=None, check={"kind": "none"})  # as an exporter of Consul
+        register(node, "db", "d1", port=4, lease=None, check={"kind": "none"}, metadata={"scrape": "false"})
         job = re.search(r"```yaml\n([^`]*http_sd_configs[^`]*)```", MANUAL.read_text(encoding="utf-8"))[1]
         for written, here in (("10.0.0.1:8761", f"localhost:{node.port}"), ("15s", "1s"),
                               ("node.pem", str(credentials.authority.file)),
