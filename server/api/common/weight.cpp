@@ -37,11 +37,9 @@ std::uint32_t without_limit(std::uint32_t limited, std::uint32_t exact) {
 
 /// Empty if an operator has removed the key.
 std::optional<std::string_view> value_of_operator(const core::Record& record, std::string_view key) {
-  if (!record.metadata_overrides) return std::nullopt;
-  const auto found = record.metadata_overrides->find(key);
-  if (found == record.metadata_overrides->end() || core::is_undone(record, key, found->second)) return std::nullopt;
-  const std::optional<std::string>& value = found->second.value;
-  return value ? std::string_view(*value) : "";
+  const auto* const patch = core::find_patch(record, key);
+  if (patch == nullptr) return std::nullopt;
+  return patch->value ? std::string_view(*patch->value) : "";
 }
 
 }  // namespace

@@ -16,10 +16,7 @@ bool is_weightless(const core::Entry& entry) {
   if (!record.metadata_overrides && bytes.find("nacos-weight") == std::string_view::npos) return false;
   model::PayloadView payload;
   if (!model::unpack(bytes, payload) || !core::registered_value(payload, "nacos-name")) return false;
-  if (record.metadata_overrides)
-    if (const auto set = record.metadata_overrides->find("weight");
-        set != record.metadata_overrides->end() && !core::is_undone(record, set->first, set->second))
-      return set->second.value == "0";
+  if (const auto* const patch = core::find_patch(record, "weight")) return patch->value == "0";
   return core::registered_value(payload, "nacos-weight") == "0.0";
 }
 

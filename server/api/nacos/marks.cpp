@@ -17,10 +17,8 @@ namespace {
 using MarkedKeys = std::set<std::string>;
 
 std::optional<std::string> overridden_value(const core::Record& record, std::string_view key) {
-  if (!record.metadata_overrides) return std::nullopt;
-  const auto place = record.metadata_overrides->find(key);
-  if (place == record.metadata_overrides->end() || core::is_undone(record, key, place->second)) return std::nullopt;
-  return place->second.value;
+  const auto* const patch = core::find_patch(record, key);
+  return patch != nullptr ? patch->value : std::nullopt;
 }
 
 MarkedKeys marked_keys(const core::Record& record) {
@@ -131,9 +129,7 @@ std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::H
   }
   core::UndoMetadata undo{entry.key()};
   for (const auto& [key, value] : update.metadata)  // another node may have marked it
-    if (removes && !(record.metadata_overrides && record.metadata_overrides->contains(key) &&
-                     !core::is_undone(record, key, record.metadata_overrides->at(key))))
-      undo.keys.insert(key);
+    if (removes && core::find_patch(record, key) == nullptr) undo.keys.insert(key);
   for (const std::string& key : before)
     if (!after.contains(key)) undo.keys.insert(key);
   if (after != before && after.empty()) undo.keys.emplace(wire::marked_keys_key);

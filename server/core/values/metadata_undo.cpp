@@ -153,6 +153,12 @@ bool is_undone(const Record& record, std::string_view key, const MetadataOverrid
   return mark != nullptr && mark->version == entry.version && mark->value == mark_value(entry);
 }
 
+const MetadataOverride* find_patch(const Record& record, std::string_view key) {
+  if (!record.metadata_overrides) return nullptr;
+  const auto place = record.metadata_overrides->find(key);
+  return place == record.metadata_overrides->end() || is_undone(record, key, place->second) ? nullptr : &place->second;
+}
+
 bool is_zone_restored(const Record& record) {
   if (!record.metadata_overrides || !record.extensions) return false;
   const auto zone = record.metadata_overrides->find("zone");

@@ -21,6 +21,9 @@ std::optional<std::string_view> registered_value(const model::PayloadView& paylo
 /// Whether this metadata override of the record only stands for the registered value.
 bool is_undone(const Record& record, std::string_view key, const MetadataOverride& entry);
 
+/// The override of this key, or null if there is none or it is undone. It points into the record.
+const MetadataOverride* find_patch(const Record& record, std::string_view key);
+
 /// Whether the zone differs only by an undo: the registration has one zone in its metadata, and another that beats it.
 /// No other mark changes what readers see. Precondition: there is a registration.
 bool is_zone_restored(const Record& record);

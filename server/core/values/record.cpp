@@ -146,11 +146,9 @@ std::optional<Status> override_value(const Record& record) {
 }
 
 std::string_view zone_of(const Record& record, const model::PayloadView& payload) {
-  if (!record.metadata_overrides) return model::effective_zone(payload);
-  const auto patched = record.metadata_overrides->find("zone");
-  if (patched == record.metadata_overrides->end() || is_undone(record, patched->first, patched->second))
-    return model::effective_zone(payload);
-  if (patched->second.value) return *patched->second.value;
+  const MetadataOverride* patch = find_patch(record, "zone");
+  if (patch == nullptr) return model::effective_zone(payload);
+  if (patch->value) return *patch->value;
   model::PayloadView rest = payload;
   rest.metadata.clear();
   return model::effective_zone(rest);
