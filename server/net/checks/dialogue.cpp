@@ -19,10 +19,6 @@ std::string sendable_name(std::string name) {
 
 }  // namespace
 
-std::string server_name_of(const core::CheckTarget& target) {
-  return sendable_name(target.host_name);
-}
-
 std::string tls_name_of(const core::CheckTarget& target) {
   const std::string& given = target.check.options.server_name;
   return sendable_name(given.empty() ? target.host_name : given);
@@ -38,7 +34,7 @@ std::string_view value_of_header(std::string_view line) {
 }
 
 std::string authority_of(const core::CheckTarget& target) {
-  const std::string name = server_name_of(target);
+  const std::string name = sendable_name(target.host_name);
   std::string out = name.empty() ? model::host_in_url(target.address) : name;
   const bool is_usual = target.check.kind != model::CheckKind::grpc && target.port == (target.tls ? 443 : 80);
   if (!target.is_named || !is_usual) out.append(":").append(std::to_string(target.port));

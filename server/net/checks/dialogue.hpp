@@ -26,8 +26,6 @@ std::unique_ptr<Dialogue> http_dialogue(const core::CheckTarget& target);
 /// Calls grpc.health.v1.Health/Check. It passes with SERVING.
 std::unique_ptr<Dialogue> grpc_dialogue(const core::CheckTarget& target);
 
-/// The host name of the instance, or nothing if it has none that may be sent.
-std::string server_name_of(const core::CheckTarget& target);
 /// The name for the TLS handshake, or nothing.
 std::string tls_name_of(const core::CheckTarget& target);
 /// Whether a line of Check::headers has this name.
