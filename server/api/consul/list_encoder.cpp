@@ -124,7 +124,6 @@ EncodedList ListEncoder::of_service(const core::ServiceView* service) const {
   std::vector<wire::Listed> all;
   if (service != nullptr) all = instances_of(*service, service->name == question_.name ? "" : question_.name);
   if (question_.kind == Kind::agent_service) return {of_agent(all)};
-  const auto passes = [](const wire::Health& health) { return health.status == wire::passing; };
   EncodedList list;
   JsonWriter out(list.text);
   out.open_array();
@@ -133,7 +132,7 @@ EncodedList ListEncoder::of_service(const core::ServiceView* service) const {
       write_checks(out, listed);
     else if (question_.kind == Kind::catalog)
       wire::write_catalog_entry(out, listed, settings_.datacenter);
-    else if ((!question_.passing || std::ranges::all_of(listed.health, passes)) && selects(listed))
+    else if ((!question_.passing || passes_all_checks(listed)) && selects(listed))
       wire::write_health_entry(out, listed, settings_.datacenter);
   }
   out.close_array();

@@ -76,4 +76,8 @@ wire::Listed listed_of(const core::Entry& entry) {
   return out;
 }
 
+bool passes_all_checks(const wire::Listed& listed) {
+  return std::ranges::all_of(listed.health, [](const wire::Health& health) { return health.status == wire::passing; });
+}
+
 }  // namespace muster::api::consul

@@ -19,5 +19,6 @@ bool is_in_maintenance(const core::Record& record, std::string_view prefix = mai
 wire::Service registered_service(const core::Entry& entry);
 /// A check is critical if and only if the instance is not UP.
 wire::Listed listed_of(const core::Entry& entry);
+bool passes_all_checks(const wire::Listed& listed);
 
 }  // namespace muster::api::consul

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/api/common/weight.hpp"
+#include "server/api/consul/listed.hpp"
 
 namespace muster::api::consul {
 namespace {
@@ -18,10 +19,6 @@ Weight weight_for_readers(const core::Entry& entry, const wire::Service& service
   const std::uint32_t passing = keeps_own ? service.weights.passing * usual_weight : weight.passing;
   const std::uint32_t warning = service.weights.warning * usual_weight;
   return {passing, keeps_own ? warning : std::min(warning, passing)};
-}
-
-bool passes_all_checks(const wire::Listed& listed) {
-  return std::ranges::all_of(listed.health, [](const wire::Health& health) { return health.status == wire::passing; });
 }
 
 }  // namespace
