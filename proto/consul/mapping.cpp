@@ -7,6 +7,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/endpoint.hpp"
+#include "proto/model/ip_address.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/model/tags.hpp"
 #include "proto/model/url_parts.hpp"
@@ -134,7 +135,7 @@ model::Key key_of(const Service& service) {
 
 void normalize(Service& service, bool keeps_loopback) {
   const auto shortest = [](std::string& host) {
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+    host = std::string(model::without_brackets(host));
     const auto address = model::parse_ip_address(host);
     if (address) host = model::to_string(*address);
     return address;

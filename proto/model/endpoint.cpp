@@ -2,6 +2,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/check.hpp"
+#include "proto/model/ip_address.hpp"
 #include "proto/model/tags.hpp"
 
 namespace muster::model {
@@ -12,8 +13,7 @@ bool needs_tls(Port port, Port secure_port) {
 }
 
 std::string_view address_or_name(const PayloadView& instance) {
-  const std::string_view host = instance.address.empty() ? instance.host_name : instance.address;
-  return host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
+  return without_brackets(instance.address.empty() ? instance.host_name : instance.address);
 }
 
 Endpoint endpoint_of(const PayloadView& instance) {

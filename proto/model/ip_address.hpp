@@ -30,6 +30,11 @@ bool is_link_local_v6(const IpAddress& address);
 /// Whether the address is 0.0.0.0 or ::. A server can listen on these, but no client can connect to them.
 bool is_unspecified(const IpAddress& address);
 
+/// The host without the brackets that an IPv6 address has in a URL. The result points into `host`.
+constexpr std::string_view without_brackets(std::string_view host) {
+  return host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
+}
+
 /// All addresses that begin with the same bits.
 struct IpNetwork {
   IpAddress first;

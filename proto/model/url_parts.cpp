@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/ip_address.hpp"
 
 namespace muster::model {
 
@@ -25,7 +26,7 @@ std::optional<UrlParts> split_url(std::string_view text) {
     if (error != std::errc() || end != host.data() + host.size() || out.port == 0) return std::nullopt;
     host = host.substr(0, colon);
   }
-  out.host = host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
+  out.host = without_brackets(host);
   return out;
 }
 

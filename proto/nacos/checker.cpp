@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/ip_address.hpp"
 #include "proto/nacos/read.hpp"
 
 namespace muster::nacos {
@@ -72,7 +73,7 @@ void write_checker(v1::JsonWriter& out, const model::Check& check) {
 }
 
 CheckedHost checked_host(model::Check check, std::string_view ip, bool healthy) {
-  if (ip.starts_with('[') && ip.ends_with(']')) ip = ip.substr(1, ip.size() - 2);
+  ip = model::without_brackets(ip);
   check.resolve = check.is_run() && !model::parse_ip_address(ip);
   check.starts_passed = healthy;
   return {model::stored_check(check), std::string(ip)};
