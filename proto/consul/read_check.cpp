@@ -4,7 +4,6 @@
 #include <array>
 #include <charconv>
 #include <chrono>
-#include <utility>
 
 #include <boost/beast/core/detail/base64.hpp>
 

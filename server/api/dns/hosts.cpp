@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <memory>
 #include <string>
-#include <utility>
 
 #include "proto/dns/records.hpp"
 #include "proto/model/ascii.hpp"

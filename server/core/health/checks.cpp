@@ -60,8 +60,10 @@ void Checks::written(Slot& slot) {
   state.tallies = {};
   set_silent(state, std::nullopt);
   const bool was_found_dead = is_new && is_run(state) && has_noted_silence(record, state.target_hash);
-  if (was_found_dead) set_silent(state, time_.running());
-  if (was_found_dead) state.silence_confirmed = true;
+  if (was_found_dead) {
+    set_silent(state, time_.running());
+    state.silence_confirmed = true;
+  }
   if (is_new && !awaits_first_check(record)) state.outage.resume(moment_of(state));
   // If another node has changed the status, it may have been cut off.
   if (!is_run(state))

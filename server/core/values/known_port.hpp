@@ -9,8 +9,6 @@ struct KnownPort {
   std::uint64_t key_hash = 0;
   /// A hash of the address and the port, whose lowest bits are flags. A damaged or outdated one matches no instance.
   std::uint64_t fingerprint = 0;
-
-  bool operator==(const KnownPort&) const = default;
 };
 
 }  // namespace muster::core
