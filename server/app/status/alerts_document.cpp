@@ -172,7 +172,7 @@ void add_troubled_services(const core::TroubledServices& troubled, std::vector<A
   };
   add("MusterChecksTimeOut", "All checks time out in ", troubled.checks_time_out);
   add("MusterServiceMostlySilent", "Silence hides most instances of ", troubled.mostly_silent);
-  add("MusterAddressTaken", "Another instance has taken the address of ", troubled.taken_over);
+  add("MusterAddressTaken", "Another instance has taken the address of ", troubled.address_taken);
 }
 
 void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {

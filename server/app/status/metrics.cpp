@@ -132,7 +132,7 @@ void add_registry(Families& out, const MetricsSnapshot& now) {
   mark_services("muster_service_mostly_silent", "1 if silence hides more instances than are UP.",
                 now.troubled.mostly_silent);
   mark_services("muster_service_address_taken", "1 if no instance is UP, and one is hidden because it has a successor.",
-                now.troubled.taken_over);
+                now.troubled.address_taken);
   out.gauge("muster_services", "Services with registered instances.", now.gauges.services);
   out.gauge("muster_late_instances", "Instances whose renewal is late.", now.gauges.late);
   out.gauge("muster_preserved_instances", "Instances that have expired and that self-preservation keeps listed.",

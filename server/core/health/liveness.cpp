@@ -86,7 +86,7 @@ bool Liveness::is_below_floor(std::size_t failing, std::size_t all) const {
 }
 
 /// How a present or recent shortage makes a service fail open.
-FailOpen Liveness::aftermath(const Shortage& shortage, const Census& now, Monotonic interval) const {
+FailOpen Liveness::fail_open_after(const Shortage& shortage, const Census& now, Monotonic interval) const {
   const Monotonic ago = time_.running() - shortage.at;
   if (ago <= second_look) return shortage.none_served ? FailOpen::none_serves : FailOpen::too_many_fail;
   return now.failing < shortage.failing && ago <= 2 * interval ? FailOpen::too_many_fail : FailOpen::no;
@@ -125,8 +125,8 @@ void Liveness::review_service(std::span<Slot* const> overdue, const Census& regi
                             is_below_floor(registry.failing + registry.undecided, registry.all);
   for (Slot* slot : overdue) {
     const Monotonic interval = watch(*slot, has_improved);
-    FailOpen fail_open =
-        std::max(aftermath(service.shortage, census, interval), aftermath(registry_shortage_, registry, interval));
+    FailOpen fail_open = std::max(fail_open_after(service.shortage, census, interval),
+                                  fail_open_after(registry_shortage_, registry, interval));
     if (may_be_short && !slot->entry->presumed_dead()) fail_open = std::max(fail_open, FailOpen::too_many_fail);
     apply(*slot, settings_.self_preservation.floor_percent == 100 ? FailOpen::always : fail_open, interval);
   }
@@ -180,7 +180,7 @@ TroubledServices Liveness::troubled_services() const {
     const std::size_t up = catalog.find_service(name)->up();
     if (up > 0 && counts.timing_out == up) out.checks_time_out.emplace_back(name);
     if (up > 0 && counts.silent > up) out.mostly_silent.emplace_back(name);
-    if (up == 0 && counts.succeeded > 0) out.taken_over.emplace_back(name);
+    if (up == 0 && counts.succeeded > 0) out.address_taken.emplace_back(name);
   }
   return out;
 }

@@ -58,7 +58,7 @@ class Liveness {
   bool is_missing(const Slot& slot) const;
   static Census census_of(std::span<Slot* const> overdue, std::size_t all);
   bool is_below_floor(std::size_t failing, std::size_t all) const;
-  FailOpen aftermath(const Shortage& shortage, const Census& now, Monotonic interval) const;
+  FailOpen fail_open_after(const Shortage& shortage, const Census& now, Monotonic interval) const;
   void review_service(std::span<Slot* const> overdue, const Census& registry);
   Monotonic watch(Slot& slot, bool at_once);
   void apply(Slot& slot, FailOpen fail_open, Monotonic interval);

@@ -41,7 +41,7 @@ std::string_view reason_of_presumption(const model::Record& record);
 struct TroubledServices {
   std::vector<std::string> checks_time_out;  ///< all instances that are UP have a check that gets no response
   std::vector<std::string> mostly_silent;    ///< silence hides more instances than are UP
-  std::vector<std::string> taken_over;       ///< no instance is UP, and one is hidden because it has a successor
+  std::vector<std::string> address_taken;    ///< no instance is UP, and one is hidden because it has a successor
 };
 
 }  // namespace muster::core

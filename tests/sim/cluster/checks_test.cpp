@@ -475,7 +475,7 @@ TEST_CASE("checks: a pass does not speak for a failed instance while its success
   }
   CHECK(all.evidence(0) == core::Evidence::succeeded);
   CHECK(all.cluster.machine(0).ask(core::ReadInstance{key("0")})->state.successor->id == "new");
-  CHECK(all.cluster.node(0).troubled_services().taken_over.size() == 1);
+  CHECK(all.cluster.node(0).troubled_services().address_taken.size() == 1);
   SECTION("it registers") {
     all.register_at_one_port(key("0"), check);
   }
