@@ -12,7 +12,7 @@ struct UrlParts {
   std::string scheme;  ///< in lower case
   std::string_view user_info;
   std::string_view host;   ///< without brackets
-  std::uint16_t port = 0;  ///< that of HTTP or HTTPS if the text has such a scheme and no port; otherwise 0 then
+  std::uint16_t port = 0;  ///< if the text has none: 80 for HTTP, 443 for HTTPS, and otherwise 0
   std::string_view rest;   ///< the path and the query, without a fragment
 
   bool is_http() const { return scheme == "http" || scheme == "https"; }

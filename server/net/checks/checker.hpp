@@ -14,7 +14,7 @@ namespace muster::net {
 /// Runs checks and resolves the names of checked instances. It has its own thread, so that TLS handshakes do not delay
 /// heartbeats. Call every member on `loop`. Callbacks run there too, unless this object is destroyed before.
 ///
-/// A check does not verify certificates: it keeps nothing of the response but the status.
+/// A check does not verify certificates: it keeps nothing of the response but the status and a redirect.
 class Checker {
  public:
   using Networks = std::shared_ptr<const std::vector<model::IpNetwork>>;

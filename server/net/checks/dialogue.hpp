@@ -28,7 +28,7 @@ std::unique_ptr<Dialogue> grpc_dialogue(const core::CheckTarget& target);
 
 /// The name for the TLS handshake, or nothing.
 std::string tls_name_of(const core::CheckTarget& target);
-/// Whether a line of Check::headers has this name.
+/// Whether a header line has this name.
 bool is_header(std::string_view line, std::string_view name);
 /// Without the white space around it.
 std::string_view value_of_header(std::string_view line);
