@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/api/common/weight.hpp"
 #include "server/core/values/metadata_undo.hpp"
 
 namespace muster::api::eureka {
@@ -16,7 +17,8 @@ bool is_weightless(const core::Entry& entry) {
   if (!record.metadata_overrides && bytes.find("nacos-weight") == std::string_view::npos) return false;
   model::PayloadView payload;
   if (!model::unpack(bytes, payload) || !core::registered_value(payload, "nacos-name")) return false;
-  if (const auto* const patch = core::find_patch(record, "weight")) return patch->value == "0";
+  if (const auto* const patch = core::find_patch(record, "weight"))
+    return patch->value && read_weight(*patch->value) == 0;
   return core::registered_value(payload, "nacos-weight") == "0.0";
 }
 
