@@ -19,7 +19,7 @@ const (
 	manyCalls     = 5
 	canaryRatio   = 4 // of weights
 
-	strainedFailureRate = 0.1
+	strainedFailureRate = 0.1001 // A little above a tenth, so that rounding does not decide.
 )
 
 // mayMove keeps calls from an endpoint that refuses them at once, and so only seems idle.

@@ -16,7 +16,7 @@ const HARMLESS_MS = 5; // as a difference of lengths
 const FIRST_CALL_MS = 200; // stands for the usual length of an endpoint with few calls
 const MANY_CALLS = 5;
 const CANARY_RATIO = 4; // of weights
-const STRAINED_FAILURE_RATE = 0.1;
+const STRAINED_FAILURE_RATE = 0.1001; // A little above a tenth, so that rounding does not decide.
 
 /**
  * An endpoint that refuses calls at once only seems idle.

@@ -15,7 +15,7 @@ HARMLESS_MS = 5       # as a difference of lengths
 FIRST_CALL_MS = 200   # stands for the usual length of an endpoint with few calls
 MANY_CALLS = 5
 CANARY_RATIO = 4      # of weights
-STRAINED_FAILURE_RATE = 0.1
+STRAINED_FAILURE_RATE = 0.1001  # A little above a tenth, so that rounding does not decide.
 
 
 class Weighted(NamedTuple):

@@ -29,8 +29,9 @@ constexpr float crowd_harm_max = 3;   ///< A crowd is the weakest evidence.
 constexpr float harmless_ms = 5;      ///< Differences of this size do no harm.
 constexpr float first_call_ms = 200;  ///< Stands for the usual length of an endpoint with few calls.
 constexpr float many_calls = 5;
-constexpr float canary_ratio = 4;              ///< Of weights.
-constexpr float strained_failure_rate = 0.1F;  ///< Lower rates may be those of bad requests.
+constexpr float canary_ratio = 4;  ///< Of weights.
+/// A little above a tenth, so that rounding does not decide.
+constexpr float strained_failure_rate = 0.1001F;  ///< Lower rates may be those of bad requests.
 
 inline float weight_of(const Instance& instance) noexcept {
   return static_cast<float>(instance.weight.load(std::memory_order_relaxed));
