@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "proto/consul/mapping.hpp"
@@ -11,7 +12,16 @@ namespace muster::api::consul {
 namespace {
 
 /// Bounds the connections that one registration causes.
-constexpr std::size_t old_addresses_max = 16;
+constexpr std::size_t old_ports_max = 16;
+
+/// A service may have no port, or one for UDP. So those of its checks count too.
+std::set<std::uint16_t> ports_at(const std::string& address, const wire::Service& service) {
+  std::set<std::uint16_t> out{service.port};
+  for (const model::Check& check : service.checks)
+    if (check.is_run() && (check.host.empty() || check.host == address)) out.insert(check.port);
+  out.erase(0);
+  return out;
+}
 
 }  // namespace
 
@@ -65,22 +75,27 @@ void Writes::put_after_trying_old_addresses(const ExchangePtr& exchange, const w
   if (wire::has_default_id(service) || !progress->replaced.empty()) return one_done();
   for (const core::Key& other : agents_.keys(Agents::By::service_id, service.id)) {
     const core::EntryPtr entry = registry_.core().instance(other).entry;
-    if (!entry || other == key || other.service != key.service || progress->open > old_addresses_max) continue;
+    if (!entry || other == key || other.service != key.service) continue;
     const wire::Service old = registered_service(*entry);
     if (old.id != service.id || !exchange->has_registered(old) || wire::has_default_id(old)) continue;
-    ++progress->open;
+    const std::string address(model::addresses_in(*entry->record.registration->payload).address);
+    const std::set<std::uint16_t> ports = ports_at(address, old);
+    const std::size_t trials = std::max<std::size_t>(ports.size(), 1);
+    if (progress->open - 1 + trials > old_ports_max) break;
+    progress->open += trials;
+    progress->replaced.push_back(entry);
     const auto tried = [this, exchange, entry, progress, one_done](const model::CheckResult& result) {
-      if (!result.was_tried() || result.outcome == model::CheckOutcome::name_not_allowed)
+      const bool is_unknown = !result.was_tried() || result.outcome == model::CheckOutcome::name_not_allowed;
+      if (is_unknown)
         access_.warn(
             *exchange->request.caller, "old Consul address kept",
             in_quotes(entry->id) +
                 " stays, since this node cannot try its port. Add its network to checks.allow, or deregister it");
-      else if (!result.passed())
-        progress->replaced.push_back(entry);
+      if (is_unknown || result.passed()) std::erase(progress->replaced, entry);
       one_done();
     };
-    const std::string address(model::addresses_in(*entry->record.registration->payload).address);
-    old.port == 0 ? tried({}) : try_port_(address, old.port, tried);
+    if (ports.empty()) tried({});
+    for (const std::uint16_t port : ports) try_port_(address, port, tried);
   }
   one_done();
 }

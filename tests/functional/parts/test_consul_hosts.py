@@ -46,6 +46,15 @@ class OwnAgents(HostsTest):
         host.put("agent/service/deregister/m")
         self.assertEqual(host.addresses("moves", ""), [])
 
+    def test_the_port_of_a_check_shows_whether_the_old_address_answers(self) -> None:
+        host, closed, addresses = self.host(12), cluster.free_port(), ["127.0.0.52", "127.0.0.53"]
+        for address in addresses:
+            page = self.enterContext(Target(address=address))
+            host.register("udp", ID="u", Address=address, Port=closed, Check={"TCP": f":{page.port}", "Interval": "1h"})
+            host.register("portless", ID="p", Address=address, Check={"TCP": f":{closed}", "Interval": "1h"})
+        self.assertEqual(host.addresses("udp", ""), addresses)
+        self.assertEqual(host.addresses("portless", ""), addresses[1:])
+
     def test_ten_hosts_behind_one_nat_coexist(self) -> None:
         nat, port = self.host(6), cluster.free_port()
         for number in range(60, 70):
