@@ -4,6 +4,7 @@
 #include <charconv>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/endpoint.hpp"
@@ -17,6 +18,8 @@ namespace {
 
 constexpr std::string_view reserved_prefix = "consul-";
 constexpr std::string_view id_key = "consul-id", name_key = "consul-name", agent_key = "consul-agent";
+/// The agent of a caller over loopback. `agent_key` then has the address by which 0.3.0 knows that caller.
+constexpr std::string_view agent_host_key = "consul-agent-host";
 constexpr std::string_view url_key = "consul-url", region_key = "consul-region";
 constexpr std::string_view tag_override_key = "consul-tag-override";
 constexpr std::string_view weights_key = "consul-weights";  // "PASSING WARNING"
@@ -172,7 +175,9 @@ std::optional<model::FieldError> to_instance(const Service& service, const model
   out.metadata = service.meta;
   out.metadata.emplace_back(id_key, service.id);
   if (name != service.name) out.metadata.emplace_back(name_key, service.name);
-  if (service.agent != service.address) out.metadata.emplace_back(agent_key, service.agent);
+  const std::string& caller = service.loopback.empty() ? service.agent : service.loopback;
+  if (caller != service.address) out.metadata.emplace_back(agent_key, caller);
+  if (caller != service.agent) out.metadata.emplace_back(agent_host_key, service.agent);
   if (!service.url.empty()) out.metadata.emplace_back(url_key, service.url);
   if (!service.node.empty()) out.metadata.emplace_back(node_key, service.node);
   if (!service.locality.region.empty()) out.metadata.emplace_back(region_key, service.locality.region);
@@ -195,6 +200,7 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
   MetadataByKey entries(view.metadata.begin(), view.metadata.end());
   Service out;
   out.id = value_or(entries, id_key, "");
+  const std::string agent_host(value_or(entries, agent_host_key, ""));
   // Other APIs can copy the metadata.
   const bool is_own = !view.check.empty() && key.id == out.id + "@" + std::string(view.host_name);
   const std::string_view spelled = value_or(entries, name_key, "");
@@ -208,6 +214,7 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
     out.locality = {std::string(value_or(entries, region_key, "")), std::string(view.zone)};
     out.enables_tag_override = entries.contains(tag_override_key);
     out.agent = value_or(entries, agent_key, view.host_name);
+    if (!agent_host.empty()) out.loopback = std::exchange(out.agent, agent_host);
     out.checks = model::read_stored_checks(view.check);
     std::erase_if(out.checks, [](const model::Check& check) { return check.kind == model::CheckKind::none; });
     for (model::Check& check : out.checks) {  // store_checks() derives these

@@ -49,6 +49,7 @@ void Agents::add(const core::Entry& entry) {
   if (service.agent.empty()) return;
   std::set<Name>& names = names_[entry.key()];
   names = {{By::agent, service.agent}, {By::service_id, service.id}, {By::service_id, entry.id}};
+  if (!service.loopback.empty()) names.emplace(By::loopback, service.loopback);
   names.emplace(By::node, model::to_lower(service.node_name()));
   if (is_in_maintenance(entry.record, host_maintenance_prefix)) names.emplace(By::agent_in_maintenance, service.agent);
   for (const model::Check& check : service.checks) names.emplace(By::check_id, check.id);
@@ -79,14 +80,17 @@ std::vector<core::Key> Agents::own_keys(const Exchange& exchange) const {
 
 Agents::Match Agents::choose(const std::vector<core::Key>& candidates, const Exchange& exchange) const {
   const std::string& address = exchange.request.caller->address;
-  Match match = choose_for(candidates, exchange.host);
-  if (!match.is_own && address != exchange.host) match = choose_for(candidates, address);
+  Match match = choose_for(candidates, {By::agent, exchange.host});
+  if (!match.is_own && address != exchange.host) match = choose_for(candidates, {By::agent, address});
+  // The node's host may have got another address. Without peers, there is only one loopback.
+  if (!match.is_own && is_localhost(address) && registry_.core().refill().single)
+    match = choose_for(candidates, {By::loopback, address});
   return match;
 }
 
-Agents::Match Agents::choose_for(const std::vector<core::Key>& candidates, const std::string& caller) const {
+Agents::Match Agents::choose_for(const std::vector<core::Key>& candidates, const Name& agent) const {
   const core::Node& core = registry_.core();
-  const Name agent(By::agent, caller);
+  const std::string& caller = agent.second;
   const auto is_own = [&](const core::Key& key) { return names_.at(key).contains(agent); };
   Match out{.entry = nullptr, .is_own = std::ranges::any_of(candidates, is_own)};
   const auto incarnation_of = [](const core::Entry& entry) { return entry.record.registration->incarnation; };

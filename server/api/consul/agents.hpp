@@ -19,7 +19,7 @@ namespace muster::api::consul {
 /// have ended as long as the core does, so that a repeated deregistration does not find the instance of another host.
 class Agents final : Follower {
  public:
-  enum class By : std::uint8_t { service_id, check_id, agent, node, agent_in_maintenance };
+  enum class By : std::uint8_t { service_id, check_id, agent, node, agent_in_maintenance, loopback };
 
   struct Match {
     core::EntryPtr entry;       ///< null if there is no live instance, or if it is ambiguous
@@ -42,7 +42,7 @@ class Agents final : Follower {
 
   void on_changes(const std::vector<core::Change>& changes) override;
   void on_time() override;
-  Match choose_for(const std::vector<core::Key>& candidates, const std::string& caller) const;
+  Match choose_for(const std::vector<core::Key>& candidates, const Name& agent) const;
   void add(const core::Entry& entry);
   void remove(const core::Key& key);
 

@@ -42,12 +42,28 @@ void Writes::register_service(const ExchangePtr& exchange) {
     return exchange->fail(400,
                           "Address is missing, and that of the client is unknown. " + std::string(trust_the_proxy));
   service.agent = exchange->host;
+  if (caller.address != exchange->host) service.loopback = caller.address;
   if (service.address.empty()) service.address = exchange->host;
   normalize(*exchange, service);
   const core::Key key = wire::key_of(service);
   if (const auto problem = access_.check_service(exchange->request, Role::register_, key.service))
     return exchange->fail(*problem);
   put_after_trying_old_addresses(exchange, service);
+}
+
+/// A service beside the node follows the address of their host. For 0.3.0, that was the one of loopback.
+Writes::Replaced Writes::at_earlier_addresses_of_node(const wire::Service& service) const {
+  Replaced out;
+  if (service.loopback.empty() || service.address != service.agent) return out;
+  const core::Key key = wire::key_of(service);
+  for (const core::Key& other : agents_.keys(Agents::By::service_id, service.id)) {
+    const core::EntryPtr entry = registry_.core().instance(other).entry;
+    if (!entry || other == key || other.service != key.service) continue;
+    const wire::Service old = registered_service(*entry);
+    const bool was_here = old.agent == service.loopback || (!old.loopback.empty() && registry_.core().refill().single);
+    if (was_here && old.id == service.id && old.address == old.agent) out.push_back(entry);
+  }
+  return out;
 }
 
 /// A known id at a new address is a container that has moved, or another host behind the same NAT. It counts as moved
@@ -67,11 +83,7 @@ void Writes::put_after_trying_old_addresses(const ExchangePtr& exchange, const w
   };
   const core::Caller& caller = *exchange->request.caller;
   if (caller.behind_proxy) return one_done();
-  // 0.3.0 gave the address of loopback to such a definition.
-  if (service.address == exchange->host && exchange->host != caller.address) {
-    const core::EntryPtr entry = registry_.core().instance({key.service, service.id + "@" + caller.address}).entry;
-    if (entry && registered_service(*entry).agent == caller.address) progress->replaced.push_back(entry);
-  }
+  progress->replaced = at_earlier_addresses_of_node(service);
   if (wire::has_default_id(service) || !progress->replaced.empty()) return one_done();
   for (const core::Key& other : agents_.keys(Agents::By::service_id, service.id)) {
     const core::EntryPtr entry = registry_.core().instance(other).entry;

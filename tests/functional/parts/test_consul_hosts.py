@@ -2,6 +2,7 @@
 """Goal: hosts that share Consul's API find each other, and never remove each other's instances.
 Method: real nodes; the addresses of loopback stand for hosts."""
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -128,6 +129,19 @@ class SharedAgent(HostsTest):
         self.assertEqual(list(other.get("agent/checks").json()), ["service:orders"])
         other.put("agent/service/deregister/orders")
         self.assertEqual(other.addresses("orders"), [])
+
+
+class MovedNode(unittest.TestCase):
+    def test_a_service_beside_it_goes_on_reporting_and_follows_it(self) -> None:
+        stored = self.enterContext(tempfile.TemporaryDirectory())
+        for address, status in ("127.0.0.2", 404), ("127.0.0.3", 200):
+            with musterd.Daemon(data_dir=stored, config=config_with(f'advertise_address = "{address}"')) as node:
+                local = Consul(consul_port(node))
+                local.put("agent/check/pass/service:beside", status=status)
+                local.register("beside", Check=PASSING)
+                self.assertEqual(local.addresses("beside", ""), [address])
+                instance, = node.get("/v1/services/beside").json()["instances"]
+                self.assertEqual(instance["metadata"]["consul-agent"], "127.0.0.1")  # 0.3.0 needs it after a rollback
 
 
 class TwoNodes(unittest.TestCase):
