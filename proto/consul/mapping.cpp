@@ -133,7 +133,8 @@ bool has_default_id(const Service& service) {
 }
 
 model::Key key_of(const Service& service) {
-  return {service_key_of(service.name), service.id + "@" + service.address};
+  return {service_key_of(service.name),
+          service.id + "@" + service.address + (service.has_agent_in_key ? "@" + service.agent : "")};
 }
 
 void normalize(Service& service, bool keeps_loopback) {
@@ -201,8 +202,10 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
   Service out;
   out.id = value_or(entries, id_key, "");
   const std::string agent_host(value_or(entries, agent_host_key, ""));
+  const std::string usual_id = out.id + "@" + std::string(view.host_name);
+  out.has_agent_in_key = !agent_host.empty() && key.id == usual_id + "@" + agent_host;
   // Other APIs can copy the metadata.
-  const bool is_own = !view.check.empty() && key.id == out.id + "@" + std::string(view.host_name);
+  const bool is_own = !view.check.empty() && (key.id == usual_id || out.has_agent_in_key);
   const std::string_view spelled = value_or(entries, name_key, "");
   out.name = !spelled.empty() && service_key_of(spelled) == key.service ? spelled : key.service;
   const model::Endpoint endpoint = model::endpoint_of(view);

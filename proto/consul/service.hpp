@@ -52,7 +52,8 @@ struct Service {
   std::vector<model::Check> checks;
   /// The address that has registered it, which stands for Consul's agent. Empty for an instance of another API.
   std::string agent;
-  std::string loopback;  ///< the caller's own address, if `agent` is that of the node's host in its place
+  std::string loopback;           ///< the caller's own address, if `agent` is that of the node's host in its place
+  bool has_agent_in_key = false;  ///< another host has the same id at its own loopback
 
   const std::string& shown_address() const { return url.empty() ? address : url; }
   const std::string& node_name() const { return node.empty() ? address : node; }

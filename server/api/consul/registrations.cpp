@@ -31,6 +31,21 @@ void Writes::normalize(const Exchange& exchange, wire::Service& service) const {
   wire::normalize(service, is_beside_node && settings_.may_check_loopback && registry_.core().refill().single);
 }
 
+/// ID@127.0.0.1 does not tell the hosts of two nodes apart. The first keeps that key, which 0.3.0 understands.
+bool Writes::needs_agent_in_key(const Exchange& exchange, const wire::Service& service) const {
+  if (service.loopback.empty() || !(is_localhost(service.address) || service.address == "localhost")) return false;
+  bool is_taken = false;
+  for (const core::Key& key : agents_.keys(Agents::By::service_id, service.id)) {
+    const core::EntryPtr entry = registry_.core().instance(key).entry;
+    if (!entry) continue;
+    const wire::Service known = registered_service(*entry);
+    if (known.address != service.address) continue;
+    if (exchange.has_registered(known)) return known.has_agent_in_key;
+    is_taken = is_taken || !known.has_agent_in_key;
+  }
+  return is_taken && !registry_.core().refill().single;
+}
+
 void Writes::register_service(const ExchangePtr& exchange) {
   const core::Caller& caller = *exchange->request.caller;
   wire::Service service;
@@ -45,6 +60,7 @@ void Writes::register_service(const ExchangePtr& exchange) {
   if (caller.address != exchange->host) service.loopback = caller.address;
   if (service.address.empty()) service.address = exchange->host;
   normalize(*exchange, service);
+  service.has_agent_in_key = needs_agent_in_key(*exchange, service);
   const core::Key key = wire::key_of(service);
   if (const auto problem = access_.check_service(exchange->request, Role::register_, key.service))
     return exchange->fail(*problem);

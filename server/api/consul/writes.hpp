@@ -85,6 +85,7 @@ class Writes {
   bool read_body(Exchange& exchange, const std::function<wire::Reading(std::string_view, int)>& read);
   bool read_catalog_body(Exchange& exchange, decltype(wire::read_catalog_removal)& read, wire::Service& out);
   void normalize(const Exchange& exchange, wire::Service& service) const;
+  bool needs_agent_in_key(const Exchange& exchange, const wire::Service& service) const;
   Replaced at_earlier_addresses_of_node(const wire::Service& service) const;
   void put_after_trying_old_addresses(const ExchangePtr& exchange, const wire::Service& service);
   void put_with_known_checks(const ExchangePtr& exchange, wire::Service service, const Replaced& replaced);

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Goal: hosts that share Consul's API find each other, and never remove each other's instances.
 Method: real nodes; the addresses of loopback stand for hosts."""
+import functools
 import sys
 import tempfile
 import unittest
@@ -158,6 +159,14 @@ class TwoNodes(unittest.TestCase):
         first.put("agent/service/deregister/e")
         self.assertEqual(first.get("agent/services").json(), {})
         soon(lambda: second.addresses("exporter"), addresses[1:])
+
+        for host, other, count in (first, second, 1), (second, first, 2), (second, first, 2):
+            host.register("cache", Address="127.0.0.1", Check=PASSING)
+            soon(functools.partial(other.addresses, "cache"), ["127.0.0.1"] * count)
+        for host in first, second:
+            host.put("agent/check/pass/service:cache")
+            host.put("agent/service/deregister/cache")
+        soon(lambda: first.addresses("cache", ""), [])
 
 
 if __name__ == "__main__":
