@@ -69,6 +69,9 @@ void Writes::maintenance(const ExchangePtr& exchange) {
 void Writes::host_maintenance(const ExchangePtr& exchange) {
   const auto enable = read_enable(*exchange);
   if (!enable) return;
+  // All hosts behind the proxy would be drained.
+  if (*enable && exchange->request.caller->behind_proxy)
+    return exchange->fail(400, "The host of the client is unknown. " + std::string(trust_the_proxy));
   if (!registry_.ready()) return exchange->fail(503, starting);
   std::vector<core::Command> commands;
   bool has_instances = false;

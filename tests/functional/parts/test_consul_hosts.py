@@ -92,6 +92,12 @@ class OwnAgents(HostsTest):
         host.register("kept", ID="k1")
         self.assertEqual(host.states("kept"), {"_service_maintenance:k3": "critical"})
 
+    def test_one_host_cannot_drain_all_behind_an_untrusted_proxy(self) -> None:
+        proxy = Consul(consul_port(self.daemon), "127.0.0.13", headers={"X-Forwarded-For": "127.0.0.54"})
+        proxy.register("proxied", Address="127.0.0.55")
+        self.assertIn("trusted_proxies", proxy.put("agent/maintenance?enable=true", status=400).text)
+        self.assertEqual(proxy.addresses("proxied"), ["127.0.0.55"])
+
     def test_the_health_of_an_own_service_is_the_status_of_the_response(self) -> None:
         host = self.host(9)
         host.register("well", Check=PASSING)
