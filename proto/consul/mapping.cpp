@@ -9,6 +9,7 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/endpoint.hpp"
 #include "proto/model/ip_address.hpp"
+#include "proto/model/peer_address.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/model/tags.hpp"
 #include "proto/model/url_parts.hpp"
@@ -101,6 +102,15 @@ std::optional<model::FieldError> check_sizes(model::Instance instance, const mod
                                        " bytes together; an operator can raise instance.metadata_bytes"};
 }
 
+/// A check of localhost goes to another address, but servers choose their site and their redirects by this header. With
+/// TLS, it would contradict the name in the handshake.
+void keep_host_header(model::Check& check) {
+  const auto is_host = [](const std::string& line) { return model::to_lower(line).starts_with("host:"); };
+  if (check.kind != model::CheckKind::http || std::ranges::any_of(check.headers, is_host)) return;
+  check.headers.push_back("Host: " + model::host_in_url(check.host) +
+                          (check.port == 80 ? "" : ":" + std::to_string(check.port)));
+}
+
 using MetadataByKey = std::map<std::string_view, std::string_view>;
 
 std::string_view value_or(const MetadataByKey& entries, std::string_view key, std::string_view otherwise) {
@@ -152,8 +162,10 @@ void normalize(Service& service, bool keeps_loopback) {
   for (model::Check& check : service.checks) {
     // Consul's agent runs on the host of the service.
     const auto address = shortest(check.host);
-    const bool is_local = (address && model::is_unspecified(*address)) || check.host == "127.0.0.1" ||
-                          check.host == "::1" || model::equal_ignoring_case(check.host, "localhost");
+    const bool names_loopback =
+        check.host == "127.0.0.1" || check.host == "::1" || model::equal_ignoring_case(check.host, "localhost");
+    const bool is_local = names_loopback || (address && model::is_unspecified(*address));
+    if (names_loopback && check.host != service.address) keep_host_header(check);
     if (is_local && !keeps_loopback) check.host.clear();
     if (is_local && keeps_loopback && check.host != "::1") check.host = "127.0.0.1";
     if (model::equal_ignoring_case(check.host, service.address)) check.host.clear();

@@ -77,6 +77,12 @@ class Definitions(musterd.DaemonTest):
         self.assertEqual(self.result(HTTP=site.url + "/virtual", Header={"Host": ["web.invalid"]}), "passed")
         self.assertEqual(self.result(HTTP=site.url, DisableRedirects=True), "HTTP status 307")
 
+    def test_a_check_of_localhost_keeps_that_name(self) -> None:
+        url = f"http://localhost:{self.site.port}"
+        self.site.moved = {"/": url + "/login"}
+        self.assertEqual(self.result(HTTP=url), "passed")
+        self.assertIn(f"Host: localhost:{self.site.port}\r\n", self.site.seen["/login"])
+
     def test_429_is_a_warning(self) -> None:
         self.assertIn("warning", self.result(HTTP=self.site.url + "/429"))
         self.assertEqual(self.consul.states(self.name), {f"service:{self.name}": "warning"})
