@@ -8,6 +8,7 @@
 #include <boost/beast/core/detail/base64.hpp>
 
 #include "proto/consul/scalars.hpp"
+#include "proto/model/hex.hpp"
 #include "proto/model/sorting.hpp"
 #include "proto/model/url_parts.hpp"
 
@@ -54,6 +55,18 @@ std::string basic_authorization(std::string_view user_info) {
   return "Authorization: Basic " + encoded;
 }
 
+/// Escapes spaces and the bytes beyond ASCII, as Go does in a path.
+std::string sendable_path(std::string_view path) {
+  std::string out;
+  for (const char c : path) {
+    if (const auto byte = static_cast<std::uint8_t>(c); byte == ' ' || byte >= 0x80)
+      model::append_hex(out += '%', byte, 2);
+    else
+      out += c;
+  }
+  return out;
+}
+
 class CheckReader {
  public:
   CheckReader(FieldReader& in, Check& out) : in_(in), out_(out) {}
@@ -82,6 +95,12 @@ bool CheckReader::span(Element value, Span max, std::string_view max_in_words, S
   const auto given = parse_duration(value.is_number() ? simdjson::minify(value) + "ns"
                                                       : std::string(v1::trimmed_text(value).value_or("")));
   if (!given) return in_.wrong("a duration, such as \"10s\"", value);
+  // Its author has meant another unit, and 0.3.0 rounded it up to a second.
+  if (given->count() > 0 && *given < Span(1)) {
+    out = std::chrono::seconds(1);
+    return in_.warn(in_.field(),
+                    "is below a millisecond, and is taken for 1s: a number without a unit counts nanoseconds");
+  }
   out = std::min(std::chrono::ceil<Span>(*given), max);
   return *given <= max || in_.warn(in_.field(), std::string("is shortened to ").append(max_in_words));
 }
@@ -103,6 +122,7 @@ bool CheckReader::target(Element value, CheckKind kind) {
   user_info_ = url->user_info;
   if (kind != CheckKind::tcp)
     out_.path.assign(kind == CheckKind::grpc ? "" : "/").append(url->rest.substr(url->rest.starts_with('/') ? 1 : 0));
+  if (kind == CheckKind::http) out_.path = sendable_path(out_.path);
   return (model::is_request_text(out_.host) && model::is_request_text(out_.path) &&
           out_.host.size() + out_.path.size() <= Check::path_bytes_max) ||
          in_.fail(name, "may have at most " + std::to_string(Check::path_bytes_max) + " visible ASCII characters");

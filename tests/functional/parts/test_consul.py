@@ -130,7 +130,7 @@ class OneNode(musterd.DaemonTest):
         for word, fields in [("checks.allow", {"Address": "127.0.1.1", "Check": http}),
                              ("checks.allow", {"Check": {**http, "HTTP": "http://127.0.1.1/"}}),
                              ("Header", {"Check": {**http, "Header": {"A": ["b\r\nC: d"]}}}),
-                             ("ASCII", {"Check": {**http, "HTTP": "http://localhost/a b"}}),
+                             ("ASCII", {"Check": {**http, "HTTP": "http://localhost/a\r\nb"}}),
                              ("Method", {"Check": {**http, "Method": "DELETE"}}),
                              ("Args", {"Check": {"Args": ["true"], "Interval": "1s"}}),
                              ("instance.metadata_bytes", {"Tags": ["a" * 100] * 330}),

@@ -83,6 +83,11 @@ class Definitions(musterd.DaemonTest):
         self.assertEqual(self.result(HTTP=url), "passed")
         self.assertIn(f"Host: localhost:{self.site.port}\r\n", self.site.seen["/login"])
 
+    def test_a_path_is_escaped_and_a_timeout_in_the_wrong_unit_is_a_second(self) -> None:
+        self.assertEqual(self.result(HTTP=self.site.url + "/a b/ü%21", Timeout=5000, Interval=5000), "passed")
+        self.assertIn("/a%20b/%c3%bc%21", self.site.seen)
+        self.daemon.wait_for_log("Timeout is below a millisecond")
+
     def test_429_is_a_warning(self) -> None:
         self.assertIn("warning", self.result(HTTP=self.site.url + "/429"))
         self.assertEqual(self.consul.states(self.name), {f"service:{self.name}": "warning"})
