@@ -238,6 +238,8 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
     }
   } else {
     out.id = key.id;
+    const std::string_view copied = value_or(entries, url_key, "");  // by muster-sync
+    if (const auto url = model::split_url(copied); url && url->host == view.host_name) out.url = copied;
     if (endpoint.tls) entries.emplace("secure", "true");
     if (const std::string_view zone = model::effective_zone(view); !zone.empty()) entries["zone"] = zone;
   }

@@ -11,6 +11,7 @@
 #include "client/cpp/src/registry/names.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/service_name.hpp"
+#include "proto/model/url_parts.hpp"
 
 namespace muster::sync::consul {
 namespace {
@@ -74,6 +75,17 @@ bool is_marked_secure(const Json& service) {
                      [](const Json& tag) { return model::equal_ignoring_case(tag.get<std::string>(), "secure=true"); });
 }
 
+/// Many programs in .NET have a URL as their Address, and their callers expect it back.
+void take_host_from_url(Entry& entry) {
+  const std::string text = entry.host;
+  if (text.find('/') == std::string::npos && std::ranges::count(text, ':') != 1) return;
+  const auto url = model::split_url(text);
+  if (!url || !url->user_info.empty() || url->host.empty()) return;
+  entry.metadata["consul-url"] = text;
+  entry.host = url->host;
+  entry.secure = entry.secure || url->scheme == "https";
+}
+
 Entry entry_of(const Json& service) {
   Entry entry{
       .service = text_in(service, "Service"), .id = text_in(service, "ID"), .host = text_in(service, "Address")};
@@ -89,6 +101,7 @@ Entry entry_of(const Json& service) {
   if (weight != 1) entry.metadata.emplace("weight", std::to_string(std::min(weight * weight_factor, weight_max)));
   if (weight * weight_factor > weight_max) entry.metadata["consul-weights"] = std::to_string(weight) + " 1";
   add_consul_metadata(service, entry);
+  take_host_from_url(entry);
   return entry;
 }
 

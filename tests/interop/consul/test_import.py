@@ -78,6 +78,13 @@ class Copies(ImportTest):
         listed = Consul(consul_port(self.muster)).get("catalog/service/shop").json()
         self.assertEqual([one["ServiceWeights"]["Passing"] for one in listed], [1000, 100])
 
+    def test_a_url_as_the_address_survives(self):
+        self.other.add("shop", 1, Address="https://192.0.2.1")
+        self.start_sync("import")
+        copy, = self.muster.instances("shop")
+        self.assertEqual((copy["address"], copy["secure_port"]), ("192.0.2.1", 80))
+        self.assertEqual(Consul(consul_port(self.muster)).addresses("shop"), ["https://192.0.2.1"])
+
     def test_copies_follow_checks_maintenance_and_registrations(self):
         self.other.add("web", 1, Check=PASSING)
         self.other.add("web", 2, Check={"TTL": "1h"})
