@@ -18,7 +18,7 @@ void write_name(const ldns_rdf& name, std::string& out) {
   out.resize(std::max<std::size_t>(size, 2) - 2);
   for (std::size_t at = 1, next_label = std::size_t{labels[0]} + 1; at + 1 < size; ++at) {
     const char letter = model::lower(static_cast<char>(labels[at]));
-    out[at - 1] = at == next_label ? '.' : is_name_letter(letter) ? letter : '?';
+    out[at - 1] = at == next_label ? '.' : is_name_letter(letter) || letter == '=' ? letter : '?';
     if (at == next_label) next_label += std::size_t{labels[at]} + 1;
   }
 }

@@ -43,8 +43,8 @@ enum class Code : std::uint8_t {
 struct Query {
   std::string_view bytes;     ///< the whole message
   std::string_view question;  ///< as it was sent; empty if it cannot be read
-  /// In lower case, without the last dot. Each byte of a label for which is_name_letter() is false is a '?'. So what
-  /// begins at `name[i]` begins at `header_bytes + i` in the message.
+  /// In lower case, without the last dot. Each byte of a label for which is_name_letter() is false is a '?', except
+  /// for the '=' of tags. So what begins at `name[i]` begins at `header_bytes + i` in the message.
   std::string name;
   Type type = Type::a;
   Code problem = Code::no_error;  ///< why the query has no answer, whatever the server knows

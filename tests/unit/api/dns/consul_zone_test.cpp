@@ -22,6 +22,13 @@ struct ConsulZone : DnsNode {
 
 }  // namespace
 
+TEST_CASE("a tag may have a value") {
+  ConsulZone node;
+  node.add("web", "10.0.0.1", 80, {{"consul-tags", "env=prod"}});
+  node.add("web", "10.0.0.2", 80, {{"consul-tags", "env=test"}});
+  CHECK(node.data("env=prod.web.service.consul", Type::srv) == Texts{"1 25600 80 0a000001.addr.consul."});
+}
+
 TEST_CASE("the label service is optional in the names of SRV, and their parents exist") {
   ConsulZone node;
   node.add("web", "10.0.0.1", 80, {{"consul-tags", "blue"}});
