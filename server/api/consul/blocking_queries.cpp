@@ -73,7 +73,7 @@ bool BlockingQueries::doubts_absence(const Client& client) const {
   if (client.index.is_of_another_life(started_s_, wire::index_seconds(registry_.wall_ms())) &&
       registry_.core().refill().may_lack) {
     registry_.notice(core::Reader::of_earlier_life);
-    return !of_one || *client.answer->plain == "[]";
+    return !of_one || *client.answer->plain == "[]" || *client.answer->plain == "{}";
   }
   if (!of_one && is_refilling(registry_)) return true;
   const bool is_absent = of_one ? !lists_.service(question.name) : registry_.core().refill().empty;

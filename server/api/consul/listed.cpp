@@ -44,6 +44,14 @@ bool is_in_maintenance(const core::Record& record, std::string_view prefix) {
   return is_drained(record) && record.override_->reason.starts_with(prefix);
 }
 
+Maintenance maintenance_of(const core::Record& record) {
+  if (is_in_maintenance(record)) return {{}, record.override_->reason};
+  if (!is_in_maintenance(record, host_maintenance_prefix)) return {};
+  const std::string& reason = record.override_->reason;
+  const std::size_t end = reason.find(std::string("; ").append(maintenance_prefix));
+  return {reason.substr(0, end), end == std::string::npos ? std::string() : reason.substr(end + 2)};
+}
+
 wire::Service registered_service(const core::Entry& entry) {
   return wire::service_of(entry.key(), *entry.record.registration->payload, nullptr);
 }
@@ -57,12 +65,13 @@ wire::Listed listed_of(const core::Entry& entry) {
   if (out.node_address.empty()) out.node_address = service.address;
   add_own_health(entry, out);
   // Clients look for these ids and names.
-  if (is_in_maintenance(record, host_maintenance_prefix)) {
+  const auto [of_host, of_service] = maintenance_of(record);
+  if (!of_host.empty())
     out.health.push_back({"_node_maintenance", "Node Maintenance Mode", wire::critical, "maintenance",
-                          record.override_->reason.substr(host_maintenance_prefix.size())});
-  } else if (is_drained(record)) {
+                          of_host.substr(host_maintenance_prefix.size())});
+  if (!of_service.empty() || (of_host.empty() && is_drained(record))) {
     const std::string reason =
-        record.override_->reason.substr(is_in_maintenance(record) ? maintenance_prefix.size() : 0);
+        of_service.empty() ? record.override_->reason : of_service.substr(maintenance_prefix.size());
     out.health.push_back(
         {"_service_maintenance:" + service.id, "Service Maintenance Mode", wire::critical, "maintenance", reason});
   }

@@ -12,6 +12,8 @@ namespace muster::api::consul {
 namespace {
 
 constexpr std::size_t maintenance_reason_bytes_max = 1000;
+/// Where one reason has both.
+constexpr std::size_t shared_reason_bytes_max = 500;
 
 /// Responds, and returns nothing, if the parameter is wrong.
 std::optional<bool> read_enable(const Exchange& exchange) {
@@ -29,6 +31,13 @@ std::string maintenance_reason(const Exchange& exchange, std::string_view prefix
   return std::string(prefix) + (reason.empty() ? "no reason" : reason);
 }
 
+core::SetOverride drain_for(const core::Key& key, Maintenance both) {
+  if (!both.of_host.empty() && !both.of_service.empty())
+    for (std::string* part : {&both.of_host, &both.of_service})
+      part->resize(model::utf8_prefix(*part, shared_reason_bytes_max).size());
+  return {.key = key, .reason = both.reason()};
+}
+
 core::EntryPtr live_or_ended(const core::Node& node, const core::Key& key) {
   const core::EntryPtr live = node.instance(key).entry;
   return live ? live : node.ended(key);
@@ -41,8 +50,12 @@ void Writes::maintenance(const ExchangePtr& exchange) {
   const auto enable = read_enable(*exchange);
   if (!enable) return;
   const auto found = [this, exchange, enables = *enable](const core::Entry& entry) {
-    const bool is_kept_away = core::override_value(entry.record).value_or(core::Status::up) != core::Status::up &&
-                              !is_in_maintenance(entry.record, host_maintenance_prefix);
+    if (Maintenance both = maintenance_of(entry.record); !both.of_host.empty()) {
+      both.of_service = enables ? maintenance_reason(*exchange, maintenance_prefix) : std::string();
+      return registry_.execute(exchange->request.caller, drain_for(entry.key(), std::move(both)), /*confirm=*/true,
+                               responding(exchange));
+    }
+    const bool is_kept_away = core::override_value(entry.record).value_or(core::Status::up) != core::Status::up;
     const bool in_maintenance = is_in_maintenance(entry.record);
     // An earlier end of that drain, at another node, must not put the instance back into service.
     if (enables && is_kept_away && !in_maintenance &&
@@ -82,10 +95,12 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
     if (const auto problem = access_.check_service(exchange->request, Role::register_or_operate, key.service))
       return exchange->fail(*problem);
     const std::optional<core::Status> set = core::override_value(entry->record);
-    if (*enable && set.value_or(core::Status::up) == core::Status::up)
-      commands.emplace_back(
-          core::SetOverride{.key = key, .reason = maintenance_reason(*exchange, host_maintenance_prefix)});
-    if (!*enable && (!set || is_in_maintenance(entry->record, host_maintenance_prefix)))
+    const Maintenance now = maintenance_of(entry->record);
+    if (*enable && (set.value_or(core::Status::up) == core::Status::up || is_in_maintenance(entry->record)))
+      commands.emplace_back(drain_for(key, {maintenance_reason(*exchange, host_maintenance_prefix), now.of_service}));
+    else if (!*enable && !now.of_host.empty() && !now.of_service.empty() && core::is_live(entry->record))
+      commands.emplace_back(drain_for(key, {{}, now.of_service}));
+    else if (!*enable && (!set || !now.of_host.empty()))
       commands.emplace_back(core::ClearOverride{.key = key, .reason_prefix = std::string(host_maintenance_prefix)});
   }
   if (*enable && !has_instances)
@@ -99,7 +114,7 @@ std::optional<core::SetOverride> Writes::drain_of_host(const std::string& agent,
     if (const core::EntryPtr entry = live_or_ended(registry_.core(), other);
         entry && is_in_maintenance(entry->record, host_maintenance_prefix))
       return core::SetOverride{
-          .key = key, .reason = entry->record.override_->reason, .by = entry->record.override_->by};
+          .key = key, .reason = maintenance_of(entry->record).of_host, .by = entry->record.override_->by};
   return std::nullopt;
 }
 

@@ -6,6 +6,8 @@
 #include "proto/consul/scalars.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/consul/writes.hpp"
+#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/status_rules.hpp"
 
 // The registration of a service, and what it replaces.
 namespace muster::api::consul {
@@ -21,6 +23,18 @@ std::set<std::uint16_t> ports_at(const std::string& address, const wire::Service
     if (check.is_run() && (check.host.empty() || check.host == address)) out.insert(check.port);
   out.erase(0);
   return out;
+}
+
+core::SetOverride moved_drain(const model::Override& set, const core::Key& key, core::WallMs now_ms) {
+  core::SetOverride drain{.key = key, .reason = set.reason, .by = set.by};
+  if (set.until_ms != 0) drain.ttl = std::chrono::seconds(std::max<std::int64_t>((set.until_ms - now_ms) / 1000, 1));
+  return drain;
+}
+
+/// An operator's drain stays. The maintenance of the service in its earlier life does not.
+bool takes_drain(const core::Record& record, bool is_new) {
+  return !core::override_value(record) ||
+         (is_new && (core::has_status_override(record) || is_in_maintenance(record, host_maintenance_prefix)));
 }
 
 }  // namespace
@@ -162,16 +176,25 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
   };
   command.new_incarnation =
       known && (registered_service(*known) != service || std::ranges::any_of(service.checks, has_timer));
-  const auto done = [this, exchange, key = command.key, agent = service.agent, replaced](core::Outcome outcome) {
+  // The drain is a second write. Until then, this keeps callers away.
+  const auto is_out = [](const core::EntryPtr& old) {
+    return core::override_value(old->record) == core::Status::out_of_service;
+  };
+  std::optional<core::SetOverride> drain = drain_of_host(service.agent, command.key);
+  if (const auto old = std::ranges::find_if(replaced, is_out); old != replaced.end())
+    drain = moved_drain(*(*old)->record.override_, command.key, registry_.wall_ms());
+  if (drain && !known) command.override_ = core::Status::out_of_service;
+  const auto done = [this, exchange, key = command.key, drain, is_new = !known, replaced](core::Outcome outcome) {
     if (!core::executed(outcome.result)) return responding(exchange)(std::move(outcome));
-    finish_registration(exchange, key, agent, replaced);
+    const core::EntryPtr entry = registry_.core().instance(key).entry;
+    finish_registration(exchange, key, entry && takes_drain(entry->record, is_new) ? drain : std::nullopt, replaced);
   };
   registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, done);
 }
 
-/// Removes what the instance replaces. A drain moves with it, and the maintenance of its host applies to it.
-void Writes::finish_registration(const ExchangePtr& exchange, const core::Key& key, const std::string& agent,
-                                 const Replaced& replaced) {
+/// Removes what the instance replaces. An operator's weight moves with it.
+void Writes::finish_registration(const ExchangePtr& exchange, const core::Key& key,
+                                 std::optional<core::SetOverride> drain, const Replaced& replaced) {
   // The same id on the same host was of another service until now.
   std::vector<core::Command> commands;
   for (const core::Key& other : agents_.keys(Agents::By::service_id, key.id)) {
@@ -180,19 +203,15 @@ void Writes::finish_registration(const ExchangePtr& exchange, const core::Key& k
         access_.has_role(exchange->request, Role::register_, other.service))
       commands.emplace_back(removal_of(other));
   }
-  std::optional<core::SetOverride> drain = drain_of_host(agent, key);
+
   for (const core::EntryPtr& old : replaced) {
     const core::EntryPtr entry = registry_.core().instance(old->key()).entry;
     if (!entry || entry->record.registration->incarnation != old->record.registration->incarnation) continue;
     commands.emplace_back(removal_of(entry->key()));
-    if (core::override_value(entry->record) != core::Status::out_of_service) continue;
-    const model::Override& set = *entry->record.override_;
-    drain = core::SetOverride{.key = key, .reason = set.reason, .by = set.by};
-    if (set.until_ms != 0)
-      drain->ttl = std::chrono::seconds(std::max<std::int64_t>((set.until_ms - registry_.wall_ms()) / 1000, 1));
+    if (const auto* weight = core::find_patch(entry->record, "weight"))
+      commands.emplace_back(core::PatchMetadata{key, {{"weight", weight->value}}});
   }
-  const core::EntryPtr entry = registry_.core().instance(key).entry;
-  if (drain && entry && !core::override_value(entry->record)) commands.emplace_back(std::move(*drain));
+  if (drain) commands.emplace_back(std::move(*drain));
   execute_all(exchange, std::move(commands));
 }
 

@@ -89,7 +89,7 @@ class Writes {
   Replaced at_earlier_addresses_of_node(const wire::Service& service) const;
   void put_after_trying_old_addresses(const ExchangePtr& exchange, const wire::Service& service);
   void put_with_known_checks(const ExchangePtr& exchange, wire::Service service, const Replaced& replaced);
-  void finish_registration(const ExchangePtr& exchange, const core::Key& key, const std::string& agent,
+  void finish_registration(const ExchangePtr& exchange, const core::Key& key, std::optional<core::SetOverride> drain,
                            const Replaced& replaced);
   /// The drain for an instance of this agent, if its host is in maintenance.
   std::optional<core::SetOverride> drain_of_host(const std::string& agent, const core::Key& key) const;

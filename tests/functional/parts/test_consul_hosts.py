@@ -92,6 +92,18 @@ class OwnAgents(HostsTest):
         host.register("kept", ID="k1")
         self.assertEqual(host.states("kept"), {"_service_maintenance:k3": "critical"})
 
+    def test_an_only_instance_stays_out_until_both_kinds_of_maintenance_have_ended(self) -> None:
+        host, kinds = self.host(14), ["agent/maintenance", "agent/service/maintenance/twice"]
+        host.register("twice")
+        for begun in kinds, kinds[::-1]:
+            for ended in kinds, kinds[::-1]:
+                for kind in begun:
+                    host.put(kind + "?enable=true")
+                for kind in ended:
+                    self.assertEqual(host.addresses("twice"), [])
+                    host.put(kind + "?enable=false")
+                self.assertEqual(host.addresses("twice"), ["127.0.0.14"])
+
     def test_one_host_cannot_drain_all_behind_an_untrusted_proxy(self) -> None:
         proxy = Consul(consul_port(self.daemon), "127.0.0.13", headers={"X-Forwarded-For": "127.0.0.54"})
         proxy.register("proxied", Address="127.0.0.55")
