@@ -24,7 +24,7 @@ constexpr Monotonic succession_pause_min{100'000}, succession_pause_per_instance
 constexpr std::size_t examined_per_review = 16;
 constexpr std::size_t arrivals_max = 1'000;
 constexpr WallMs arrival_memory_ms = 120'000;
-/// So many services at one port are behind a balancer, unless the newcomer calls from that address.
+/// So many services at one port are behind a balancer.
 constexpr std::size_t services_of_balancer = 3;
 /// A note outlasts a restart of the successor, during which the failed instance may pass.
 constexpr std::chrono::minutes note_memory{5};
@@ -33,12 +33,6 @@ constexpr Monotonic search_pause_min{2'000'000}, search_pause_per_instance{100};
 WallMs appeared_ms(const Slot& slot) {
   const Times& times = slot.entry->times;
   return times.up_since_ms == 0 ? times.registered_ms : std::min(times.registered_ms, times.up_since_ms);
-}
-
-/// Only the node that took the registration knows this.
-bool registered_from_own_address(const Slot& slot) {
-  const Caller itself{std::string(model::addresses_in(*slot.entry->record.registration->payload).address)};
-  return slot.caller == hash_of_caller(&itself);
 }
 
 std::uint64_t hash_of_service(const Entry& entry) {
@@ -113,9 +107,7 @@ bool Successors::judge(const Arrival& arrival, bool is_first_look) {
       is_decided = is_decided && !awaits_pass;
     }
   }
-  if (sharers.size() > noted_hashes_max ||
-      (services.size() >= services_of_balancer && !registered_from_own_address(*newcomer)))
-    return true;
+  if (sharers.size() > noted_hashes_max || services.size() >= services_of_balancer) return true;
   if (failed.empty()) return is_decided;
   for (const Slot* twin : twins_of(*newcomer)) sharers.push_back(twin);
   for (Slot* slot : failed)
