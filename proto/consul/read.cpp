@@ -85,6 +85,13 @@ bool BodyReader::check_of_service(Element value, Service& out) {
   return true;
 }
 
+bool may_delay_each_other(const std::vector<Check>& checks) {
+  for (const Check& slow : checks)
+    for (const Check& frequent : checks)
+      if (&slow != &frequent && slow.is_run() && frequent.is_run() && slow.timeout() > frequent.interval()) return true;
+  return false;
+}
+
 bool BodyReader::service_field(const std::string& name, Element part, Service& out) {
   constexpr const char* no_mesh = "is not supported: muster has no service mesh";
   if (name == "name") return text(part, out.name);
@@ -122,6 +129,8 @@ bool BodyReader::service_field(const std::string& name, Element part, Service& o
 bool BodyReader::service(Element value, Service& out) {
   const bool read =
       fields(value, [&](const std::string& name, Element part) { return service_field(name, part, out); });
+  if (read && may_delay_each_other(out.checks))
+    warn("Interval", "may be exceeded: the checks of one instance run in turn, and another has a longer Timeout");
   // Later versions of Consul may add fields. But with a misspelt check, the instance would be UP for ever.
   if (read && out.checks.empty() && !unknown_field().empty())
     return fail(unknown_field(), "is an unknown field, and the service has no check");

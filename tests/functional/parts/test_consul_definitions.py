@@ -149,6 +149,8 @@ class Definitions(musterd.DaemonTest):
             self.assertEqual(reply.status, 200)
             self.assertIn(field, reply.headers["muster-warning"])
         self.daemon.wait_for_log("not fully honoured.*Later")
+        self.consul.register("delayed", Checks=[{"TCP": f"127.0.0.1:{self.site.port}", "Interval": "9s"}] * 2)
+        self.daemon.wait_for_log("Interval.*may be exceeded")
 
 
 if __name__ == "__main__":
