@@ -43,7 +43,7 @@ TEST_CASE("an instance whose connection is closed and whose port refuses is unre
   Detecting node;
   node.add("a", client);
   CHECK(node.respond(ProbeResult::connected) == 1);
-  CHECK_FALSE(node.node.follows(5));
+  CHECK(node.node.follows(5));
   node.command(Renew{{"orders", "a"}}, client);
   CHECK(node.node.follows(5));
   node.handle(ConnectionClosed{5});
@@ -98,6 +98,10 @@ TEST_CASE("a client that renews over several connections in turn is followed on 
     node.command(Renew{{"orders", "a"}}, caller);
     return node.node.follows(connection);
   };
+  for (const std::uint64_t connection : {1U, 2U, 3U}) {
+    CHECK(renew_over(connection));
+    node.handle(ConnectionClosed{connection});
+  }
   CHECK_FALSE(renew_over(6));
   CHECK_FALSE(renew_over(7));
   CHECK(renew_over(7));
@@ -285,8 +289,12 @@ TEST_CASE("first probes beyond the limit wait for the allowance, not for the nex
   CHECK(probes == 30);
   CHECK(obstacle_of_last() == ProbeObstacle::none);
   node.handle(ConnectionClosed{client.connection});
-  for (int i = 0; i < 3; ++i) node.respond(ProbeResult::refused);
-  CHECK(node.node.counters().crashes.unreachable == 1);
+  for (int i = 0; i < 100; ++i) {
+    node.pass(100ms);
+    while (node.respond(ProbeResult::refused) > 0) {
+    }
+  }
+  CHECK(node.node.counters().crashes.unreachable == 30);
 }
 
 TEST_CASE("thousands of unreachable instances do not hide the next crash") {
