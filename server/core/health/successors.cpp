@@ -101,7 +101,7 @@ bool Successors::judge(const Arrival& arrival, bool is_first_look) {
     const bool awaits_pass = is_checked(record) && checks_.is_run(*slot) && slot->renewed_ms < arrival.at_ms;
     if (!has_noted_successors(record)) services.insert(slot->service);
     if (may_have_lost_port(*slot)) {
-      if (is_first_look || awaits_pass) failed.push_back(slot);
+      if (is_first_look || (awaits_pass && !has_noted_successors(record))) failed.push_back(slot);
     } else if (slot->entry->visible == Status::up) {
       if (slot->lease == LeaseState::ok) sharers.push_back(slot);
       is_decided = is_decided && !awaits_pass;
@@ -112,7 +112,8 @@ bool Successors::judge(const Arrival& arrival, bool is_first_look) {
   for (const Slot* twin : twins_of(*newcomer)) sharers.push_back(twin);
   for (Slot* slot : failed)
     if (!is_noted_companion(*newcomer->entry, *slot) &&
-        std::ranges::none_of(sharers, [&](const Slot* other) { return were_side_by_side(*slot, *other); }))
+        (has_noted_successors(slot->entry->record) ||
+         std::ranges::none_of(sharers, [&](const Slot* other) { return were_side_by_side(*slot, *other); })))
       add(*slot, *newcomer);
   return is_decided;
 }
@@ -233,10 +234,7 @@ const Slot* Successors::of(const Slot& slot) const {
 void Successors::add(Slot& slot, const Slot& successor) {
   if (!is_noted_successor(successor, slot)) {
     std::vector<std::uint64_t> key_hashes = noted_successors(slot.entry->record);
-    if (key_hashes.size() >= noted_hashes_max) {
-      if (const Slot* present = of(slot); present != nullptr && is_healthy(*present)) return;
-      key_hashes.erase(key_hashes.begin());
-    }
+    if (key_hashes.size() >= noted_hashes_max) key_hashes.erase(key_hashes.begin());
     key_hashes.push_back(successor.key_hash);
     write(slot, std::move(key_hashes));
   }

@@ -531,6 +531,10 @@ TEST_CASE("checks: a successor is found however its predecessor has failed") {
     all.register_at_one_port(key("0"));
     see(CheckOutcome::timed_out);
   }
+  SECTION("earlier successors have crashed, each with another id") {
+    see(CheckOutcome::refused);
+    for (int i = 0; i < 11; ++i) all.register_at_one_port({"billing", std::to_string(i)});
+  }
   SECTION("an earlier successor has deregistered before it stopped") {
     see(CheckOutcome::refused);
     all.register_at_one_port({"billing", "old"});
