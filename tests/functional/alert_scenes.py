@@ -104,7 +104,7 @@ def of_failing_checks():
             add("web", name, shared_port)
         add("orders", "o1", own_port)
         hanging.update(("/w1", "/w2", "/o1"))
-        yield Scene(node, ["MusterChecksTimeOut", "All checks time out in orders",
+        yield Scene(node, ["MusterChecksTimeOut", "Checks time out for most instances of orders",
                            "MusterServiceMostlySilent", "Silence hides most instances of web"])
         add("billing", "b1", own_port)
         hanging.clear()

@@ -50,7 +50,7 @@ void add_preservations(const Document& preservation, std::vector<Trouble>& out) 
                    time_until(scope["until"]) + "; " + scope["reason"].text()});
   }
   if (const auto down = preservation["shown_down"].number(); down > 0)
-    out.push_back({"Shown as DOWN by this node: " + counted(down, "instance") + " with no renewal and a closed port"});
+    out.push_back({"Shown as DOWN by this node: " + counted(down, "instance") + " that cannot be reached"});
 }
 
 }  // namespace

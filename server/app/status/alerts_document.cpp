@@ -170,7 +170,7 @@ void add_troubled_services(const core::TroubledServices& troubled, std::vector<A
     out.push_back({alert, "", summary + some_names(names)});
     if (names.size() == 1) out.back().subject = names.front();
   };
-  add("MusterChecksTimeOut", "All checks time out in ", troubled.checks_time_out);
+  add("MusterChecksTimeOut", "Checks time out for most instances of ", troubled.checks_time_out);
   add("MusterServiceMostlySilent", "Silence hides most instances of ", troubled.mostly_silent);
   add("MusterAddressTaken", "Another instance has taken the address of ", troubled.address_taken);
 }

@@ -127,7 +127,7 @@ void add_registry(Families& out, const MetricsSnapshot& now) {
   mark_services("muster_service_only_preserved",
                 "1 if the service has instances that are UP, but all of them are preserved.",
                 now.only_preserved_services);
-  mark_services("muster_service_checks_time_out", "1 if the checks of all instances that are UP get no response.",
+  mark_services("muster_service_checks_time_out", "1 if the checks of most instances that are UP get no response.",
                 now.troubled.checks_time_out);
   mark_services("muster_service_mostly_silent", "1 if silence hides more instances than are UP.",
                 now.troubled.mostly_silent);

@@ -178,7 +178,7 @@ TroubledServices Liveness::troubled_services() const {
   TroubledServices out;
   for (const auto& [name, counts] : services) {
     const std::size_t up = catalog.find_service(name)->up();
-    if (up > 0 && counts.timing_out == up) out.checks_time_out.emplace_back(name);
+    if (counts.timing_out * 2 > up) out.checks_time_out.emplace_back(name);
     if (up > 0 && counts.silent > up) out.mostly_silent.emplace_back(name);
     if (up == 0 && counts.succeeded > 0) out.address_taken.emplace_back(name);
   }

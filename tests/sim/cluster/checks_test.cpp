@@ -444,6 +444,14 @@ TEST_CASE("checks: those that were hidden earlier stay hidden while one passes, 
   for (unsigned i = 0; i < 7; ++i) CHECK(all.all_show(std::to_string(i), model::Status::down));
 }
 
+TEST_CASE("checks: a service that fails open is reported although one instance passes") {
+  Databases all(8);
+  all.fail(7, CheckOutcome::timed_out);
+  all.cluster.run_for(30s);
+  CHECK(all.accusations() == 0);
+  CHECK(all.cluster.node(0).troubled_services().checks_time_out.size() == 1);
+}
+
 TEST_CASE("checks: a slow firewall empties no service, and the earlier dead are hidden again when it is lifted") {
   Databases all(3, GENERATE(1u, 3u));
   for (const unsigned blocked : {1u, 2u, 3u}) {
