@@ -82,10 +82,17 @@ void write_lease(JsonWriter& out, const InstanceOut& instance) {
   out.close_object();
 }
 
+/// Consul shows nobody the URL of a check, so its users may put a secret into the query.
+std::string shown_path(const model::Check& check) {
+  const std::size_t query = check.path.find('?');
+  if (check.id.empty() || query == std::string::npos) return check.path;
+  return check.path.substr(0, query) + "?***";
+}
+
 void write_check(JsonWriter& out, std::string_view stored, const LastCheckOut* last) {
   const model::Check check = model::read_stored_check(stored);
   out.key("check").open_object().text("kind", model::to_string(check.kind));
-  text_if_any(out, check.kind == model::CheckKind::grpc ? "service" : "path", check.path);
+  text_if_any(out, check.kind == model::CheckKind::grpc ? "service" : "path", shown_path(check));
   if (check.port != 0) out.count("port", check.port);
   out.count("interval_s", check.interval_s).count("timeout_s", check.timeout_s).boolean("resolve", check.resolve);
   if (last != nullptr) {

@@ -88,6 +88,11 @@ class Definitions(musterd.DaemonTest):
         self.assertIn("/a%20b/%c3%bc%21", self.site.seen)
         self.daemon.wait_for_log("Timeout is below a millisecond")
 
+    def test_no_reader_sees_the_query(self) -> None:
+        self.result(HTTP=self.site.url + "/?password=hidden-word")
+        for path in f"/v1/services/{self.name}", "/v1/instances", "/v1/events":
+            self.assertNotIn("hidden-word", self.daemon.get(path).text)
+
     def test_429_is_a_warning(self) -> None:
         self.assertIn("warning", self.result(HTTP=self.site.url + "/429"))
         self.assertEqual(self.consul.states(self.name), {f"service:{self.name}": "warning"})
