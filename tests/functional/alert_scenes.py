@@ -96,7 +96,7 @@ def of_failing_checks():
     with (musterd.Daemon(config='[checks]\nallow = ["127.0.0.0/8"]\n') as node,
           health_pages(hanging) as shared_port, health_pages(hanging) as own_port):
         def add(service, name, port):
-            register(node, service, name, address="127.0.0.1", port=port,
+            register(node, service, name, address="127.0.0.1", port=port, lease=None,
                      check={"kind": "http", "path": f"/{name}", "interval_s": 1, "timeout_s": 1})
             musterd.eventually(SECONDS, lambda: check_is_up(node, service, name))
 

@@ -3,6 +3,7 @@
 operators.
 Method: three nodes, and programs in processes of their own with a lease of 3 s. A node hangs, or a program does."""
 import signal
+import socket
 import sys
 from pathlib import Path
 
@@ -35,7 +36,7 @@ class LivenessTest(muster_command.CommandTest):
         self.assertEqual((reply.json()["status"], reply.json()["lease"]["evidence"]), (status, evidence))
         return reply.json()
 
-    def test_an_instance_that_dies_with_its_node_is_down_until_it_is_the_last(self):
+    def test_an_instance_that_dies_with_its_node_is_down_until_its_port_is_open(self):
         dead = self.program("dead", 0)
         other = self.program("other", 1)
         with self.cluster[0].frozen(), Watcher(self.cluster[1].port, "crash") as watcher:
@@ -50,7 +51,10 @@ class LivenessTest(muster_command.CommandTest):
 
             watcher.close()
             other.kill()
-            self.soon(lambda: self.expect(2, "dead", "UP", "service_short"))
+            self.soon(lambda: self.assertIn("No instance is UP in crash", self.cluster[2].get("/v1/alerts").text))
+            refused = self.expect(2, "dead", "DOWN", "port_closed")
+            self.enterContext(socket.create_server((refused["address"], refused["port"])))
+            self.soon(lambda: self.expect(2, "dead", "UP", "port_open"))
             watcher.open(self.cluster[2].port)
             watcher.synced()
             self.assertEqual(watcher.instances["crash", "dead"]["status"], "UP")

@@ -154,8 +154,12 @@ class Definitions(musterd.DaemonTest):
             self.assertEqual(reply.status, 200)
             self.assertIn(field, reply.headers["muster-warning"])
         self.daemon.wait_for_log("not fully honoured.*Later")
-        self.consul.register("delayed", Checks=[{"TCP": f"127.0.0.1:{self.site.port}", "Interval": "9s"}] * 2)
-        self.daemon.wait_for_log("Interval.*may be exceeded")
+
+    def test_checks_that_may_delay_each_other_get_a_warning(self) -> None:
+        checks = [{"TCP": f"127.0.0.1:{self.site.port}", "Interval": "9s"}] * 2
+        with http_exchange.Connection(self.consul.port) as connection:
+            reply = connection.exchange("PUT", "/v1/agent/service/register", {}, {"Name": "delayed", "Checks": checks})
+        self.assertIn("may be exceeded", reply.headers["muster-warning"])
 
 
 if __name__ == "__main__":
