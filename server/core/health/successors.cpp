@@ -91,6 +91,11 @@ bool Successors::may_have_lost_port(const Slot& slot) const {
 bool Successors::judge(const Arrival& arrival, bool is_first_look) {
   const Slot* newcomer = records_.catalog().find_live(arrival.key_hash);
   if (newcomer == nullptr) return true;
+  // Once the newcomer serves, a later failure at its port is that of both.
+  const Record& news = newcomer->entry->record;
+  const bool may_serve = is_checked(news) ? !is_unreachable(news) || checks_.last(*newcomer).result.is_answer()
+                                          : news.registration->reported == Status::up;
+  if (may_serve && !is_first_look) return true;
   std::vector<Slot*> failed;
   std::vector<const Slot*> sharers;  // each shows that the port is shared, if it was there with the failed one
   std::set<const Service*> services;
