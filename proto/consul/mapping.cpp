@@ -94,8 +94,8 @@ std::optional<model::FieldError> store_checks(const Service& service, model::Ins
 std::optional<model::FieldError> check_sizes(model::Instance instance, const model::InstanceLimits& limits) {
   std::size_t bytes = 0;
   for (auto& entry : instance.metadata) {
-bytes += entry.first.size() + entry.second.size();
-if (entry.first == model::tags_key) entry.second.clear();
+    bytes += entry.first.size() + entry.second.size();
+    if (entry.first == model::tags_key) entry.second.clear();
   }
   if (bytes <= limits.metadata_bytes) return model::check_instance(instance, limits);
   return model::FieldError{"Tags", "and Meta may have " + std::to_string(limits.metadata_bytes) +
