@@ -39,7 +39,7 @@ std::string_view reason_of_presumption(const model::Record& record);
 
 /// Services whose callers may suffer from what the nodes have decided. The names are ordered.
 struct TroubledServices {
-  std::vector<std::string> checks_time_out;  ///< all instances that are UP have a check that gets no response
+  std::vector<std::string> checks_time_out;  ///< most instances that are UP have a check without a response
   std::vector<std::string> mostly_silent;    ///< silence hides more instances than are UP
   std::vector<std::string> address_taken;    ///< no instance is UP, and one is hidden because it has a successor
 };
