@@ -1,12 +1,12 @@
 """Lets a daemon store what only 0.3.0 and later releases can, and ends it with SIGKILL: checked instances of three
-APIs, and retirements. The last changes are only in checked/."""
-import json
+APIs, and retirements. The last changes are only in checked/, and in a backup from just before the kill."""
 import re
 import time
 
 import cluster
 import musterd
 import nacos_port  # also adds tests/support to the path
+import recordings
 from check_targets import HttpTarget
 from consul_calls import Consul, consul_port
 from edge_names import native_instances, native_path
@@ -105,8 +105,7 @@ def record(folder):
         with musterd.Daemon(config=config, data_dir=str(folder / "data")) as daemon:
             write_after_the_snapshot(daemon, target.port)
             found = {**shown(daemon), "retirements": retirements(daemon)}
+            recordings.save_backup(daemon, folder / "backup")
             daemon.kill()
     assert b"none-late" not in max(folder.glob("data/snapshot-*")).read_bytes(), "the snapshot has the last changes"
-    parts = [f'"{name}": [\n' + ",\n".join(map(json.dumps, items)) + "]" for name, items in found.items()]
-    parts.append(f'"killed_at_s": {int(time.time())}')
-    (folder / "shown.json").write_text("{" + ",\n".join(parts) + "}\n", encoding="ascii")
+    recordings.write_shown(folder, found, killed_at_s=int(time.time()))

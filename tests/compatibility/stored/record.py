@@ -20,10 +20,13 @@ sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional")]
 
 import edge_names
 import eureka
+import failures
 import killed
 import musterd
 import nacos_port
+import own_network
 import since_0_2
+import teams
 from edge_names import eureka_path, native_path, quoted
 from event_stream import Watcher
 
@@ -176,9 +179,12 @@ def main():
     target = HERE / "releases" / sys.argv[1]
     if target.exists():
         sys.exit(f"{os.path.relpath(target)} is recorded already.")
+    own_network.enter()
     with tempfile.TemporaryDirectory() as folder:
         record(Path(folder))
         killed.record(Path(folder, "killed"))
+        teams.record(Path(folder, "teams"))
+        failures.record(Path(folder, "failures"))
         shutil.copytree(folder, target)
 
 

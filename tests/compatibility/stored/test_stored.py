@@ -4,11 +4,9 @@ Method: start the daemon on a copy of each directory in releases/, and compare w
 showed. The age of the files does not matter: leases and tombstones begin again at a start, and no drain has an end."""
 import itertools
 import json
-import os
 import shutil
 import sys
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
@@ -20,6 +18,8 @@ import eureka
 import killed
 import musterd
 import nacos_port
+import own_network
+import recordings
 import since_0_2
 import snapshot_file
 import strict
@@ -27,9 +27,9 @@ from check_targets import HttpTarget
 from consul_calls import Consul, consul_port
 from edge_names import eureka_path, native_instances, native_path, quoted
 from event_stream import Watcher
+from recordings import RELEASES, within
 
-RELEASES = HERE / "releases"
-# The port of the recorded instance that crashed may now belong to another program.
+# Nothing listens on the recorded ports.
 NO_PROBES = "[crash_detection]\nenabled = false\n"
 LOWEST_LIMITS = """[instance]
 service_name_bytes = 1
@@ -49,16 +49,6 @@ metadata_override_bytes = 0
 reason_bytes = 1
 """
 RESET_BY_A_START = ("registered_at", "updated_at", "up_since")
-
-
-def within(shown, recorded):
-    """`shown` without the fields that were added after the release. Metadata is compared whole."""
-    if isinstance(shown, list) and isinstance(recorded, list) and len(shown) == len(recorded):
-        return list(map(within, shown, recorded))
-    if not isinstance(shown, dict) or not isinstance(recorded, dict):
-        return shown
-    return {name: value if name == "metadata" else within(value, recorded[name])
-            for name, value in shown.items() if name in recorded}
 
 
 class Stored:
@@ -290,6 +280,10 @@ class Release030(Release020):
     weights_after_a_cancel = ((5, 0.5),)  # the whole mark outlasts the instance, so the disabled one stays unlisted
 
 
+class Release040(Release030):
+    release = "863a6f61"
+
+
 class FirstReleaseWithLowestLimits(Stored, unittest.TestCase):
     release, limits = "c67efda", LOWEST_LIMITS
 
@@ -304,6 +298,10 @@ class Release020WithLowestLimits(Stored, unittest.TestCase):
 
 class Release030WithLowestLimits(Stored, unittest.TestCase):
     release, limits = "b2b2a185", LOWEST_LIMITS
+
+
+class Release040WithLowestLimits(Stored, unittest.TestCase):
+    release, limits = "863a6f61", LOWEST_LIMITS
 
 
 class Killed:
@@ -337,12 +335,6 @@ class Killed:
             end(daemon)
         self.assert_whole(self.start())
 
-    def test_its_files_go_only_when_the_database_has_their_content(self):
-        daemon = self.start()
-        musterd.eventually(10, lambda: self.assertEqual(list(self.data.glob("checked/snapshot-*")), []), "the import")
-        daemon.kill()
-        self.assert_whole(self.start())
-
     def test_all_is_there_with_the_lowest_limits(self):
         # The Nacos API also limits the name that a reader asks for.
         limits = LOWEST_LIMITS.replace("service_name_bytes = 1", "service_name_bytes = 5")
@@ -356,9 +348,7 @@ class Killed:
 
     def test_retirements_hold_also_after_the_next_snapshot(self):
         # A node misses a service only for a day, so its clock goes back to a minute after the kill.
-        clock = {"LD_PRELOAD": str(min(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))),
-                 "FAKETIME": f"{self.shown['killed_at_s'] + 60 - int(time.time()):+d}", "DONT_FAKE_MONOTONIC": "1",
-                 "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        clock = recordings.clock_at(self.shown["killed_at_s"] + 60)
         for _ in range(2):
             daemon = self.start(**clock)
             self.assertEqual(killed.retirements(daemon), self.shown["retirements"])
@@ -377,9 +367,9 @@ class Killed:
     def test_a_check_resumes_with_its_request(self):
         recorded, = (one for one in self.shown["instances"] if one["service"] == "resumed")
         self.assertEqual(recorded["status"], "DOWN")
-        target = self.enterContext(HttpTarget(address=killed.RESUMED_ADDRESS))
-        # The recorded port may now belong to another program. Both ports have five digits.
-        snapshot_file.replace(max(self.data.glob("snapshot-*")), b"%d" % recorded["check"]["port"], b"%d" % target.port)
+        target = HttpTarget(address=killed.RESUMED_ADDRESS)
+        target.port = recorded["check"]["port"]
+        self.enterContext(target)
         daemon = self.start(f'[checks]\nallow = ["{target.address}/32"]\n')
         path = native_path("resumed", recorded["id"])
         musterd.eventually(30, lambda: self.assertEqual(daemon.get(path).json()["status"], "UP"), "a pass")
@@ -388,6 +378,42 @@ class Killed:
 
 class Release030Killed(Killed, unittest.TestCase):
     release = "b2b2a185"
+
+    def test_its_files_go_only_when_the_database_has_their_content(self):
+        daemon = self.start()
+        musterd.eventually(10, lambda: self.assertEqual(list(self.data.glob("checked/snapshot-*")), []), "the import")
+        daemon.kill()
+        self.assert_whole(self.start())
+
+
+class Release040Killed(Killed, unittest.TestCase):
+    release = "863a6f61"
+
+    def test_the_database_alone_has_all_instances(self):
+        self.assertGreater((self.data / "checked" / "durable.db-wal").stat().st_size, 0)
+        for snapshot in self.data.glob("snapshot-*"):
+            snapshot.unlink()
+        self.assert_whole(self.start())
+
+    def test_its_backup_is_valid_and_restores_all_into_an_empty_directory(self):
+        # As in setUp(), the copy gets today's date.
+        backup = shutil.copy(RELEASES / self.release / "killed" / "backup", self.data.parent)
+        self.assertRegex(recordings.snapshot_command("inspect", backup),
+                         rf"\nchecked instances +{len(self.shown['instances'])}\n")
+        shutil.rmtree(self.data)
+        self.data.mkdir()
+        recordings.snapshot_command("restore", backup, "--data-dir", self.data)
+        daemon = self.start(**recordings.clock_at(self.shown["killed_at_s"] + 60))
+        self.assert_whole(daemon)
+        self.assertEqual(killed.retirements(daemon), self.shown["retirements"])
+
+    def test_its_backup_undoes_what_todays_daemon_has_written(self):
+        daemon = self.start()
+        killed.register(daemon, "new")
+        self.assertEqual(daemon.delete(native_path("db", "drained")).status, 204)
+        daemon.kill()
+        recordings.snapshot_command("restore", RELEASES / self.release / "killed" / "backup", "--data-dir", self.data)
+        self.assert_whole(self.start())
 
 
 class Recordings(unittest.TestCase):
@@ -399,4 +425,5 @@ class Recordings(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    own_network.enter()
     musterd.main()

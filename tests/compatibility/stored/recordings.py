@@ -1,0 +1,45 @@
+"""What the recorders and the tests of this folder share."""
+import json
+import os
+import subprocess
+import time
+from pathlib import Path
+from typing import Any
+
+import muster_command
+import musterd
+
+RELEASES = Path(__file__).resolve().parent / "releases"
+
+
+def within(shown: Any, recorded: Any) -> Any:
+    """`shown` without the fields that were added after the release. Metadata is compared whole."""
+    if isinstance(shown, list) and isinstance(recorded, list) and len(shown) == len(recorded):
+        return list(map(within, shown, recorded))
+    if not isinstance(shown, dict) or not isinstance(recorded, dict):
+        return shown
+    return {name: value if name == "metadata" else within(value, recorded[name])
+            for name, value in shown.items() if name in recorded}
+
+
+def write_shown(folder: Path, lists: dict[str, list[Any]], **values: Any) -> None:
+    """Each item of the lists gets a line."""
+    parts = [f'"{name}": [\n' + ",\n".join(map(json.dumps, items)) + "]" for name, items in lists.items()]
+    parts += [f'"{name}": {json.dumps(value)}' for name, value in values.items()]
+    (folder / "shown.json").write_text("{" + ",\n".join(parts) + "}\n", encoding="ascii")
+
+
+def clock_at(time_s: int) -> dict[str, str]:
+    """The environment of a daemon whose clock starts at this time."""
+    return {"LD_PRELOAD": str(min(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))),
+            "FAKETIME": f"{time_s - int(time.time()):+d}", "DONT_FAKE_MONOTONIC": "1",
+            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+
+def save_backup(daemon: musterd.Daemon, file: Path, token: str = "") -> None:
+    subprocess.run([muster_command.binary(), "snapshot", "save", file], timeout=muster_command.SECONDS, check=True,
+                   env={"MUSTER_NODES": muster_command.url(daemon), "MUSTER_TOKEN": token}, stdout=subprocess.DEVNULL)
+
+
+def snapshot_command(*words: str | Path) -> str:
+    return subprocess.check_output([musterd.binary(), "snapshot", *words], text=True, timeout=musterd.START_SECONDS)
