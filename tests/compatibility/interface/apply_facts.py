@@ -46,4 +46,8 @@ def apply_facts():
                 *applied(command, "another", [{**FULL, "id": "other"}], "--prune"),
                 *applied(command, "empty", [], "--prune --force"),
                 *applied(command, "each kind", entries(port)),
-                *registration_facts(daemon, "db", port)}
+                *registration_facts(daemon, "db", port),
+                *applied(command, "new", [{**FULL, "id": "owned"}], "--owner pay"),
+                *applied(command, "of another owner", [{**FULL, "id": "owned"}], "--owner shop"),
+                *applied(command, "of another owner", [{**FULL, "id": "owned"}], "--owner shop --take-over"),
+                *applied(command, "another", [{**FULL, "id": "other"}], "--owner shop --prune")}

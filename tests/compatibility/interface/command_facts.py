@@ -170,6 +170,16 @@ def add_commands_since_0_3(command):
         command.add_result(line)
 
 
+def add_commands_since_0_4(command):
+    command.placeholders["BACKUP"] = os.path.join(command.daemon.folder, "backup")
+    for name in "ab":
+        register(command.daemon, "owned", name, address=ELSEWHERE, port=80)
+    for line in ("drain owned a --owner hosts --reason disk --for 1h", "drain owned a --owner deploy --reason new",
+                 "why owned a", "instances owned --drained", "undrain owned a --owner hosts --dry-run",
+                 "undrain owned a --owner hosts", "undrain owned a", "snapshot save BACKUP"):
+        command.add_result(line)
+
+
 def fill(daemon):
     """Registers `orders`, and a service whose instances all stop renewing."""
     for name in "ab":
@@ -196,4 +206,5 @@ def command_facts():
         add_watches(command)
         add_registration(command)
         add_commands_since_0_3(command)
+        add_commands_since_0_4(command)
     return command.facts
