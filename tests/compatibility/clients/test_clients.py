@@ -35,7 +35,7 @@ class Case(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
-        self.assertLessEqual({"c67efda", "a966ca7", "caf41c28", "b2b2a185"}, set(RELEASES))
+        self.assertLessEqual({"c67efda", "a966ca7", "caf41c28", "b2b2a185", "863a6f61"}, set(RELEASES))
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-test-")))
 
     def soon_equal(self, read, wanted):
