@@ -16,7 +16,8 @@ class Program:
         version = subprocess.check_output([path, "--version"], text=True).split()[1]
         # From 0.2 on, a node reads every name that any version accepted, and withholds what a peer cannot read.
         self.tolerant = version != "0.1.0"
-        self.has_checks = tuple(map(int, version.split(".")[:2])) >= (0, 3)
+        release = tuple(map(int, version.split(".")[:2]))
+        self.has_checks, self.has_owners = release >= (0, 3), release >= (0, 4)
         with Node(self, cluster.free_port()) as node:
             self.accepted = {key for key in edge_names.ALL if node.put(native_path(*key), {}).status == 201}
         assert self.accepted >= set(edge_names.ACCEPTED_BY_ALL), f"{path} refuses names that every release accepted"

@@ -1,4 +1,4 @@
-"""Goal: an earlier release sees the drains of owners as one drain, and what it does to that drain lasts.
+"""Goal: 0.3.0 sees the drains of owners as one, later releases keep them apart, and what each does to them lasts.
 Method: nodes change between today's daemon and the one in EARLIER_MUSTERD."""
 import os
 import sys
@@ -53,10 +53,12 @@ class Owners(unittest.TestCase):
         done(writes.eureka_call("PUT", "/status?value=UP")(node, "set-up"))
         done(writes.DRAIN(node, "replaced"))
         node.change_to(self.today)
+        # Only a release that does not know owners lets these writes end their drains.
+        spared = ["deploy", "hosts"] if self.earlier.has_owners else []
         for _ in range(2):
             self.assertEqual([owners(node, name) for name in ("kept", "ended", "replaced")],
-                             [["deploy", "hosts"], [], [None]])
-            self.assertEqual(writes.statuses(node, "set-up"), ["UP"])
+                             [["deploy", "hosts"], [], [None, *spared]])
+            self.assertEqual(writes.statuses(node, "set-up"), ["OUT_OF_SERVICE" if spared else "UP"])
             self.assertEqual(override(node, "absent")["until"], ends["absent"])
             node.crash()
             node.restart()
@@ -77,9 +79,15 @@ class Owners(unittest.TestCase):
             musterd.eventually(PATIENCE_S, check)
 
         agree("restarts", ["deploy", "hosts"])
-        refused = writes.native("PUT", "/drain", {"owner": "more"})(new, "restarts")
-        self.assertEqual(refused.status, 409)
-        self.assertIn(old.address, refused.json()["detail"])
+        reply = writes.native("PUT", "/drain", {"owner": "more", "reason": "more"})(new, "restarts")
+        if self.earlier.has_owners:
+            done(reply)
+            agree("restarts", ["deploy", "hosts", "more"])
+            done(writes.native("DELETE", "/drain?owner=more")(old, "restarts"))
+            agree("restarts", ["deploy", "hosts"])
+        else:
+            self.assertEqual(reply.status, 409)
+            self.assertIn(old.address, reply.json()["detail"])
         done(writes.CANCEL(old, "restarts"))
         done(writes.LEASED(old, "restarts"))
         done(UNDRAIN(old, "ended"))
