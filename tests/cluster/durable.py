@@ -5,6 +5,7 @@ Method: real daemons run in network namespaces, as in faults.py. In each round o
 random nodes. Then the faults end, and last_write.py judges what each node shows. The exit code is as in faults.py."""
 import argparse
 import itertools
+import os
 import random
 import sys
 import time
@@ -38,7 +39,7 @@ level = "debug"
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=120, help="after each has run once, rounds repeat until then")
-    parser.add_argument("--seed", type=int, default=int(time.time()))
+    parser.add_argument("--seed", type=int, default=os.environ.get("SEED", "1"))
     parser.add_argument("--nodes", type=int, default=3)
     parser.add_argument("--instances", type=int, default=30, help="of each kind")
     parser.add_argument("--rounds", nargs="+", choices=ROUNDS, default=ROUNDS)

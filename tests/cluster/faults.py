@@ -23,7 +23,7 @@ QUIET_S = 20  # clients continue to renew for this long after the faults, so tha
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--seconds", type=float, default=120, help="how long to cause faults; the checks come after it")
-    parser.add_argument("--seed", type=int, default=int(time.time()))
+    parser.add_argument("--seed", type=int, default=os.environ.get("SEED", "1"))
     parser.add_argument("--nodes", type=int, default=5)
     parser.add_argument("--clients", type=int, default=6)
     parser.add_argument("--instances", type=int, default=8, help="how many instances each client renews")

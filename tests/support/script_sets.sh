@@ -33,7 +33,7 @@ run_fuzz() {
 }
 
 # run_fuzzer PROGRAM SECONDS: saves inputs that fail in build/fuzz/found, and inputs that reach new code in
-# build/fuzz/reached.
+# build/fuzz/reached. Without $SEED, libFuzzer chooses a seed.
 run_fuzzer() {
   local name corpus reached
   name="$(basename "$1")"
@@ -42,7 +42,7 @@ run_fuzzer() {
   mkdir -p "$reached"
   "$1" -runs=0 "$corpus" || return 1
   [ "$2" = 0 ] || "$1" -max_total_time="$2" -timeout=10 -rss_limit_mb=2048 -print_final_stats=1 -verbosity=0 \
-    -artifact_prefix="$root/build/fuzz/found/$name-" "$reached" "$corpus"
+    -seed="${SEED:-0}" -artifact_prefix="$root/build/fuzz/found/$name-" "$reached" "$corpus"
 }
 
 # step NAME COMMAND...: runs the command, and adds a line to the summary.
