@@ -1,4 +1,5 @@
 """Remembers the last commit in which all new files passed, so that the slow linters need only read what has changed."""
+import hashlib
 from pathlib import Path
 
 import tidy_units
@@ -15,6 +16,22 @@ def changed_since(root, commit):
             | tools.git_paths(root, "ls-files", "-z", "--others", "--exclude-standard"))
 
 
+def line_for(commit):
+    """The checksum reveals an id that was replaced by hand. It is no secret, and stops only mistakes."""
+    return f"{commit} {hashlib.sha256(f'passed {commit}'.encode()).hexdigest()[:16]}\n"
+
+
+def recorded_commit(root):
+    """Returns None if there is no record. Raises ToolError if record() has not written it."""
+    if not (root / RECORD).exists():
+        return None
+    line = (root / RECORD).read_text(encoding="utf-8")
+    commit = line.partition(" ")[0]
+    if line != line_for(commit):
+        raise tools.ToolError(f"{RECORD} was edited by hand. Restore it with git, or run: tests/run linters --all")
+    return commit
+
+
 def includes_any(root, path, headers):
     names = tidy_units.INCLUDE_LINE.findall((root / path).read_text(encoding="utf-8", errors="replace"))
     return any(f"/{header}".endswith("/" + name.removeprefix("../")) for name in names for header in headers)
@@ -25,9 +42,12 @@ def unchecked(root, paths):
 
     Returns all of them if that commit is unknown, or if the settings of the linters have changed.
     """
+    commit = recorded_commit(root)
+    if not commit:
+        return set(paths)
     try:
-        changed = changed_since(root, (root / RECORD).read_text(encoding="utf-8").strip())
-    except (OSError, tools.ToolError):
+        changed = changed_since(root, commit)
+    except tools.ToolError:
         return set(paths)
     if changed & SETTINGS:
         return set(paths)
@@ -41,4 +61,4 @@ def commit_to_record(root):
 
 
 def record(root, commit):
-    (root / RECORD).write_text(commit + "\n", encoding="utf-8")
+    (root / RECORD).write_text(line_for(commit), encoding="utf-8")

@@ -52,19 +52,21 @@ def run_all(root, build, is_full=False):
     """Returns the exit code. A check that has no files counts neither as passed nor as failed."""
     results = [report("moved files", new_files.MOVED_FILES, list(new_files.findings_in_moves(root)))]
     languages = {path: new_files.language(root, path) for path in new_files.find(root, build)}
-    commit = full_check.commit_to_record(root) if is_full else None
+    commit = full_check.commit_to_record(root)
+    saves_time = False  # otherwise each commit of the record would lead to another one
     for check in CHECKS:
         paths = [path for path, language in languages.items()
                  if language in check.languages and (check.covers_tests or not new_files.is_test(path))]
         if check.is_slow and not is_full:
             paths = sorted(full_check.unchecked(root, paths))
         if paths:
+            saves_time |= check.is_slow
             results.append(run_check(check, root, build, paths))
         else:
             print(f"{check.name}: no files to check")
     if not all(results):
         print(f"If one of these files was moved or split from an old file, add it to {new_files.MOVED_FILES}.")
-    elif commit:
+    elif saves_time and commit and commit == full_check.commit_to_record(root):
         full_check.record(root, commit)
         print(f"Commit {full_check.RECORD}, so that later runs read only what has changed since.")
     print(f"{results.count(True)} passed, {results.count(False)} failed")
@@ -76,7 +78,7 @@ def main():
     parser.add_argument("build", metavar="BUILD_DIRECTORY", type=Path,
                         help="configured by CMake, without precompiled headers")
     parser.add_argument("--all", action="store_true",
-                        help="also check what has not changed since the last full check, and record this one")
+                        help="also check what has not changed since the last full check")
     arguments = parser.parse_args()
     build = arguments.build.resolve()
     if tools.ROOT.is_relative_to(build):

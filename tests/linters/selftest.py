@@ -221,21 +221,42 @@ class FullCheck(unittest.TestCase):
         (self.root / full_check.RECORD).unlink()
         self.assertEqual(self.unchecked(), self.paths)
 
-    def test_only_a_full_check_of_a_commit_that_passes_is_recorded(self):
-        def recorded_after(findings, is_full):
-            check = run.Check("sample", lambda *_: findings, ("C++",), is_slow=True)
-            with mock.patch.object(run, "CHECKS", [check]):
-                run_in(self.root, is_full)
-            return (self.root / full_check.RECORD).read_text(encoding="utf-8").strip()
+    def recorded_after(self, check, is_full=False):
+        with mock.patch.object(run, "CHECKS", [run.Check("sample", lambda *_: check(), ("C++",), is_slow=True)]):
+            run_in(self.root, is_full)
+        return full_check.recorded_commit(self.root)
 
-        before = tools.git(self.root, "rev-parse", "HEAD").strip()
-        head = commit(self.root)
-        self.assertEqual(recorded_after([], is_full=False), before)
-        self.assertEqual(recorded_after(["a finding"], is_full=True), before)
-        self.assertEqual(recorded_after([], is_full=True), head)
+    def test_a_commit_is_recorded_only_if_it_passes(self):
+        for is_full in (False, True):
+            before = full_check.recorded_commit(self.root)
+            write(self.root, {"a/two.cpp": f"// {is_full}\n"})
+            head = commit(self.root)
+            self.assertEqual(self.recorded_after(lambda: ["a finding"], is_full), before)
+            self.assertEqual(self.recorded_after(list, is_full), head)
+
+    def test_a_commit_is_not_recorded_if_the_files_differ_before_or_after_the_check(self):
+        def edit():
+            write(self.root, {"a/two.cpp": "int not_committed;\n"})
+            return []
+
+        before = full_check.recorded_commit(self.root)
         commit(self.root)
-        write(self.root, {"a/two.cpp": "int not_committed;\n"})
-        self.assertEqual(recorded_after([], is_full=True), head)
+        self.assertEqual(self.recorded_after(edit, is_full=True), before)
+        self.assertEqual(self.recorded_after(list), before)
+
+    def test_the_record_stays_if_the_slow_linters_had_nothing_to_read(self):
+        before = full_check.recorded_commit(self.root)
+        commit(self.root)
+        self.assertEqual(self.recorded_after(list), before)
+
+    def test_a_record_that_was_moved_by_hand_is_refused_until_a_full_check(self):
+        line = (self.root / full_check.RECORD).read_text(encoding="utf-8")
+        head = commit(self.root)
+        for text in (head + "\n", head + line[len(head):]):
+            write(self.root, {full_check.RECORD: text})
+            with self.assertRaisesRegex(tools.ToolError, "edited by hand"):
+                self.recorded_after(list)
+        self.assertEqual(self.recorded_after(list, is_full=True), head)
 
 
 class Lists(unittest.TestCase):

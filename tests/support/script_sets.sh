@@ -210,10 +210,13 @@ run_linters() {
   need_new_go
   export PYTHONDONTWRITEBYTECODE=1
   need_build batches
-  step "linters" python3 tests/linters/run.py build/batches "$@"
-  if [ $# -gt 0 ] || ! git diff --quiet "$(cat tests/linters/last_full_check.txt)" -- tests/linters ':!*/last_full_check.txt'; then
+  local recorded
+  recorded="$(cut -d ' ' -f 1 tests/linters/last_full_check.txt)" || true
+  if [ $# -gt 0 ] || ! git diff --quiet "$recorded" -- tests/linters ':!*/last_full_check.txt'; then
     step "linters self-test" python3 tests/linters/selftest.py
   fi
+  # Linters that fail their self-test must not move the record.
+  [ "$failures_total" != 0 ] || step "linters" python3 tests/linters/run.py build/batches "$@"
   finish linters
 }
 
