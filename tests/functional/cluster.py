@@ -1,36 +1,20 @@
 """Runs several musterd as one cluster on loopback. Tests can crash, freeze and restart them, or delete their data."""
 import contextlib
 import os
-import random
 import shutil
 import signal
-import socket
+import sys
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
 import musterd
 from musterd import eventually
+from servers import free_port
 
 LINKED_SECONDS = 60  # enough for a daemon with sanitizers on a busy machine
-# The kernel uses higher ports for outgoing connections. So while a node is down, no connection can take its port.
-PORTS = range(12000, 32000)
 SNAPSHOTS = "[snapshot]\nperiod_ms = 200\n"
-
-reservations = []  # kept until this process ends
-
-
-def free_port():
-    """Reserves a port for this process, even while no daemon listens on it. An abstract socket with the number in its
-    name tells other tests that the port is taken."""
-    while True:
-        port = random.choice(PORTS)
-        reservation = socket.socket(socket.AF_UNIX)
-        with contextlib.suppress(OSError), socket.socket() as probe:
-            reservation.bind(f"\0muster-test-port-{port}")
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            probe.bind(("127.0.0.1", port))
-            reservations.append(reservation)
-            return port
-        reservation.close()
 
 
 class Node(musterd.Daemon):

@@ -2,8 +2,10 @@
 
 Each server is a child process on a loopback port. It can be pinned to one core, and is stopped by its process id.
 """
+import contextlib
 import http.client
 import os
+import random
 import re
 import signal
 import socket
@@ -14,6 +16,10 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 CACHE = Path(os.environ.get("MUSTER_CACHE", ROOT / "build" / "interop-cache"))
 TICKS = os.sysconf("SC_CLK_TCK")
+# The kernel uses higher ports for outgoing connections. So while a node is down, no connection can take its port.
+PORTS = range(12000, 32000)
+
+reservations = []  # kept until this process ends
 
 
 class StartFailed(Exception):
@@ -21,9 +27,18 @@ class StartFailed(Exception):
 
 
 def free_port():
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
+    """Reserves a port for this process, even while no daemon listens on it. An abstract socket with the number in its
+    name tells other tests that the port is taken."""
+    while True:
+        port = random.choice(PORTS)
+        reservation = socket.socket(socket.AF_UNIX)
+        with contextlib.suppress(OSError), socket.socket() as probe:
+            reservation.bind(f"\0muster-test-port-{port}")
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            probe.bind(("127.0.0.1", port))
+            reservations.append(reservation)
+            return port
+        reservation.close()
 
 
 def find_musterd():
