@@ -19,7 +19,7 @@ function(muster_functional_test path)
   add_test(NAME functional.${suite}
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_SCRIPT} ${ARG_ARGUMENTS})
   set_tests_properties(functional.${suite} PROPERTIES
-    LABELS "${ARG_LABELS}" TIMEOUT 600 RUN_SERIAL "${ARG_ALONE}"
+    LABELS "${ARG_LABELS}" TIMEOUT 600 RUN_SERIAL "${ARG_ALONE}" SKIP_RETURN_CODE 77
     ENVIRONMENT "MUSTERD=${CMAKE_BINARY_DIR}/bin/musterd;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 
@@ -97,7 +97,6 @@ muster_functional_test(operation/stuck_log)
 muster_functional_test(operation/limits)
 if(NOT MUSTER_SANITIZE)  # the sanitizers need more memory than the limits of this suite
   muster_functional_test(operation/memory SLOW)
-  set_tests_properties(functional.memory PROPERTIES SKIP_RETURN_CODE 77)
 endif()
 muster_functional_test(health/fence LABELS functional threads)
 muster_functional_test(security/callers)

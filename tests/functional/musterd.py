@@ -4,6 +4,7 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -17,6 +18,7 @@ EXCEPTIONS = re.compile(r"^muster_http_handler_exceptions_total (\S+)$", re.MULT
 ANSWER_SECONDS = 10
 START_SECONDS = 60  # enough for a daemon with sanitizers on a busy machine
 STOP_SECONDS = 60
+SKIPPED = 77  # SKIP_RETURN_CODE in CMakeLists.txt
 
 
 def binary():
@@ -260,5 +262,17 @@ class DaemonTest(unittest.TestCase):
         return reply
 
 
-def main():
-    unittest.main(verbosity=2)
+def exit_code(*results):
+    """A skipped test is a failure in CI. Elsewhere, CTest reports its suite as skipped."""
+    if not all(result.wasSuccessful() for result in results):
+        return 1
+    if not any(result.skipped for result in results):
+        return 0
+    if os.environ.get("CI") != "true":
+        return SKIPPED
+    print("With CI=true, a skipped test is a failure.", file=sys.stderr)
+    return 1
+
+
+def main(**options):
+    sys.exit(exit_code(unittest.main(verbosity=2, exit=False, **options).result))

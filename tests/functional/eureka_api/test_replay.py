@@ -13,6 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import http_exchange
+import musterd
 import replay
 import strict
 import transcript_text
@@ -209,4 +210,4 @@ class Lines(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    musterd.main()

@@ -6,7 +6,6 @@ order over several pipelined connections. After all responses, no instance may b
 round register again, and must be listed."""
 import random
 import sys
-import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -79,4 +78,4 @@ class Fence(musterd.DaemonTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2)
+    musterd.main()

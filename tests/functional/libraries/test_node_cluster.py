@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from musterd import Daemon, eventually
+from musterd import Daemon, eventually, main
 
 CLIENT = Path(__file__).resolve().parents[3] / "client" / "node" / "index.js"
 PROGRAM = """
@@ -90,4 +90,4 @@ class WorkersTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

@@ -33,7 +33,6 @@ MIB = 1 << 20
 SECONDS = 60
 REFUSAL = "The registry has no memory left"
 REFUSED_WRITES = 'muster_memory_refusals_total{kind="write"}'
-SKIPPED = 77
 OTHER_APIS = '[nacos]\nlisten = "127.0.0.1:0"\n[consul]\nlisten = "127.0.0.1:0"\n'
 
 
@@ -296,5 +295,4 @@ class Refusals(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    result = unittest.main(verbosity=2, exit=False).result
-    sys.exit(1 if not result.wasSuccessful() else SKIPPED if result.skipped else 0)
+    musterd.main()

@@ -13,6 +13,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 import cluster
 import eureka
 import http_exchange
+import musterd
 from balancer import Balancer
 from cut_cluster import CutCluster, metric, wait_isolated
 from nacos_grpc import NacosConnection
@@ -114,4 +115,4 @@ class CutOff(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

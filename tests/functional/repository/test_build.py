@@ -4,8 +4,14 @@ Method: the functions of deploy/build.sh build a tiny project, and read output o
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+import musterd
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 PROJECT = """cmake_minimum_required(VERSION 3.25)
@@ -52,4 +58,4 @@ class Build(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

@@ -9,6 +9,10 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+import musterd
+
 ROOT = Path(__file__).resolve().parents[3]
 AP_OR_CP = ROOT / "tests/bench/ap_or_cp"
 PUBLISHED = AP_OR_CP / "published.json.gz"
@@ -108,4 +112,4 @@ class ApOrCp(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

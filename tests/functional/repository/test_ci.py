@@ -5,10 +5,15 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from functools import partial
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+import musterd
 
 ROOT = Path(__file__).resolve().parents[3]
 RECORD = "tests/linters/last_full_check.txt"
@@ -56,6 +61,22 @@ class Coverage(unittest.TestCase):
         files = {str(file.relative_to(ROOT)) + "/" * file.is_dir() for file in ROOT.glob("tests/interop/[a-z]*")}
         self.assertEqual({file for file in files if not file.startswith(self.paths)},
                          {"tests/interop/run", "tests/interop/grpc_module.py"})  # `base` runs these
+
+
+class Skips(unittest.TestCase):
+    def test_a_skipped_case_fails_in_ci_and_is_reported_elsewhere(self):
+        suite = ("import musterd, unittest\n"
+                 "class Sample(unittest.TestCase):\n"
+                 "    def test(self): self.{}('why')\n"
+                 "musterd.main()")
+        for call, ci, code in (("skipTest", "true", 1), ("skipTest", "", musterd.SKIPPED), ("fail", "", 1),
+                               ("assertTrue", "true", 0)):
+            done = output_of(sys.executable, "-Bc", suite.format(call), folder=ROOT / "tests/functional", CI=ci)
+            self.assertEqual(done.returncode, code, done.stdout)
+
+    def test_every_functional_suite_uses_the_shared_main(self):
+        self.assertEqual([file.name for file in ROOT.glob("tests/functional/*/test_*.py")
+                          if re.search(r"unittest\.main\(", file.read_text())], [])
 
 
 class Runs(unittest.TestCase):
@@ -180,4 +201,4 @@ class Runs(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

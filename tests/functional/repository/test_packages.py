@@ -3,9 +3,14 @@
 the licence. Method: small scripts stand in for dpkg-query, apt-cache, apt-get and sudo."""
 import os
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+import musterd
 
 ROOT = Path(__file__).resolve().parents[3]
 TOOLS = {
@@ -55,4 +60,4 @@ class License(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

@@ -170,4 +170,4 @@ class OtherSystems(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

@@ -229,4 +229,4 @@ class JavaExample(ExampleTest):
 
 
 if __name__ == "__main__":
-    unittest.main(verbosity=2, defaultTest=["CurlLines", "Programs", "ThreeNodes"])
+    musterd.main(defaultTest=["CurlLines", "Programs", "ThreeNodes"])

@@ -3,13 +3,13 @@
 service payroll with each kind of token. The test fails if a table of the server has a route that is missing there."""
 import json
 import re
-import unittest
 from pathlib import Path
 
 from teams import TeamsTest
 
 # isort: split
 import eureka
+import musterd
 from event_stream import Watcher
 from http_exchange import Connection
 from java_server import JavaServer
@@ -133,4 +133,4 @@ class EveryRoute(TeamsTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

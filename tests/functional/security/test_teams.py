@@ -3,7 +3,6 @@
 and roles change. test_roles.py tries each route once."""
 import json
 import tempfile
-import unittest
 from pathlib import Path
 from urllib.parse import quote
 
@@ -11,6 +10,7 @@ from teams import TeamsTest
 
 # isort: split
 import eureka
+import musterd
 from alert_scenes import health_pages
 from cluster import Cluster
 from event_stream import Watcher
@@ -196,4 +196,4 @@ class Names(TeamsTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

@@ -3,7 +3,6 @@
 editors save them."""
 import hashlib
 import subprocess
-import unittest
 
 from teams import TeamsTest
 
@@ -61,4 +60,4 @@ class TokenCommands(TeamsTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    musterd.main()

@@ -32,14 +32,16 @@ class Outcome(unittest.TestResult):
     """The result of one scenario."""
 
     def reasons(self):
-        return [text for _, text in [*self.failures, *self.errors]]
+        return [text for _, text in [*self.failures, *self.errors, *self.skipped]]
+
+    def verdict(self):
+        return "FAILED" if not self.wasSuccessful() else "skipped" if self.skipped else "ok"
 
 
 def run(test):
     outcome, began = Outcome(), time.monotonic()
     test.run(outcome)
-    result = "ok" if outcome.wasSuccessful() else "FAILED"
-    print(f"{result:6} {time.monotonic() - began:5.1f} s  {test.id().removeprefix('scenarios.')}", flush=True)
+    print(f"{outcome.verdict():7} {time.monotonic() - began:5.1f} s  {test.id().removeprefix('scenarios.')}", flush=True)
     return test, outcome
 
 
@@ -59,11 +61,12 @@ def main(arguments):
             return 2
         with ThreadPoolExecutor(AT_A_TIME) as pool:
             done = list(pool.map(run, chosen))
-    failed = [(test, outcome) for test, outcome in done if not outcome.wasSuccessful()]
-    for test, outcome in failed:
-        print(f"\n======== {language}: {test.id().removeprefix('scenarios.')}\n{test._testMethodDoc}\n", *outcome.reasons())
-    print(f"\n{language}: {len(done) - len(failed)} scenarios passed, {len(failed)} failed")
-    return 1 if failed else 0
+    for test, outcome in done:
+        if outcome.verdict() != "ok":
+            print(f"\n======== {language}: {test.id().removeprefix('scenarios.')}\n{test._testMethodDoc}\n", *outcome.reasons())
+    count = [outcome.verdict() for _, outcome in done].count
+    print(f"\n{language}: {count('ok')} scenarios passed, {count('FAILED')} failed, {count('skipped')} skipped")
+    return musterd.exit_code(*(outcome for _, outcome in done))
 
 
 if __name__ == "__main__":
