@@ -17,15 +17,16 @@ import musterd
 from disk_nodes import crash_and_restart, on_own_disks
 from durable_writes import ALL, DEREGISTRATIONS, OVERRIDES, REGISTRATIONS, RETIREMENTS, done
 from musterd import eventually
+from stopwatch import Stopwatch
 
 WARNING_S, REFUSAL_S = 1, 5  # the promised limits
 BUSY_S = 0.9  # what a busy machine may add; less than a second wait for the disk
 ALERT = "cannot use its checked file"
 
 
-def timed(request, *arguments):
-    began = time.monotonic()
-    return request(*arguments), time.monotonic() - began
+def timed(request, node, *arguments):
+    watch = Stopwatch(node)
+    return request(node, *arguments), watch.seconds()
 
 
 def send_at_once(node, chosen):

@@ -74,11 +74,12 @@ class Leases(unittest.TestCase):
 
     def test_after_a_renewal_the_instance_stays_for_one_lease_not_two(self):
         with musterd.Daemon() as daemon:
-            register(daemon, "LEASE", "renewed", leaseInfo=lease(1, 3))
+            register(daemon, "LEASE", "renewed", leaseInfo=lease(1, 6))
+            began = time.monotonic()
             self.assertEqual(daemon.put("/eureka/apps/LEASE/renewed").status, 200)
-            waited = gone_after(daemon, "LEASE", "renewed", 3 + LATE_S)
-            self.assertGreaterEqual(waited, 2.9)
-            self.assertLess(waited, 5.5, "two leases, as other servers give, would be 6 s")
+            waited = gone_after(daemon, "LEASE", "renewed", 6 + LATE_S)
+            self.assertGreaterEqual(time.monotonic() - began, 5.99)
+            self.assertLess(waited, 11, "two leases, as other servers give, would be 12 s")
 
     def test_an_instance_that_renews_stays(self):
         with musterd.Daemon() as daemon:

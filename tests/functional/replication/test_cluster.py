@@ -15,6 +15,7 @@ import cluster
 import musterd
 from eureka import an_instance, lease, register
 from musterd import eventually
+from stopwatch import Stopwatch
 
 CREATED = (200, 201)
 SHORT = {"lease": {"interval_s": 1, "duration_s": 3}}
@@ -42,10 +43,10 @@ class Together(unittest.TestCase):
             path = f"/v1/services/seen/instances/i{number}"
             writer = readers[number % len(readers)]
             self.assertIn(writer.exchange("PUT", path, {}, {}).status, CREATED)
-            began = time.monotonic()
+            watch = Stopwatch(*self.cluster)
             for reader in readers:
                 eventually(10, lambda reader=reader: self.assertEqual(reader.exchange("GET", path).status, 200), path)
-            delays.append(time.monotonic() - began)
+            delays.append(watch.seconds())
         for reader in readers:
             reader.close()
         self.assertLess(statistics.median(delays), 0.1, sorted(delays)[-5:])

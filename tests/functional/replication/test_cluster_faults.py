@@ -17,6 +17,7 @@ import cluster
 import http_exchange
 import musterd
 from musterd import eventually
+from stopwatch import Stopwatch
 
 SHORT = {"lease": {"interval_s": 1, "duration_s": 3}}
 LONG = {"lease": {"interval_s": 10, "duration_s": 30}}
@@ -69,11 +70,11 @@ class Crashes(unittest.TestCase):
                 self.assertEqual(page["available-replicas"].strip(","), "")
             eventually(20, unavailable, "the replica being unavailable")
             self.assertTrue(here.entry(other.address)["reason"])
-            began = time.monotonic()
+            watch = Stopwatch(here)
             reply = here.put("/v1/services/alone/instances/a?w=2", {})
             self.assertEqual(reply.status, 201)
             self.assertRegex(reply.headers["muster-acknowledged"], "^w=1; requested=2; reason=.")
-            self.assertLess(time.monotonic() - began, 5)
+            self.assertLess(watch.seconds(), 5)
 
     def test_drains_work_with_one_node_of_three(self):
         path = "/v1/services/last/instances/a"
