@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Goal: one client cannot break the readers of all others.
 Method: register bodies that make other servers fail or hang. After each, read the whole registry strictly in all
-formats. The daemon may refuse a body. If it accepts one, every client must be able to read it."""
+formats. The daemon may refuse only the bodies that a test names. Odd texts that it accepts must be read back."""
 import gzip
 import json
 import sys
@@ -19,6 +19,7 @@ ODD_TEXTS = {
     "right to left": "\u202eabc", "combining": "e\u0301\u0301\u0301", "byte order mark": "\ufeffa", "long": "x" * 2000,
     "entity bomb": "&lol;&lol;&lol;", "comment": "<!-- --> -->", "cdata": "<![CDATA[x]]>", "percent": "%00%2e%s%n",
     "blank": " ", "spaces": "  a  "}
+NOT_FOR_FIELDS = ("line ends", "control", "noncharacter")  # only metadata may have these texts
 TEXT_FIELDS = ("hostName", "ipAddr", "vipAddress", "secureVipAddress", "homePageUrl", "statusPageUrl", "healthCheckUrl",
                "secureHealthCheckUrl", "appGroupName", "asgName", "sid")
 ODD_KEYS = ("", " ", "a:b", "a b", "1a", "-a", ".a", "$a", "a_b", "xml", "xmlns", "xmlns:a", "@class", "a/b", "<a>", "a&b",
@@ -27,27 +28,29 @@ EXTRAS = (1, True, "text", {}, [], {"a": {"b": [1, {"c": None}]}}, [1, [2, [3]]]
 
 
 class Poison(musterd.DaemonTest):
-    accepted = (204, 400, 413)
-
     def setUp(self):
         self.restart()
         self.expect(self.daemon.post("/eureka/apps/HEALTHY", an_instance("HEALTHY", "good")), 204)
 
-    def feed(self, bodies, content_type="application/json"):
-        """Registers each body, and reads the whole registry after each."""
+    def feed(self, bodies, content_type="application/json", may_refuse=(), read_back=()):
+        """Registers each body, and reads the whole registry after each. `may_refuse` has the names of the bodies that
+        need not be accepted, and `read_back` the fields that readers must get as they were sent."""
         for name, body in bodies:
             with self.subTest(body=name):
                 data = json.dumps(body, ensure_ascii=True) if isinstance(body, dict) else body
                 reply = self.daemon.post("/eureka/apps/POISON", data, content_type=content_type)
-                self.assertIn(reply.status, self.accepted, f"{reply.raw[:300]!r}")
-                self.check(thorough=False)
+                self.assertIn(reply.status, (204, 400, 413) if name in may_refuse else (204,), f"{reply.raw[:300]!r}")
+                sent = body["instance"] if read_back and reply.status == 204 else None
+                self.check(thorough=False, listed=sent and {key: sent[key] for key in ("instanceId", *read_back)})
         self.check(thorough=True)
 
-    def check(self, thorough):
+    def check(self, thorough, listed=None):
         def healthy():
             apps = strict.whole_registry(self.daemon, thorough)
             self.assertEqual([one["instanceId"] for one in apps.get("HEALTHY", [])], ["good"])
-        musterd.eventually(strict.SETTLED_S, healthy, "the healthy instance", passing=strict.Bad)
+            if listed:
+                self.assertIn(listed, [{key: one.get(key) for key in listed} for one in apps.get("POISON", [])])
+        musterd.eventually(strict.SETTLED_S, healthy, "the expected instances", passing=strict.Bad)
 
     def test_unknown_keys_at_every_level(self):
         bodies = []
@@ -60,28 +63,31 @@ class Poison(musterd.DaemonTest):
                 for key in ("port", "securePort", "leaseInfo", "dataCenterInfo"):
                     base[key] = put(base[key])
                 bodies.append((f"{extra!r} {position}", put({"instance": put(base)})))
-        self.feed(bodies)
+        self.feed(bodies, read_back=["metadata"])
 
     def test_odd_characters_in_every_field(self):
-        self.feed([(f"{field} {name}", an_instance("POISON", f"odd-{field}", **{field: odd}))
-                   for name, odd in ODD_TEXTS.items() for field in TEXT_FIELDS[::4] if field != "long"])
-        self.feed([(f"all {name}", an_instance("POISON", f"all-{number}", **dict.fromkeys(TEXT_FIELDS, odd)))
-                   for number, (name, odd) in enumerate(ODD_TEXTS.items())])
+        unchanged = set(TEXT_FIELDS) - {"appGroupName", "vipAddress", "secureVipAddress"}  # upper case, or trimmed
+        for field in TEXT_FIELDS[::4]:
+            self.feed([(name, an_instance("POISON", f"odd-{field}", **{field: odd})) for name, odd in ODD_TEXTS.items()],
+                      may_refuse=NOT_FOR_FIELDS, read_back=[field if field in unchanged else "instanceId"])
+        self.feed([(name, an_instance("POISON", f"all-{number}", **dict.fromkeys(TEXT_FIELDS, odd)))
+                   for number, (name, odd) in enumerate(ODD_TEXTS.items())], may_refuse=NOT_FOR_FIELDS, read_back=unchanged)
 
     def test_odd_instance_ids(self):
-        self.feed([(name, an_instance("POISON", odd)) for name, odd in ODD_TEXTS.items()])
-        self.feed([(odd, an_instance("POISON", odd)) for odd in ("a/b", "a\\b", "..", ".", "a;b=c", "a?b#c", "%2F", "delta")])
+        ids = [*ODD_TEXTS.items(), *((odd, odd) for odd in ("a/b", "a\\b", "..", ".", "a;b=c", "a?b#c", "%2F", "delta"))]
+        self.feed([(name, an_instance("POISON", odd)) for name, odd in ids],
+                  may_refuse=(*NOT_FOR_FIELDS, "long", "..", "."), read_back=["instanceId"])
 
     def test_odd_metadata(self):
         self.feed([(f"key {key!r}", an_instance("POISON", f"key-{number}", metadata={key: "value", "other": "1"}))
-                   for number, key in enumerate(ODD_KEYS)])
+                   for number, key in enumerate(ODD_KEYS)], read_back=["instanceId"])
         self.feed([(f"value {name}", an_instance("POISON", f"value-{number}", metadata={"key": odd}))
-                   for number, (name, odd) in enumerate(ODD_TEXTS.items())])
+                   for number, (name, odd) in enumerate(ODD_TEXTS.items())], read_back=["metadata"])
         self.feed([(f"kind {value!r}", an_instance("POISON", f"kind-{number}", metadata={"a": value, "b": "2"}))
                    for number, value in enumerate((*EXTRAS, None, False))])
         self.feed([("all keys", an_instance("POISON", "all-keys", metadata=dict.fromkeys(ODD_KEYS, "v")))])
         self.feed([("many", an_instance("POISON", "many", metadata={f"k{n}": "v" for n in range(3000)})),
-                   ("huge", an_instance("POISON", "huge", metadata={"k": "v" * 500_000}))])
+                   ("huge", an_instance("POISON", "huge", metadata={"k": "v" * 500_000}))], may_refuse=("many", "huge"))
 
     def test_odd_amazon_metadata(self):
         amazon = {"@class": strict.AMAZON, "name": "Amazon"}
@@ -95,7 +101,9 @@ class Poison(musterd.DaemonTest):
                       "dataCenterInfo", "lastDirtyTimestamp", "lastUpdatedTimestamp", "actionType", "instanceId", "app",
                       "hostName", "isCoordinatingDiscoveryServer"):
             body = an_instance("POISON", "wrong")["instance"]
-            self.feed([(f"{field}={value!r}", {"instance": {**body, field: value}}) for value in wrong])
+            bodies = {f"{field}={value!r}": {"instance": {**body, field: value}} for value in wrong}
+            needed = field in ("dataCenterInfo", "app", "hostName")  # in the others, null means the default
+            self.feed(bodies.items(), may_refuse=[name for name in bodies if needed or name != f"{field}=None"])
 
     def test_bodies_that_make_other_servers_hang_or_fail(self):
         deep = "[" * 100_000 + "]" * 100_000
@@ -108,7 +116,7 @@ class Poison(musterd.DaemonTest):
                   ("zero byte", b'{"instance":\x00}'), ("comment", '/* */ {"instance":{}}'), ("BOM", "\ufeff" + json.dumps({"instance": good})),
                   ("twice", '{"instance":{"app":"POISON","app":"OTHER"}}'), ("number", "1e999999"), ("text after", json.dumps({"instance": good}) + "}}}"),
                   ("two roots", json.dumps({"instance": good, "other": {"instance": good}})), ("bare", good)]
-        self.feed(bodies)
+        self.feed(bodies, may_refuse=dict(bodies).keys() - {"list metadata", "BOM", "text after", "two roots", "bare"})
 
     def test_xml_that_breaks_readers(self):
         good = an_xml_instance("POISON", "xml")
@@ -122,7 +130,8 @@ class Poison(musterd.DaemonTest):
                    ("control reference", an_xml_instance("POISON", "r", "<metadata><a>&#1;&#x1F;</a></metadata>")),
                    ("encoding", f'<?xml version="1.0" encoding="UTF-16"?>{good}'), ("not UTF-8", good.encode()[:-11] + b"\xff</instance>"),
                    ("no port", good.replace('<port enabled="true">9000</port>', "<port/>")),
-                   ("class", good.replace(XML_CLASS, "java.lang.Runtime"))], content_type="application/xml")
+                   ("class", good.replace(XML_CLASS, "java.lang.Runtime"))], content_type="application/xml",
+                  may_refuse=("entities", "file", "root", "open", "text", "empty", "deep", "deep closed", "not UTF-8"))
 
     def test_damaged_compressed_bodies(self):
         good = json.dumps(an_instance("POISON", "zip")).encode()
@@ -139,17 +148,18 @@ class Poison(musterd.DaemonTest):
                 path = f"/v1/services/poison/instances/native-{number}"
                 reply = self.daemon.put(path, json.dumps({"host_name": odd, "zone": odd, "metadata": {"a:b": odd, "": odd}}),
                                         content_type="application/json")
-                self.assertLess(reply.status, 500)
+                self.expect(reply, 400 if name in NOT_FOR_FIELDS else 201)
                 self.check(thorough=False)
         for number, key in enumerate(ODD_KEYS):
             with self.subTest(key=key):
                 reply = self.daemon.patch("/v1/services/healthy/instances/good/metadata", json.dumps({key: "v"}),
                                           content_type="application/merge-patch+json")
-                self.assertLess(reply.status, 500)
+                self.expect(reply, 200)
                 self.check(thorough=False)
         for key in ODD_KEYS:
             name = strict.quoted(key)
-            self.assertLess(self.daemon.put(f"/eureka/apps/HEALTHY/good/metadata?{name}=%00%01%3C").status, 500)
+            self.expect(self.daemon.put(f"/eureka/apps/HEALTHY/good/metadata?{name}=%00%01%3C"), 400)
+            self.expect(self.daemon.put(f"/eureka/apps/HEALTHY/good/metadata?{name}=%01%3C"), 400 if "\x00" in key else 200)
             self.check(thorough=False)
         self.check(thorough=True)
 

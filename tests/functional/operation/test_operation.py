@@ -57,9 +57,9 @@ class Watching(musterd.DaemonTest):
         self.assertTrue(any("counted" in name for name in after), "each service has its own series")
 
     def test_odd_names_do_not_break_metrics(self):
-        self.daemon.put("/v1/services/odd%22name/instances/a", {})
-        self.daemon.put("/v1/services/odd{x}name/instances/a", {})
-        metrics(self.daemon)
+        for name, label in (("odd%22name", r'odd\"name'), ("odd{x}name", "odd{x}name")):
+            self.expect(self.daemon.put(f"/v1/services/{name}/instances/a", {}), 201)
+            self.assertEqual(metrics(self.daemon)[f'muster_instances{{service="{label}",status="UP"}}'], 1)
 
     def test_the_front_page_links_everything(self):
         page = self.expect(self.daemon.get("/"), 200).text
