@@ -20,6 +20,7 @@ model::NodeChoice node_choice_of(Api api) {
 model::Check check_of(const InstanceOptions& options) {
   if (options.health == Health::ttl)
     return {.kind = model::CheckKind::ttl, .interval_s = options.lease.duration_s, .id = "ttl"};
+  if (options.check) return *options.check;
   return {.kind = model::CheckKind::http, .interval_s = options.lease.interval_s, .timeout_s = 1, .path = "/"};
 }
 
@@ -34,7 +35,7 @@ Instance::Instance(Nodes& nodes, InstanceOptions options, Random random)
 
 void Instance::start() {
   if (--kills_ > 0) return;
-  registered_ = false;
+  if (!options_.registers_once) registered_ = false;
   dated_ms_ = SimClock().wall_ms(nodes_.now());
   act_after(1ms);
 }
@@ -66,7 +67,7 @@ void Instance::act_after(Time delay) {
 }
 
 void Instance::act() {
-  if (registered_ && options_.health == Health::check) return;
+  if (options_.service.empty() || (registered_ && options_.health == Health::check)) return;
   const auto request = [this, renews = registered_](std::size_t node) {
     if (renews && options_.health == Health::ttl) return pass_ttl(node);
     // A registration over gRPC belongs to its connection.
@@ -92,7 +93,7 @@ Time Instance::pause_after(bool served) {
 core::Register Instance::registration() const {
   const Api api = api_of(options_.manner);
   model::Instance instance;
-  instance.host_name = instance.address = host().address();
+  instance.host_name = instance.address = server().host().address();
   instance.port = {8080, true};
   if (options_.names_zone) instance.zone = "zone" + std::to_string(host().zone);
   if (options_.health != Health::lease) {
@@ -116,6 +117,8 @@ Response Instance::enrol(std::size_t node) {
   const Response response = response_of(node, ask(node, registration()));
   if (response == Response::failed) return response;
   registered_ = true;
+  // A daemon stores such a registration before it replies. These nodes have no database, so a snapshot stands in.
+  if (options_.server != nullptr && options_.health == Health::check) nodes_.machine(node).save();
   registered_over_ = route_.connection(node);
   return options_.manner == Manner::nacos_grpc && is_sent_away(node) ? Response::failed : response;
 }

@@ -13,15 +13,20 @@ namespace muster::sim::callers {
 /// How nodes learn that an instance lives. A check has the interval of the lease terms, and a TTL their duration.
 enum class Health : std::uint8_t { lease, check, ttl };
 
+class Instance;
+
 struct InstanceOptions {
   Host host;
-  std::string service;
+  std::string service;  ///< if empty, it only listens, and registers nothing
   Manner manner = Manner::eureka;
   std::vector<std::size_t> order;  ///< the nodes that it knows
   model::LeaseTerms lease;
   bool names_zone = true;
   bool behind_nat = false;  ///< nodes see another address than the one that it registers
   Health health = Health::lease;
+  std::optional<model::Check> check = {};  ///< for Health::check, in place of the usual one
+  const Instance* server = nullptr;        ///< it registers the address and port of this one, and has none of its own
+  bool registers_once = false;             ///< a third party does that, and does not notice a restart
 };
 
 /// A program that serves on a port, and keeps itself registered. Its id is the number of its host. Faults may overlap:
@@ -43,10 +48,13 @@ class Instance {
 
   const InstanceOptions& options() const { return options_; }
   const Host& host() const { return options_.host; }
+  /// The instance whose port it has registered.
+  const Instance& server() const { return options_.server != nullptr ? *options_.server : *this; }
   bool listens() const { return kills_ == 0 && nodes_.now() >= port_opens_; }
-  bool serves() const { return listens() && freezes_ == 0; }
+  bool serves() const { return responds() && server().responds(); }
 
  private:
+  bool responds() const { return listens() && freezes_ == 0; }
   void act();
   void act_after(Time delay);
   Time pause_after(bool served);

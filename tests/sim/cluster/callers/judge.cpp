@@ -22,6 +22,14 @@ double in_seconds(Time time) {
   return std::chrono::duration<double>(time).count();
 }
 
+void tell_changes(Site& site, Time since, std::ostream& story) {
+  for (std::size_t node = 0; node < site.nodes().size(); ++node)
+    for (const auto& [at, change] : site.nodes().machine(node).changes())
+      if (at >= since && !change.past)
+        story << in_seconds(at) << " node " << node << ": instance " << change.entry->id << ' '
+              << to_string(change.cause) << '\n';
+}
+
 Harm& Harm::operator+=(const Harm& other) {
   missing += other.missing;
   dead += other.dead;
@@ -49,7 +57,8 @@ Judge::Usable Judge::usable() const {
   Usable out;
   for (const Instance& instance : site_.instances())
     for (std::size_t zone = 0; zone < zones && instance.serves(); ++zone)
-      out[zone][instance.host().number] = site_.nodes().path({Role::caller, 0, zone}, instance.host()) == Path::open;
+      out[zone][instance.host().number] =
+          site_.nodes().path({Role::caller, 0, zone}, instance.server().host()) == Path::open;
   return out;
 }
 
@@ -69,6 +78,7 @@ void Judge::look(std::vector<Harm>& harms) {
     for (std::size_t service = 0; service < harms.size(); ++service) {
       const Instances wanted = now[caller.host().zone] & site_.members(service);
       const Instances missing = wanted & ~caller.up(service), dead = caller.up(service) & ~serving;
+      missed_ |= missing;
       if (missing.any()) harms[service].missing += seconds * static_cast<double>(missing.count());
       const Instances returning = missing & ~all_along[caller.host().zone];
       if (returning.any()) harms[service].returning += seconds * static_cast<double>(returning.count());

@@ -32,6 +32,8 @@ class Judge {
 
   /// Runs the site, and returns the harm of this time for each service.
   std::vector<Harm> watch(Time span);
+  /// The instances that any caller has missed so far.
+  const Instances& missed() const { return missed_; }
 
  private:
   using Usable = std::array<Instances, zones>;  ///< for the callers of each zone, which no fault separates
@@ -44,9 +46,13 @@ class Judge {
   std::ostream* story_;
   std::deque<Usable> recent_;    ///< at each look of the last interval
   std::vector<Instances> told_;  ///< the wrong instances of each caller and service
+  Instances missed_;
 };
 
 /// The time as a story shows it.
 double in_seconds(Time time);
+
+/// Writes what has happened to instances at each node, from `since` until now.
+void tell_changes(Site& site, Time since, std::ostream& story);
 
 }  // namespace muster::sim::callers

@@ -1,6 +1,7 @@
 #include "tests/sim/cluster/callers/route.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace muster::sim::callers {
@@ -12,6 +13,11 @@ constexpr Time quarantine = 1s, quarantine_max = 60s;
 constexpr Time proxy_keeps_node = 20s;
 
 }  // namespace
+
+std::string_view to_string(Manner manner) {
+  constexpr std::array words{"muster's", "Eureka's", "Nacos's HTTP", "Nacos's gRPC", "proxied"};
+  return words.at(static_cast<std::size_t>(manner));
+}
 
 Route::Route(Nodes& nodes, Host host, Manner manner, std::vector<std::size_t> order, Random random)
     : nodes_(nodes), host_(host), manner_(manner), order_(std::move(order)), random_(random), known_(nodes.size()) {}

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "tests/sim/cluster/callers/nodes.hpp"
@@ -18,6 +19,9 @@ enum class Manner : std::uint8_t {
   nacos_grpc,  ///< the node of its connection, then the following ones
   proxied,     ///< a proxy picks a random node now and then; it does not retry, and does not notice a lost node
 };
+
+/// The word that stands before "client".
+std::string_view to_string(Manner manner);
 
 enum class Response : std::uint8_t { served, served_isolated, failed };
 

@@ -8,7 +8,6 @@
 namespace muster::sim::callers {
 namespace {
 
-constexpr std::array manner_names{"muster's", "Eureka's", "Nacos's HTTP", "Nacos's gRPC", "proxied"};
 constexpr std::size_t direct_manners = 4;
 constexpr std::array health_names{"lease", "check", "TTL"};
 constexpr std::array probes_names{"work", "are disabled", "are not allowed behind NAT", "are dropped by a firewall"};
@@ -19,6 +18,7 @@ ClusterOptions cluster_options(const SiteOptions& site) {
   options.machines = site.nodes;
   options.settings.crash_detection.enabled = site.probes != Probes::disabled;
   if (const auto all = model::parse_ip_network("10.0.0.0/8")) options.settings.checks.allow = {*all};
+  if (site.probes_any_address) options.settings.crash_detection.allow = options.settings.checks.allow;
   options.snapshot_period = std::chrono::seconds(site.lease.interval_s) * 2;
   return options;
 }
@@ -31,9 +31,9 @@ std::string SiteOptions::describe() const {
   for (const std::size_t size : services) out << ' ' << size;
   out << "; " << health_names.at(static_cast<std::size_t>(health)) << ' ' << lease.interval_s << '/' << lease.duration_s
       << " s; probes " << probes_names.at(static_cast<std::size_t>(probes)) << "; "
-      << (manner ? manner_names.at(static_cast<std::size_t>(*manner)) : "mixed") << " clients"
-      << (prefer_own_zone ? " that prefer their zone" : "") << ", of which " << one_node_permille / 10
-      << " % know one node" << (name_zones ? "" : "; zones have no names");
+      << (manner ? to_string(*manner) : "mixed") << " clients" << (prefer_own_zone ? " that prefer their zone" : "")
+      << ", of which " << one_node_permille / 10 << " % know one node" << (name_zones ? "" : "; zones have no names")
+      << (probes_any_address ? "; any address may be probed" : "");
   return out.str();
 }
 
@@ -75,11 +75,40 @@ Instance& Site::deploy_at(std::size_t service, const Host& earlier) {
   return instance;
 }
 
+Instance& Site::add_server(std::size_t zone) {
+  InstanceOptions options;
+  options.host = {Role::instance, instances_.size(), zone, random_.below(2)};
+  Instance& server = instances_.emplace_back(nodes_, std::move(options), random_.fork());
+  by_address_[server.host().address()] = &server;
+  return server;
+}
+
+Instance& Site::add_name(const Instance& server, const Name& name) {
+  Host host{Role::instance, instances_.size(), server.host().zone, server.host().rack, server.host().number};
+  if (name.from_elsewhere) host = {Role::instance, instances_.size(), random_.below(zones)};
+  InstanceOptions options = draw_instance(name.service, host);
+  options.health = name.health;
+  options.manner = name.manner;
+  options.check = name.check;
+  options.server = &server;
+  options.registers_once = name.by_third_party;
+  members_[name.service].set(host.number);
+  return instances_.emplace_back(nodes_, std::move(options), random_.fork());
+}
+
 Instance& Site::add(std::size_t service, std::size_t zone) {
   return add(service, {Role::instance, instances_.size(), zone, random_.below(2)});
 }
 
 Instance& Site::add(std::size_t service, const Host& host) {
+  InstanceOptions options = draw_instance(service, host);
+  members_[service].set(host.number);
+  Instance& instance = instances_.emplace_back(nodes_, std::move(options), random_.fork());
+  by_address_[instance.host().address()] = &instance;
+  return instance;
+}
+
+InstanceOptions Site::draw_instance(std::size_t service, const Host& host) {
   InstanceOptions options;
   options.host = host;
   options.health = options_.health;
@@ -94,10 +123,7 @@ Instance& Site::add(std::size_t service, const Host& host) {
   options.lease = options_.lease;
   options.names_zone = options_.name_zones;
   options.behind_nat = options_.probes == Probes::behind_nat;
-  members_[service].set(options.host.number);
-  Instance& instance = instances_.emplace_back(nodes_, std::move(options), random_.fork());
-  by_address_[instance.host().address()] = &instance;
-  return instance;
+  return options;
 }
 
 void Site::add_callers() {
@@ -131,8 +157,21 @@ model::CheckOutcome Site::check(std::size_t node, const core::CheckTarget& targe
   const Path path = path_to(node, target.address);
   if (path >= Path::no_route) return path == Path::silent ? CheckOutcome::timed_out : CheckOutcome::no_route;
   if (path == Path::rejected || !instance.listens()) return CheckOutcome::refused;
-  return instance.serves() || target.check.kind == model::CheckKind::tcp ? CheckOutcome::passed
-                                                                         : CheckOutcome::timed_out;
+  if (target.check.kind == model::CheckKind::tcp) return CheckOutcome::passed;
+  return instance.serves() ? check_page(instance, target.check.path) : CheckOutcome::timed_out;
+}
+
+model::CheckOutcome Site::check_page(const Instance& server, const std::string& path) const {
+  using model::CheckOutcome;
+  if (!path.starts_with("/s")) return CheckOutcome::passed;
+  const Instances& routed = members_.at(std::stoul(path.substr(2)));
+  CheckOutcome outcome = CheckOutcome::http_status;
+  for (const Instance& instance : instances_) {
+    if (!routed[instance.host().number] || &instance.server() != &server) continue;
+    if (instance.serves()) return CheckOutcome::passed;
+    if (instance.listens()) outcome = CheckOutcome::timed_out;
+  }
+  return outcome;
 }
 
 Path Site::path_to(std::size_t node, const std::string& address) const {

@@ -28,8 +28,20 @@ struct SiteOptions {
   bool one_node_callers = true;
   Health health = Health::lease;
   std::optional<Time> poll_period = {};  ///< of the callers; if empty, a third of the interval
+  bool probes_any_address = false;       ///< sets `crash_detection.allow`
 
   std::string describe() const;
+};
+
+/// How an instance registers the port of a server that it shares with others.
+struct Name {
+  std::size_t service = 0;
+  Health health = Health::lease;
+  Manner manner = Manner::eureka;
+  /// For Health::check. The server passes Site::page_of() a service on to that, and answers other paths itself.
+  model::Check check = {};
+  bool from_elsewhere = false;  ///< it runs on a host of its own, and calls the nodes from there
+  bool by_third_party = false;  ///< see InstanceOptions::registers_once; needs Health::check
 };
 
 /// Three zones with nodes, instances and callers. Each zone has a caller that begins at each of the first three nodes,
@@ -56,13 +68,21 @@ class Site {
   /// Starts an instance at the address and port of an earlier one. From now on, probes and checks reach the new one.
   Instance& deploy_at(std::size_t service, const Host& earlier);
 
+  /// Adds a process or an ingress that listens on a new host, and belongs to no service. Does not start it.
+  Instance& add_server(std::size_t zone);
+  /// Adds an instance at the port of a server. Does not start it.
+  Instance& add_name(const Instance& server, const Name& name);
+  static std::string page_of(std::size_t service) { return "/s" + std::to_string(service); }
+
  private:
+  InstanceOptions draw_instance(std::size_t service, const Host& host);
   Instance& add(std::size_t service, std::size_t zone);
   Instance& add(std::size_t service, const Host& host);
   void add_callers();
   std::vector<std::size_t> order_from(std::size_t first) const;
   core::ProbeResult probe(std::size_t node, const core::ProbeTarget& target) const;
   model::CheckOutcome check(std::size_t node, const core::CheckTarget& target) const;
+  model::CheckOutcome check_page(const Instance& server, const std::string& path) const;
   Path path_to(std::size_t node, const std::string& address) const;
 
   SiteOptions options_;

@@ -53,14 +53,6 @@ Time random_length(const Site& site, Random& random) {
   return few_leases + (site.lease() < 1min ? limits.preserve_max_service : limits.preserve_max_infrastructure);
 }
 
-void tell_changes(Site& site, Time since, std::ostream& story) {
-  for (std::size_t node = 0; node < site.nodes().size(); ++node)
-    for (const auto& [at, change] : site.nodes().machine(node).changes())
-      if (at >= since && !change.past)
-        story << in_seconds(at) << " node " << node << ": instance " << change.entry->id << ' '
-              << to_string(change.cause) << '\n';
-}
-
 Harms harms_within(Time span, Site& site, std::ostream* story) {
   const Time began = site.nodes().now();
   const std::vector<Harm> harms = Judge(site, story).watch(span);
