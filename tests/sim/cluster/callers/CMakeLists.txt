@@ -10,6 +10,8 @@ add_library(muster_sim_callers OBJECT
   nodes.cpp
   route.cpp
   scenes.cpp
+  set_ups.cpp
+  shared_ports.cpp
   site.cpp
   trial.cpp
 )
@@ -21,9 +23,12 @@ add_executable(sim_callers main.cpp)
 target_link_libraries(sim_callers PRIVATE muster_sim_callers muster_sim)
 add_dependencies(simulators sim_callers)
 
-muster_test_program(sim_callers_tests TEST callers LABELS sim
+muster_test_program(sim_callers_tests
   LIBRARIES muster_sim_callers muster_sim
   DEFINITIONS BASELINE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/baseline.txt"
               RELEASE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/release/figures.txt"
-  SOURCES goals_test.cpp judge_test.cpp
+  SOURCES goals_test.cpp judge_test.cpp shared_ports_test.cpp ../../seeds.cpp
 )
+add_test(NAME callers COMMAND sim_callers_tests "~random*")
+add_test(NAME sim_shared_ports COMMAND sim_callers_tests "random*")
+set_tests_properties(callers sim_shared_ports PROPERTIES LABELS sim)

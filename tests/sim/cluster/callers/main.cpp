@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "tests/sim/cluster/callers/limits.hpp"
+#include "tests/sim/cluster/callers/shared_ports.hpp"
 
 namespace muster::sim::callers {
 namespace {
@@ -16,6 +17,8 @@ constexpr std::string_view usage = R"(usage: sim_callers COMMAND
   table FILE                          sum such figures by kind of fault and size of service
   compare BEFORE NOW                  compare two files; exit with 1 if NOW misses more in a kind
   story KIND probes|no-probes SEED    print what happens in one trial
+  shared-ports SEEDS                  run random faults at shared ports; exit with 1 if a live instance stays missing
+  story shared-ports SEED             print what happens in one of these seeds
 )";
 
 Figures figures_in(const std::string& path) {
@@ -39,6 +42,11 @@ int execute(const std::vector<std::string>& words) {
   } else if (is("story", 3) && (words[2] == "probes" || words[2] == "no-probes")) {
     const Trial trial{words[1], words[2] == "probes", std::stoull(words[3])};
     write_figures(std::cout, {{trial, run(trial, &std::cout)}});
+  } else if (is("shared-ports", 1)) {
+    return print_shared_ports(std::cout, std::stoull(words[1])) ? 0 : 1;
+  } else if (is("story", 2) && words[1] == "shared-ports") {
+    const SharedPortsResult result = run_shared_ports(std::stoull(words[2]), &std::cout);
+    std::cout << result.describe();
   } else {
     std::cerr << usage;
     return 2;
