@@ -66,4 +66,4 @@ class Upgrade(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    musterd.main()
+    unittest.main(verbosity=2)
