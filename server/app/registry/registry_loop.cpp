@@ -67,7 +67,17 @@ RegistryLoop::RegistryLoop(boost::asio::io_context& loop, const core::Settings& 
                            EventLog& events, const Restore& restore)
     : loop_(loop), node_(settings, Clock::now(), seed), events_(events), timer_(loop) {
   if (restore) restore(node_);
-  notify(core::Timer{});
+  const core::Now now = Clock::now();
+  core::Effects effects = node_.handle(core::Timer{}, now);
+  // The handlers of probes and checks are set later, and the core would wait for ever for one that was dropped.
+  core::Effects postponed;
+  postponed.probes.swap(effects.probes);
+  postponed.checks.swap(effects.checks);
+  apply(effects, now.wall_ms);
+  boost::asio::post(loop_, [this, rest = std::move(postponed)]() mutable {
+    rest.wake_up = wanted_;
+    apply(rest, Clock::wall_ms());
+  });
 }
 
 void RegistryLoop::execute(core::CallerPtr caller, core::Command command, bool confirm,

@@ -165,6 +165,11 @@ class Release040Failures(Recorded):
         failures.register(daemon, "suggest", self.listen("search"), lease=failures.LONG_LEASE)
         wait_for(daemon, PASSES, "search")
 
+    def test_an_instance_that_timed_out_is_checked_after_the_start_and_returns(self) -> None:
+        for name in ("works", "hangs"):
+            self.listen("db", name)
+        wait_for(self.start(), PASSES, "db", "hangs")
+
 
 class Recordings(unittest.TestCase):
     def test_each_is_tested(self) -> None:
