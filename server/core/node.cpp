@@ -480,6 +480,7 @@ std::uint64_t Node::clock_limit() const {
 void Node::restore(const KeyedRecord& item) {
   impl_->replica.restore(item);
   impl_->budget.restored(item.key);
+  impl_->readiness.restored_record();
 }
 void Node::restored(const VersionVector& known, const VersionVector& floors) {
   impl_->replica.restored(known, floors);

@@ -25,8 +25,8 @@ std::string_view to_string(NodeState state);
 /// * A peer that sends none of its state for 10 s counts as unreachable.
 /// * If all peers refuse an empty node, it stays closed. It is configured wrongly, and an empty registry would mislead
 ///   its readers.
-/// * If the registry is empty, and the node reaches no peer or has served before, it opens after another 30 s. Its
-///   network may not be up yet.
+/// * If it has no instances from its disk or from others, and reaches no peer or has served before, it opens after
+///   another 30 s. Its network may not be up yet.
 /// * Unless it has the state of a ready peer, it waits for a pending import. A finished import counts like a snapshot,
 ///   and a failed one like a peer that was not reached.
 class Startup {
@@ -42,7 +42,7 @@ class Startup {
     std::size_t linked = 0;
     std::size_t merged = 0;     ///< number of linked peers whose state is merged
     bool ready_merged = false;  ///< at least one of these peers is ready
-    bool empty = true;          ///< there is no live record
+    bool empty = true;          ///< there is no live record, except what clients have just registered here
     bool refused = false;       ///< peers answer, but they refuse this node, or this node refuses them
     bool restored = false;      ///< the state of an earlier boot was restored
     Monotonic progress{0};      ///< when the last part of a peer's state arrived

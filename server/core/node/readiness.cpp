@@ -11,7 +11,6 @@ void Readiness::update_startup() {
   if (startup_.ready()) return;
   Startup::View view;
   view.expected = settings_.peers;
-  view.empty = records_.catalog().live() == 0;
   view.refused = settings_.refused;
   view.restored = was_restored_;
   view.import = settings_.import;
@@ -23,6 +22,8 @@ void Readiness::update_startup() {
     view.merged += merged ? 1 : 0;
     view.ready_merged = view.ready_merged || (merged && member.ready);
   }
+  view.empty =
+      records_.catalog().live() == 0 || (!has_stored_instances_ && view.merged == 0 && view.import != Import::done);
   startup_.advance(view, time_.awake());
 }
 

@@ -39,6 +39,8 @@ class Readiness {
            !outcome.items.empty();
   }
   void notice(Reader reader);
+  /// Call it when the node has loaded a record.
+  void restored_record() { has_stored_instances_ = records_.catalog().live() > 0; }
   /// Call it when the node has loaded a snapshot.
   void restored() {
     was_restored_ = true;
@@ -57,6 +59,7 @@ class Readiness {
   Refill& refill_;
   Beacons& beacons_;
   bool was_restored_ = false;
+  bool has_stored_instances_ = false;
 };
 
 }  // namespace muster::core

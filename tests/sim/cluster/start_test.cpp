@@ -62,6 +62,23 @@ TEST_CASE("three new nodes that start at once are ready soon, and accept writes 
   CHECK(renew(fleet, 1, "unknown") == core::Result::unknown_instance);
 }
 
+TEST_CASE("a registration does not open an empty node that reaches no peer") {
+  Fleet fleet;
+  fleet.tenant("old", 0);
+  fleet.cluster.run_for(5s);
+  fleet.cluster.machine(2).kill();
+  fleet.cut_off(2);
+  fleet.cluster.machine(2).start(DiskFate::fresh);
+  CHECK(fleet.cluster.machine(2).ask(registration("new", 1, 30, 90))->result == core::Result::created);
+  fleet.cluster.run_for(20s);
+  CHECK_FALSE(fleet.cluster.machine(2).ready());
+  const bool heals = GENERATE(true, false);
+  if (heals) fleet.cluster.heal_all();
+  fleet.cluster.run_for(heals ? 1s : 14s);
+  CHECK(fleet.cluster.machine(2).ready());
+  CHECK(fleet.listed_by_all("old") == heals);
+}
+
 TEST_CASE("three nodes that lost their snapshots give their clients an interval to register") {
   Fleet fleet(saving());
   for (int i = 0; i < 9; ++i) fleet.tenant(std::to_string(i), static_cast<std::size_t>(i % 3));
