@@ -287,6 +287,8 @@ void Node::Impl::on(PeerMessage received) {
   const auto apply = [&](auto& message) {
     using Message = std::decay_t<decltype(message)>;
     const model::Origin& peer = received.peer;
+    if constexpr (std::is_same_v<Message, StateChunk>)
+      if (!message.records.empty()) membership.note_progress(peer, time.running());
     if constexpr (std::is_same_v<Message, peer::Beacon>)
       beacons.apply_beacon(peer, message);
     else if constexpr (std::is_same_v<Message, peer::Applied>)
@@ -319,6 +321,7 @@ void Node::Impl::on(PeerMessage received) {
       anti_entropy.receive(peer, message, time.running());
   };
   std::visit(apply, received.message);
+  membership.note_caught_up(replication.known(), time.running());
   readiness.update_startup();
 }
 

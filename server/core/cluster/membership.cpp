@@ -39,7 +39,9 @@ Membership::Member& Membership::member(const model::Origin& origin, Monotonic no
   if (member.origin.boot >= origin.boot && member.origin.node == origin.node) return member;
   const bool lasting = member.lasting;
   const Monotonic first_seen = member.origin.node == origin.node ? member.first_seen : now;
+  const Monotonic last_message = member.last_message;
   member = Member{};
+  member.last_message = last_message;
   member.first_seen = first_seen;
   member.origin = origin;
   member.lasting = lasting;
@@ -50,7 +52,8 @@ Membership::Member& Membership::member(const model::Origin& origin, Monotonic no
 void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect) {
   // An older link to the same node is from an earlier boot, which has ended.
   std::erase_if(links_, [&peer](const auto& item) { return item.first.node == peer.node; });
-  links_[peer] = Link{};
+  const bool is_first = !members_.contains(peer.node);
+  links_[peer] = Link{.sent = {}, .counts = is_first};
   Member& up = member(peer, now);
   up.lasting = lasting;
   if (!(up.origin == peer)) return;  // a newer boot of this node is already known
@@ -59,7 +62,20 @@ void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer
   up.linked_at = now;
   up.left = up.closed_link = false;
   up.known_complete = false;
-  up.last_message = now;
+  if (is_first) up.last_message = now;
+}
+
+void Membership::note_progress(const model::Origin& peer, Monotonic now) {
+  const auto link = links_.find(peer);
+  if (link == links_.end() || std::exchange(link->second.counts, true)) return;
+  if (const auto place = members_.find(peer.node); place != members_.end()) place->second.last_message = now;
+}
+
+void Membership::note_caught_up(const model::VersionVector& known, Monotonic now) {
+  for (const auto& [peer, link] : links_)
+    if (const Member* member = link.counts || link.tick == 0 ? nullptr : find(peer);
+        member != nullptr && known.at(peer) >= member->known.at(peer))
+      note_progress(peer, now);
 }
 
 void Membership::down(const model::Origin& peer, bool left, Monotonic now) {
@@ -72,7 +88,7 @@ void Membership::down(const model::Origin& peer, bool left, Monotonic now) {
   }
   place->second.linked = false;
   place->second.left = left;
-  place->second.closed_link = left || now <= link.mapped().last_message + silence_max;
+  place->second.closed_link = left || (link.mapped().counts && now <= link.mapped().last_message + silence_max);
 }
 
 Membership::Member* Membership::apply(const model::Origin& peer, const peer::Beacon& beacon, Monotonic now) {
@@ -80,13 +96,14 @@ Membership::Member* Membership::apply(const model::Origin& peer, const peer::Bea
   if (link == links_.end()) return nullptr;
   Member& from = member(peer, now);
   if (beacon.repeat) link->second.send_all = true;
-  for (const auto& [origin, tick] : beacon.relayed) receive_relayed(origin, tick, now);
+  if (link->second.counts)
+    for (const auto& [origin, tick] : beacon.relayed) receive_relayed(origin, tick, now);
   if (!(from.origin == peer)) return nullptr;            // the beacon is from a boot that has ended
   if (beacon.tick <= link->second.tick) return nullptr;  // the beacon is late, or was received twice
   link->second.tick = beacon.tick;
   link->second.last_message = now;
-  from.tick = std::max(from.tick, beacon.tick);
-  from.last_message = from.last_beacon = now;
+  from.last_beacon = now;
+  if (link->second.counts) from.tick = std::max(from.tick, beacon.tick), from.last_message = now;
   from.ready = beacon.ready;
   if (!from.refill) from.first_boot_known = first_boot_in(beacon.known, peer.boot);
   from.refill = beacon.notes ? beacon.notes->refill : peer::RefillPhase::complete;

@@ -29,6 +29,9 @@ struct OwnState {
 /// The other nodes: which are reachable, and what each of them knows. Nodes send a beacon twice a second on every link.
 /// Each beacon has a number, its tick, and relays the latest ticks that its sender received from other nodes. So a node
 /// counts as reachable while any linked peer receives from it. Runs on the registry loop; times are running time.
+///
+/// A link that loses only large packets comes up again and again, and carries a beacon before it stalls. So a further
+/// link to a known node shows nothing until it has made progress.
 class Membership {
  public:
   static constexpr Monotonic beacon_period{500'000};
@@ -84,6 +87,10 @@ class Membership {
   /// Applies what a beacon reports about its sender, and the ticks that it relays. Returns the sender, or null if it
   /// has no link or the beacon is old.
   Member* apply(const model::Origin& peer, const peer::Beacon& beacon, Monotonic now);
+  /// Call it when a part of the peer's state has arrived.
+  void note_progress(const model::Origin& peer, Monotonic now);
+  /// Does the same for each peer whose last beacon has told of no own write beyond `known`.
+  void note_caught_up(const model::VersionVector& known, Monotonic now);
   /// Call it when all records have been compared with this peer, as they were at `since`. This renews the leases of the
   /// peer, as a beacon does.
   void confirm(const model::Origin& peer, Monotonic since);
@@ -133,6 +140,7 @@ class Membership {
     bool missed = false;        ///< the next beacon asks the peer to report everything
     std::uint64_t tick = 0;     ///< the tick of the last beacon that arrived on this link
     Monotonic last_message{0};  ///< when the last message arrived
+    bool counts = false;        ///< it is the first link to this node, or has made progress
   };
 
   void send_beacon(const model::Origin& to, Link& link, const OwnState& own, Monotonic now);

@@ -211,8 +211,9 @@ std::vector<model::Origin> Checks::candidates() const {
 std::vector<model::Origin> Checks::heard_through_others() const {
   std::vector<model::Origin> out;
   for (const auto& [node, member] : membership_.members())
-    if (membership_.is_reachable(node, time_.running()) &&
-        (!member.linked || time_.running() - member.last_beacon > Membership::silence_max))
+    if (membership_.is_reachable(node, time_.running())
+            ? !member.linked || time_.running() - member.last_beacon > Membership::silence_max
+            : member.linked && member.linked_at > member.last_message)  // its link has made no progress yet
       out.push_back(member.origin);
   return out;
 }

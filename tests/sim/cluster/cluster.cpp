@@ -137,7 +137,8 @@ void Cluster::watch(std::size_t a, std::size_t b) {
     if (now() >= link.closes) close(link, left, right);
     return;
   }
-  const bool sound = left.answers() && right.answers() && !cut_.contains({a, b}) && !cut_.contains({b, a});
+  const bool sound =
+      !link.stalled && left.answers() && right.answers() && !cut_.contains({a, b}) && !cut_.contains({b, a});
   const bool prompt = sound && slowness(a, b) == Time{0} && slowness(b, a) == Time{0};
   if (!prompt || !link.up) link.sound_since.reset();
   if (link.up) {
@@ -165,7 +166,7 @@ void Cluster::watch(std::size_t a, std::size_t b) {
 }
 
 void Cluster::close(Link& link, Machine& left, Machine& right) {
-  link.up = link.closing = false;
+  link.up = link.closing = link.stalled = false;
   ++link.number;
   if (left.alive() && left.origin() == link.ends[0]) left.deliver(core::PeerDown{link.ends[1]});
   if (right.alive() && right.origin() == link.ends[1]) right.deliver(core::PeerDown{link.ends[0]});
@@ -195,13 +196,17 @@ void Cluster::post(Machine& from, const core::Outgoing& message) {
 }
 
 void Cluster::send(std::size_t from, std::size_t to, std::size_t kind, const Bytes& bytes) {
-  const Link& between = link(from, to);
+  Link& between = link(from, to);
   if (!between.up || !machine(from).alive()) return;
   for (Traffic* traffic : {&sent_, &sent_by_link_[{from, to}]}) {
     ++traffic->messages[kind];
     traffic->bytes[kind] += bytes->size();
   }
   if (between.closing || cut_.contains({from, to})) return;
+  if (const auto limit = size_limits_.find({from, to}); limit != size_limits_.end()) {
+    between.stalled = between.stalled || bytes->size() > limit->second;
+    if (between.stalled) return;
+  }
   if (random_.permille(options_.wire.loss_permille)) return;
   if (random_.permille(options_.wire.duplicate_permille)) carry(from, to, between.number, bytes);
   carry(from, to, between.number, bytes);

@@ -75,7 +75,9 @@ class Cluster {
   void cut(std::size_t from, std::size_t to) { cut_.emplace(from, to); }
   void cut_both(std::size_t a, std::size_t b) { cut(a, b), cut(b, a); }
   void heal(std::size_t from, std::size_t to) { cut_.erase({from, to}); }
-  void heal_all() { cut_.clear(), slow_.clear(); }
+  /// A larger message from one machine to another stalls their link, as when a tunnel drops full packets.
+  void limit_size(std::size_t from, std::size_t to, std::size_t bytes_max) { size_limits_[{from, to}] = bytes_max; }
+  void heal_all() { cut_.clear(), slow_.clear(), size_limits_.clear(); }
   /// Delays all messages from one machine to another by this much.
   void slow(std::size_t from, std::size_t to, Time by) { slow_[{from, to}] = by; }
   void set_wire(WireOptions wire) { options_.wire = wire; }
@@ -124,6 +126,7 @@ class Cluster {
     Time closes{0};
     std::optional<Time> sound_since;
     model::Origin ends[2];
+    bool stalled = false;
   };
   using Direction = std::pair<std::size_t, std::size_t>;
   using Bytes = std::shared_ptr<const std::string>;
@@ -148,6 +151,7 @@ class Cluster {
   std::map<Direction, Link> links_;
   std::set<Direction> cut_;
   std::map<Direction, Time> slow_;
+  std::map<Direction, std::size_t> size_limits_;
   std::size_t clocks_refused_ = 0;
   Traffic sent_;
   std::map<Direction, Traffic> sent_by_link_;
