@@ -26,7 +26,7 @@ class DurableStore final : public parts::Reporter {
   bool has_disk() const { return database_.has_value(); }
   /// Calls `done` when the core knows whether the disk is full, so that it can refuse a registration before its effect.
   void check_room(std::function<void()> done);
-  /// Call it when this snapshot is on the disk. From time to time, it drops the rows of records that are forgotten.
+  /// Call it when this snapshot is on the disk. From time to time, it drops the rows that it makes needless.
   void drop_obsolete(std::shared_ptr<const core::Snapshot> snapshot);
 
   std::vector<parts::Metric> metrics() const override;
@@ -49,6 +49,7 @@ class DurableStore final : public parts::Reporter {
   store::Problem problem_;
   bool must_rewrite_all_ = false;
   core::Monotonic next_cleanup_{0};
+  std::size_t passing_rows_ = 0;  ///< saved since the last cleanup, and needed only until the next snapshot
   net::Alarm hang_alarm_;
   net::Alarm room_alarm_{loop_};
   // Only the other thread uses these two.

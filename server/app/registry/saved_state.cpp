@@ -9,6 +9,7 @@
 #include "proto/peer/encode.hpp"
 #include "server/app/registry/stored_retirements.hpp"
 #include "server/app/settings/settings_map.hpp"
+#include "server/core/values/owner_writes.hpp"
 #include "server/parts/interface/start_refused.hpp"
 #include "server/store/clock_mark.hpp"
 #include "server/store/damaged_files.hpp"
@@ -228,7 +229,8 @@ void add_database(const std::string& directory, core::WallMs now_ms, SavedState&
 }  // namespace
 
 bool has_durable_instances(const SavedState& saved) {
-  return std::ranges::any_of(saved.later_writes, [](const auto& item) { return core::is_live(item.record); });
+  return std::ranges::any_of(
+      saved.later_writes, [](const auto& item) { return core::is_live(item.record) && core::is_durable(item.record); });
 }
 
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log) {
@@ -291,7 +293,10 @@ std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotO
 }
 
 store::Row row_of(const core::Entry& entry) {
-  return {entry.key(), peer::encode(peer::Repair{0, {{entry.key(), entry.record}}, {}})};
+  core::Record record = entry.record;
+  // The tombstone is enough to end the registration that a snapshot has.
+  if (!core::is_durable(record) && core::is_deregistered(record)) record.registration.reset();
+  return {entry.key(), peer::encode(peer::Repair{0, {{entry.key(), std::move(record)}}, {}})};
 }
 
 std::optional<core::KeyedRecord> record_of_row(std::string_view bytes) {

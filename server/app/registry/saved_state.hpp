@@ -29,7 +29,7 @@ struct SavedState {
   std::chrono::milliseconds away{0};  ///< time since the earlier boot was last known to run
 };
 
-/// Whether `later_writes` has an instance that is registered.
+/// Whether `later_writes` has a durable instance that is registered.
 bool has_durable_instances(const SavedState& saved);
 
 /// Reads the newest valid snapshot, and logs which ones are damaged, and which records cannot be used. Blocks. Throws

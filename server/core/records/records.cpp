@@ -121,7 +121,8 @@ void Records::store(Slot& slot, Record record, bool live) {
 }
 
 void Records::replace(Slot& slot, EntryPtr entry, bool live) {
-  if (tracks_unsaved_ && (is_durable(entry->record) || is_durable(slot.entry->record))) {
+  const auto is_stored = [](const Record& record) { return is_durable(record) || is_deregistered(record); };
+  if (tracks_unsaved_ && (is_stored(entry->record) || is_stored(slot.entry->record))) {
     if (newest(entry->record))
       unsaved_[entry->key()] = entry;
     else

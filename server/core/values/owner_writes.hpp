@@ -13,6 +13,11 @@ namespace muster::core {
 
 /// Whether the record has something that nobody sends again, so that it belongs on a disk.
 bool is_durable(const Record& record);
+/// Whether the owner has deregistered the instance. That is stored even for a lease, which would otherwise return from
+/// a snapshot. But no request waits for it, and a later snapshot is enough.
+inline bool is_deregistered(const Record& record) {
+  return is_cancelled(record) && !is_live(record);
+}
 /// A removed record without its instance, as a node has it that never saw the instance. It still ends all earlier
 /// registrations, and keeps its drains. Precondition: removed_ms() is not 0.
 Record bare_removal(Record record);

@@ -74,6 +74,26 @@ class Kill(DiskTest):
         self.kill_after_each(with_snapshot=True)
 
 
+class DeregisteredLease(DiskTest):
+    def test_it_does_not_return_from_a_snapshot_unless_it_has_registered_again(self):
+        self.start(1, prepared=())
+        commits = Path(self.node.data_dir) / "checked" / "durable.db-commits"
+
+        def send_and_crash(request):
+            done(writes.CHECKED(self.node, "other"))  # after this, no earlier save is under way
+            before = commits.read_bytes()
+            done(request(self.node, "pod"))
+            eventually(10, lambda: self.assertNotEqual(commits.read_bytes(), before), "a save")
+            crash_and_restart(self.nodes)
+            return writes.native("GET")(self.node, "pod").status
+
+        done(writes.LEASED(self.node, "pod"))
+        self.node.stop()
+        crash_and_restart(self.nodes)
+        self.assertEqual(send_and_crash(writes.CANCEL), 404)
+        self.assertEqual(send_and_crash(writes.LEASED), 200)
+
+
 class BadDisk:
     """The tests that hold for every fault."""
 
