@@ -73,15 +73,20 @@ SelfPreservation::HomeState PeerReport::state_of_home(const std::string& home) c
   using State = SelfPreservation::HomeState;
   const auto is_home = [&](std::uint64_t node) { return model::node_name(node) == home; };
   if (is_home(settings_.origin.node)) return State::explained;
-  for (const auto& each : names_.all())
-    if (is_home(each.node) && names_.replaced(each.node)) return State::explained;
+  bool was_met = false;
+  for (const auto& each : names_.all()) {
+    if (!is_home(each.node)) continue;
+    if (names_.replaced(each.node)) return State::explained;
+    was_met = true;
+  }
   for (const auto& [node, member] : membership_.members()) {
     if (!is_home(node)) continue;
     if (membership_.is_reachable(node, time_.running()) || membership_.retired(member, settings_.peers))
       return State::explained;
     return member.closed_link ? State::ended : State::silent;
   }
-  return State::silent;
+  const bool has_all_peers = settings_.peers > 0 && membership_.linked() >= settings_.peers;
+  return !was_met && has_all_peers ? State::explained : State::silent;
 }
 
 Reach PeerReport::reach_of(const Membership::Member& member, Monotonic running) const {

@@ -41,7 +41,8 @@ class PeerReport {
   std::vector<peer::Report::Address> gone_before() const;
   /// Whether this node knows what happened to a home node. If so, the leases of the home node are evaluated one by one.
   /// It is known if the home node is reachable, is an earlier boot of this node, shut down and left the list of peers,
-  /// or was replaced by another node at its address.
+  /// or was replaced by another node at its address. That is also assumed if all listed peers are linked, and no node
+  /// has met the home node since its own start.
   SelfPreservation::HomeState state_of_home(const std::string& home) const;
   /// Whether a peer has hung or vanished lately. Its readers may arrive here after a long time-out.
   bool readers_may_arrive_late() const {
