@@ -204,16 +204,30 @@ bool Leases::has_expired_at_other_home(Slot& slot) {
   return false;
 }
 
-/// Renews the overdue leases of home nodes that send beacons again.
-void Leases::check_other_homes(std::vector<SelfPreservation::Eviction>& expired) {
+/// A preservation that is ending evicts its leases in batches, which this must not overtake.
+bool Leases::has_outlasted_preservations(const Slot& slot) const {
+  if (slot.scopes.preserving == nullptr || slot.scopes.preserving->ending) return false;
+  const SelfPreservationSettings& rules = settings_.self_preservation;
+  const model::LeaseTerms& lease = slot.entry->record.registration->lease;
+  const Monotonic longest_term = 2 * seconds(std::uint64_t{lease.duration_s} + lease.interval_s);
+  return time_.running() - slot.renewed >
+         longest_term + 2 * std::max(rules.preserve_max_infrastructure, rules.preserve_max_service);
+}
+
+/// Renews the overdue leases of home nodes that send beacons again, and ends those that were preserved for too long.
+void Leases::review_overdue(std::vector<SelfPreservation::Eviction>& expired) {
   if (time_.running() < next_home_check_) return;
   next_home_check_ = time_.running() + home_check_period;
   const auto& overdue = records_.catalog().overdue();
   for (Slot* slot : std::vector<Slot*>(overdue.begin(), overdue.end())) {
     if (is_checked(slot->entry->record)) continue;
-    if (is_home(*slot) || membership_.confirmed(slot->entry->record.home.node) <= slot->renewed) continue;
-    self_preservation_.stop_preserving(*slot);
-    if (has_expired_at_other_home(*slot)) expired.push_back({slot, Cause::expired, {}});
+    if (!is_home(*slot) && membership_.confirmed(slot->entry->record.home.node) > slot->renewed) {
+      self_preservation_.stop_preserving(*slot);
+      if (has_expired_at_other_home(*slot)) expired.push_back({slot, Cause::expired, {}});
+    } else if (has_outlasted_preservations(*slot)) {
+      self_preservation_.stop_preserving(*slot);
+      expired.push_back({slot, Cause::preservation_expired, {}});
+    }
   }
 }
 
@@ -309,7 +323,7 @@ SelfPreservation::Progress Leases::pass_time() {
   std::vector<SelfPreservation::Eviction> expired;
   self_preservation_.set_isolated(membership_.announces_isolation() && membership_.most_expected() > 1);
   self_preservation_.set_alone(membership_.announces_isolation());
-  check_other_homes(expired);
+  review_overdue(expired);
   auto progress = self_preservation_.advance(time_.running(), time_.wall_ms());
   for (Slot* slot : std::exchange(progress.recovered, {})) {
     // The other leases of a recovering scope may be about to renew as well, so each gets one more lease.

@@ -33,6 +33,9 @@ namespace muster::core {
 /// * If all its peers have ended, it sends nobody else away either. It then preserves only those leases, those with an
 ///   open port, and those of roaming clients with NodeChoice::any.
 ///
+/// Faults that recur can begin one preservation after another. So a lease that has been over for twice the longest
+/// preservation ends in any case.
+///
 /// While an instance is live, its slot has a timer or is preserved. Terms are counted in running time.
 class Leases {
  public:
@@ -96,7 +99,8 @@ class Leases {
   bool may_back_off_after_pause(const Slot& slot) const;
   void keep_sent_away(Slot& slot);
   bool has_expired_at_other_home(Slot& slot);
-  void check_other_homes(std::vector<SelfPreservation::Eviction>& expired);
+  bool has_outlasted_preservations(const Slot& slot) const;
+  void review_overdue(std::vector<SelfPreservation::Eviction>& expired);
   bool forward(Slot& slot);
   void set_home(Slot& slot, const model::Origin& home);
   std::string home_name(const Slot& slot) const;
