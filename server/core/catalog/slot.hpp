@@ -157,6 +157,9 @@ struct Slot : TimerHook {
   bool via_gateway = false;       ///< it is live, and gateway_of() its record is not empty
   bool roams = false;             ///< its client has renewed at several nodes, or has left out a renewal here
   bool archived = false;          ///< see Tombstones
+  bool had_grace = false;         ///< since the last renewal, the lease has got two more intervals
+  bool has_shared_port = false;   ///< it is live, and another instance has had its address and port meanwhile
+  bool has_successor = false;     ///< it is live, and its lease is noted as failed: see successors.hpp
   std::uint32_t full_state = 0;   ///< the number of the last full state of a peer that contained it
   std::uint64_t change = 0;       ///< revision of the last change
   std::uint64_t key_hash = 0;     ///< the position in the content tree while the instance is live

@@ -81,7 +81,7 @@ void Leases::begin_term(Slot& slot) {
   slot.renewed = time_.running();
   slot.renewed_ms = time_.wall_ms();
   slot.extended = Monotonic{0};
-  slot.sent_away = false;
+  slot.sent_away = slot.had_grace = false;
   if (slot.lease == LeaseState::ok) return;
   self_preservation_.set_failing(slot, false);
   states_.set(slot, LeaseState::ok);
@@ -129,8 +129,14 @@ bool Leases::has_expired(Slot& slot) {
     keep_sent_away(slot);
   } else {
     if (may_back_off_after_pause(slot)) self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
-    if (!self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) return true;
-    states_.set(slot, LeaseState::preserved);
+    if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) {
+      states_.set(slot, LeaseState::preserved);
+    } else if (may_wait_for_home(slot) && !settings_.lease.doubled && !std::exchange(slot.had_grace, true)) {
+      slot.extended += 2 * seconds(slot.entry->record.registration->lease.interval_s);
+      schedule(slot);
+    } else {
+      return true;
+    }
   }
   return false;
 }

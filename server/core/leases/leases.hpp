@@ -26,6 +26,9 @@ namespace muster::core {
 /// * If this node is the home, the lease lasts for its duration after the last renewal.
 /// * If another node is the home, its beacons renew the lease. If they stop, the instance has one lease and two
 ///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node.
+/// * A Eureka client that loses one heartbeat sends the next after four intervals. So its lease gets two more
+/// intervals,
+///   once, if its port is open.
 /// * After a pause of this node, Eureka clients may renew late. Their leases are preserved while their ports are open.
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
 ///   If it expects at most one peer, it may be the only survivor. Only clients with NodeChoice::avoids_isolated leave

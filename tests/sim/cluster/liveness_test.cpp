@@ -212,7 +212,7 @@ TEST_CASE("a frozen program is evicted on time if its node's pause was short, or
     zones.cluster.machine(0).ask(core::Renew{key("0")});
     zones.cluster.run_for(1s);
   }
-  zones.cluster.run_for(17s);
+  zones.cluster.run_for(17s + 2 * Program::interval);
   CHECK(zones.listed_by_none("0"));
 }
 
@@ -293,11 +293,11 @@ TEST_CASE("a small service that cannot renew is kept while its ports are open, u
   CHECK(zones.cluster.node(0).gauges().instances == 0);
 }
 
-TEST_CASE("an open port keeps no instance whose service renews, and no other instance") {
+TEST_CASE("an open port preserves no instance whose service renews, and no other instance") {
   Zones zones(4);
   zones.start();
   zones.programs[0]->freeze();
-  zones.cluster.run_for(16s);
+  zones.cluster.run_for(16s + 2 * Program::interval);
   CHECK(zones.listed_by_none("0"));
 
   zones.programs[1]->freeze();
