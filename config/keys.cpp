@@ -148,6 +148,7 @@ constexpr Key table[] = {
     key<&S::crash_detection, &CrashDetection::probes_per_second>("crash_detection.probes_per_second", yes, {1, 10'000}),
 
     cluster_wide(key<&S::checks, &Checks::allow>("checks.allow", yes, {0, 64}, refuse_network)),
+    cluster_wide(key<&S::checks, &Checks::hide_succeeded>("checks.hide_succeeded", yes, {})),
 
     cluster_wide(key<&S::retention, &Retention::tombstone>("retention.tombstone_s", yes, {60, 7 * day_s})),
     key<&S::retention, &Retention::change>("retention.change_s", yes, {1, day_s}),

@@ -89,6 +89,7 @@ struct CrashDetection {
 
 struct Checks {
   std::vector<std::string> allow;
+  bool hide_succeeded = false;
 };
 
 struct Limits {

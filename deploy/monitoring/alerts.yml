@@ -131,10 +131,10 @@ groups:
       - alert: MusterAddressTaken
         expr: max by (job, namespace, service) (muster_service_address_taken and on (job, instance) muster_ready == 1) > 0
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
-          summary: "Another instance has taken the address of {{ $labels.service }}."
-          description: "`muster why {{ $labels.service }}` names it. If the hidden instance still runs there, register it again. Otherwise deregister it."
+          summary: "Another instance may have taken the address of {{ $labels.service }}."
+          description: "`muster why {{ $labels.service }}` names both. If the older instance still runs there, register it again. Otherwise deregister it."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-does-another-instance-hide-mine'
 
       - alert: MusterInstancesPreserved

@@ -248,8 +248,8 @@ struct CheckNote {
 struct CheckNotes {
   std::vector<std::pair<Key, CheckNote>> notes;
 };
-/// The capability of a node that ends a succession when the failed instance registers again.
-inline constexpr std::string_view successors_capability = "successors";
+/// The capability of a node that knows the owners of drains. Its text comes from another feature of the same release.
+inline constexpr std::string_view owners_capability = "successors";
 /// The capability of a node that runs checks.
 inline constexpr std::string_view checks_capability = "checks";
 

@@ -8,6 +8,7 @@ add_library(muster_core STATIC
   catalog/content_tree.cpp
   catalog/ordered_leaves.cpp
   catalog/other_hosts.cpp
+  catalog/port_index.cpp
   cluster/anti_entropy.cpp
   cluster/confirmations.cpp
   cluster/knowledge.cpp
@@ -28,12 +29,11 @@ add_library(muster_core STATIC
   health/crash_detector_ports.cpp
   health/kept_connections.cpp
   health/liveness.cpp
-  health/port_outage.cpp
   health/port_watch.cpp
   health/probes.cpp
+  health/succession.cpp
   health/successors.cpp
   health/verdict.cpp
-  health/watched_endpoints.cpp
   leases/cluster_preservation.cpp
   leases/lease_states.cpp
   leases/lease_terms.cpp

@@ -51,13 +51,13 @@ class Node::Impl {
   Probes probes;
   PortWatch ports;
   Checks checks;
-  Successors successors{time, records, leases, ports, checks};
+  Successors successors{settings, time, membership, records, leases, checks};
   CrashDetector crashes;
   Liveness liveness;
   Effects effects;  ///< the effects of the event that is being handled
   ClusterPreservation cluster_preservation;
   MemoryBudget budget{settings, time, records.catalog(), startup};
-  Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, crashes, checks, successors, budget};
+  Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, crashes, checks, budget};
   StatusWrites status_writes{settings, records, overrides, crashes, lifecycle};
   Registrations registrations{settings, time,   membership, records,       leases, overrides,
                               crashes,  checks, lifecycle,  status_writes, budget};
@@ -109,7 +109,7 @@ Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
       probes(settings.crash_detection, time),
       ports(settings, time, membership, outbox, records, leases, probes),
       checks(settings, time, membership, names, outbox, records, overrides),
-      crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports, successors),
+      crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports),
       liveness(settings, time, membership, records, leases, ports, checks),
       cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects) {
   replication.connect(replica);
@@ -130,6 +130,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
   records.clock().own(HybridClock::clock_at(time.trusted().ms()));
   records.clock().pass_time(time.trusted().ms(), time.monotonic());
   std::visit([this](auto& each) { on(std::move(each)); }, event);
+  successors.keep_last_instances();
   if (records.take_emptied()) liveness.review();
   // This is done at the end, because commands still use their slots.
   lifecycle.trim_tombstones();
@@ -194,7 +195,7 @@ void Node::Impl::on(Timer) {
                                           time.running());
   probes.pass_time();
   crashes.pass_time();
-  successors.pass_time(startup.ready());
+  successors.pass_time();
   checks.pass_time(startup.ready());
   liveness.pass_time();
   ports.pass_time();
@@ -227,7 +228,7 @@ void Node::Impl::expire() {
     effects.preservations.push_back({cluster_preservation.for_display(preservation, self), false, self});
   for (Slot* slot : checks.review(startup.ready())) lifecycle.evict(*slot, Cause::expired);
   if (!startup.has_waited()) return;  // its peers may yet tell it that its clock is ahead
-  while (Slot* slot = overrides.next_due(successors.earlier_releases())) {
+  while (Slot* slot = overrides.next_due()) {
     overrides.end(*slot);
     lifecycle.keep_end_of_override(*slot);
   }
@@ -237,6 +238,7 @@ void Node::Impl::expire() {
 void Node::Impl::on_timer(Slot& slot) {
   if (slot.live) {
     const bool was_ok = slot.lease == LeaseState::ok;
+    successors.judge_lease(slot);
     if (leases.has_expired(slot))
       lifecycle.evict(slot, Cause::expired);
     else if (was_ok && slot.lease != LeaseState::ok && leases.is_home(slot))
@@ -262,7 +264,7 @@ void Node::Impl::on(PeerUp up) {
   ports.up(up.peer, replication.known());
   checks.up(up.peer, up.runs_checks);
   if (up.stores) durable_writes.up(up.peer);
-  if (!up.knows_successors) successors.up_with_earlier_release(up.peer);
+  if (!up.knows_owners) overrides.up_with_earlier_release(up.peer);
   cluster_preservation.send_first_report(up.peer, time.now());
 }
 
@@ -273,7 +275,7 @@ void Node::Impl::on(PeerDown down) {
   anti_entropy.down(peer);
   leases.states().down(peer);
   checks.down(peer);
-  successors.down(peer);
+  overrides.down(peer);
   durable_writes.down(peer);
 }
 
@@ -498,7 +500,9 @@ void Node::restore_port(const KnownPort& port) {
 }
 
 TroubledServices Node::troubled_services() const {
-  return impl_->liveness.troubled_services();
+  TroubledServices out = impl_->liveness.troubled_services();
+  impl_->successors.describe(out);
+  return out;
 }
 
 void Node::corrupt(const Key& key) {

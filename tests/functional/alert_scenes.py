@@ -96,9 +96,9 @@ def of_failing_checks():
     hanging = set()
     with (musterd.Daemon(config='[checks]\nallow = ["127.0.0.0/8"]\n') as node,
           health_pages(hanging) as shared_port, health_pages(hanging) as own_port):
-        def add(service, name, port):
+        def add(service, name, port, page=None):
             register(node, service, name, address="127.0.0.1", port=port, lease=None,
-                     check={"kind": "http", "path": f"/{name}", "interval_s": 1, "timeout_s": 1})
+                     check={"kind": "http", "path": f"/{page or name}", "interval_s": 1, "timeout_s": 1})
             musterd.eventually(SECONDS, lambda: check_is_up(node, service, name))
 
         for name in ("w1", "w2", "w3"):
@@ -107,9 +107,12 @@ def of_failing_checks():
         hanging.update(("/w1", "/w2", "/o1"))
         yield Scene(node, ["MusterChecksTimeOut", "Checks time out for most instances of orders",
                            "MusterServiceMostlySilent", "Timeouts hide most instances of web"])
-        add("billing", "b1", own_port)
         hanging.clear()
-        yield Scene(node, ["MusterAddressTaken", "has taken the address of orders"])
+        add("billing", "b1", own_port, page="o1")
+        add("orders", "healthy", shared_port)
+        musterd.eventually(SECONDS, lambda: check_is_up(node, "orders", "o1"))
+        yield Scene(node, ["MusterAddressTaken", "may have taken the address of orders",
+                           "billing b1 is at the port of orders o1"])
 
 
 def of_a_full_node():

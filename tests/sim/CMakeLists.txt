@@ -91,6 +91,9 @@ muster_test_program(sim_tests
   BATCH
     cluster/start_test.cpp
   BATCH
+    cluster/open_ports_test.cpp
+    cluster/successors_test.cpp
+  BATCH
     cluster/durable/durable_test.cpp
   BATCH
     cancel_test.cpp

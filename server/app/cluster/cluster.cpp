@@ -19,7 +19,7 @@ constexpr std::string_view lasting_capability = "lasting";  ///< the node has a 
 
 net::PeerIdentity with_capabilities(net::PeerIdentity identity, bool lasting) {
   if (lasting) identity.capabilities.emplace_back(lasting_capability);
-  identity.capabilities.emplace_back(peer::successors_capability);
+  identity.capabilities.emplace_back(peer::owners_capability);
   if (lasting) identity.capabilities.emplace_back(peer::stores_capability);
   identity.capabilities.emplace_back(peer::extensions_capability);
   identity.capabilities.emplace_back(peer::data_report_capability);
@@ -142,7 +142,7 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
   send_settings();
   registry_.notify(core::PeerUp{peer.origin, has(lasting_capability), peer.address, peer.dialect,
                                 has(peer::checks_capability), has(peer::stores_capability),
-                                has(peer::successors_capability)});
+                                has(peer::owners_capability)});
 }
 
 void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) {

@@ -41,6 +41,7 @@ core::Settings core_settings(const config::Settings& settings, model::Origin ori
   out.crash_detection.allow = networks(settings.crash_detection.allow);
   out.crash_detection.probes_per_second = settings.crash_detection.probes_per_second;
   out.checks.allow = networks(settings.checks.allow);
+  out.checks.hide_succeeded = settings.checks.hide_succeeded;
   out.limits.checked_instances = settings.limits.checked_instances;
   out.limits.instances = settings.limits.instances;
   out.limits.services = settings.limits.services;

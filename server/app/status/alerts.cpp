@@ -55,10 +55,13 @@ std::size_t count_preserved(const core::Node& node, const api::ServiceFilter& re
 
 /// Warnings and the details of faults are free texts, also from other releases, which may name any service.
 void keep_readable(AlertFacts& facts, const core::Node& node, const api::ServiceFilter& readable) {
-  auto& [checks_time_out, mostly_silent, address_taken] = facts.troubled;
+  auto& [checks_time_out, mostly_silent, address_taken, suspected] = facts.troubled;
   for (auto* names :
        {&facts.services_only_preserved, &facts.services_empty, &checks_time_out, &mostly_silent, &address_taken})
     std::erase_if(*names, [&](const std::string& name) { return !readable.shows(name); });
+  std::erase_if(suspected, [&](const core::SuspectedInstance& one) { return !readable.shows(one.key.service); });
+  for (core::SuspectedInstance& one : suspected)
+    if (!readable.shows(one.successor.service)) one.successor = {};
   std::erase_if(facts.notes.losses, [&](const Loss& loss) { return !readable.shows(loss.service); });
   if (facts.preserved > 0) facts.preserved = count_preserved(node, readable);
   facts.warnings.clear();

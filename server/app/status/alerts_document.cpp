@@ -52,8 +52,8 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
     {"MusterServiceMostlySilent", false, "why-is-most-of-a-service-hidden",
      "If `muster instances NAME` lists live ones as DOWN, let the nodes through the firewall. Deregister the dead "
      "ones."},
-    {"MusterAddressTaken", true, "why-does-another-instance-hide-mine",
-     "`muster why NAME` names it. If the hidden instance still runs there, register it again. Otherwise deregister "
+    {"MusterAddressTaken", false, "why-does-another-instance-hide-mine",
+     "`muster why NAME` names both. If the older instance still runs there, register it again. Otherwise deregister "
      "it."},
     {"MusterServiceDown", true, "why-has-a-service-no-instance-up",
      "`muster why NAME` has the cause. After a failed deployment, roll it back. If the service is gone for good, "
@@ -69,6 +69,8 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
      "If that server is switched off, remove it from eureka.peers, and send SIGHUP."},
 });
 
+constexpr std::size_t alert_instances_max = 100;
+
 struct Alert {
   std::string name;
   std::string node;  ///< empty unless it is about one
@@ -78,6 +80,7 @@ struct Alert {
   bool lacks_link = false;       ///< it is also why MusterLinkMissing fires
   std::string subject = {};      ///< the one service or absent node that it is about
   std::string_view advice = {};  ///< in place of that of its rule
+  std::vector<model::Key> instances = {};
 };
 
 /// Past the end for an alert of a later release.
@@ -172,6 +175,10 @@ void add_node_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
   out.back().subject = out.back().node;
 }
 
+std::string name_of_instance(const model::Key& key) {
+  return model::name_with_slashes(key.service) + " " + key.id;
+}
+
 void add_troubled_services(const core::TroubledServices& troubled, std::vector<Alert>& out) {
   const auto add = [&](const char* alert, const char* summary, std::vector<std::string> names) {
     if (names.empty()) return;
@@ -181,7 +188,16 @@ void add_troubled_services(const core::TroubledServices& troubled, std::vector<A
   };
   add("MusterChecksTimeOut", "Checks time out for most instances of ", troubled.checks_time_out);
   add("MusterServiceMostlySilent", "Timeouts hide most instances of ", troubled.mostly_silent);
-  add("MusterAddressTaken", "Another instance has taken the address of ", troubled.address_taken);
+  add("MusterAddressTaken", "Another instance may have taken the address of ", troubled.address_taken);
+  if (troubled.suspected.empty()) return;
+  std::vector<std::string> pairs;
+  for (const auto& [key, successor] : troubled.suspected) {
+    if (pairs.size() == alert_instances_max) break;
+    out.back().instances.push_back(key);
+    pairs.push_back((successor.id.empty() ? "a newer instance" : name_of_instance(successor)) + " is at the port of " +
+                    name_of_instance(key));
+  }
+  out.back().detail = some_names(pairs);
 }
 
 void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
@@ -212,6 +228,12 @@ void write_alert(v1::JsonWriter& out, const Alert& alert) {
   out.boolean("node_absent", !alert.node.empty() && alert.subject == alert.node);
   out.text_or_null("advice",
                    advice_about(std::string(alert.advice.empty() ? rule.advice : alert.advice), alert.subject));
+  if (!alert.instances.empty()) {
+    out.key("instances").open_array();
+    for (const model::Key& key : alert.instances)
+      out.open_object().text("service", key.service).text("id", key.id).close_object();
+    out.close_array();
+  }
   out.text_or_null("section", rule.section).close_object();
 }
 

@@ -131,7 +131,8 @@ void add_registry(Families& out, const MetricsSnapshot& now) {
                 now.troubled.checks_time_out);
   mark_services("muster_service_mostly_silent", "1 if timeouts hide more instances than are UP.",
                 now.troubled.mostly_silent);
-  mark_services("muster_service_address_taken", "1 if no instance is UP, and one is hidden because it has a successor.",
+  mark_services("muster_service_address_taken",
+                "1 if a newer instance may have taken the address and port of one of its instances.",
                 now.troubled.address_taken);
   out.gauge("muster_services", "Services with registered instances.", now.gauges.services);
   out.gauge("muster_late_instances", "Instances whose renewal is late.", now.gauges.late);

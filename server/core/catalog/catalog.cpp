@@ -6,6 +6,7 @@
 #include <cassert>
 
 #include "proto/model/service_name.hpp"
+#include "server/core/values/checked_record.hpp"
 #include "server/core/values/content_hash.hpp"
 #include "server/core/values/failure_notes.hpp"
 #include "server/core/values/gateway.hpp"
@@ -24,12 +25,13 @@ void for_each_vip(std::string_view list, F&& f) {
   }
 }
 
-bool have_same_vips(const Entry& a, const Entry& b) {
+bool have_same_addresses(const Entry& a, const Entry& b) {
   const auto& payload_a = a.record.registration->payload;
   const auto& payload_b = b.record.registration->payload;
   if (payload_a == payload_b || model::begin_alike(*payload_a, *payload_b)) return true;
   const model::Addresses view_a = model::addresses_in(*payload_a), view_b = model::addresses_in(*payload_b);
-  return view_a.vip_address == view_b.vip_address && view_a.secure_vip_address == view_b.secure_vip_address;
+  return view_a.vip_address == view_b.vip_address && view_a.secure_vip_address == view_b.secure_vip_address &&
+         view_a.address == view_b.address && view_a.port == view_b.port && view_a.secure_port == view_b.secure_port;
 }
 
 bool lists_vip(std::string_view list, std::string_view wanted) {
@@ -165,10 +167,7 @@ void Catalog::count_out(Slot& slot) {
 void Catalog::count_extensions(Slot& slot, bool add) {
   const Record& record = slot.entry->record;
   if (noted_obstacle(record)) add ? ++noted_obstacles_ : --noted_obstacles_;
-  if (!add)
-    with_successors_.erase(&slot);
-  else if (has_noted_successors(record))
-    with_successors_.insert(&slot);
+  slot.has_successor = add && !is_checked(record) && noted_failure(record).has_value();
   const std::string_view gateway = gateway_of(record);
   if (gateway.empty()) return;
   slot.via_gateway = add;
@@ -178,6 +177,15 @@ void Catalog::count_extensions(Slot& slot, bool add) {
   else
     place->second.erase(slot.key());
   if (place->second.empty()) by_gateway_.erase(place);
+}
+
+std::size_t Catalog::serving(const Service& service) const {
+  std::size_t out = service.up();
+  for (const auto& [id, state] : service.lease_states) {
+    const Slot* slot = find(*service.name, id);
+    if (slot->entry->visible == Status::up && !slot->has_open_port()) --out;
+  }
+  return out;
 }
 
 void Catalog::drop_views() {
@@ -203,10 +211,10 @@ void Catalog::index_vips(Service& service, const Entry& entry, bool add) {
 }
 
 void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
-  const bool same_vips = slot.live && live && have_same_vips(*slot.entry, *entry);
+  const bool same_addresses = slot.live && live && have_same_addresses(*slot.entry, *entry);
   if (slot.live) {
     count_out(slot);
-    if (!same_vips) index_vips(*slot.service, *slot.entry, false);
+    if (!same_addresses) index_vips(*slot.service, *slot.entry, false), ports_.remove(slot);
     if (!live) {
       set_lease_state(slot, LeaseState::ok);
       leaves_.erase(slot);
@@ -225,7 +233,8 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   if (!live) return;
   if (!was_live) tree_.insert(slot);
   count_in(slot);
-  if (!same_vips) index_vips(*slot.service, *slot.entry, true);
+  if (!same_addresses) index_vips(*slot.service, *slot.entry, true), ports_.add(slot);
+  if (slot.has_shared_port || slot.has_successor) ports_.mark_changed(slot);
   was_live ? leaves_.touch(slot) : leaves_.insert(slot);
 }
 

@@ -14,6 +14,7 @@
 #include "server/core/catalog/change_log.hpp"
 #include "server/core/catalog/content_tree.hpp"
 #include "server/core/catalog/ordered_leaves.hpp"
+#include "server/core/catalog/port_index.hpp"
 #include "server/core/catalog/slot.hpp"
 
 namespace muster::core {
@@ -76,8 +77,11 @@ class Catalog {
   std::size_t presumed_dead() const { return presumed_dead_; }
   /// The instances whose lease is late or preserved.
   const std::set<Slot*, ByKey>& overdue() const { return overdue_; }
-  /// The live instances for which has_noted_successors() is true.
-  const std::set<Slot*, ByKey>& with_successors() const { return with_successors_; }
+  /// The number of instances that are UP, and renew, pass their checks or have an open port.
+  std::size_t serving(const Service& service) const;
+  /// An instance is marked as changed there if it has a shared port or a successor.
+  const PortIndex& ports() const { return ports_; }
+  PortIndex& ports() { return ports_; }
   /// The number of late leases, whichever node is their home.
   std::size_t late() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::late)]; }
   std::size_t preserved() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::preserved)]; }
@@ -145,7 +149,7 @@ class Catalog {
   std::size_t noted_obstacles_ = 0;
   std::size_t presumed_dead_ = 0;
   std::set<Slot*, ByKey> overdue_;
-  std::set<Slot*, ByKey> with_successors_;
+  PortIndex ports_;
   std::map<std::string, std::set<Key>, std::less<>> by_gateway_;
   /// Number of instances by lease state; those that are ok are not counted.
   std::array<std::size_t, 3> by_lease_state_{};

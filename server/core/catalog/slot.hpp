@@ -114,10 +114,7 @@ struct PortEvidence {
   bool own_address : 1 = false;     ///< as in PortState
   bool was_closed : 1 = false;      ///< at some time since the lease has been overdue
   bool hidden_earlier : 1 = false;  ///< see Observations
-  bool has_successor : 1 = false;   ///< Successors keeps this up to date
 
-  /// Whether the port is open, and no other instance explains that.
-  bool speaks_for_instance() const { return port == Port::open && !has_successor; }
   bool closed() const { return port == Port::silent || port == Port::refused; }
   /// Call it when the lease is no longer overdue.
   void forget_results() {
@@ -171,6 +168,8 @@ struct Slot : TimerHook {
   Scopes scopes;
 
   Key key() const { return entry->key(); }
+  /// Whether the port is open, and no other instance explains that.
+  bool has_open_port() const { return evidence.port == Port::open && !has_successor; }
   /// Running time of the end of the record.
   Monotonic ended() const { return ended_; }
 

@@ -1,8 +1,11 @@
 #include <algorithm>
 #include <chrono>
+#include <optional>
+#include <utility>
 
 #include "proto/model/sorting.hpp"
 #include "server/core/health/checks.hpp"
+#include "server/core/health/succession.hpp"
 #include "server/core/values/failure_notes.hpp"
 #include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"
@@ -107,7 +110,8 @@ void Checks::on_pass(State& state) {
   const auto new_address = model::parse_ip_address(state.last.result.address);
   const bool moves =
       state.target.check.resolve && new_address && model::may_check(*new_address, settings_.checks.allow);
-  if (state.slot->evidence.has_successor && !moves) return on_pass_of_successor(state);
+  note_failure_in_record(state, false);
+  if (state.suspicion == Suspicion::hides && !moves) return on_pass_of_successor(state);
   set_silent(state, std::nullopt);
   note_silence_in_record(state, false);
   const Record& before = state.slot->entry->record;
@@ -129,8 +133,33 @@ void Checks::on_pass_of_successor(State& state) {
   state.passes = 0;
   if (is_unreachable(state.slot->entry->record)) return;
   Record changed = state.slot->entry->record;
-  set_check_failed(changed, records_.next_version(changed), std::string(reason_of(Evidence::succeeded)));
+  set_check_failed(changed, records_.next_version(changed), std::string(reason_of(Evidence::check_succeeded)));
   record(state, std::move(changed), Cause::unreachable);
+}
+
+void Checks::set_suspicion(const Slot& slot, Suspicion suspicion) {
+  State& state = *by_slot_.at(&slot);
+  const bool did_hide = std::exchange(state.suspicion, suspicion) == Suspicion::hides;
+  if (did_hide == (suspicion == Suspicion::hides)) return;
+  hurry(slot);
+  // The instance may be the last of its service, so it does not wait for further passes.
+  if (!did_hide || !state.last.result.passed() || !is_unreachable(slot.entry->record)) return;
+  Record changed = slot.entry->record;
+  set_check_passed(changed, records_.next_version(changed));
+  record(state, std::move(changed), Cause::reachable_again);
+}
+
+/// Only an instance that has registered from its own address can be suspected, so no other needs the note.
+void Checks::note_failure_in_record(const State& state, bool fails) {
+  const Record& before = state.slot->entry->record;
+  const std::optional<Failure> noted = noted_failure(before);
+  if (fails == (noted && noted->ended_ms == 0) || state.target.stands_in || !has_own_address(before)) return;
+  Record changed = before;
+  note_failure(changed,
+               noted && !fails ? Failure{noted->began_ms, std::max(noted->began_ms, time_.wall_ms())}
+                               : new_failure_of(records_.catalog().ports(), *state.slot),
+               records_.next_version(changed));
+  records_.replace_quietly(*state.slot, std::move(changed));
 }
 
 void Checks::found_dead(Slot& slot) {
@@ -150,9 +179,9 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   const Record& before = state.slot->entry->record;
   const bool is_new = awaits_first_check(before);
   if (is_unreachable(before) && !is_new) {
-    if (Record changed = before; confirmation == Confirmation::given && store_run_states(state, changed))
-      record(state, std::move(changed), Cause::changed);
-    return;
+    if (confirmation != Confirmation::given) return;
+    if (Record changed = before; store_run_states(state, changed)) record(state, std::move(changed), Cause::changed);
+    return note_failure_in_record(state, true);
   }
   if (confirmation == Confirmation::missing && !is_new) {
     state.failures = 0;
@@ -165,6 +194,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
     const SelfPreservationSettings& rules = settings_.self_preservation;
     state.silence_confirmed = confirmation == Confirmation::given;
     if (!state.silence_confirmed) return;
+    note_failure_in_record(state, true);
     if (state.slot->evidence.hidden_earlier) found_dead(*state.slot);  // this node may not have owned the check then
     if (rules.enabled && time_.running() - since < rules.preserve_max_infrastructure) return;
   }
@@ -178,6 +208,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   store_run_states(state, changed);
   set_check_failed(changed, records_.next_version(changed), reason + ": " + model::describe(state.last.result));
   record(state, std::move(changed), Cause::unreachable);
+  note_failure_in_record(state, true);
 }
 
 /// Stores which of several checks have failed, and which warn. Returns false if that is no change.
@@ -210,8 +241,7 @@ void Checks::record(State& state, Record record, Cause cause) {
 }
 
 void Checks::set_last(State& state, LastCheck last) {
-  state.outage.note(last.result, moment_of(state));
-  if (last.result.passed() && state.slot->evidence.has_successor) {
+  if (last.result.passed() && state.suspicion == Suspicion::hides) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
     state.slot->renewed_ms = last.at_ms;
@@ -241,11 +271,6 @@ void Checks::watch(Slot& slot) const {
   if (!evidence.hidden_earlier && state.silence_confirmed && time_.running() - state.responded_at >= wait)
     evidence.hidden_earlier = has_noted_silence(slot.entry->record, state.target_hash);
   evidence.port = has_lasted || evidence.hidden_earlier ? Port::silent : Port::unknown;
-}
-
-bool Checks::may_have_lost_port(const Slot& slot) const {
-  const State& state = state_of(slot);
-  return state.outage.may_have_changed_hands(moment_of(state));
 }
 
 Observations Checks::observe(const Slot& slot) const {

@@ -52,7 +52,6 @@ void Checks::written(Slot& slot) {
   if (!is_new && target == state.target && status_version == state.status_version) return;
   const bool in_round = was_run && !state.due;
   if (target != state.target) state.last = {};
-  if (target.address != state.target.address || target.port != state.target.port) state.outage = {};
   state.target = std::move(target);
   state.target_hash = hash_of(state.target);
   state.status_version = status_version;
@@ -64,7 +63,6 @@ void Checks::written(Slot& slot) {
     set_silent(state, time_.running());
     state.silence_confirmed = true;
   }
-  if (is_new && !awaits_first_check(record)) state.outage.resume(moment_of(state));
   // If another node has changed the status, it may have been cut off.
   if (!is_run(state))
     schedule(key, state, std::nullopt);
@@ -109,7 +107,7 @@ void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message)
         note_report(key, place->second, note.target, peer.node, note.round == peer::direct_report);
     } else if (state != nullptr) {
       set_last(*state, {note.result, time_.wall_ms(), note.node, note.witness});
-      if (note.result.passed() && !state->slot->evidence.has_successor) set_silent(*state, std::nullopt);
+      if (note.result.passed() && state->suspicion != Suspicion::hides) set_silent(*state, std::nullopt);
       if (note.silent_s == 0) continue;
       // The sender may have just started, or have been cut off from the instance.
       const Monotonic told = std::max(time_.running() - std::chrono::seconds(note.silent_s - 1), state->responded_at);

@@ -13,7 +13,6 @@
 #include "server/core/cluster/node_names.hpp"
 #include "server/core/health/check_rounds.hpp"
 #include "server/core/health/check_tallies.hpp"
-#include "server/core/health/port_outage.hpp"
 #include "server/core/health/report_paths.hpp"
 #include "server/core/health/verdict.hpp"
 #include "server/core/records/overrides.hpp"
@@ -35,7 +34,7 @@ namespace muster::core {
 /// * A refusal or a bad response is recorded: the instance is DOWN.
 /// * Silence makes the lease late at every node, so that Liveness and its floor apply. It is recorded only after
 ///   `preserve_max_infrastructure`. Until then, a node that starts is told of it by its peers.
-/// * A pass does not speak for an instance that has a successor.
+/// * A pass counts as a failure while a suspicion hides the instance: see Successors.
 /// * A failure counts only if a second node confirms it, or if none could. An isolated node blames itself: it takes a
 ///   refusal for silence, and records nothing. But it believes the instance's own answer. And it decides alone if its
 ///   peers have ended, or if the check has passed since it lost them.
@@ -90,10 +89,8 @@ class Checks {
   void hurry(const Slot& slot);
   /// Call it after PortEvidence::hidden_earlier was set.
   void found_dead(Slot& slot);
-  /// See PortOutage.
-  bool may_have_lost_port(const Slot& slot) const;
-  /// Call it when the instance itself has registered, renewed or reported.
-  void heard_from(const Slot& slot) { by_slot_.at(&slot)->outage.end(); }
+  Suspicion suspicion(const Slot& slot) const { return state_of(slot).suspicion; }
+  void set_suspicion(const Slot& slot, Suspicion suspicion);
   Monotonic interval(const Slot& slot) const;
   /// Whether this node knows of a pass in the time for which the node that made this removal saw only failures, or
   /// since.
@@ -137,7 +134,7 @@ class Checks {
     Monotonic responded_at = never;  ///< the last pass that this node knows of
     bool silence_confirmed = false;  ///< otherwise this node may be blind, and tells no peer of it
     LastCheck last;
-    PortOutage outage;
+    Suspicion suspicion = Suspicion::none;
     bool is_hurried = false;  ///< the next round follows at once on the one that runs
     unsigned failures = 0;    ///< rounds in a row, at this node
     unsigned passes = 0;
@@ -164,11 +161,6 @@ class Checks {
   static Version status_version_of(const Record& record) {
     return is_unreachable(record) ? record.unreachable->version : record.home.version;
   }
-  PortOutage::Moment moment_of(const State& state) const {
-    const Entry& entry = *state.slot->entry;
-    return {time_.running(), entry.record.registration->rank, has_confirmed_failure(state),
-            entry.visible == Status::down};
-  }
   const State& state_of(const Slot& slot) const { return *by_slot_.at(&slot); }
   std::vector<model::Origin> candidates() const;
   std::vector<model::Origin> heard_through_others() const;
@@ -186,6 +178,7 @@ class Checks {
   void count_named(State& state, const model::CheckResult& result, Confirmation confirmation, bool silence);
   void on_pass(State& state);
   void on_pass_of_successor(State& state);
+  void note_failure_in_record(const State& state, bool fails);
   void note_silence_in_record(const State& state, bool is_silent);
   void on_failure(State& state, Confirmation confirmation, bool silence);
   bool store_run_states(const State& state, Record& record);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/health/succession.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -23,6 +24,8 @@ constexpr Monotonic reset_within{100'000};
 constexpr unsigned short_connections_max = 3;
 /// Nor is the end of such a connection right after its response.
 constexpr Monotonic closes_after_response{250'000};
+/// A registration at another node may seem this much earlier than it was.
+constexpr WallMs clocks_differ_ms = 250;
 constexpr Monotonic until_allowance{100'000};
 constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 
@@ -30,7 +33,7 @@ constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 
 CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership,
                              const NodeNames& names, Outbox& outbox, Records& records, Leases& leases,
-                             Overrides& overrides, Probes& probes, PortWatch& ports, Successors& successors)
+                             Overrides& overrides, Probes& probes, PortWatch& ports)
     : settings_(settings),
       time_(time),
       membership_(membership),
@@ -40,8 +43,7 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
       leases_(leases),
       overrides_(overrides),
       probes_(probes),
-      ports_(ports),
-      successors_(successors) {}
+      ports_(ports) {}
 
 // --- signals
 
@@ -56,7 +58,6 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
     fresh.short_connections = port.short_connections;
     port = fresh;
   }
-  if (is_checked(slot.entry->record) && !is_gateway(caller)) successors_.heard_from(slot);
   if (!caller || !settings_.crash_detection.enabled || is_checked(slot.entry->record)) return;
   if (port.check != 0) end_waiting(slot);
   const bool again = caller->connection != 0 && port.connection == caller->connection;
@@ -132,9 +133,7 @@ void CrashDetector::connection_closed(std::uint64_t connection, bool by_client) 
     if (slot->port.connection == connection) {
       slot->port.connection = 0;
       slot->port.closed_ms = static_cast<std::uint32_t>(time_.wall_ms());
-      if (slot->port.keeps_connections)
-        successors_.connection_closed(*slot);
-      else if (slot->port.short_connections < short_connections_max)
+      if (!slot->port.keeps_connections && slot->port.short_connections < short_connections_max)
         ++slot->port.short_connections;
       if (!slot->port.keeps_connections && time_.running() - slot->renewed < closes_after_response) continue;
       end ? departed(*slot, *end) : suspect(*slot);
@@ -151,12 +150,19 @@ void CrashDetector::late(Slot& slot) {
   if (const auto place = begin_check(slot); place != checks_.end()) check_late(place, slot);
 }
 
-/// Instances behind a balancer share its address and port. So a successor counts only if the connection of this
-/// instance was closed.
+/// Returns the successor of an instance that has closed its connection, or null. One process may register several
+/// services, so an instance of another service counts only if it has appeared after the connection was closed.
+const Slot* CrashDetector::replacement_of(const Slot& slot) const {
+  if (!slot.port.has_closed_connection() || !can_accuse(slot)) return nullptr;
+  const Slot* successor = find_successor(records_.catalog().ports(), slot);
+  if (successor == nullptr || successor->service == slot.service) return successor;
+  const WallMs closed_ms = time_.wall_ms() - (static_cast<std::uint32_t>(time_.wall_ms()) - slot.port.closed_ms);
+  return appeared_ms(successor->entry->record) > closed_ms - clocks_differ_ms ? successor : nullptr;
+}
+
 void CrashDetector::check_late(Checks::iterator place, Slot& slot) {
   const ProbeTarget& target = place->second.target;
-  const bool closed = slot.port.has_closed_connection();
-  const Slot* found = closed && can_accuse(slot) ? successors_.find_after_closed_connection(slot) : nullptr;
+  const Slot* found = replacement_of(slot);
   if (!found) return probe(place, Step::suspected, 1, false);
   // A reader of this service may not be allowed to know the name of another one.
   const std::string successor = found->service == slot.service ? found->entry->id : "an instance of another service";
@@ -249,8 +255,11 @@ void CrashDetector::receive(const Probed& probed) {
     const auto& [peer, request, target] = asked->second;
     if (membership_.linked(peer)) outbox_.send(peer, peer::ProbeResponse{request.id, probed.result});
     Slot* slot = probed.result == ProbeResult::connected ? records_.find(request.key) : nullptr;
-    if (slot && slot->live && target_of(*slot->entry->record.registration->payload, request.second_port) == target)
-      ports_.connected(*slot, {.second_port = request.second_port, .own_address = true});
+    if (slot && slot->live && target_of(*slot->entry->record.registration->payload, request.second_port) == target) {
+      // Outside the allowed networks, the home node asks only about instances that call from their own address.
+      const bool own_address = slot->evidence.own_address || !may_probe(target, Caller{}, settings_.crash_detection);
+      ports_.connected(*slot, {.second_port = request.second_port, .own_address = own_address});
+    }
     for_peers_.erase(asked);
   } else if (const auto place = checks_.find(probed.id); place != checks_.end()) {
     place->second.here = probed.result;

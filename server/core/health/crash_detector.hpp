@@ -20,7 +20,6 @@
 #include "server/core/health/kept_connections.hpp"
 #include "server/core/health/port_watch.hpp"
 #include "server/core/health/probes.hpp"
-#include "server/core/health/successors.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
@@ -55,7 +54,7 @@ class CrashDetector {
   /// The references must outlive this object. `settings` may change.
   CrashDetector(const Settings& settings, const RunningTime& time, const Membership& membership, const NodeNames& names,
                 Outbox& outbox, Records& records, Leases& leases, Overrides& overrides, Probes& probes,
-                PortWatch& ports, Successors& successors);
+                PortWatch& ports);
 
   /// Call it before `leases` renews the lease, when the client has renewed at this node. `registered` is true if it has
   /// registered again. This runs at every heartbeat.
@@ -63,7 +62,6 @@ class CrashDetector {
   /// Call it after a live record was written, here or by a peer. `before` is null if the instance was not live.
   void written(Slot& slot, const Record* before) {
     ports_.written(slot, before);
-    successors_.written(slot, before);
     note_return(slot, before);
     // A client that has just discovered the other nodes may report UP to one of them.
     if (before && !should_listen(*before) && slot.port.followed && leases_.is_home(slot) &&
@@ -159,7 +157,6 @@ class CrashDetector {
   bool can_accuse(const Check& check, const Slot& slot) const;
   void note_return(const Slot& slot, const Record* before);
   bool others_left_elsewhere(const Slot& slot, const KeptConnections::End& end) const;
-  bool has_serving_instance(const Service& service) const;
   void judge_departures();
 
   // crash_detector.cpp
@@ -168,6 +165,7 @@ class CrashDetector {
   bool has_moved_here(const Slot& slot, const Caller& caller) const;
   void end_waiting(const Slot& slot);
   void suspect(Slot& slot);
+  const Slot* replacement_of(const Slot& slot) const;
   void check_late(Checks::iterator place, Slot& slot);
   bool can_accuse(const Slot& slot) const;
   bool may_connect(const Slot& slot, const ProbeTarget& target) const;
@@ -197,7 +195,6 @@ class CrashDetector {
   Overrides& overrides_;
   Probes& probes_;
   PortWatch& ports_;
-  Successors& successors_;
   /// The instances that renew over each connection, by Slot::key_hash, which needs no allocation.
   boost::unordered_flat_map<std::uint64_t, KeyHashes> followed_;
   std::vector<std::uint64_t> to_learn_;  ///< connections whose instances the new witness does not know yet

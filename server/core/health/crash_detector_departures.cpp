@@ -75,16 +75,6 @@ bool CrashDetector::others_left_elsewhere(const Slot& slot, const KeptConnection
   });
 }
 
-/// Whether an instance that is UP renews, or has an open port.
-bool CrashDetector::has_serving_instance(const Service& service) const {
-  std::size_t doubtful = 0;
-  for (const auto& [id, state] : service.lease_states) {
-    const Slot* slot = records_.catalog().find(*service.name, id);
-    if (slot->entry->visible == Status::up && !slot->evidence.speaks_for_instance()) ++doubtful;
-  }
-  return service.up() > doubtful;
-}
-
 void CrashDetector::judge_departures() {
   // One connection may have had thousands of instances, so each question that visits many is asked once.
   std::map<const Service*, bool> served;
@@ -107,7 +97,7 @@ void CrashDetector::judge_departures() {
     if (others == KeptConnections::Others::none && settings_.peers > 0 &&
         remembered(left_elsewhere, end.at, [&] { return others_left_elsewhere(*slot, end); }))
       continue;
-    if (!remembered(served, slot->service, [&] { return has_serving_instance(*slot->service); })) continue;
+    if (!remembered(served, slot->service, [&] { return records_.catalog().serving(*slot->service) > 0; })) continue;
     report_unreachable(*slot, "it has ended its connection to " + names_.name(settings_.origin.node) +
                                   ", has not returned within " + std::to_string(time_to_return.count()) +
                                   " s, and no probe has found its port open");

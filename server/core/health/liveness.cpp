@@ -32,7 +32,8 @@ bool awaits_probe(const Slot& slot) {
 Observations Liveness::observe(const Slot& slot) const {
   Observations out = is_checked(slot.entry->record) ? checks_.observe(slot) : observe_lease(slot);
   out.port = slot.evidence.port;
-  out.has_successor = slot.evidence.has_successor;
+  if (is_checked(slot.entry->record)) out.suspicion = checks_.suspicion(slot);
+  if (slot.has_successor) out.suspicion = Suspicion::hides;
   out.hidden_earlier = slot.evidence.hidden_earlier;
   if (out.sign == Sign::missing && !settings_.self_preservation.enabled) out.sign = Sign::late;
   return out;
@@ -69,8 +70,8 @@ Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t
   Census out{.all = all};
   for (const Slot* slot : overdue) {
     const PortEvidence& evidence = slot->evidence;
-    if (!would_be_up(*slot) || evidence.speaks_for_instance()) continue;
-    if (evidence.hidden_earlier || evidence.has_successor)
+    if (!would_be_up(*slot) || slot->has_open_port()) continue;
+    if (evidence.hidden_earlier || slot->has_successor)
       --out.all;
     else if (awaits_probe(*slot))
       ++out.undecided;
@@ -161,7 +162,7 @@ Evidence Liveness::evidence_for(const Slot& slot) const {
 
 TroubledServices Liveness::troubled_services() const {
   struct Counts {
-    std::size_t timing_out = 0, silent = 0, succeeded = 0;
+    std::size_t timing_out = 0, silent = 0;
   };
   const Catalog& catalog = records_.catalog();
   std::map<std::string_view, Counts> services;
@@ -172,15 +173,11 @@ TroubledServices Liveness::troubled_services() const {
   }
   for (const Slot* slot : catalog.overdue())
     if (slot->entry->presumed_dead() && slot->evidence.port == Port::silent) ++services[*slot->service->name].silent;
-  for (const Slot* slot : catalog.with_successors())
-    if (slot->evidence.has_successor && slot->entry->visible == Status::down)
-      ++services[*slot->service->name].succeeded;
   TroubledServices out;
   for (const auto& [name, counts] : services) {
     const std::size_t up = catalog.find_service(name)->up();
     if (counts.timing_out * 2 > up) out.checks_time_out.emplace_back(name);
     if (up > 0 && counts.silent > up) out.mostly_silent.emplace_back(name);
-    if (up == 0 && counts.succeeded > 0) out.address_taken.emplace_back(name);
   }
   return out;
 }

@@ -8,19 +8,14 @@ bool is_spared(const Observations& seen, FailOpen service) {
   return service == FailOpen::always || (service == FailOpen::none_serves && seen.port == Port::silent);
 }
 
-/// An open port does not count here. A closed one may still be the work of a firewall.
-bool has_failed(const Observations& seen, FailOpen service) {
-  if (seen.sign == Sign::missing) return seen.hidden_earlier || service == FailOpen::no;
-  return seen.sign == Sign::failed || (seen.sign >= Sign::late && seen.port == Port::open);
-}
-
 }  // namespace
 
 Verdict verdict_on(const Observations& seen, FailOpen service) {
   using enum Evidence;
   const bool leased = seen.proof == Proof::lease;
   if (seen.sign == Sign::failed && leased) return {crashed, true};
-  if (seen.has_successor && has_failed(seen, service)) return {succeeded, true};
+  if (seen.suspicion == Suspicion::hides && seen.sign >= (leased ? Sign::late : Sign::failed))
+    return {leased ? succeeded : check_succeeded, true};
   switch (seen.sign) {
     case Sign::failed:
       return {check_failed, true};
@@ -37,7 +32,8 @@ Verdict verdict_on(const Observations& seen, FailOpen service) {
       break;
   }
   if (seen.proof == Proof::none) return {not_checked, false};
-  return {leased ? renewed : check_passed, false};
+  if (leased) return {renewed, false};
+  return {seen.suspicion == Suspicion::none ? check_passed : check_suspected, false};
 }
 
 }  // namespace muster::core

@@ -20,12 +20,15 @@ enum class Sign : std::uint8_t {
   failed,   ///< the nodes have recorded a crash, or the failure of a check
 };
 
+/// What follows if another instance seems to have taken the address and port. See successors.hpp.
+enum class Suspicion : std::uint8_t { none, warns, hides };
+
 /// What a node knows about one instance.
 struct Observations {
   Proof proof = Proof::lease;
   Sign sign = Sign::on_time;
   Port port = Port::unknown;
-  bool has_successor = false;   ///< see Successors
+  Suspicion suspicion = Suspicion::none;
   bool hidden_earlier = false;  ///< it was found dead while others served, and has given no sign of life since
 };
 

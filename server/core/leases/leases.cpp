@@ -45,8 +45,8 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 bool Leases::may_leave_isolated_node(const Slot& slot) const {
   const NodeChoice choice = slot.scopes.node_choice;
   if (choice == NodeChoice::avoids_isolated) return true;
-  return self_preservation_.isolated() && (!membership_.all_have_ended() || slot.evidence.speaks_for_instance() ||
-                                           (choice == NodeChoice::any && slot.roams));
+  return self_preservation_.isolated() &&
+         (!membership_.all_have_ended() || slot.has_open_port() || (choice == NodeChoice::any && slot.roams));
 }
 
 void Leases::renew(Slot& slot) {

@@ -169,6 +169,7 @@ Result Commands::renew(const Renew& command) {
   ++counts_.renewals;
   slot->renewed_once = true;
   if (is_gateway(caller_) || slot->via_gateway) registrations_.note_gateway(*slot, caller_);
+  if (slot->has_shared_port && is_checked(slot->entry->record) && !is_gateway(caller_)) successors_.heard_from(*slot);
   crashes_.renewed(*slot, caller_, /*registered=*/false);
   const bool was_home = leases_.is_home(*slot);
   leases_.renew(*slot);
@@ -325,7 +326,7 @@ Outcome Commands::execute(const SetOverride& command) {
 }
 
 std::optional<Outcome> Commands::refusal_of_owner(const Slot& slot, const std::string& owner) const {
-  if (const auto& earlier = successors_.earlier_releases(); !earlier.empty())
+  if (const auto& earlier = overrides_.earlier_releases(); !earlier.empty())
     return refused_check(CheckRefusal::earlier_release, names_.name(earlier.begin()->node));
   const OverridesByOwner all = overrides_by_owner(slot.entry->record);
   if (all.contains(owner) || all.size() - all.count("") < drain_owners_max) return std::nullopt;

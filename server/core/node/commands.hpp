@@ -9,6 +9,7 @@
 #include "server/core/health/checks.hpp"
 #include "server/core/health/crash_detector.hpp"
 #include "server/core/health/liveness.hpp"
+#include "server/core/health/successors.hpp"
 #include "server/core/leases/cluster_preservation.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/node/lifecycle.hpp"

@@ -83,10 +83,7 @@ void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombsto
     if (full) drains.end_all_before(tombstone.version());
     records_.write_drains(record, std::move(drains));
   }
-  const EntryPtr entry = slot.entry;
-  const bool was_healthy = Successors::is_healthy(slot);
   end(slot, std::move(record), tombstone.cause());
-  successors_.removed(*entry, was_healthy);
 }
 
 void Lifecycle::end(Slot& slot, Record record, Cause cause) {

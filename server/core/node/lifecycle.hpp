@@ -28,8 +28,7 @@ class Lifecycle {
  public:
   /// The references must outlive this object.
   Lifecycle(const Settings& settings, const RunningTime& time, Records& records, Leases& leases, Overrides& overrides,
-            Tombstones& tombstones, CrashDetector& crashes, Checks& checks, Successors& successors,
-            MemoryBudget& budget)
+            Tombstones& tombstones, CrashDetector& crashes, Checks& checks, MemoryBudget& budget)
       : settings_(settings),
         time_(time),
         records_(records),
@@ -38,7 +37,6 @@ class Lifecycle {
         tombstones_(tombstones),
         crashes_(crashes),
         checks_(checks),
-        successors_(successors),
         budget_(budget) {}
 
   /// The instance registers again after its end. Call it before the record is replaced.
@@ -78,7 +76,6 @@ class Lifecycle {
   Tombstones& tombstones_;
   CrashDetector& crashes_;
   Checks& checks_;
-  Successors& successors_;
   MemoryBudget& budget_;
 };
 

@@ -8,6 +8,7 @@
 
 #include "server/core/base/rules.hpp"
 #include "server/core/leases/lease_terms.hpp"
+#include "server/core/values/failure_notes.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/inheritance.hpp"
 #include "server/core/values/metadata_undo.hpp"
@@ -111,7 +112,7 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
       lifecycle_.note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
       if (command.dirty_ms) replicate_dirty(slot, dirty);
     }
-    if (has_check) repeat_checked(command, slot);
+    if (has_check) repeat_checked(command, slot, caller);
     if (slot.entry->record.override_) status_writes_.confirm_reported_status(slot);
     if (is_gateway(caller) || slot.via_gateway) note_gateway(slot, caller);
     slot.caller = sender;
@@ -128,13 +129,32 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
 }
 
 /// Another node may have an earlier change or removal that has not arrived yet. Readers see no change.
-void Registrations::repeat_checked(const Register& command, Slot& slot) {
+void Registrations::repeat_checked(const Register& command, Slot& slot, const Caller* caller) {
   if (!applies(Rule::repeats_are_writes)) return;
   Record record = slot.entry->record;
   record.registration->version = records_.next_version(record);
   note_owners_write(command, record, slot.entry->record);
   mark_repetition(record, shown_version(slot.entry->record));
+  note_for_succession(record, slot, caller);
   records_.replace_quietly(slot, std::move(record));
+}
+
+/// Adds what succession.hpp needs to `record`, which is about to replace the slot's record with a new registration.
+void Registrations::note_for_succession(Record& record, const Slot& slot, const Caller* caller) const {
+  const Record& before = slot.entry->record;
+  const Version& version = record.registration->version;
+  if (is_checked(record)) {
+    const std::string address(model::addresses_in(*record.registration->payload).address);
+    const bool is_own = caller != nullptr && !is_gateway(caller) && calls_from(*caller, {address});
+    if (is_own != has_own_address(record)) note_own_address(record, is_own, version);
+  }
+  if (slot.live && (slot.has_successor || (is_checked(before) && has_own_address(before))))
+    note_heard(record, time_.wall_ms(), version);
+  // An eviction was not the owner's word, so a registration after it is a repeated one.
+  if (!before.registration || (!slot.live && is_cancelled(before))) return;
+  const Endpoints endpoints = endpoints_of(record);
+  if (!records_.catalog().ports().has_others(endpoints, slot)) return;
+  note_appearance(record, endpoints == endpoints_of(before) ? appeared_ms(before) : time_.wall_ms(), version);
 }
 
 bool Registrations::only_marks(const Register& command, const Slot* slot) {
@@ -324,6 +344,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   if (is_gateway(caller) || slot.via_gateway)
     set_gateway(record, is_gateway(caller) ? caller->gateway : "", record.registration->version);
   if (has_ledger) records_.keep_owned_drains(record, before);
+  note_for_succession(record, slot, caller);
 
   Times times;
   times.registered_ms = time_of_own_write(record.registration->version, time_.wall_ms());

@@ -58,7 +58,8 @@ class Registrations {
   bool has_memory_for(const Register& command, const Slot* slot);
   void renew_old_registration(const Register& command, Slot& slot);
   bool only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const;
-  void repeat_checked(const Register& command, Slot& slot);
+  void repeat_checked(const Register& command, Slot& slot, const Caller* caller);
+  void note_for_succession(Record& record, const Slot& slot, const Caller* caller) const;
   Outcome mark_checked(const Register& command, Slot& slot);
   Outcome edit_checks(const Register& command, Slot* slot);
   void replicate_dirty(Slot& slot, std::int64_t dirty_ms);

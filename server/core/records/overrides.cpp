@@ -170,7 +170,7 @@ void Overrides::set_due(Slot& slot, End& end, Monotonic due) {
   if (due != none) dues_.emplace(std::pair(due, slot.key()), &slot);
 }
 
-Slot* Overrides::next_due(const std::set<model::Origin>& earlier_releases) {
+Slot* Overrides::next_due() {
   const Monotonic now = time_.awake();
   while (!dues_.empty() && dues_.begin()->first.first <= now) {
     Slot& slot = *dues_.begin()->second;
@@ -179,7 +179,7 @@ Slot* Overrides::next_due(const std::set<model::Origin>& earlier_releases) {
     const bool others_end_it =
         home != membership_.members().end() && time_.running() - home->second.last_message <= home_silence_max &&
         until(slot, end) >= now - overdue &&
-        !(earlier_releases.contains(home->second.origin) && has_owned_drains(slot.entry->record));
+        !(earlier_releases_.contains(home->second.origin) && has_owned_drains(slot.entry->record));
     if (!others_end_it) return &slot;
     set_due(slot, end, now + end_check_period);
   }

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -40,6 +41,7 @@ class Records {
   Slot* find(const Key& key) const { return catalog_.find(key.service, key.id); }
   const Catalog& catalog() const { return catalog_; }
   void track(Dialect dialect) { catalog_.track(dialect); }  ///< see ContentTree::track()
+  std::optional<std::uint64_t> take_changed_endpoint() { return catalog_.ports().take_changed(); }
   void drop_views() { catalog_.drop_views(), delta_view_.reset(); }
   const ChangeLog& log() const { return log_; }
   /// The revision of the last change of content.
@@ -89,6 +91,8 @@ class Records {
   void report_past(const Slot& slot, Cause cause);
   /// Reports that another host at `place` uses the same id.
   void report_conflict(const Slot& slot, const std::string& place);
+  /// The reports that have not been taken yet.
+  const std::vector<Change>& changes() const { return changes_; }
   /// Returns the reports since the last call, in order.
   std::vector<Change> take_changes() { return std::exchange(changes_, {}); }
   /// Call it after the start: restored records did not change now. What happened in the past is still reported.

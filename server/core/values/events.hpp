@@ -43,9 +43,9 @@ struct PeerUp {
   std::string address = {};  ///< the address at which the peer serves
   /// What the peer can read. Pass each message for it through peer::readable_part().
   peer::Dialect dialect = peer::Dialect::extensible;
-  bool runs_checks = true;       ///< false for 0.2.0 and earlier
-  bool stores = false;           ///< see peer::stores_capability
-  bool knows_successors = true;  ///< see peer::successors_capability
+  bool runs_checks = true;   ///< false for 0.2.0 and earlier
+  bool stores = false;       ///< see peer::stores_capability
+  bool knows_owners = true;  ///< see peer::owners_capability
 };
 /// The link to a peer is down. Messages that were on their way are lost.
 struct PeerDown {

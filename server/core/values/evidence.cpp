@@ -13,7 +13,7 @@ struct EvidenceWords {
   std::string_view name, reason;
 };
 
-constexpr std::array<EvidenceWords, 15> evidence_words{{
+constexpr std::array<EvidenceWords, 17> evidence_words{{
     {"crashed", "crash detection found that its process has ended"},
     {"renewed", "it renews its lease"},
     {"late", "its renewal is late, but its lease still runs"},
@@ -25,6 +25,9 @@ constexpr std::array<EvidenceWords, 15> evidence_words{{
     {"not_probed",
      "its lease has expired, and this node has no result of a probe, so it keeps its status; behind a proxy or NAT, "
      "probes need crash_detection.allow"},
+    {"succeeded",
+     "it does not renew its lease, and another instance has registered at its address and port since its last "
+     "heartbeat"},
     {"check_pending", "its check has had no result yet"},
     {"check_passed", "its check has passed, and no failure has been confirmed since"},
     {"check_failed", "its check has failed"},
@@ -34,10 +37,15 @@ constexpr std::array<EvidenceWords, 15> evidence_words{{
      "its check gets no response; but too few other instances are left, so the service fails open: it keeps its status "
      "for "
      "self_preservation.preserve_max_infrastructure_s"},
+    {"check_passed",
+     "its check passes, but perhaps at another instance, which has registered at its address and port after it failed. "
+     "If it still runs there, register it again; otherwise deregister it"},
+    {"succeeded",
+     "another instance has registered at its address and port after it failed, so checks.hide_succeeded hides it. If "
+     "it still runs there, register it again; otherwise deregister it"},
     {"not_checked", "it has neither a lease nor a check, so it keeps its status until it is deregistered"},
-    {"succeeded", "it has failed, and another instance has registered at its address and port since"},
 }};
-static_assert(evidence_words.size() == static_cast<std::size_t>(Evidence::succeeded) + 1);
+static_assert(evidence_words.size() == static_cast<std::size_t>(Evidence::not_checked) + 1);
 
 }  // namespace
 
@@ -50,8 +58,8 @@ std::string_view reason_of(Evidence evidence) {
 }
 
 std::string_view reason_of_presumption(const Record& record) {
-  if (has_noted_successors(record)) return reason_of(Evidence::succeeded);
-  return reason_of(is_checked(record) ? Evidence::check_silent : Evidence::port_closed);
+  if (is_checked(record)) return reason_of(Evidence::check_silent);
+  return reason_of(noted_failure(record) ? Evidence::succeeded : Evidence::port_closed);
 }
 
 }  // namespace muster::core

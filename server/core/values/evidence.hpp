@@ -19,6 +19,7 @@ enum class Evidence : std::uint8_t {
   port_closed,
   service_short,
   not_probed,
+  succeeded,
   // Of checked instances:
   check_pending,
   check_passed,
@@ -26,9 +27,9 @@ enum class Evidence : std::uint8_t {
   check_late,
   check_silent,
   check_short,
+  check_suspected,
+  check_succeeded,
   not_checked,
-  // Of both kinds:
-  succeeded,
 };
 
 /// The name in the API.
@@ -38,11 +39,17 @@ std::string_view reason_of(Evidence evidence);
 /// Why an instance is presumed dead.
 std::string_view reason_of_presumption(const model::Record& record);
 
+struct SuspectedInstance {
+  model::Key key;
+  model::Key successor;  ///< empty if the reader may not see it
+};
+
 /// Services whose callers may suffer from what the nodes have decided. The names are ordered.
 struct TroubledServices {
   std::vector<std::string> checks_time_out;  ///< most instances that are UP have a check without a response
   std::vector<std::string> mostly_silent;    ///< silence hides more instances than are UP
-  std::vector<std::string> address_taken;    ///< no instance is UP, and one is hidden because it has a successor
+  std::vector<std::string> address_taken;    ///< a checked instance has a successor; or a lease has, and none is UP
+  std::vector<SuspectedInstance> suspected;  ///< one such checked instance of each service
 };
 
 }  // namespace muster::core

@@ -1,63 +1,111 @@
 #include "server/core/values/failure_notes.hpp"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <charconv>
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "server/core/values/checked_record.hpp"
+#include <boost/container/static_vector.hpp>
+
+#include "server/core/values/write_times.hpp"
 
 namespace muster::core {
 namespace {
 
-// The names are stored, so they never change.
-constexpr std::string_view successors_extension = "successors";  ///< the last number is life_of()
-constexpr std::string_view companions_extension = "companions";
+// The names and the values are stored, so their form never changes.
+constexpr std::string_view own_address_extension = "address";  ///< short_hash_of_address()
+constexpr std::string_view appearance_extension = "appeared";
+constexpr std::string_view heard_extension = "heard";
+constexpr std::string_view failure_extension = "failure";  ///< its beginning and its end
 constexpr std::string_view silence_extension = "silent";
 
-std::vector<std::uint64_t> read_numbers(const Record& record, std::string_view name) {
-  std::vector<std::uint64_t> out;
+using NotedNumbers = boost::container::static_vector<std::uint64_t, 2>;
+
+NotedNumbers read_numbers(const Record& record, std::string_view name) {
+  NotedNumbers out;
   const MetadataOverride* note = find_extension(record, name);
   if (note == nullptr || !note->value) return out;
-  for (std::string_view rest = *note->value; !rest.empty() && out.size() <= noted_hashes_max;) {
+  for (std::string_view rest = *note->value; !rest.empty() && out.size() < NotedNumbers::static_capacity;) {
     std::from_chars(rest.data(), rest.data() + rest.size(), out.emplace_back());
     rest.remove_prefix(std::min(rest.find(','), rest.size() - 1) + 1);
   }
   return out;
 }
 
-void write_numbers(Record& record, std::string_view name, const std::vector<std::uint64_t>& numbers,
-                   const Version& version) {
+void write_numbers(Record& record, std::string_view name, const NotedNumbers& numbers, const Version& version) {
   std::string text;
   for (const std::uint64_t number : numbers) text.append(text.empty() ? "" : ",").append(std::to_string(number));
   set_extension(record, name, {version, text.empty() ? std::nullopt : std::optional(std::move(text))});
 }
 
-std::uint64_t life_of(const Record& record) {
-  return is_checked(record) ? record.registration->rank : record.home.version.clock;
+/// A faulty peer may send any number, and sums of times must not overflow.
+WallMs as_noted_time(std::uint64_t number) {
+  return static_cast<WallMs>(std::min(number, model::incarnation_max));
+}
+
+std::uint64_t as_noted_number(WallMs time_ms) {
+  return static_cast<std::uint64_t>(std::max<WallMs>(time_ms, 0));
+}
+
+/// It makes the note void when the instance moves.
+std::uint32_t short_hash_of_address(const Record& record) {
+  const std::string_view address = model::addresses_in(*record.registration->payload).address;
+  return static_cast<std::uint32_t>(XXH3_64bits(address.data(), address.size()));
 }
 
 }  // namespace
 
-std::vector<std::uint64_t> noted_successors(const Record& record) {
-  std::vector<std::uint64_t> out = read_numbers(record, successors_extension);
-  if (out.empty() || !record.registration || out.back() != life_of(record)) return {};
-  out.pop_back();
-  return out;
+bool has_own_address(const Record& record) {
+  const NotedNumbers noted = read_numbers(record, own_address_extension);
+  return !noted.empty() && noted[0] == short_hash_of_address(record);
 }
 
-void note_successors(Record& record, std::vector<std::uint64_t> key_hashes, const Version& version) {
-  if (!key_hashes.empty()) key_hashes.push_back(life_of(record));
-  write_numbers(record, successors_extension, key_hashes, version);
+void note_own_address(Record& record, bool is_own, const Version& version) {
+  write_numbers(record, own_address_extension, is_own ? NotedNumbers{short_hash_of_address(record)} : NotedNumbers{},
+                version);
 }
 
-std::vector<std::uint64_t> noted_companions(const Record& record) {
-  return read_numbers(record, companions_extension);
+WallMs appeared_ms(const Record& record) {
+  if (const NotedNumbers noted = read_numbers(record, appearance_extension); !noted.empty())
+    return as_noted_time(noted[0]);
+  Times times;
+  read_times(record, times);
+  return times.up_since_ms == 0 ? times.registered_ms : std::min(times.registered_ms, times.up_since_ms);
 }
 
-void note_companions(Record& record, const std::vector<std::uint64_t>& service_hashes, const Version& version) {
-  write_numbers(record, companions_extension, service_hashes, version);
+void note_appearance(Record& record, WallMs at_ms, const Version& version) {
+  const NotedNumbers wanted{as_noted_number(at_ms)};
+  if (read_numbers(record, appearance_extension) != wanted)
+    write_numbers(record, appearance_extension, wanted, version);
+}
+
+WallMs last_heard_ms(const Record& record) {
+  Times times;
+  read_times(record, times);
+  const NotedNumbers noted = read_numbers(record, heard_extension);
+  return std::max(times.registered_ms, noted.empty() ? 0 : as_noted_time(noted[0]));
+}
+
+void note_heard(Record& record, WallMs at_ms, const Version& version) {
+  for (const std::string_view earlier : {heard_extension, failure_extension})
+    if (const NotedNumbers noted = read_numbers(record, earlier); !noted.empty())
+      at_ms = std::max(at_ms, as_noted_time(noted[0]));
+  write_numbers(record, heard_extension, {as_noted_number(at_ms)}, version);
+}
+
+std::optional<Failure> noted_failure(const Record& record) {
+  const NotedNumbers noted = read_numbers(record, failure_extension);
+  if (noted.size() < 2 || as_noted_time(noted[0]) <= last_heard_ms(record)) return std::nullopt;
+  return Failure{as_noted_time(noted[0]), as_noted_time(noted[1])};
+}
+
+void note_failure(Record& record, Failure failure, const Version& version) {
+  write_numbers(record, failure_extension, {as_noted_number(failure.began_ms), as_noted_number(failure.ended_ms)},
+                version);
 }
 
 bool has_noted_silence(const Record& record, std::uint64_t target_hash) {
@@ -65,8 +113,7 @@ bool has_noted_silence(const Record& record, std::uint64_t target_hash) {
 }
 
 void note_silence(Record& record, std::optional<std::uint64_t> target_hash, const Version& version) {
-  write_numbers(record, silence_extension, target_hash ? std::vector{*target_hash} : std::vector<std::uint64_t>(),
-                version);
+  write_numbers(record, silence_extension, target_hash ? NotedNumbers{*target_hash} : NotedNumbers{}, version);
 }
 
 }  // namespace muster::core

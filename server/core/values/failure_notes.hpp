@@ -1,31 +1,39 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <vector>
 
 #include "server/core/values/record.hpp"
 
-// What the nodes must still know of a failure after a restart. Each note is an extension of the record, whose value is
-// a list of numbers. No note changes how a record is read, so earlier releases just pass them on.
+// What every node must know of an instance to judge its failure, whenever that node has started. Each note is an
+// extension of the record, whose value is a list of numbers. No note changes how a record is read, so earlier releases
+// just pass them on. Times are by the wall clock of the node that wrote them.
+//
+// The extensions `successors` and `companions` of 0.4.0 are no longer read. Their names must not be used again.
+//
+// Precondition of all functions: there is a registration.
 namespace muster::core {
 
-/// The most hashes in one note.
-inline constexpr std::size_t noted_hashes_max = 8;
+/// Whether the instance is known to call from the address that it has registered.
+bool has_own_address(const Record& record);
+void note_own_address(Record& record, bool is_own, const Version& version);
 
-/// Slot::key_hash of the instances that have appeared at the address and port of this one after it failed. The note is
-/// about one registration of a checked instance, or one home of a lease. A later one makes it void, also across a
-/// partition.
-std::vector<std::uint64_t> noted_successors(const Record& record);
-inline bool has_noted_successors(const Record& record) {
-  return record.extensions && !noted_successors(record).empty();
-}
-void note_successors(Record& record, std::vector<std::uint64_t> key_hashes, const Version& version);
+/// When the instance first registered at its present address and port.
+WallMs appeared_ms(const Record& record);
+void note_appearance(Record& record, WallMs at_ms, const Version& version);
 
-/// Hashes of the names of services that once had an instance at the same address and port, side by side with this one.
-std::vector<std::uint64_t> noted_companions(const Record& record);
-void note_companions(Record& record, const std::vector<std::uint64_t>& service_hashes, const Version& version);
+/// The last registration, heartbeat or report that the record shows. Later ones are noted only where they matter.
+WallMs last_heard_ms(const Record& record);
+/// Also makes the noted failure void, whatever the clocks say.
+void note_heard(Record& record, WallMs at_ms, const Version& version);
+
+struct Failure {
+  WallMs began_ms = 0;
+  WallMs ended_ms = 0;  ///< 0 while it lasts
+};
+/// The last failure, unless the instance was heard after it began. A lease has one only if it has had a successor.
+std::optional<Failure> noted_failure(const Record& record);
+void note_failure(Record& record, Failure failure, const Version& version);
 
 /// Whether the instance was hidden because the check with this hash got no response, and it has not passed since.
 bool has_noted_silence(const Record& record, std::uint64_t target_hash);

@@ -170,6 +170,23 @@ class Release040Failures(Recorded):
             self.listen("db", name)
         wait_for(self.start(), PASSES, "db", "hangs")
 
+    def test_instances_that_were_hidden_although_they_work_return_when_their_checks_pass(self) -> None:
+        hidden = [(service, name) for service, name, *was in self.shown["verdicts"] if was == ["DOWN", "succeeded"]]
+        self.assertEqual([service for service, _ in hidden], ["blog", "orders", "shop"])
+        # Their successors, `invoices` and `wiki`, stay registered and work too.
+        for service in ("invoices", "wiki"):
+            self.listen(service)
+        for name in FLEET:
+            self.listen("fleet", name)
+        for end in (musterd.Daemon.kill, musterd.Daemon.stop, musterd.Daemon.stop):
+            daemon = self.start()
+            self.assert_whole(daemon)
+            done(daemon.put("/eureka/apps/INVOICES/a"))
+            for service, name in [("wiki", f"wiki@{failures.INGRESS}"), *hidden]:
+                wait_for(daemon, PASSES, service, name)
+            self.assertEqual(verdict(daemon, "invoices"), ("UP", "renewed"))
+            end(daemon)
+
 
 class Recordings(unittest.TestCase):
     def test_each_is_tested(self) -> None:

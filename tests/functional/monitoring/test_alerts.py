@@ -43,9 +43,10 @@ class Status(AlertTest):
 
     def test_why_tells_of_failing_checks_and_names_the_successor(self):
         with contextlib.closing(alert_scenes.of_failing_checks()) as scenes:
-            for (node, texts), line in zip(scenes, ("Why +its check fails", "Successor +billing b1"), strict=True):
+            suspected = "(?s)orders o1.*Status +UP.*register it again; otherwise deregister it.*Successor +billing b1"
+            for (node, texts), line in zip(scenes, ("Why +its check fails", suspected), strict=True):
                 self.says(node, *texts)
-                self.assertRegex(self.muster("why", "orders", "o1", "--nodes", url(node)).stdout, line)
+                self.assertRegex(self.muster("why", "orders", "--nodes", url(node)).stdout, line)
 
     def test_a_service_that_is_only_preserved_is_down_until_one_renews(self):
         node = self.enterContext(musterd.Daemon())

@@ -56,7 +56,7 @@ void register_other(Machine& machine, const std::string& id, const core::ProbeTa
   command.key = {"other", id};
   command.payload = model::pack(instance);
   command.lease = {30, 90};
-  REQUIRE(machine.ask(command));
+  REQUIRE(machine.ask(command, std::make_shared<core::Caller>(core::Caller{at.address})));
 }
 
 }  // namespace

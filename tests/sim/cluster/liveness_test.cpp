@@ -462,24 +462,4 @@ TEST_CASE("a single node still knows after its restart which ports were open") {
   CHECK(zones.status(0, "0") == model::Status::down);
 }
 
-TEST_CASE("the open port of a successor does not speak for a preserved lease, but a renewal does") {
-  const Time until_reuse = GENERATE(values<Time>({2s, 30s}));
-  Zones zones(3);
-  zones.start();
-  zones.lose_zone(0);
-  zones.cluster.run_for(until_reuse);
-  zones.programs[0]->rename("new");
-  zones.programs[0]->move(1);
-  zones.programs[0]->start();
-  zones.cluster.run_for(30s - until_reuse);
-  for (int second = 0; second < 20; ++second) {
-    zones.cluster.run_for(1s);
-    for (const std::size_t node : {1u, 2u}) REQUIRE(zones.status(node, "0") == model::Status::down);
-  }
-  CHECK(zones.evidence(2, "0") == Evidence::succeeded);
-  zones.cluster.machine(1).ask(core::Renew{key("0")});
-  zones.cluster.run_for(1s);
-  CHECK(zones.status(2, "0") == model::Status::up);
-}
-
 }  // namespace muster::sim

@@ -19,6 +19,7 @@ ClusterOptions cluster_options(const SiteOptions& site) {
   options.settings.crash_detection.enabled = site.probes != Probes::disabled;
   if (const auto all = model::parse_ip_network("10.0.0.0/8")) options.settings.checks.allow = {*all};
   if (site.probes_any_address) options.settings.crash_detection.allow = options.settings.checks.allow;
+  options.settings.checks.hide_succeeded = site.hides_succeeded;
   options.snapshot_period = std::chrono::seconds(site.lease.interval_s) * 2;
   return options;
 }

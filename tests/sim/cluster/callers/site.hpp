@@ -29,6 +29,7 @@ struct SiteOptions {
   Health health = Health::lease;
   std::optional<Time> poll_period = {};  ///< of the callers; if empty, a third of the interval
   bool probes_any_address = false;       ///< sets `crash_detection.allow`
+  bool hides_succeeded = false;          ///< sets `checks.hide_succeeded`
 
   std::string describe() const;
 };

@@ -127,7 +127,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     add(core.self_preservation.preserve_max_infrastructure.count());
     add(core.crash_detection.enabled), add(core.crash_detection.allow.size());
     add(core.crash_detection.probes_per_second), add(core.self_preservation.floor_percent);
-    add(core.checks.allow.size()), add(core.limits.checked_instances);
+    add(core.checks.allow.size()), add(core.checks.hide_succeeded), add(core.limits.checked_instances);
     add(core.limits.instances), add(core.limits.services), add(core.limits.orphaned_overrides);
     add(core.limits.tombstones), add(core.limits.changes), add(core.limits.metadata_override_entries);
     add(core.limits.metadata_override_bytes), add(core.tombstone_retention.count()), add(core.change_retention.count());

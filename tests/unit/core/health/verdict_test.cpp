@@ -1,5 +1,5 @@
 // Goal: the table in the manual is the rule that the nodes apply.
-// Method: each row has the situations that it stands for. Their verdicts must spell the row.
+// Method: each row has the situations that it stands for. Their verdicts must spell its cells.
 #include "server/core/health/verdict.hpp"
 
 #include <fstream>
@@ -13,7 +13,6 @@ namespace muster::core {
 namespace {
 
 struct VerdictRow {
-  std::string words;
   std::vector<Proof> proofs;
   std::vector<Observations> seen;
   std::vector<FailOpen> services = {FailOpen::no, FailOpen::too_many_fail, FailOpen::none_serves, FailOpen::always};
@@ -28,39 +27,31 @@ std::vector<VerdictRow> verdict_rows() {
     seen.hidden_earlier = true;
     return seen;
   };
-  const auto followed = [](Observations seen) {
-    seen.has_successor = true;
+  const auto followed = [](Observations seen, Suspicion suspicion = Suspicion::hides) {
+    seen.suspicion = suspicion;
     return seen;
   };
   return {
-      {"has crashed", lease, {{.sign = failed}, followed({.sign = failed})}},
-      {"has failed, and has a successor",
-       both,
-       {followed(earlier(silent)), followed({.sign = late, .port = Port::open})}},
-      {"fails its check, or its TTL has run out", check, {{.sign = failed}}},
-      {"waits for the first result of its check", check, {{.sign = pending}}},
-      {"renews or passes", both, {{.sign = on_time}, followed({.sign = on_time})}},
-      {"has a check of the kind `none`", {Proof::none}, {{.sign = on_time}}},
-      {"is late, but not for long enough to hide it",
-       both,
-       {{.sign = late}, followed({.sign = late, .port = Port::silent})}},
-      {"is preserved, and its port is open", lease, {{.sign = expired, .port = Port::open}}},
-      {"is preserved, and no probe has a result", lease, {{.sign = expired}}},
-      {"cannot be reached, and the floor is 100 %", both, {silent, earlier(silent), earlier(refused)}, {always}},
-      {"was hidden earlier because it timed out, and no instance of its service works",
-       both,
-       {earlier(silent)},
-       {none_serves}},
-      {"was hidden earlier", both, {earlier(silent), earlier(refused)}, {no, too_many_fail}},
-      {"cannot be reached, and its service fails open",
-       both,
-       {silent, refused, followed(silent)},
-       {too_many_fail, none_serves}},
-      {"cannot be reached", both, {silent, refused}, {no}},
+      {lease, {{.sign = failed}, followed({.sign = failed})}},
+      {lease, {followed(earlier(silent)), followed({.sign = late, .port = Port::open}), followed({.sign = expired})}},
+      {check, {followed({.sign = failed})}},
+      {check, {{.sign = failed}, followed({.sign = failed}, Suspicion::warns)}},
+      {check, {{.sign = pending}}},
+      {both, {{.sign = on_time}, followed({.sign = on_time}), followed({.sign = on_time}, Suspicion::warns)}},
+      {{Proof::none}, {{.sign = on_time}}},
+      {both, {{.sign = late}, {.sign = late, .port = Port::silent}}},
+      {lease, {{.sign = expired, .port = Port::open}}},
+      {lease, {{.sign = expired}}},
+      {both, {silent, earlier(silent), earlier(refused)}, {always}},
+      {both, {earlier(silent)}, {none_serves}},
+      {both, {earlier(silent), earlier(refused)}, {no, too_many_fail}},
+      {both, {silent, refused}, {too_many_fail, none_serves}},
+      {both, {silent, refused}, {no}},
   };
 }
 
-std::string line_of(const VerdictRow& row) {
+/// All cells but the first, which describes the situation in words.
+std::string cells_of(const VerdictRow& row) {
   std::set<std::string> with_lease, with_check, gets_calls;
   for (const Proof proof : row.proofs) {
     for (Observations seen : row.seen) {
@@ -73,7 +64,7 @@ std::string line_of(const VerdictRow& row) {
       }
     }
   }
-  std::string line = "| " + row.words + " |";
+  std::string line = "|";
   for (const auto& cell : {with_lease, with_check, gets_calls}) {
     for (const std::string& word : cell) line.append(" ").append(word);
     line += " |";
@@ -88,7 +79,8 @@ TEST_CASE("verdict: the rows of the manual") {
   }
   for (const VerdictRow& row : verdict_rows()) {
     REQUIRE(std::getline(manual, line));
-    CHECK(line == line_of(row));
+    INFO(line);
+    CHECK(line.substr(line.find('|', 1)) == cells_of(row));
   }
   CHECK_FALSE(std::getline(manual, line));
 }

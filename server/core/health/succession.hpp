@@ -1,0 +1,25 @@
+#pragma once
+
+#include "server/core/catalog/port_index.hpp"
+#include "server/core/values/failure_notes.hpp"
+
+// Guesses whether a newer instance, a *successor*, has taken the address and port of an older one. The guess reads only
+// records, so all nodes agree on it. It requires that both instances call from that address, which those behind an
+// ingress do not.
+//
+// * The successor of a lease has first appeared there after the last heartbeat.
+// * The successor of a checked instance has the same check, and has first appeared there during the last failure, or
+//   within two minutes after it.
+//
+// Precondition of all functions: the instances are live.
+namespace muster::core {
+
+/// Precondition: they have an endpoint in common.
+bool is_successor(const Record& newer, const Record& older);
+/// The newest successor, or null.
+const Slot* find_successor(const PortIndex& ports, const Slot& slot);
+
+/// The failure to note for a checked instance that has just been found failing.
+Failure new_failure_of(const PortIndex& ports, const Slot& slot);
+
+}  // namespace muster::core
