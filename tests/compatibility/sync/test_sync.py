@@ -27,7 +27,7 @@ class Upgrade(scenario.Registries):
 
     def test_each_release(self):
         folders = sorted(RELEASES.iterdir())
-        self.assertLessEqual({"caf41c28", "b2b2a185"}, {folder.name for folder in folders})
+        self.assertLessEqual({"caf41c28", "b2b2a185", "863a6f61"}, {folder.name for folder in folders})
         for number, folder in enumerate(folders):
             if number:
                 self.doCleanups()
