@@ -31,7 +31,7 @@ add_library(muster_core STATIC
   health/liveness.cpp
   health/port_watch.cpp
   health/probes.cpp
-  health/succession.cpp
+  health/successor_rules.cpp
   health/successors.cpp
   health/verdict.cpp
   leases/cluster_preservation.cpp

@@ -501,7 +501,7 @@ void Node::restore_port(const KnownPort& port) {
 
 TroubledServices Node::troubled_services() const {
   TroubledServices out = impl_->liveness.troubled_services();
-  impl_->successors.describe(out);
+  impl_->successors.add_troubled_services(out);
   return out;
 }
 

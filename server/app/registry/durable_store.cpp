@@ -21,7 +21,7 @@ namespace {
 constexpr std::chrono::seconds save_time_max{4};         ///< then the disk counts as hanging
 constexpr std::chrono::milliseconds room_patience{100};  ///< a hanging disk must not hold up a registration
 constexpr std::chrono::minutes cleanup_period{10};       ///< it reads all rows, and writes wait meanwhile
-constexpr std::size_t passing_rows_max = 10'000;         ///< more of them bring the cleanup forward
+constexpr std::size_t temporary_rows_max = 10'000;       ///< more of them bring the cleanup forward
 
 std::vector<core::EntryPtr> durable_entries(const core::Snapshot& snapshot) {
   std::vector<core::EntryPtr> out;
@@ -67,8 +67,8 @@ void DurableStore::check_room(std::function<void()> done) {
 }
 
 void DurableStore::drop_obsolete(std::shared_ptr<const core::Snapshot> snapshot) {
-  if (problem_ || (registry_.monotonic() < next_cleanup_ && passing_rows_ < passing_rows_max)) return;
-  passing_rows_ = 0;
+  if (problem_ || (registry_.monotonic() < next_cleanup_ && temporary_rows_ < temporary_rows_max)) return;
+  temporary_rows_ = 0;
   next_cleanup_ = registry_.monotonic() + cleanup_period;
   const auto job = [this, written = std::move(snapshot)] {
     std::set<core::Key> needed;
@@ -103,7 +103,7 @@ void DurableStore::save_records(core::Save entries) {
     report_unusable(store::checked_directory_of(data_directory_) + ": the disk has not finished a write for " +
                     std::to_string(save_time_max.count()) + " s");
   });
-  for (const core::EntryPtr& entry : *entries) passing_rows_ += core::is_durable(entry->record) ? 0U : 1U;
+  for (const core::EntryPtr& entry : *entries) temporary_rows_ += core::is_durable(entry->record) ? 0U : 1U;
   if (must_rewrite_all_) {
     std::vector<core::EntryPtr> all = *entries;
     std::ranges::move(durable_entries(registry_.snapshot()), std::back_inserter(all));

@@ -49,7 +49,7 @@ class DurableStore final : public parts::Reporter {
   store::Problem problem_;
   bool must_rewrite_all_ = false;
   core::Monotonic next_cleanup_{0};
-  std::size_t passing_rows_ = 0;  ///< saved since the last cleanup, and needed only until the next snapshot
+  std::size_t temporary_rows_ = 0;  ///< saved since the last cleanup, and needed only until the next snapshot
   net::Alarm hang_alarm_;
   net::Alarm room_alarm_{loop_};
   // Only the other thread uses these two.

@@ -167,7 +167,7 @@ void Catalog::count_out(Slot& slot) {
 void Catalog::count_extensions(Slot& slot, bool add) {
   const Record& record = slot.entry->record;
   if (noted_obstacle(record)) add ? ++noted_obstacles_ : --noted_obstacles_;
-  slot.has_successor = add && !is_checked(record) && noted_failure(record).has_value();
+  slot.lease_is_succeeded = add && !is_checked(record) && noted_failure(record).has_value();
   const std::string_view gateway = gateway_of(record);
   if (gateway.empty()) return;
   slot.via_gateway = add;
@@ -183,7 +183,7 @@ std::size_t Catalog::serving(const Service& service) const {
   std::size_t out = service.up();
   for (const auto& [id, state] : service.lease_states) {
     const Slot* slot = find(*service.name, id);
-    if (slot->entry->visible == Status::up && !slot->has_open_port()) --out;
+    if (slot->entry->visible == Status::up && !slot->port_speaks_for_it()) --out;
   }
   return out;
 }
@@ -214,7 +214,10 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   const bool same_addresses = slot.live && live && have_same_addresses(*slot.entry, *entry);
   if (slot.live) {
     count_out(slot);
-    if (!same_addresses) index_vips(*slot.service, *slot.entry, false), ports_.remove(slot);
+    if (!same_addresses) {
+      index_vips(*slot.service, *slot.entry, false);
+      ports_.remove(slot);
+    }
     if (!live) {
       set_lease_state(slot, LeaseState::ok);
       leaves_.erase(slot);
@@ -233,8 +236,11 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   if (!live) return;
   if (!was_live) tree_.insert(slot);
   count_in(slot);
-  if (!same_addresses) index_vips(*slot.service, *slot.entry, true), ports_.add(slot);
-  if (slot.has_shared_port || slot.has_successor) ports_.mark_changed(slot);
+  if (!same_addresses) {
+    index_vips(*slot.service, *slot.entry, true);
+    ports_.add(slot);
+  }
+  if (slot.may_share_port || slot.lease_is_succeeded) ports_.mark_changed(slot);
   was_live ? leaves_.touch(slot) : leaves_.insert(slot);
 }
 

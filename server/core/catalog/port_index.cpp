@@ -36,14 +36,14 @@ void PortIndex::add(Slot& slot) {
     auto& slots = shared_[endpoint];
     for (Slot* each : {std::exchange(place->second, nullptr), &slot}) {
       if (each == nullptr) continue;
-      each->has_shared_port = true;
+      each->may_share_port = true;
       slots.insert(each);
     }
   }
 }
 
 void PortIndex::remove(Slot& slot) {
-  slot.has_shared_port = false;
+  slot.may_share_port = false;
   for (const std::uint64_t endpoint : endpoints_of(slot.entry->record)) {
     const auto place = single_.find(endpoint);
     if (place->second != nullptr) {
@@ -73,7 +73,7 @@ std::vector<Slot*> PortIndex::at(std::uint64_t endpoint) const {
 
 std::vector<Slot*> PortIndex::neighbours_of(const Slot& slot) const {
   std::vector<Slot*> out;
-  if (!slot.has_shared_port) return out;
+  if (!slot.may_share_port) return out;
   for (const std::uint64_t endpoint : endpoints_of(slot.entry->record))
     for (Slot* other : at(endpoint))
       if (other != &slot) out.push_back(other);

@@ -147,21 +147,21 @@ struct Slot : TimerHook {
   WallMs renewed_ms = 0;
   /// The latest incarnation received, even if its registration changed nothing. A cancel ends it and all earlier ones.
   Incarnation incarnation = 0;
-  std::int64_t dirty_ms = 0;      ///< the latest dirty timestamp received
-  Monotonic dirty_received{0};    ///< running time when `dirty_ms` arrived
-  Monotonic fenced_at{0};         ///< running time of the last cancel
-  bool answered_unknown = false;  ///< a heartbeat since that cancel was answered with "not registered"
-  bool via_gateway = false;       ///< it is live, and gateway_of() its record is not empty
-  bool roams = false;             ///< its client has renewed at several nodes, or has left out a renewal here
-  bool archived = false;          ///< see Tombstones
-  bool had_grace = false;         ///< since the last renewal, the lease has got two more intervals
-  bool has_shared_port = false;   ///< it is live, and another instance has had its address and port meanwhile
-  bool has_successor = false;     ///< it is live, and its lease is noted as failed: see successors.hpp
-  std::uint32_t full_state = 0;   ///< the number of the last full state of a peer that contained it
-  std::uint64_t change = 0;       ///< revision of the last change
-  std::uint64_t key_hash = 0;     ///< the position in the content tree while the instance is live
-  ContentHash hash;               ///< what it adds to the hash of its service while it is live
-  std::uint64_t digest = 0;       ///< what it adds to the sums of the content tree while it is live
+  std::int64_t dirty_ms = 0;        ///< the latest dirty timestamp received
+  Monotonic dirty_received{0};      ///< running time when `dirty_ms` arrived
+  Monotonic fenced_at{0};           ///< running time of the last cancel
+  bool answered_unknown = false;    ///< a heartbeat since that cancel was answered with "not registered"
+  bool via_gateway = false;         ///< it is live, and gateway_of() its record is not empty
+  bool roams = false;               ///< its client has renewed at several nodes, or has left out a renewal here
+  bool archived = false;            ///< see Tombstones
+  bool had_grace = false;           ///< since the last renewal, the lease has got two more intervals
+  bool may_share_port = false;      ///< it is live, and another instance has had its address and port meanwhile
+  bool lease_is_succeeded = false;  ///< it is live, and its lease is noted as failed: see successors.hpp
+  std::uint32_t full_state = 0;     ///< the number of the last full state of a peer that contained it
+  std::uint64_t change = 0;         ///< revision of the last change
+  std::uint64_t key_hash = 0;       ///< the position in the content tree while the instance is live
+  ContentHash hash;                 ///< what it adds to the hash of its service while it is live
+  std::uint64_t digest = 0;         ///< what it adds to the sums of the content tree while it is live
   PortState port;
   PortEvidence evidence;
   /// Self-preservation counts the lease in these scopes while it is live, and for one lease duration after it expired.
@@ -169,7 +169,7 @@ struct Slot : TimerHook {
 
   Key key() const { return entry->key(); }
   /// Whether the port is open, and no other instance explains that.
-  bool has_open_port() const { return evidence.port == Port::open && !has_successor; }
+  bool port_speaks_for_it() const { return evidence.port == Port::open && !lease_is_succeeded; }
   /// Running time of the end of the record.
   Monotonic ended() const { return ended_; }
 

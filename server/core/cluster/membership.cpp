@@ -53,7 +53,7 @@ void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer
   // An older link to the same node is from an earlier boot, which has ended.
   std::erase_if(links_, [&peer](const auto& item) { return item.first.node == peer.node; });
   const bool is_first = !members_.contains(peer.node);
-  links_[peer] = Link{.sent = {}, .counts = is_first};
+  links_[peer] = Link{.sent = {}, .is_proven = is_first};
   Member& up = member(peer, now);
   up.lasting = lasting;
   if (!(up.origin == peer)) return;  // a newer boot of this node is already known
@@ -67,13 +67,13 @@ void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer
 
 void Membership::note_progress(const model::Origin& peer, Monotonic now) {
   const auto link = links_.find(peer);
-  if (link == links_.end() || std::exchange(link->second.counts, true)) return;
+  if (link == links_.end() || std::exchange(link->second.is_proven, true)) return;
   if (const auto place = members_.find(peer.node); place != members_.end()) place->second.last_message = now;
 }
 
 void Membership::note_caught_up(const model::VersionVector& known, Monotonic now) {
   for (const auto& [peer, link] : links_)
-    if (const Member* member = link.counts || link.tick == 0 ? nullptr : find(peer);
+    if (const Member* member = link.is_proven || link.tick == 0 ? nullptr : find(peer);
         member != nullptr && known.at(peer) >= member->known.at(peer))
       note_progress(peer, now);
 }
@@ -88,7 +88,7 @@ void Membership::down(const model::Origin& peer, bool left, Monotonic now) {
   }
   place->second.linked = false;
   place->second.left = left;
-  place->second.closed_link = left || (link.mapped().counts && now <= link.mapped().last_message + silence_max);
+  place->second.closed_link = left || (link.mapped().is_proven && now <= link.mapped().last_message + silence_max);
 }
 
 Membership::Member* Membership::apply(const model::Origin& peer, const peer::Beacon& beacon, Monotonic now) {
@@ -96,14 +96,14 @@ Membership::Member* Membership::apply(const model::Origin& peer, const peer::Bea
   if (link == links_.end()) return nullptr;
   Member& from = member(peer, now);
   if (beacon.repeat) link->second.send_all = true;
-  if (link->second.counts)
+  if (link->second.is_proven)
     for (const auto& [origin, tick] : beacon.relayed) receive_relayed(origin, tick, now);
   if (!(from.origin == peer)) return nullptr;            // the beacon is from a boot that has ended
   if (beacon.tick <= link->second.tick) return nullptr;  // the beacon is late, or was received twice
   link->second.tick = beacon.tick;
   link->second.last_message = now;
   from.last_beacon = now;
-  if (link->second.counts) from.tick = std::max(from.tick, beacon.tick), from.last_message = now;
+  if (link->second.is_proven) from.tick = std::max(from.tick, beacon.tick), from.last_message = now;
   from.ready = beacon.ready;
   if (!from.refill) from.first_boot_known = first_boot_in(beacon.known, peer.boot);
   from.refill = beacon.notes ? beacon.notes->refill : peer::RefillPhase::complete;

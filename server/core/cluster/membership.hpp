@@ -89,7 +89,7 @@ class Membership {
   Member* apply(const model::Origin& peer, const peer::Beacon& beacon, Monotonic now);
   /// Call it when a part of the peer's state has arrived.
   void note_progress(const model::Origin& peer, Monotonic now);
-  /// Does the same for each peer whose last beacon has told of no own write beyond `known`.
+  /// Calls note_progress() for each peer if `known` has all the writes of it that its last beacon has announced.
   void note_caught_up(const model::VersionVector& known, Monotonic now);
   /// Call it when all records have been compared with this peer, as they were at `since`. This renews the leases of the
   /// peer, as a beacon does.
@@ -101,6 +101,8 @@ class Membership {
   void send_first_beacon(const model::Origin& peer, const OwnState& own, Monotonic now);
 
   bool linked(const model::Origin& peer) const { return links_.contains(peer); }
+  /// Whether a link to the peer is up, but has made no progress yet.
+  bool has_unproven_link(const model::Origin& peer) const { return linked(peer) && !links_.at(peer).is_proven; }
   bool any_linked() const { return !links_.empty(); }
   std::size_t linked() const { return links_.size(); }
   /// Null if the node is unknown, or if another boot is its latest.
@@ -140,7 +142,7 @@ class Membership {
     bool missed = false;        ///< the next beacon asks the peer to report everything
     std::uint64_t tick = 0;     ///< the tick of the last beacon that arrived on this link
     Monotonic last_message{0};  ///< when the last message arrived
-    bool counts = false;        ///< it is the first link to this node, or has made progress
+    bool is_proven = false;     ///< it is the first link to this node, or has made progress
   };
 
   void send_beacon(const model::Origin& to, Link& link, const OwnState& own, Monotonic now);

@@ -5,7 +5,7 @@
 
 #include "proto/model/sorting.hpp"
 #include "server/core/health/checks.hpp"
-#include "server/core/health/succession.hpp"
+#include "server/core/health/successor_rules.hpp"
 #include "server/core/values/failure_notes.hpp"
 #include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"
@@ -43,7 +43,7 @@ std::vector<model::CheckState> run_states_of(const Record& record) {
 void Checks::conclude_rounds() {
   for (RoundResults& round : rounds_.take_ended()) {
     const auto place = states_.find(round.key);
-    if (place == states_.end() || place->second.due || !is_run(*place->second.slot)) continue;
+    if (place == states_.end() || place->second.due || !is_run(place->second)) continue;
     auto& [key, state] = *place;
     if (state.target_hash != round.target_hash || (state.target.is_named && !state.tallies.has_begun())) {
       schedule(key, state, time_.awake());
@@ -110,8 +110,8 @@ void Checks::on_pass(State& state) {
   const auto new_address = model::parse_ip_address(state.last.result.address);
   const bool moves =
       state.target.check.resolve && new_address && model::may_check(*new_address, settings_.checks.allow);
-  note_failure_in_record(state, false);
-  if (state.suspicion == Suspicion::hides && !moves) return on_pass_of_successor(state);
+  note_failure_ended(state);
+  if (state.suspicion == Suspicion::hides && !moves) return on_pass_while_hidden(state);
   set_silent(state, std::nullopt);
   note_silence_in_record(state, false);
   const Record& before = state.slot->entry->record;
@@ -129,7 +129,7 @@ void Checks::on_pass(State& state) {
   record(state, std::move(changed), has_failed ? Cause::reachable_again : Cause::changed);
 }
 
-void Checks::on_pass_of_successor(State& state) {
+void Checks::on_pass_while_hidden(State& state) {
   state.passes = 0;
   if (is_unreachable(state.slot->entry->record)) return;
   Record changed = state.slot->entry->record;
@@ -150,16 +150,19 @@ void Checks::set_suspicion(const Slot& slot, Suspicion suspicion) {
 }
 
 /// Only an instance that has registered from its own address can be suspected, so no other needs the note.
-void Checks::note_failure_in_record(const State& state, bool fails) {
+void Checks::note_failure_began(const State& state) {
   const Record& before = state.slot->entry->record;
   const std::optional<Failure> noted = noted_failure(before);
-  if (fails == (noted && noted->ended_ms == 0) || state.target.stands_in || !has_own_address(before)) return;
-  Record changed = before;
-  note_failure(changed,
-               noted && !fails ? Failure{noted->began_ms, std::max(noted->began_ms, time_.wall_ms())}
-                               : new_failure_of(records_.catalog().ports(), *state.slot),
-               records_.next_version(changed));
-  records_.replace_quietly(*state.slot, std::move(changed));
+  if ((noted && noted->ended_ms == 0) || state.target.stands_in || !has_own_address(before)) return;
+  const Failure failure = new_failure_of(records_.catalog().ports(), *state.slot);
+  records_.note(*state.slot, [&](Record& changed, const Version& version) { note_failure(changed, failure, version); });
+}
+
+void Checks::note_failure_ended(const State& state) {
+  const std::optional<Failure> noted = noted_failure(state.slot->entry->record);
+  if (!noted || noted->ended_ms != 0) return;
+  const Failure failure{noted->began_ms, std::max(noted->began_ms, time_.wall_ms())};
+  records_.note(*state.slot, [&](Record& changed, const Version& version) { note_failure(changed, failure, version); });
 }
 
 void Checks::found_dead(Slot& slot) {
@@ -181,7 +184,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   if (is_unreachable(before) && !is_new) {
     if (confirmation != Confirmation::given) return;
     if (Record changed = before; store_run_states(state, changed)) record(state, std::move(changed), Cause::changed);
-    return note_failure_in_record(state, true);
+    return note_failure_began(state);
   }
   if (confirmation == Confirmation::missing && !is_new) {
     state.failures = 0;
@@ -194,7 +197,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
     const SelfPreservationSettings& rules = settings_.self_preservation;
     state.silence_confirmed = confirmation == Confirmation::given;
     if (!state.silence_confirmed) return;
-    note_failure_in_record(state, true);
+    note_failure_began(state);
     if (state.slot->evidence.hidden_earlier) found_dead(*state.slot);  // this node may not have owned the check then
     if (rules.enabled && time_.running() - since < rules.preserve_max_infrastructure) return;
   }
@@ -208,7 +211,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   store_run_states(state, changed);
   set_check_failed(changed, records_.next_version(changed), reason + ": " + model::describe(state.last.result));
   record(state, std::move(changed), Cause::unreachable);
-  note_failure_in_record(state, true);
+  note_failure_began(state);
 }
 
 /// Stores which of several checks have failed, and which warn. Returns false if that is no change.

@@ -125,7 +125,7 @@ void Checks::receive(Checked checked) {
 
 void Checks::pass_time(bool ready) {
   const std::vector<model::Origin> peers = due_.empty() ? std::vector<model::Origin>() : candidates();
-  const std::vector<model::Origin> distant = due_.empty() ? std::vector<model::Origin>() : heard_through_others();
+  const std::vector<model::Origin> distant = due_.empty() ? std::vector<model::Origin>() : peers_without_working_link();
   std::vector<model::Origin> all = peers;
   all.insert(all.end(), distant.begin(), distant.end());
   for (std::size_t turns = 0; ready && turns < turns_per_tick_max && rounds_.may_begin(); ++turns) {
@@ -206,13 +206,13 @@ std::vector<model::Origin> Checks::candidates() const {
 }
 
 /// The peers that are alive, but whose results do not arrive here.
-std::vector<model::Origin> Checks::heard_through_others() const {
+std::vector<model::Origin> Checks::peers_without_working_link() const {
   std::vector<model::Origin> out;
-  for (const auto& [node, member] : membership_.members())
-    if (membership_.is_reachable(node, time_.running())
-            ? !member.linked || time_.running() - member.last_beacon > Membership::silence_max
-            : member.linked && member.linked_at > member.last_message)  // its link has made no progress yet
-      out.push_back(member.origin);
+  for (const auto& [node, member] : membership_.members()) {
+    const bool is_only_relayed = membership_.is_reachable(node, time_.running()) &&
+                                 (!member.linked || time_.running() - member.last_beacon > Membership::silence_max);
+    if (is_only_relayed || membership_.has_unproven_link(member.origin)) out.push_back(member.origin);
+  }
   return out;
 }
 

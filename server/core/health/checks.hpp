@@ -104,7 +104,6 @@ class Checks {
   /// Gives the check its whole TTL again, if it has one.
   void restart_ttl(Slot& slot, std::string_view id);
   const LastCheck& last(const Slot& slot) const { return state_of(slot).last; }
-  bool is_run(const Slot& slot) const { return is_run(state_of(slot)); }
   /// Sets only `proof` and `sign`.
   Observations observe(const Slot& slot) const;
   /// The node that owns the check, as far as this node knows.
@@ -163,7 +162,7 @@ class Checks {
   }
   const State& state_of(const Slot& slot) const { return *by_slot_.at(&slot); }
   std::vector<model::Origin> candidates() const;
-  std::vector<model::Origin> heard_through_others() const;
+  std::vector<model::Origin> peers_without_working_link() const;
   std::uint64_t owner_among(const std::vector<model::Origin>& peers, const Slot& slot) const;
   bool is_isolated() const { return membership_.isolated(settings_.peers, time_.running()); }
   void schedule(const Key& key, State& state, std::optional<Monotonic> due);
@@ -177,8 +176,9 @@ class Checks {
   void conclude(State& state, const RoundResults& round);
   void count_named(State& state, const model::CheckResult& result, Confirmation confirmation, bool silence);
   void on_pass(State& state);
-  void on_pass_of_successor(State& state);
-  void note_failure_in_record(const State& state, bool fails);
+  void on_pass_while_hidden(State& state);
+  void note_failure_began(const State& state);
+  void note_failure_ended(const State& state);
   void note_silence_in_record(const State& state, bool is_silent);
   void on_failure(State& state, Confirmation confirmation, bool silence);
   bool store_run_states(const State& state, Record& record);

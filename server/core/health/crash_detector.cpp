@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "server/core/base/rules.hpp"
-#include "server/core/health/succession.hpp"
+#include "server/core/health/successor_rules.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/status_rules.hpp"
 

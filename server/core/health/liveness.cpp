@@ -33,7 +33,7 @@ Observations Liveness::observe(const Slot& slot) const {
   Observations out = is_checked(slot.entry->record) ? checks_.observe(slot) : observe_lease(slot);
   out.port = slot.evidence.port;
   if (is_checked(slot.entry->record)) out.suspicion = checks_.suspicion(slot);
-  if (slot.has_successor) out.suspicion = Suspicion::hides;
+  if (slot.lease_is_succeeded) out.suspicion = Suspicion::hides;
   out.hidden_earlier = slot.evidence.hidden_earlier;
   if (out.sign == Sign::missing && !settings_.self_preservation.enabled) out.sign = Sign::late;
   return out;
@@ -70,8 +70,8 @@ Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t
   Census out{.all = all};
   for (const Slot* slot : overdue) {
     const PortEvidence& evidence = slot->evidence;
-    if (!would_be_up(*slot) || slot->has_open_port()) continue;
-    if (evidence.hidden_earlier || slot->has_successor)
+    if (!would_be_up(*slot) || slot->port_speaks_for_it()) continue;
+    if (evidence.hidden_earlier || slot->lease_is_succeeded)
       --out.all;
     else if (awaits_probe(*slot))
       ++out.undecided;

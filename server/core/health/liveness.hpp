@@ -42,7 +42,7 @@ class Liveness {
 
   /// The row of the rule that applies to a live instance.
   Evidence evidence_for(const Slot& slot) const;
-  /// Leaves out what Successors adds.
+  /// Sets only `checks_time_out` and `mostly_silent`.
   TroubledServices troubled_services() const;
 
  private:

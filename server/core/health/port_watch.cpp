@@ -131,7 +131,7 @@ void PortWatch::note(Slot& slot, ProbeResult result) {
   const bool refused = result == ProbeResult::refused || evidence.port == Port::refused;
   if (confirmed) evidence.port = open ? Port::open : refused ? Port::refused : Port::silent;
   if (evidence.closed()) evidence.was_closed = true;
-  if (slot.has_open_port()) evidence.hidden_earlier = false;
+  if (slot.port_speaks_for_it()) evidence.hidden_earlier = false;
   evidence.next_probe_s = now_s + (confirmed ? probe_period_s(slot) : 1);
   if (open && membership_.any_linked()) to_tell_[slot.key()] = true;
 }
@@ -143,7 +143,7 @@ void PortWatch::note_open_to_peer(Slot& slot) {
   evidence.port = Port::open;
   evidence.failed = false;
   evidence.by_peer = true;
-  if (slot.has_open_port()) evidence.hidden_earlier = false;
+  if (slot.port_speaks_for_it()) evidence.hidden_earlier = false;
   evidence.next_probe_s = whole_seconds(time_.running()) + probe_period_s(slot) + 2;
 }
 

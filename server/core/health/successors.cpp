@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "server/core/health/succession.hpp"
+#include "server/core/health/successor_rules.hpp"
 
 namespace muster::core {
 namespace {
@@ -64,9 +64,7 @@ void Successors::write_own_address(Slot& slot) {
   if (is_checked(before) || !(slot.port.own_address || slot.evidence.own_address) || has_own_address(before) ||
       membership_.linked(before.home.node))
     return;
-  Record changed = before;
-  note_own_address(changed, true, records_.next_version(changed));
-  records_.replace_quietly(slot, std::move(changed));
+  records_.note(slot, [&](Record& changed, const Version& version) { note_own_address(changed, true, version); });
 }
 
 // --- leases
@@ -83,25 +81,25 @@ bool Successors::review_lease(Slot& slot, const Newcomer& newcomer) {
   // The second comparison holds even if the newcomer's node has a clock that is ahead.
   const WallMs renewed_ms = time_.wall_ms() - (time_.monotonic() - slot.renewed_here).count() / 1000;
   if (leases_.is_home(slot) && (renewed_ms >= newcomer.appeared_ms || slot.renewed_here > newcomer.known_since)) {
-    Record changed = record;
-    note_heard(changed, std::max(renewed_ms, newcomer.appeared_ms), records_.next_version(changed));
-    records_.replace_quietly(slot, std::move(changed));
+    records_.note(slot, [&](Record& changed, const Version& version) {
+      note_heard(changed, std::max(renewed_ms, newcomer.appeared_ms), version);
+    });
     return false;
   }
-  slot.has_successor ? leases_.recall_failure(slot) : judge_lease(slot);
+  slot.lease_is_succeeded ? leases_.recall_failure(slot) : judge_lease(slot);
   return true;
 }
 
 void Successors::judge_lease(Slot& slot) {
-  if (slot.lease == LeaseState::ok || slot.has_successor || !slot.has_shared_port) return;
+  if (slot.lease == LeaseState::ok || slot.lease_is_succeeded || !slot.may_share_port) return;
   // One that is hidden already must not return with the port of its successor.
   if (time_.running() < leases_.end_of(slot) && !slot.entry->presumed_dead()) return;
   if (!would_hear_heartbeats(slot) && !slot.evidence.was_closed && !slot.evidence.hidden_earlier) return;
   const Slot* successor = find_successor(records_.catalog().ports(), slot);
   if (successor == nullptr) return;
-  Record changed = slot.entry->record;
-  note_failure(changed, {.began_ms = appeared_ms(successor->entry->record)}, records_.next_version(changed));
-  records_.replace_quietly(slot, std::move(changed));
+  records_.note(slot, [&](Record& changed, const Version& version) {
+    note_failure(changed, {.began_ms = appeared_ms(successor->entry->record)}, version);
+  });
 }
 
 bool Successors::would_hear_heartbeats(const Slot& slot) const {
@@ -143,9 +141,7 @@ void Successors::review_suspected(SuccessorsByInstance& of_one_service) {
 
 void Successors::heard_from(Slot& slot) {
   if (checks_.suspicion(slot) == Suspicion::none) return;
-  Record changed = slot.entry->record;
-  note_heard(changed, time_.wall_ms(), records_.next_version(changed));
-  records_.replace_quietly(slot, std::move(changed));
+  records_.note(slot, [&](Record& changed, const Version& version) { note_heard(changed, time_.wall_ms(), version); });
 }
 
 void Successors::keep_last_instances() {
@@ -163,11 +159,11 @@ void Successors::keep_last_instances() {
 
 const Slot* Successors::of(const Slot& slot) const {
   // A lease that renews has a newer neighbour only until its next heartbeat.
-  const bool matters = is_checked(slot.entry->record) || slot.has_successor || is_unreachable(slot.entry->record);
+  const bool matters = is_checked(slot.entry->record) || slot.lease_is_succeeded || is_unreachable(slot.entry->record);
   return matters ? find_successor(records_.catalog().ports(), slot) : nullptr;
 }
 
-void Successors::describe(TroubledServices& out) const {
+void Successors::add_troubled_services(TroubledServices& out) const {
   const Catalog& catalog = records_.catalog();
   std::set<std::string> names;
   for (const auto& [service, suspects] : suspected_) {
@@ -181,7 +177,7 @@ void Successors::describe(TroubledServices& out) const {
     }
   }
   for (const Slot* slot : catalog.overdue())
-    if (slot->has_successor && slot->service->up() == 0) names.insert(*slot->service->name);
+    if (slot->lease_is_succeeded && slot->service->up() == 0) names.insert(*slot->service->name);
   out.address_taken.assign(names.begin(), names.end());
 }
 

@@ -10,9 +10,10 @@
 
 namespace muster::core {
 
-/// Acts on the guesses of succession.hpp, and writes the facts that they need into the records of leases.
+/// Acts on the guesses of successor_rules.hpp, and writes the facts that they need into the records of leases.
 ///
-/// * A lease that expires with a successor is noted as failed, which sets Slot::has_successor at every node until the
+/// * A lease that expires with a successor is noted as failed, which sets Slot::lease_is_succeeded at every node until
+/// the
 ///   next heartbeat. If heartbeats may arrive elsewhere, this node must also have found the port closed.
 /// * A checked instance with a successor is *suspected*. That hides it only with `checks.hide_succeeded`, and only
 ///   while an instance of its service that is not suspected serves.
@@ -36,13 +37,13 @@ class Successors {
   void judge_lease(Slot& slot);
   /// Call it when a checked instance has renewed or reported.
   void heard_from(Slot& slot);
-  /// Shows the suspected instances of services that have just lost their last other one. Call it after each event.
+  /// Ends the hiding of suspected instances whose service has just lost its last instance UP. Call it after each event.
   void keep_last_instances();
 
   /// The successor that operators should know of, or null.
   const Slot* of(const Slot& slot) const;
   /// Sets `address_taken` and `suspected`.
-  void describe(TroubledServices& out) const;
+  void add_troubled_services(TroubledServices& out) const;
 
  private:
   /// The newest instance at the port of a lease whose record shows no heartbeat since.

@@ -15,7 +15,7 @@ constexpr Monotonic doubt{1'000'000};
 /// After this many renewals in a row through the same other node, the client has moved there. A load balancer that
 /// picks one of three nodes at random does this once in 30,000 times.
 constexpr std::uint8_t forwards_max = 10;
-constexpr Monotonic home_check_period{1'000'000};
+constexpr Monotonic lease_review_period{1'000'000};
 
 Monotonic seconds(std::uint64_t s) {
   return std::chrono::seconds(s);
@@ -46,7 +46,7 @@ bool Leases::may_leave_isolated_node(const Slot& slot) const {
   const NodeChoice choice = slot.scopes.node_choice;
   if (choice == NodeChoice::avoids_isolated) return true;
   return self_preservation_.isolated() &&
-         (!membership_.all_have_ended() || slot.has_open_port() || (choice == NodeChoice::any && slot.roams));
+         (!membership_.all_have_ended() || slot.port_speaks_for_it() || (choice == NodeChoice::any && slot.roams));
 }
 
 void Leases::renew(Slot& slot) {
@@ -222,8 +222,8 @@ bool Leases::has_outlasted_preservations(const Slot& slot) const {
 
 /// Renews the overdue leases of home nodes that send beacons again, and ends those that were preserved for too long.
 void Leases::review_overdue(std::vector<SelfPreservation::Eviction>& expired) {
-  if (time_.running() < next_home_check_) return;
-  next_home_check_ = time_.running() + home_check_period;
+  if (time_.running() < next_review_) return;
+  next_review_ = time_.running() + lease_review_period;
   const auto& overdue = records_.catalog().overdue();
   for (Slot* slot : std::vector<Slot*>(overdue.begin(), overdue.end())) {
     if (is_checked(slot->entry->record)) continue;

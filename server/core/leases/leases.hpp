@@ -26,9 +26,8 @@ namespace muster::core {
 /// * If this node is the home, the lease lasts for its duration after the last renewal.
 /// * If another node is the home, its beacons renew the lease. If they stop, the instance has one lease and two
 ///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node.
-/// * A Eureka client that loses one heartbeat sends the next after four intervals. So its lease gets two more
-/// intervals,
-///   once, if its port is open.
+/// * A Eureka client that loses one heartbeat sends the next after four intervals. So if its port is open, its lease
+///   gets two more intervals, once.
 /// * After a pause of this node, Eureka clients may renew late. Their leases are preserved while their ports are open.
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
 ///   If it expects at most one peer, it may be the only survivor. Only clients with NodeChoice::avoids_isolated leave
@@ -36,8 +35,8 @@ namespace muster::core {
 /// * If all its peers have ended, it sends nobody else away either. It then preserves only those leases, those with an
 ///   open port, and those of roaming clients with NodeChoice::any.
 ///
-/// Faults that recur can begin one preservation after another. So a lease that has been over for twice the longest
-/// preservation ends in any case.
+/// Faults that recur can begin one preservation after another. So a lease ends in any case after two leases, two
+/// intervals and twice the longest preservation without a renewal or a start of this node.
 ///
 /// While an instance is live, its slot has a timer or is preserved. Terms are counted in running time.
 class Leases {
@@ -84,7 +83,7 @@ class Leases {
   /// `evict` has all leases that ended.
   SelfPreservation::Progress pass_time();
   /// Call it when a node that was silent renews its leases again.
-  void home_is_back() { next_home_check_ = Monotonic{0}; }
+  void home_is_back() { next_review_ = Monotonic{0}; }
   /// Sends what has changed to the other nodes.
   void send();
   /// Call it when another node forwards renewals.
@@ -116,7 +115,7 @@ class Leases {
   Records& records_;
   SelfPreservation self_preservation_;
   LeaseStates states_;
-  Monotonic next_home_check_{0};
+  Monotonic next_review_{0};
   /// Renewals to forward, by home node, with the running time of each.
   std::map<model::Origin, std::vector<std::pair<Key, Monotonic>>> to_forward_;
 };

@@ -228,7 +228,7 @@ Scope* SelfPreservation::failing_scope_of(const Slot& slot) const {
 
 /// `scope` is the home node or the service of the instance.
 bool SelfPreservation::is_kept_by_open_port(const Slot& slot, const Scope& scope) const {
-  if (!slot.has_open_port() || is_unreachable(slot.entry->record) || is_of_copy(slot.scopes)) return false;
+  if (!slot.port_speaks_for_it() || is_unreachable(slot.entry->record) || is_of_copy(slot.scopes)) return false;
   if (scope.kind != ScopeKind::service) return scope.silent || may_wait_for_home(slot);
   const Service& service = *slot.service;
   const std::size_t overdue = service.lease_states.size();
@@ -389,8 +389,8 @@ std::vector<Preservation> SelfPreservation::preservations(Monotonic now, WallMs 
 }
 
 bool may_wait_for_home(const Slot& slot) {
-  return slot.scopes.node_choice == NodeChoice::sticky && slot.has_open_port() && !is_unreachable(slot.entry->record) &&
-         !is_of_copy(slot.scopes);
+  return slot.scopes.node_choice == NodeChoice::sticky && slot.port_speaks_for_it() &&
+         !is_unreachable(slot.entry->record) && !is_of_copy(slot.scopes);
 }
 
 std::string subnet_of(std::string_view address) {

@@ -169,7 +169,7 @@ Result Commands::renew(const Renew& command) {
   ++counts_.renewals;
   slot->renewed_once = true;
   if (is_gateway(caller_) || slot->via_gateway) registrations_.note_gateway(*slot, caller_);
-  if (slot->has_shared_port && is_checked(slot->entry->record) && !is_gateway(caller_)) successors_.heard_from(*slot);
+  if (slot->may_share_port && is_checked(slot->entry->record) && !is_gateway(caller_)) successors_.heard_from(*slot);
   crashes_.renewed(*slot, caller_, /*registered=*/false);
   const bool was_home = leases_.is_home(*slot);
   leases_.renew(*slot);

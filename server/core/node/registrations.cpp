@@ -139,7 +139,8 @@ void Registrations::repeat_checked(const Register& command, Slot& slot, const Ca
   records_.replace_quietly(slot, std::move(record));
 }
 
-/// Adds what succession.hpp needs to `record`, which is about to replace the slot's record with a new registration.
+/// Adds what successor_rules.hpp needs to `record`, which is about to replace the slot's record with a new
+/// registration.
 void Registrations::note_for_succession(Record& record, const Slot& slot, const Caller* caller) const {
   const Record& before = slot.entry->record;
   const Version& version = record.registration->version;
@@ -148,10 +149,10 @@ void Registrations::note_for_succession(Record& record, const Slot& slot, const 
     const bool is_own = caller != nullptr && !is_gateway(caller) && calls_from(*caller, {address});
     if (is_own != has_own_address(record)) note_own_address(record, is_own, version);
   }
-  if (slot.live && (slot.has_successor || (is_checked(before) && has_own_address(before))))
+  if (slot.live && (slot.lease_is_succeeded || (is_checked(before) && has_own_address(before))))
     note_heard(record, time_.wall_ms(), version);
   // An eviction was not the owner's word, so a registration after it is a repeated one.
-  if (!before.registration || (!slot.live && is_cancelled(before))) return;
+  if (!before.registration || is_deregistered(before)) return;
   const Endpoints endpoints = endpoints_of(record);
   if (!records_.catalog().ports().has_others(endpoints, slot)) return;
   note_appearance(record, endpoints == endpoints_of(before) ? appeared_ms(before) : time_.wall_ms(), version);

@@ -41,7 +41,7 @@ class Records {
   Slot* find(const Key& key) const { return catalog_.find(key.service, key.id); }
   const Catalog& catalog() const { return catalog_; }
   void track(Dialect dialect) { catalog_.track(dialect); }  ///< see ContentTree::track()
-  std::optional<std::uint64_t> take_changed_endpoint() { return catalog_.ports().take_changed(); }
+  std::optional<std::uint64_t> take_changed_endpoint() { return catalog_.take_changed_endpoint(); }
   void drop_views() { catalog_.drop_views(), delta_view_.reset(); }
   const ChangeLog& log() const { return log_; }
   /// The revision of the last change of content.
@@ -73,6 +73,13 @@ class Records {
   void end_in_past(Slot& slot, Record record);
   /// Replaces a record without a change that readers see.
   void replace_quietly(Slot& slot, Record record);
+  /// Adds a note that readers do not see. `write` gets a copy of the record, and the version for the note.
+  template <class Write>
+  void note(Slot& slot, const Write& write) {
+    Record record = slot.entry->record;
+    write(record, next_version(record));
+    replace_quietly(slot, std::move(record));
+  }
   /// Calls modify() if readers see a change, and otherwise replace_quietly(). Precondition: the instance stays live.
   void write(Slot& slot, Record record, Cause cause) {
     if (same_content(slot.entry->record, record))

@@ -51,7 +51,7 @@ std::uint64_t as_noted_number(WallMs time_ms) {
   return static_cast<std::uint64_t>(std::max<WallMs>(time_ms, 0));
 }
 
-/// It makes the note void when the instance moves.
+/// The note stores this hash, so that it stops matching when the instance changes its address.
 std::uint32_t short_hash_of_address(const Record& record) {
   const std::string_view address = model::addresses_in(*record.registration->payload).address;
   return static_cast<std::uint32_t>(XXH3_64bits(address.data(), address.size()));

@@ -31,7 +31,8 @@ struct Failure {
   WallMs began_ms = 0;
   WallMs ended_ms = 0;  ///< 0 while it lasts
 };
-/// The last failure, unless the instance was heard after it began. A lease has one only if it has had a successor.
+/// The last failure, unless the instance was heard after it began. A lease has one only if it has had a successor, and
+/// it begins when that appeared.
 std::optional<Failure> noted_failure(const Record& record);
 void note_failure(Record& record, Failure failure, const Version& version);
 

@@ -85,6 +85,14 @@ TEST_CASE("verdict: the rows of the manual") {
   CHECK_FALSE(std::getline(manual, line));
 }
 
+TEST_CASE("verdict: a suspicion changes nothing for a check that times out") {
+  Observations seen{.proof = Proof::check, .sign = GENERATE(Sign::late, Sign::missing), .port = Port::silent};
+  const FailOpen service = GENERATE(FailOpen::no, FailOpen::none_serves);
+  const Verdict without = verdict_on(seen, service);
+  seen.suspicion = Suspicion::hides;
+  CHECK(verdict_on(seen, service) == without);
+}
+
 TEST_CASE("verdict: an instance that a refusal hid does not return when none serves") {
   CHECK(
       verdict_on({.sign = Sign::missing, .port = Port::refused, .hidden_earlier = true}, FailOpen::none_serves).hidden);

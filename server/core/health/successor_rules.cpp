@@ -1,4 +1,4 @@
-#include "server/core/health/succession.hpp"
+#include "server/core/health/successor_rules.hpp"
 
 #include <algorithm>
 #include <optional>
