@@ -20,6 +20,7 @@ std::string reason_text(const Document& instance, const Document& why) {
     return joined({"its TTL ran out, had no pass yet, or was reported as failed", since}, " ");
   if (cause.is("reported")) return joined({"it reported", instance["reported_status"].text(), since}, " ");
   if (cause.is("check_pending")) return "its check has had no result yet";
+  if (cause.is("suspected")) return "it may be dead: a newer instance has its address and port, and the same check";
   if (cause.is("late") && instance["check"])
     return joined({"its check fails: it stopped getting responses", since}, " ");
   if (cause.is("unreachable")) {

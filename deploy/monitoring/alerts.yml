@@ -134,7 +134,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Another instance may have taken the address of {{ $labels.service }}."
-          description: "`muster why {{ $labels.service }}` names both. If the older instance still runs there, register it again. Otherwise deregister it."
+          description: "See `muster instances {{ $labels.service }}` and `muster why {{ $labels.service }}`. If the older instance is dead, deregister it. If it still runs, register it again."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-does-another-instance-hide-mine'
 
       - alert: MusterInstancesPreserved

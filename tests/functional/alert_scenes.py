@@ -88,8 +88,8 @@ def health_pages(hanging):
             server.shutdown()
 
 
-def check_is_up(node, service, name):
-    assert node.get(path(service, name)).json()["status"] == "UP"
+def check_passes(node, service, name):
+    assert node.get(path(service, name)).json()["lease"]["evidence"] == "check_passed"
 
 
 def of_failing_checks():
@@ -99,7 +99,7 @@ def of_failing_checks():
         def add(service, name, port, page=None):
             register(node, service, name, address="127.0.0.1", port=port, lease=None,
                      check={"kind": "http", "path": f"/{page or name}", "interval_s": 1, "timeout_s": 1})
-            musterd.eventually(SECONDS, lambda: check_is_up(node, service, name))
+            musterd.eventually(SECONDS, lambda: check_passes(node, service, name))
 
         for name in ("w1", "w2", "w3"):
             add("web", name, shared_port)
@@ -110,9 +110,9 @@ def of_failing_checks():
         hanging.clear()
         add("billing", "b1", own_port, page="o1")
         add("orders", "healthy", shared_port)
-        musterd.eventually(SECONDS, lambda: check_is_up(node, "orders", "o1"))
+        musterd.eventually(SECONDS, lambda: check_passes(node, "orders", "o1"))
         yield Scene(node, ["MusterAddressTaken", "may have taken the address of orders",
-                           "billing b1 is at the port of orders o1"])
+                           "orders o1 (by billing b1)"])
 
 
 def of_a_full_node():

@@ -88,6 +88,8 @@ std::vector<std::string> plan_registrations(Session& session, std::vector<Docume
     } else if (!fields.empty()) {
       batch.instances.push_back(
           row.with("action", "update").with("before", "another " + first_of({fields.begin(), fields.end()})));
+    } else if (plan["suspected"]) {
+      batch.instances.push_back(row.with("action", "update").with("before", "suspected of having lost its address"));
     } else {
       batch.kept.push_back(row.with("before", "the same"));
       batch.as_wanted.push_back(row);
@@ -149,7 +151,8 @@ Command apply_command() {
           .description =
               "FILE has a JSON array of registrations, each with a service, an id, an address or host_name, and a "
               "check. A node first judges all of them, without resolving names. Then those that differ are written, "
-              "and the first failure ends the command. Drains and changed weights stay. "
+              "and those whose address the nodes suspect another instance to have taken. The first failure ends the "
+              "command. Drains and changed weights stay. "
               "Without --owner, entries keep their owner, and --prune spares all that have one. "
               "It always spares those of Nacos's and Consul's APIs.",
           .parameters = {{.name = "FILE", .help = "The file, or - for standard input", .required = true},

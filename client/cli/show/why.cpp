@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "client/cli/absent_overrides.hpp"
 #include "client/cli/output.hpp"
 #include "client/cli/sentences.hpp"
@@ -45,6 +47,11 @@ void add_state(Table& table, const Document& instance) {
   }
   if (lease["evidence"]) table.add({"Reason", lease["evidence"].text() + ": " + lease["reason"].text()});
   if (lease["successor"]) table.add({"Successor", name_of(lease["successor"])});
+  if (std::ranges::any_of(instance["why"].items(), [](const Document& why) { return why["cause"].is("suspected"); })) {
+    if (!lease["successor"]) table.add({"Successor", "an instance of a service that this token may not read"});
+    table.add({"Cure", "if " + instance["id"].text() + " is dead, deregister it with `muster cancel " +
+                           name_of(instance) + "`; if it still runs, register it again"});
+  }
   table.add({"Registered", time_since(instance["registered_at"]) + ", through the " + api_of(instance) + " API"});
   for (const auto& [key, change] : instance["metadata_overrides"].members()) {
     table.add({"Override", key + " was " + (change["value"] ? "set to " + change["value"].text() : "removed") + ", " +
@@ -89,23 +96,11 @@ void print_why(const Document& found, const std::string& service, const std::str
   }
 }
 
-/// An instance whose address another one may have taken can look healthy, so only the alerts tell of it.
-std::string suspected_id(Session& session, const std::string& service) {
-  const auto response = session.admin().request({.path = "/v1/alerts", .node = session.node()});
-  if (!response) return {};
-  for (const Document& alert : Document::parse(response->body)["alerts"].items())
-    for (const Document& one : alert["instances"].items())
-      if (one["service"].is(service)) return one["id"].text();
-  return {};
-}
-
 /// The instance that is worst off, or else the last that has left.
 std::string id_to_explain(Session& session, const std::string& service) {
   const Document page =
       session.read(session.admin().instances({{"service", service}, {"order", "health"}, {"limit", "1"}}));
   if (const auto rows = page["instances"].items(); !rows.empty()) {
-    if (!rows.front()["health"].is("failing"))
-      if (std::string id = suspected_id(session, rows.front()["service"].text()); !id.empty()) return id;
     if (page["total"].number() > 1)
       note("of " + counted(page["total"].number(), "instance") +
            ", none is worse off than this; `muster instances` lists all");

@@ -53,8 +53,8 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
      "If `muster instances NAME` lists live ones as DOWN, let the nodes through the firewall. Deregister the dead "
      "ones."},
     {"MusterAddressTaken", false, "why-does-another-instance-hide-mine",
-     "`muster why NAME` names both. If the older instance still runs there, register it again. Otherwise deregister "
-     "it."},
+     "See `muster instances NAME` and `muster why NAME`. If the older instance is dead, deregister it. If it still "
+     "runs, register it again."},
     {"MusterServiceDown", true, "why-has-a-service-no-instance-up",
      "`muster why NAME` has the cause. After a failed deployment, roll it back. If the service is gone for good, "
      "run `muster retire NAME`."},
@@ -69,8 +69,6 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
      "If that server is switched off, remove it from eureka.peers, and send SIGHUP."},
 });
 
-constexpr std::size_t alert_instances_max = 100;
-
 struct Alert {
   std::string name;
   std::string node;  ///< empty unless it is about one
@@ -80,7 +78,6 @@ struct Alert {
   bool lacks_link = false;       ///< it is also why MusterLinkMissing fires
   std::string subject = {};      ///< the one service or absent node that it is about
   std::string_view advice = {};  ///< in place of that of its rule
-  std::vector<model::Key> instances = {};
 };
 
 /// Past the end for an alert of a later release.
@@ -191,13 +188,10 @@ void add_troubled_services(const core::TroubledServices& troubled, std::vector<A
   add("MusterAddressTaken", "Another instance may have taken the address of ", troubled.address_taken);
   if (troubled.suspected.empty()) return;
   std::vector<std::string> pairs;
-  for (const auto& [key, successor] : troubled.suspected) {
-    if (pairs.size() == alert_instances_max) break;
-    out.back().instances.push_back(key);
-    pairs.push_back((successor.id.empty() ? "a newer instance" : name_of_instance(successor)) + " is at the port of " +
-                    name_of_instance(key));
-  }
-  out.back().detail = some_names(pairs);
+  for (const auto& [key, successor] : troubled.suspected)
+    pairs.push_back(name_of_instance(key) + " (by " +
+                    (successor.id.empty() ? "another service" : name_of_instance(successor)) + ")");
+  out.back().detail = "possibly replaced: " + some_names(pairs, 3);
 }
 
 void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
@@ -228,12 +222,6 @@ void write_alert(v1::JsonWriter& out, const Alert& alert) {
   out.boolean("node_absent", !alert.node.empty() && alert.subject == alert.node);
   out.text_or_null("advice",
                    advice_about(std::string(alert.advice.empty() ? rule.advice : alert.advice), alert.subject));
-  if (!alert.instances.empty()) {
-    out.key("instances").open_array();
-    for (const model::Key& key : alert.instances)
-      out.open_object().text("service", key.service).text("id", key.id).close_object();
-    out.close_array();
-  }
   out.text_or_null("section", rule.section).close_object();
 }
 

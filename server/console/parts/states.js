@@ -16,6 +16,7 @@ export const LOOKS = {
   unreachable: { tone: 'bad', icon: 'unreachable', word: 'Unreachable' },
   late: { tone: 'warn', icon: 'late', word: 'Late' },
   check_fails: { tone: 'bad', icon: 'late', word: 'Check fails' },
+  suspected: { tone: 'warn', icon: 'warning', word: 'Suspected' },
   preserved: { tone: 'warn', icon: 'preserved', word: 'Preserved' },
   down: { tone: 'bad', icon: 'down', word: 'None up' },
   gone: { tone: 'bad', icon: 'gone', word: 'Gone' },
@@ -30,6 +31,7 @@ export function lookOf(instance) {
   const { status, lease } = instance;
   if (status === 'OUT_OF_SERVICE' && instance.override?.value === status) return LOOKS.drained;
   if (instance.unreachable) return LOOKS.unreachable;
+  if (status === 'UP' && instance.why.some(({ cause }) => cause === 'suspected')) return LOOKS.suspected;
   if (instance.check && status === 'UP' && lease.state !== 'ok') return LOOKS.check_fails;
   return (status === 'UP' && lease.state !== 'ok' ? LOOKS[lease.state] : LOOKS[status]) ?? LOOKS.UNKNOWN;
 }
@@ -71,6 +73,9 @@ export function whySentence(instance, { cause, since, by }) {
         stopped(instance.unreachable?.reason ?? 'no reason given')];
     case 'check_pending':
       return ['Its check has had no result yet.'];
+    case 'suspected':
+      return ['It may be dead: a newer instance has its address and port, and the same check. ',
+        'If it is dead, deregister it. If it still runs, register it again.'];
     case 'late':
       if (instance.check) return ['Its check fails: it has had no response', from, '.'];
       return ['Its heartbeat is overdue', from, ` at ${node}, which expects one every ${interval}.`];

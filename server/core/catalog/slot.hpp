@@ -108,7 +108,7 @@ struct PortEvidence {
   Port port = Port::unknown;        ///< since the lease has been overdue
   bool failed : 1 = false;          ///< the last probe did
   bool by_peer : 1 = false;         ///< a peer has found it open, which counts until the next probe is due
-  bool expired : 1 = false;         ///< the lease was preserved, even if it has one more term now
+  bool expired : 1 = false;         ///< the lease has run out, even if it has more time now
   bool probing : 1 = false;         ///< a probe waits or runs
   bool second_port : 1 = false;     ///< as in PortState
   bool own_address : 1 = false;     ///< as in PortState

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
-#include <utility>
 
 #include "proto/model/sorting.hpp"
 #include "server/core/health/checks.hpp"
@@ -111,7 +110,7 @@ void Checks::on_pass(State& state) {
   const bool moves =
       state.target.check.resolve && new_address && model::may_check(*new_address, settings_.checks.allow);
   note_failure_ended(state);
-  if (state.suspicion == Suspicion::hides && !moves) return on_pass_while_hidden(state);
+  if (state.slot->entry->suspicion == Suspicion::hides && !moves) return on_pass_while_hidden(state);
   set_silent(state, std::nullopt);
   note_silence_in_record(state, false);
   const Record& before = state.slot->entry->record;
@@ -137,9 +136,11 @@ void Checks::on_pass_while_hidden(State& state) {
   record(state, std::move(changed), Cause::unreachable);
 }
 
-void Checks::set_suspicion(const Slot& slot, Suspicion suspicion) {
+void Checks::set_suspicion(Slot& slot, Suspicion suspicion) {
+  if (slot.entry->suspicion == suspicion) return;
   State& state = *by_slot_.at(&slot);
-  const bool did_hide = std::exchange(state.suspicion, suspicion) == Suspicion::hides;
+  const bool did_hide = slot.entry->suspicion == Suspicion::hides;
+  records_.set_suspicion(slot, suspicion);
   if (did_hide == (suspicion == Suspicion::hides)) return;
   hurry(slot);
   // The instance may be the last of its service, so it does not wait for further passes.
@@ -244,7 +245,7 @@ void Checks::record(State& state, Record record, Cause cause) {
 }
 
 void Checks::set_last(State& state, LastCheck last) {
-  if (last.result.passed() && state.suspicion == Suspicion::hides) {
+  if (last.result.passed() && state.slot->entry->suspicion == Suspicion::hides) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
     state.slot->renewed_ms = last.at_ms;

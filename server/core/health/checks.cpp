@@ -107,7 +107,7 @@ void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message)
         note_report(key, place->second, note.target, peer.node, note.round == peer::direct_report);
     } else if (state != nullptr) {
       set_last(*state, {note.result, time_.wall_ms(), note.node, note.witness});
-      if (note.result.passed() && state->suspicion != Suspicion::hides) set_silent(*state, std::nullopt);
+      if (note.result.passed() && state->slot->entry->suspicion != Suspicion::hides) set_silent(*state, std::nullopt);
       if (note.silent_s == 0) continue;
       // The sender may have just started, or have been cut off from the instance.
       const Monotonic told = std::max(time_.running() - std::chrono::seconds(note.silent_s - 1), state->responded_at);

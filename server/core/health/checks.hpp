@@ -89,8 +89,7 @@ class Checks {
   void hurry(const Slot& slot);
   /// Call it after PortEvidence::hidden_earlier was set.
   void found_dead(Slot& slot);
-  Suspicion suspicion(const Slot& slot) const { return state_of(slot).suspicion; }
-  void set_suspicion(const Slot& slot, Suspicion suspicion);
+  void set_suspicion(Slot& slot, Suspicion suspicion);
   Monotonic interval(const Slot& slot) const;
   /// Whether this node knows of a pass in the time for which the node that made this removal saw only failures, or
   /// since.
@@ -133,7 +132,6 @@ class Checks {
     Monotonic responded_at = never;  ///< the last pass that this node knows of
     bool silence_confirmed = false;  ///< otherwise this node may be blind, and tells no peer of it
     LastCheck last;
-    Suspicion suspicion = Suspicion::none;
     bool is_hurried = false;  ///< the next round follows at once on the one that runs
     unsigned failures = 0;    ///< rounds in a row, at this node
     unsigned passes = 0;

@@ -32,8 +32,7 @@ bool awaits_probe(const Slot& slot) {
 Observations Liveness::observe(const Slot& slot) const {
   Observations out = is_checked(slot.entry->record) ? checks_.observe(slot) : observe_lease(slot);
   out.port = slot.evidence.port;
-  if (is_checked(slot.entry->record)) out.suspicion = checks_.suspicion(slot);
-  if (slot.lease_is_succeeded) out.suspicion = Suspicion::hides;
+  out.suspicion = slot.lease_is_succeeded ? Suspicion::hides : slot.entry->suspicion;
   out.hidden_earlier = slot.evidence.hidden_earlier;
   if (out.sign == Sign::missing && !settings_.self_preservation.enabled) out.sign = Sign::late;
   return out;
@@ -43,7 +42,8 @@ Observations Liveness::observe_lease(const Slot& slot) const {
   if (is_unreachable(slot.entry->record)) return {.sign = Sign::failed};
   if (slot.lease == LeaseState::ok) return {.sign = Sign::on_time};
   if (is_missing(slot)) return {.sign = Sign::missing};
-  return {.sign = slot.lease == LeaseState::late ? Sign::late : Sign::expired};
+  const bool is_in_grace = slot.had_grace && slot.evidence.port == Port::open;
+  return {.sign = slot.lease == LeaseState::late && !is_in_grace ? Sign::late : Sign::expired};
 }
 
 Monotonic Liveness::unheard_for(const Slot& slot) const {

@@ -43,6 +43,7 @@ void Successors::examine(const std::vector<Slot*>& at_one_port) {
   WallMs newest_ms = 0;
   for (Slot* slot : at_one_port) {
     if (at_one_port.size() > 1) write_own_address(*slot);
+    if (has_old_successors(slot->entry->record)) records_.note(*slot, end_old_successors);
     if (has_own_address(slot->entry->record)) newest_ms = std::max(newest_ms, appeared_ms(slot->entry->record));
   }
   for (const Slot* slot : at_one_port) {
@@ -140,7 +141,7 @@ void Successors::review_suspected(SuccessorsByInstance& of_one_service) {
 }
 
 void Successors::heard_from(Slot& slot) {
-  if (checks_.suspicion(slot) == Suspicion::none) return;
+  if (slot.entry->suspicion == Suspicion::none) return;
   records_.note(slot, [&](Record& changed, const Version& version) { note_heard(changed, time_.wall_ms(), version); });
 }
 
@@ -173,7 +174,6 @@ void Successors::add_troubled_services(TroubledServices& out) const {
       if (slot == nullptr || successor == nullptr) continue;
       names.insert(service);
       out.suspected.push_back({slot->key(), successor->key()});
-      break;
     }
   }
   for (const Slot* slot : catalog.overdue())

@@ -20,9 +20,6 @@ enum class Sign : std::uint8_t {
   failed,   ///< the nodes have recorded a crash, or the failure of a check
 };
 
-/// What follows if another instance seems to have taken the address and port. See successors.hpp.
-enum class Suspicion : std::uint8_t { none, warns, hides };
-
 /// What a node knows about one instance.
 struct Observations {
   Proof proof = Proof::lease;

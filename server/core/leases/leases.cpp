@@ -132,6 +132,7 @@ bool Leases::has_expired(Slot& slot) {
     if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) {
       states_.set(slot, LeaseState::preserved);
     } else if (may_wait_for_home(slot) && !settings_.lease.doubled && !std::exchange(slot.had_grace, true)) {
+      slot.evidence.expired = true;
       slot.extended += 2 * seconds(slot.entry->record.registration->lease.interval_s);
       schedule(slot);
     } else {

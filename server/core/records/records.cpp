@@ -75,6 +75,12 @@ void Records::presume_dead(Slot& slot, bool dead) {
   change.at_ms = time_.wall_ms();
 }
 
+void Records::set_suspicion(Slot& slot, Suspicion suspicion) {
+  auto entry = std::make_shared<Entry>(*slot.entry);
+  entry->suspicion = suspicion;
+  catalog_.replace(slot, std::move(entry), /*live=*/true);
+}
+
 void Records::publish(Slot& slot, Record record, Times times, Cause cause, Action action, std::uint32_t presumed_dead_s,
                       bool past) {
   auto entry = std::make_shared<Entry>();
@@ -86,6 +92,7 @@ void Records::publish(Slot& slot, Record record, Times times, Cause cause, Actio
   entry->presumed_dead_s = presumed_dead_s;
   entry->visible = entry->presumed_dead() ? Status::down : visible_status(entry->record);
   const bool live = action != Action::deleted;
+  if (live && is_checked(entry->record)) entry->suspicion = slot.entry->suspicion;
 
   EntryPtr earlier = slot.live ? slot.entry : nullptr;
   const std::size_t services = catalog_.live_services();

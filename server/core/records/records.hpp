@@ -91,6 +91,8 @@ class Records {
   void set_lease_state(Slot& slot, LeaseState state);
   /// Shows an instance that is UP as DOWN, or ends that. The record stays as it is. Precondition: its lease is overdue.
   void presume_dead(Slot& slot, bool dead);
+  /// Precondition: the instance is live and checked.
+  void set_suspicion(Slot& slot, Suspicion suspicion);
   /// Whether a service has lost its last instance that is UP while others are presumed dead, since the last call.
   bool take_emptied() { return std::exchange(emptied_, false); }
 

@@ -37,12 +37,8 @@ constexpr std::array<EvidenceWords, 17> evidence_words{{
      "its check gets no response; but too few other instances are left, so the service fails open: it keeps its status "
      "for "
      "self_preservation.preserve_max_infrastructure_s"},
-    {"check_passed",
-     "its check passes, but perhaps at another instance, which has registered at its address and port after it failed. "
-     "If it still runs there, register it again; otherwise deregister it"},
-    {"succeeded",
-     "another instance has registered at its address and port after it failed, so checks.hide_succeeded hides it. If "
-     "it still runs there, register it again; otherwise deregister it"},
+    {"check_passed", "its check passes, but a newer instance at its address and port may be the one that responds"},
+    {"succeeded", "checks.hide_succeeded hides it, because a newer instance may be the one that passes its check"},
     {"not_checked", "it has neither a lease nor a check, so it keeps its status until it is deregistered"},
 }};
 static_assert(evidence_words.size() == static_cast<std::size_t>(Evidence::not_checked) + 1);

@@ -32,6 +32,9 @@ enum class Evidence : std::uint8_t {
   not_checked,
 };
 
+/// What follows if another instance seems to have taken the address and port. See successors.hpp.
+enum class Suspicion : std::uint8_t { none, warns, hides };
+
 /// The name in the API.
 std::string_view to_string(Evidence evidence);
 /// A sentence for operators.
@@ -49,7 +52,7 @@ struct TroubledServices {
   std::vector<std::string> checks_time_out;  ///< most instances that are UP have a check without a response
   std::vector<std::string> mostly_silent;    ///< silence hides more instances than are UP
   std::vector<std::string> address_taken;    ///< a checked instance has a successor; or a lease has, and none is UP
-  std::vector<SuspectedInstance> suspected;  ///< one such checked instance of each service
+  std::vector<SuspectedInstance> suspected;  ///< those checked instances
 };
 
 }  // namespace muster::core

@@ -11,6 +11,7 @@
 
 #include <boost/container/static_vector.hpp>
 
+#include "server/core/values/checked_record.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::core {
@@ -22,6 +23,7 @@ constexpr std::string_view appearance_extension = "appeared";
 constexpr std::string_view heard_extension = "heard";
 constexpr std::string_view failure_extension = "failure";  ///< its beginning and its end
 constexpr std::string_view silence_extension = "silent";
+constexpr std::string_view old_successors_extension = "successors";
 
 using NotedNumbers = boost::container::static_vector<std::uint64_t, 2>;
 
@@ -106,6 +108,14 @@ std::optional<Failure> noted_failure(const Record& record) {
 void note_failure(Record& record, Failure failure, const Version& version) {
   write_numbers(record, failure_extension, {as_noted_number(failure.began_ms), as_noted_number(failure.ended_ms)},
                 version);
+}
+
+bool has_old_successors(const Record& record) {
+  return is_checked(record) && !read_numbers(record, old_successors_extension).empty();
+}
+
+void end_old_successors(Record& record, const Version& version) {
+  write_numbers(record, old_successors_extension, {}, version);
 }
 
 bool has_noted_silence(const Record& record, std::uint64_t target_hash) {

@@ -9,8 +9,6 @@
 // extension of the record, whose value is a list of numbers. No note changes how a record is read, so earlier releases
 // just pass them on. Times are by the wall clock of the node that wrote them.
 //
-// The extensions `successors` and `companions` of 0.4.0 are no longer read. Their names must not be used again.
-//
 // Precondition of all functions: there is a registration.
 namespace muster::core {
 
@@ -35,6 +33,11 @@ struct Failure {
 /// it begins when that appeared.
 std::optional<Failure> noted_failure(const Record& record);
 void note_failure(Record& record, Failure failure, const Version& version);
+
+/// 0.4.0 names successors in a note, by which it may hide a live instance. Ending the note keeps that instance UP at
+/// such a node, and after a rollback. The name of its other note, `companions`, must not be used again either.
+bool has_old_successors(const Record& record);
+void end_old_successors(Record& record, const Version& version);
 
 /// Whether the instance was hidden because the check with this hash got no response, and it has not passed since.
 bool has_noted_silence(const Record& record, std::uint64_t target_hash);

@@ -43,6 +43,7 @@ struct Entry {
   Times times;
   Status visible = Status::up;
   Action action = Action::added;
+  Suspicion suspicion = Suspicion::none;  ///< of a checked instance; it is no content, and changes no revision
   /// Since when this node shows it as DOWN although the record says UP, by the wall clock; or 0. See liveness.hpp.
   std::uint32_t presumed_dead_s = 0;
 

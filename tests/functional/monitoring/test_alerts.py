@@ -2,6 +2,7 @@
 """Goal: `muster status` names the reason of each shipped alert, and an operator can end those about what is gone.
 Method: real nodes get real faults. The metrics show what Prometheus would see."""
 import contextlib
+import json
 import re
 import subprocess
 import sys
@@ -43,10 +44,24 @@ class Status(AlertTest):
 
     def test_why_tells_of_failing_checks_and_names_the_successor(self):
         with contextlib.closing(alert_scenes.of_failing_checks()) as scenes:
-            suspected = "(?s)orders o1.*Status +UP.*register it again; otherwise deregister it.*Successor +billing b1"
+            suspected = "(?s)Status +UP.*may be dead.*Successor +billing b1.*`muster cancel orders o1`"
             for (node, texts), line in zip(scenes, ("Why +its check fails", suspected), strict=True):
                 self.says(node, *texts)
                 self.assertRegex(self.muster("why", "orders", "--nodes", url(node)).stdout, line)
+
+    def test_apply_ends_a_suspicion_although_its_entry_has_not_changed(self):
+        with contextlib.closing(alert_scenes.of_failing_checks()) as scenes:
+            _, (node, texts) = next(scenes), next(scenes)
+            self.says(node, *texts)
+            entry = {"service": "orders", "id": "o1", "address": "127.0.0.1",
+                     "port": node.get("/v1/services/orders/instances/o1").json()["port"],
+                     "check": {"kind": "http", "path": "/o1", "interval_s": 1, "timeout_s": 1}}
+            file = self.enterContext(tempfile.NamedTemporaryFile("w"))
+            json.dump([entry], file)
+            file.flush()
+            self.assertIn("suspected", self.muster("apply", file.name, "--nodes", url(node)).stdout)
+            self.soon(lambda: self.assertNotIn("MusterAddressTaken", node.get("/v1/alerts").text))
+            self.assertIn("the same", self.muster("apply", file.name, "--nodes", url(node)).stdout)
 
     def test_a_service_that_is_only_preserved_is_down_until_one_renews(self):
         node = self.enterContext(musterd.Daemon())

@@ -21,6 +21,7 @@ struct InstanceFacts {
   bool drained = false;
   bool overridden = false;  ///< its status or its metadata
   bool eureka = false;      ///< it has registered through that API
+  bool suspected = false;   ///< a newer instance may have taken its address
 
   InstanceHealth health() const;
   bool operator==(const InstanceFacts&) const = default;

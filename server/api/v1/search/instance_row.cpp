@@ -6,6 +6,7 @@
 
 #include "server/api/v1/instance_document.hpp"
 #include "server/core/values/checked_record.hpp"
+#include "server/core/values/failure_notes.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
@@ -41,6 +42,8 @@ void write_causes(muster::v1::JsonWriter& out, const FoundInstance& found, const
   if (reports && !report_decides) cause("reported", core::reported_since(record), {});
   if (found.lease.state != core::LeaseState::ok)
     cause(core::to_string(found.lease.state), core::WallMs{found.lease.since_s} * 1000, home);
+  if (const auto failure = found.facts.suspected ? core::noted_failure(record) : std::nullopt)
+    cause("suspected", failure->began_ms, {});
   out.close_array();
 }
 

@@ -35,7 +35,8 @@ class InstanceSearch {
   SegmentRows matches(const core::LeasedSegment& leased, const SegmentFacts& facts) const;
   std::size_t first_row_after_cursor(const core::Segment& segment) const;
   std::size_t rank_of(const InstanceFacts& facts) const {
-    return query_.order == PageOrder::health ? static_cast<std::size_t>(facts.health()) : 0;
+    // A suspected instance may be healthy, but it needs an operator as much as a failing one.
+    return query_.order == PageOrder::health && !facts.suspected ? static_cast<std::size_t>(facts.health()) : 0;
   }
   bool has_room_for(std::size_t rank) const {
     return rank >= query_.after.rank && by_rank_[rank].size() <= query_.limit;

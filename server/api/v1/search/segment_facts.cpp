@@ -26,6 +26,7 @@ SegmentFacts::SegmentFacts(const core::Segment& segment) : segment_(segment) {
     facts.drained = override_ == core::Status::out_of_service;
     facts.overridden = override_.has_value() || document.has_metadata_overrides();
     facts.eureka = !document.payload().native;
+    facts.suspected = entry->suspicion != core::Suspicion::none;
     runs_.back().counts.add(facts);
     runs_.back().end = rows_.size();
     const auto same = std::ranges::find(alike_, facts, &Alike::facts);
