@@ -330,6 +330,7 @@ core::Settings Server::core_settings_at_start(const SavedState& saved) const {
   core::Settings out = core_settings_now();
   // A node without peers decides whether to wait for its clients before it gets the records.
   out.served_before = saved.served_before && !has_durable_instances(saved);
+  out.started_empty = empty_mark_.has_value();
   out.clock_mark = saved.clock_mark;
   out.away = saved.away;
   out.import = parts::Parts::import_at_start(configuration_.settings);

@@ -95,6 +95,7 @@ struct Settings {
   std::uint64_t clock_mark = 0;
   std::chrono::milliseconds away{0};  ///< how long the node was down, if the state of an earlier boot is restored
   bool served_before = false;         ///< an earlier boot has served, and its state is lost
+  bool started_empty = false;         ///< this boot or an earlier one did, and the node has not met its peers since
   std::chrono::seconds tombstone_retention{600};
   std::chrono::seconds change_retention{180};  ///< how long deltas contain a change, as in Eureka
   bool has_disk = false;                       ///< the node's owner executes Effects::save

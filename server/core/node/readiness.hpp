@@ -40,7 +40,7 @@ class Readiness {
   }
   void notice(Reader reader);
   /// Call it when the node has loaded a record.
-  void restored_record() { has_stored_instances_ = records_.catalog().live() > 0; }
+  void restored_record() { has_stored_instances_ = records_.catalog().live() > 0 && !settings_.started_empty; }
   /// Call it when the node has loaded a snapshot.
   void restored() {
     was_restored_ = true;

@@ -101,10 +101,12 @@ class LastCopyIsSilent(EmptyNodes):
         self.save_a_lease()
         self.soon(lambda: self.assertIn("earlier-cluster", mark(self.first).read_text()))
         self.all.together(cluster.Node.crash, self.two)
-        self.start_serving(self.first)
-        self.assertEqual((self.first.ids("orders"), self.first.get("/readyz").status), (["meanwhile"], 503))
-        self.assertNotIn(self.first.address, self.first.wait_for_log("unreachable peers.*If that is lost")[0])
+        self.first.restart(wait_ready=False)
+        self.assertEqual(self.first.get("/v1/services/orders").status, 503)
         self.start_serving(self.second, wipe=True)
+        self.soon(lambda: self.assertEqual(self.first.ids("orders"), ["meanwhile"]))
+        self.assertEqual(self.first.get("/readyz").status, 503)
+        self.assertNotIn(self.first.address, self.first.wait_for_log("unreachable peers.*If that is lost")[0])
         self.assertEqual(self.second.get("/readyz").status, 503)
 
     def test_evidence_counts_after_a_restart_too(self):

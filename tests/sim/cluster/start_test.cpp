@@ -79,6 +79,21 @@ TEST_CASE("a registration does not open an empty node that reaches no peer") {
   CHECK(fleet.listed_by_all("old") == heals);
 }
 
+TEST_CASE("a node that has started empty does not open on its own snapshot") {
+  ClusterOptions options;
+  options.settings.started_empty = true;
+  Fleet fleet(options);
+  fleet.cluster.machine(2).ask(registration("new", 1, 30, 90));
+  fleet.cluster.machine(2).save();
+  fleet.cluster.machine(2).kill();
+  fleet.cut_off(2);
+  fleet.cluster.machine(2).start();
+  fleet.cluster.run_for(20s);
+  CHECK_FALSE(fleet.cluster.machine(2).ready());
+  fleet.cluster.run_for(14s);
+  CHECK(fleet.cluster.machine(2).ready());
+}
+
 TEST_CASE("three nodes that lost their snapshots give their clients an interval to register") {
   Fleet fleet(saving());
   for (int i = 0; i < 9; ++i) fleet.tenant(std::to_string(i), static_cast<std::size_t>(i % 3));
