@@ -110,7 +110,7 @@ Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
       ports(settings, time, membership, outbox, records, leases, probes),
       checks(settings, time, membership, names, outbox, records, overrides),
       crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports),
-      liveness(settings, time, membership, records, leases, ports, checks),
+      liveness(settings, time, membership, records, leases, ports, checks, successors),
       cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects) {
   replication.connect(replica);
   anti_entropy.connect(replica);

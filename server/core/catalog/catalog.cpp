@@ -167,7 +167,9 @@ void Catalog::count_out(Slot& slot) {
 void Catalog::count_extensions(Slot& slot, bool add) {
   const Record& record = slot.entry->record;
   if (noted_obstacle(record)) add ? ++noted_obstacles_ : --noted_obstacles_;
-  slot.lease_is_succeeded = add && !is_checked(record) && noted_failure(record).has_value();
+  const auto failure = add && !is_checked(record) ? noted_failure(record) : std::nullopt;
+  slot.lease_has_failed = failure.has_value();
+  slot.lease_is_succeeded = failure && failure->ended_ms != 0;
   const std::string_view gateway = gateway_of(record);
   if (gateway.empty()) return;
   slot.via_gateway = add;
@@ -240,7 +242,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
     index_vips(*slot.service, *slot.entry, true);
     ports_.add(slot);
   }
-  if (slot.may_share_port || slot.lease_is_succeeded) ports_.mark_changed(slot);
+  if (slot.may_share_port || slot.lease_has_failed) ports_.mark_changed(slot);
   was_live ? leaves_.touch(slot) : leaves_.insert(slot);
 }
 

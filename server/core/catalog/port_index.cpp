@@ -53,19 +53,20 @@ void PortIndex::remove(Slot& slot) {
     }
     const auto shared = shared_.find(endpoint);
     shared->second.erase(&slot);
-    if (shared->second.size() == instances_max) changed_.insert(endpoint);  // at() shows it again
+    if (shared->second.size() == instances_max || shared->second.size() == neighbours_max)
+      changed_.insert(endpoint);  // it is within a limit again
     if (shared->second.size() > 1) continue;
     place->second = *shared->second.begin();
     shared_.erase(shared);
   }
 }
 
-std::vector<Slot*> PortIndex::at(std::uint64_t endpoint) const {
+std::vector<Slot*> PortIndex::at(std::uint64_t endpoint, std::size_t count_max) const {
   const auto place = single_.find(endpoint);
   if (place == single_.end()) return {};
   if (place->second != nullptr) return {place->second};
   const auto& slots = shared_.at(endpoint);
-  if (slots.size() > instances_max) return {};
+  if (slots.size() > count_max) return {};
   std::vector<Slot*> out(slots.begin(), slots.end());
   model::stable_sort(out, {}, &Slot::key_hash);
   return out;
@@ -75,7 +76,7 @@ std::vector<Slot*> PortIndex::neighbours_of(const Slot& slot) const {
   std::vector<Slot*> out;
   if (!slot.may_share_port) return out;
   for (const std::uint64_t endpoint : endpoints_of(slot.entry->record))
-    for (Slot* other : at(endpoint))
+    for (Slot* other : at(endpoint, neighbours_max))
       if (other != &slot) out.push_back(other);
   return out;
 }

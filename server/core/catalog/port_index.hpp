@@ -23,15 +23,16 @@ bool share_endpoint(const Endpoints& a, const Endpoints& b);
 /// Finds the live instances by their address and port.
 class PortIndex {
  public:
-  /// at() returns nothing for an endpoint with more instances, which limits the work for each.
-  static constexpr std::size_t instances_max = 256;
+  /// at() and neighbours_of() leave out an endpoint with more instances than these. The second limit is lower, since
+  /// its callers ask for each instance.
+  static constexpr std::size_t instances_max = 2'000, neighbours_max = 256;
 
   /// Both read the slot's present record.
   void add(Slot& slot);
   void remove(Slot& slot);
 
   /// The instances at an endpoint, ordered by Slot::key_hash.
-  std::vector<Slot*> at(std::uint64_t endpoint) const;
+  std::vector<Slot*> at(std::uint64_t endpoint, std::size_t count_max = instances_max) const;
   /// The other instances at the endpoints of this one.
   std::vector<Slot*> neighbours_of(const Slot& slot) const;
   /// Whether an instance other than this one is at one of these endpoints.

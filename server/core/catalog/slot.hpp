@@ -112,13 +112,12 @@ struct PortEvidence {
   bool probing : 1 = false;         ///< a probe waits or runs
   bool second_port : 1 = false;     ///< as in PortState
   bool own_address : 1 = false;     ///< as in PortState
-  bool was_closed : 1 = false;      ///< at some time since the lease has been overdue
   bool hidden_earlier : 1 = false;  ///< see Observations
 
   bool closed() const { return port == Port::silent || port == Port::refused; }
   /// Call it when the lease is no longer overdue.
   void forget_results() {
-    next_probe_s = 0, port = Port::unknown, failed = by_peer = expired = was_closed = hidden_earlier = false;
+    next_probe_s = 0, port = Port::unknown, failed = by_peer = expired = hidden_earlier = false;
     if (contact == Contact::made_by_peer) contact = Contact::none;
   }
 };
@@ -156,7 +155,8 @@ struct Slot : TimerHook {
   bool archived = false;            ///< see Tombstones
   bool had_grace = false;           ///< since the last renewal, the lease has got two more intervals
   bool may_share_port = false;      ///< it is live, and another instance has had its address and port meanwhile
-  bool lease_is_succeeded = false;  ///< it is live, and its lease is noted as failed: see successors.hpp
+  bool lease_has_failed = false;    ///< it is live, and has a lease and a noted_failure()
+  bool lease_is_succeeded = false;  ///< and that names a successor: see successors.hpp
   std::uint32_t full_state = 0;     ///< the number of the last full state of a peer that contained it
   std::uint64_t change = 0;         ///< revision of the last change
   std::uint64_t key_hash = 0;       ///< the position in the content tree while the instance is live

@@ -144,6 +144,7 @@ Monotonic Liveness::watch(Slot& slot, bool at_once) {
 }
 
 void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
+  if (!is_checked(slot.entry->record)) successors_.judge_lease(slot);
   const Observations seen = observe(slot);
   const bool hidden = would_be_up(slot) && verdict_on(seen, fail_open).hidden;
   records_.presume_dead(slot, hidden);

@@ -5,6 +5,7 @@
 
 #include "server/core/health/checks.hpp"
 #include "server/core/health/port_watch.hpp"
+#include "server/core/health/successors.hpp"
 #include "server/core/health/verdict.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/values/evidence.hpp"
@@ -25,14 +26,15 @@ class Liveness {
  public:
   /// The references must outlive this object. `settings` may change.
   Liveness(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
-           Leases& leases, PortWatch& ports, Checks& checks)
+           Leases& leases, PortWatch& ports, Checks& checks, Successors& successors)
       : settings_(settings),
         time_(time),
         membership_(membership),
         records_(records),
         leases_(leases),
         ports_(ports),
-        checks_(checks) {}
+        checks_(checks),
+        successors_(successors) {}
 
   void pass_time() {
     if (time_.running() >= next_review_) review();
@@ -71,6 +73,7 @@ class Liveness {
   Leases& leases_;
   PortWatch& ports_;
   Checks& checks_;
+  Successors& successors_;
   Shortage registry_shortage_;
   Monotonic last_review_{0};
   Monotonic next_review_{0};

@@ -130,7 +130,6 @@ void PortWatch::note(Slot& slot, ProbeResult result) {
   // Silence says nothing new about a port that has refused.
   const bool refused = result == ProbeResult::refused || evidence.port == Port::refused;
   if (confirmed) evidence.port = open ? Port::open : refused ? Port::refused : Port::silent;
-  if (evidence.closed()) evidence.was_closed = true;
   if (slot.port_speaks_for_it()) evidence.hidden_earlier = false;
   evidence.next_probe_s = now_s + (confirmed ? probe_period_s(slot) : 1);
   if (open && membership_.any_linked()) to_tell_[slot.key()] = true;

@@ -1,6 +1,7 @@
 #include "server/core/health/successors.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <iterator>
 #include <set>
@@ -28,10 +29,10 @@ void Successors::pass_time() {
   }
   if (time_.running() < next_review_) return;
   next_review_ = time_.running() + pause_per_unheard_lease * static_cast<int>(unheard_.size());
-  std::erase_if(unheard_, [&](const auto& item) {
-    Slot* slot = catalog.find_live(item.first);
-    return slot == nullptr || !review_lease(*slot, item.second);
-  });
+  for (auto place = unheard_.begin(); place != unheard_.end();) {
+    Slot* slot = catalog.find_live(place->first);
+    place = slot != nullptr && review_lease(*slot, place->second) ? std::next(place) : unheard_.erase(place);
+  }
   for (auto place = suspected_.begin(); place != suspected_.end();) {
     review_suspected(place->second);
     next_review_ += pause_per_suspected_instance * static_cast<int>(place->second.size());
@@ -53,8 +54,9 @@ void Successors::examine(const std::vector<Slot*>& at_one_port) {
       const bool may_have_successor = failure && newest_ms >= failure->began_ms;
       if (const Slot* successor = may_have_successor ? find_successor(records_.catalog().ports(), *slot) : nullptr)
         suspected_[*slot->service->name][slot->key_hash] = successor->key_hash;
-    } else if (failure || (has_own_address(record) && newest_ms > last_heard_ms(record))) {
-      await_heartbeat(*slot, std::max(newest_ms, failure ? failure->began_ms : 0));
+    } else if (const bool has_newcomer = has_own_address(record) && newest_ms > last_heard_ms(record);
+               has_newcomer || failure) {
+      await_heartbeat(*slot, has_newcomer ? newest_ms : 0, failure ? failure->began_ms : 0);
     }
   }
 }
@@ -62,50 +64,76 @@ void Successors::examine(const std::vector<Slot*>& at_one_port) {
 /// The home node has seen where the instance calls from, and has told the others with the permission to probe it.
 void Successors::write_own_address(Slot& slot) {
   const Record& before = slot.entry->record;
-  if (is_checked(before) || !(slot.port.own_address || slot.evidence.own_address) || has_own_address(before) ||
-      membership_.linked(before.home.node))
-    return;
+  if (is_checked(before) || !(slot.port.own_address || slot.evidence.own_address) || has_own_address(before)) return;
   records_.note(slot, [&](Record& changed, const Version& version) { note_own_address(changed, true, version); });
 }
 
 // --- leases
 
-void Successors::await_heartbeat(const Slot& slot, WallMs appeared_ms) {
-  Newcomer& newcomer = unheard_[slot.key_hash];
-  if (appeared_ms > newcomer.appeared_ms) newcomer = {appeared_ms, time_.monotonic()};
+void Successors::await_heartbeat(const Slot& slot, WallMs newcomer_ms, WallMs failed_ms) {
+  Unheard& unheard = unheard_[slot.key_hash];
+  newcomer_ms = std::max(newcomer_ms, unheard.newcomer_ms);
+  if (std::max(newcomer_ms, failed_ms) > unheard.since_ms)
+    unheard = {std::max(newcomer_ms, failed_ms), 0, time_.monotonic(), time_.running()};
+  unheard.newcomer_ms = newcomer_ms;
 }
 
-/// Returns false once the record shows a heartbeat after the newcomer.
-bool Successors::review_lease(Slot& slot, const Newcomer& newcomer) {
-  const Record& record = slot.entry->record;
-  if (is_checked(record) || last_heard_ms(record) >= newcomer.appeared_ms) return false;
-  // The second comparison holds even if the newcomer's node has a clock that is ahead.
-  const WallMs renewed_ms = time_.wall_ms() - (time_.monotonic() - slot.renewed_here).count() / 1000;
-  if (leases_.is_home(slot) && (renewed_ms >= newcomer.appeared_ms || slot.renewed_here > newcomer.known_since)) {
-    records_.note(slot, [&](Record& changed, const Version& version) {
-      note_heard(changed, std::max(renewed_ms, newcomer.appeared_ms), version);
-    });
+/// Returns false once the record shows the awaited heartbeat.
+bool Successors::review_lease(Slot& slot, Unheard& unheard) {
+  if (is_checked(slot.entry->record) || last_heard_ms(slot.entry->record) >= unheard.since_ms) return false;
+  if (has_renewed(slot, unheard)) {
+    records_.note(slot,
+                  [&](Record& changed, const Version& version) { note_heard(changed, unheard.since_ms, version); });
     return false;
   }
   slot.lease_is_succeeded ? leases_.recall_failure(slot) : judge_lease(slot);
   return true;
 }
 
-void Successors::judge_lease(Slot& slot) {
-  if (slot.lease == LeaseState::ok || slot.lease_is_succeeded || !slot.may_share_port) return;
-  // One that is hidden already must not return with the port of its successor.
-  if (time_.running() < leases_.end_of(slot) && !slot.entry->presumed_dead()) return;
-  if (!would_hear_heartbeats(slot) && !slot.evidence.was_closed && !slot.evidence.hidden_earlier) return;
-  const Slot* successor = find_successor(records_.catalog().ports(), slot);
-  if (successor == nullptr) return;
-  records_.note(slot, [&](Record& changed, const Version& version) {
-    note_failure(changed, {.began_ms = appeared_ms(successor->entry->record)}, version);
-  });
+bool Successors::has_renewed(const Slot& slot, Unheard& unheard) const {
+  const Record& record = slot.entry->record;
+  if (leases_.is_home(slot)) {
+    const WallMs renewed_ms = time_.wall_ms() - (time_.monotonic() - slot.renewed_here).count() / 1000;
+    // The last comparison holds even if the newcomer's node has a clock that is ahead.
+    return leases_.has_renewed_since_start(slot) &&
+           (renewed_ms >= unheard.since_ms || slot.renewed_here > unheard.known_at);
+  }
+  // A home node of 0.4.0 notes no heartbeats. But without one, it would report the lease as late within this time.
+  const Monotonic time_to_be_late =
+      2 * std::chrono::seconds(record.registration->lease.interval_s) + Membership::silence_max;
+  if (slot.lease != LeaseState::ok || !membership_.linked(record.home.node) ||
+      time_.running() - membership_.confirmed(record.home.node) > Membership::silence_max)
+    unheard.last_doubt = time_.running();
+  return time_.running() - unheard.last_doubt > time_to_be_late;
 }
 
+void Successors::judge_lease(Slot& slot) {
+  if (slot.lease == LeaseState::ok || slot.lease_is_succeeded) return;
+  const auto note = [&](Failure failure) {
+    records_.note(slot, [&](Record& changed, const Version& version) {
+      if (!has_own_address(changed)) note_own_address(changed, true, version);
+      note_failure(changed, failure, version);
+    });
+  };
+  if (!slot.lease_has_failed && !would_hear_heartbeats(slot)) {
+    if (slot.evidence.own_address && (slot.evidence.closed() || slot.evidence.hidden_earlier))
+      note({.began_ms = std::max(time_.wall_ms(), last_heard_ms(slot.entry->record) + 1)});
+    return;
+  }
+  // One that is hidden already must not return with the port of its successor.
+  if (time_.running() < leases_.end_of(slot) && !slot.entry->presumed_dead()) return;
+  if (const auto place = unheard_.find(slot.key_hash);
+      place != unheard_.end() && place->second.newcomer_ms > last_heard_ms(slot.entry->record))
+    note({place->second.newcomer_ms, place->second.newcomer_ms});
+}
+
+/// While the home node runs, it judges for itself.
 bool Successors::would_hear_heartbeats(const Slot& slot) const {
   if (membership_.announces_isolation() && !membership_.all_have_ended()) return false;
-  return leases_.is_home(slot) || slot.scopes.home == nullptr || !slot.scopes.home->silent;
+  if (leases_.is_home(slot)) return true;
+  const Membership::Member* home = membership_.find(slot.entry->record.home.node);
+  return (slot.scopes.home == nullptr || !slot.scopes.home->silent) &&
+         (home == nullptr || !membership_.is_reachable(home->origin.node, time_.running()));
 }
 
 // --- checks

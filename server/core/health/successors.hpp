@@ -12,14 +12,13 @@ namespace muster::core {
 
 /// Acts on the guesses of successor_rules.hpp, and writes the facts that they need into the records of leases.
 ///
-/// * A lease that expires with a successor is noted as failed, which sets Slot::lease_is_succeeded at every node until
-/// the
-///   next heartbeat. If heartbeats may arrive elsewhere, this node must also have found the port closed.
+/// * A lease that expires with a successor gets a note, which sets Slot::lease_is_succeeded at every node until the
+///   next heartbeat. If heartbeats may arrive at an unreachable node, a probe must also have found the port closed.
 /// * A checked instance with a successor is *suspected*. That hides it only with `checks.hide_succeeded`, and only
 ///   while an instance of its service that is not suspected serves.
 ///
-/// A lease gets notes only if it shares its port: one for its address, and one for its first heartbeat after each
-/// newcomer.
+/// A healthy lease gets notes only if it shares its port: one for its address, and one for its first heartbeat after
+/// each newcomer.
 class Successors {
  public:
   /// The references must outlive this object. `settings` may change.
@@ -33,7 +32,7 @@ class Successors {
         checks_(checks) {}
 
   void pass_time();
-  /// Call it before a live instance's lease may expire.
+  /// Call it before a live instance's lease may expire, and after probes of its port.
   void judge_lease(Slot& slot);
   /// Call it when a checked instance has renewed or reported.
   void heard_from(Slot& slot);
@@ -46,17 +45,20 @@ class Successors {
   void add_troubled_services(TroubledServices& out) const;
 
  private:
-  /// The newest instance at the port of a lease whose record shows no heartbeat since.
-  struct Newcomer {
-    WallMs appeared_ms = 0;
-    Monotonic known_since{0};  ///< on the scale of Slot::renewed_here
+  /// About a lease whose record shows no heartbeat since a newcomer has appeared at its port, or since it has failed.
+  struct Unheard {
+    WallMs since_ms = 0;
+    WallMs newcomer_ms = 0;   ///< when the newest instance appeared there; 0 if none has
+    Monotonic known_at{0};    ///< when this node learned of `since_ms`, on the scale of Slot::renewed_here
+    Monotonic last_doubt{0};  ///< the last running time at which the home node was silent, or the lease overdue
   };
   using SuccessorsByInstance = std::map<std::uint64_t, std::uint64_t>;  ///< both are a Slot::key_hash
 
   void examine(const std::vector<Slot*>& at_one_port);
   void write_own_address(Slot& slot);
-  void await_heartbeat(const Slot& slot, WallMs appeared_ms);
-  bool review_lease(Slot& slot, const Newcomer& newcomer);
+  void await_heartbeat(const Slot& slot, WallMs newcomer_ms, WallMs failed_ms);
+  bool review_lease(Slot& slot, Unheard& unheard);
+  bool has_renewed(const Slot& slot, Unheard& unheard) const;
   bool would_hear_heartbeats(const Slot& slot) const;
   void review_suspected(SuccessorsByInstance& of_one_service);
 
@@ -66,7 +68,7 @@ class Successors {
   Records& records_;
   Leases& leases_;
   Checks& checks_;
-  std::map<std::uint64_t, Newcomer> unheard_;                           ///< by Slot::key_hash of the lease
+  std::map<std::uint64_t, Unheard> unheard_;                            ///< by Slot::key_hash of the lease
   std::map<std::string, SuccessorsByInstance, std::less<>> suspected_;  ///< by service
   Monotonic next_review_{0};
 };

@@ -78,6 +78,8 @@ class Leases {
   bool is_home(const Slot& slot) const { return slot.entry->record.home.node == settings_.origin; }
   /// Whether the client has renewed at this node, so that an eviction by another node was wrong.
   bool renewed_in_time(const Slot& slot) const;
+  /// A restored lease counts as renewed when the node stopped, which is only a guess. This tells a real renewal.
+  bool has_renewed_since_start(const Slot& slot) const { return slot.renewed_here > began_; }
 
   /// Ends preservations whose time is up. In the result, `recovered` is empty, because these leases were extended.
   /// `evict` has all leases that ended.
@@ -115,6 +117,7 @@ class Leases {
   Records& records_;
   SelfPreservation self_preservation_;
   LeaseStates states_;
+  const Monotonic began_ = time_.monotonic();
   Monotonic next_review_{0};
   /// Renewals to forward, by home node, with the running time of each.
   std::map<model::Origin, std::vector<std::pair<Key, Monotonic>>> to_forward_;

@@ -149,13 +149,20 @@ void Registrations::note_for_succession(Record& record, const Slot& slot, const 
     const bool is_own = caller != nullptr && !is_gateway(caller) && calls_from(*caller, {address});
     if (is_own != has_own_address(record)) note_own_address(record, is_own, version);
   }
-  if (slot.live && (slot.lease_is_succeeded || (is_checked(before) && has_own_address(before))))
+  if (slot.live && (slot.lease_has_failed || (is_checked(before) && has_own_address(before))))
     note_heard(record, time_.wall_ms(), version);
-  // An eviction was not the owner's word, so a registration after it is a repeated one.
+  // An eviction was not the owner's word, so a registration after it can be a repeated one.
   if (!before.registration || is_deregistered(before)) return;
+  const PortIndex& ports = records_.catalog().ports();
   const Endpoints endpoints = endpoints_of(record);
-  if (!records_.catalog().ports().has_others(endpoints, slot)) return;
-  note_appearance(record, endpoints == endpoints_of(before) ? appeared_ms(before) : time_.wall_ms(), version);
+  if (!ports.has_others(endpoints, slot)) return;
+  const auto has_had_the_port_since = [&](const Slot* other) {
+    return other != &slot && appeared_ms(other->entry->record) > last_heard_ms(before);
+  };
+  const bool returns = !is_checked(before) && (!slot.live || slot.lease_is_succeeded) &&
+                       std::ranges::any_of(ports.at(endpoints[0], PortIndex::neighbours_max), has_had_the_port_since);
+  note_appearance(record, endpoints == endpoints_of(before) && !returns ? appeared_ms(before) : time_.wall_ms(),
+                  version);
 }
 
 bool Registrations::only_marks(const Register& command, const Slot* slot) {

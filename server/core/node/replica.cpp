@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/values/failure_notes.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/status_rules.hpp"
@@ -253,7 +254,7 @@ void Replica::install(Slot& slot, const Record& own, const Record& news) {
 /// before the start of this node do not count: the instance may have been cancelled since.
 bool Replica::renewed_since_forgotten(const Slot& slot) const {
   const WallMs renewed_ms = time_.trusted().ms() - (time_.monotonic() - slot.renewed_here).count() / 1000;
-  return slot.renewed_here > began_ && HybridClock::clock_at(renewed_ms) > full_state_.forgotten;
+  return leases_.has_renewed_since_start(slot) && HybridClock::clock_at(renewed_ms) > full_state_.forgotten;
 }
 
 /// Takes back a lease that another node evicted although the client renews here. This node writes itself as the home
@@ -262,6 +263,7 @@ bool Replica::renewed_since_forgotten(const Slot& slot) const {
 /// or if the record has ended for another reason, too.
 void Replica::defend(const Slot& slot, Record& record) {
   if (!applies(Rule::home_defends) || !leases_.renewed_in_time(slot)) return;
+  if (!leases_.has_renewed_since_start(slot) && record.registration && noted_failure(record)) return;
   Record reclaimed = record;
   if (!record.registration && renewed_since_forgotten(slot)) {
     reclaimed = merge(record, written_anew(slot.entry->record, records_.next_version(slot.entry->record)));

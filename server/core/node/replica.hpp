@@ -97,7 +97,6 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   Lifecycle& lifecycle_;
   MergeCorrections corrections_{replication_, records_, checks_};
   std::uint64_t defended_ = 0;
-  const Monotonic began_ = time_.monotonic();
   /// When anti-entropy last corrected a record, in running time. Version vectors do not show such a change, so readers
   /// that come from another node get full lists for a while.
   std::optional<Monotonic> repaired_at_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/values/failure_notes.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -128,7 +129,10 @@ void Records::store(Slot& slot, Record record, bool live) {
 }
 
 void Records::replace(Slot& slot, EntryPtr entry, bool live) {
-  const auto is_stored = [](const Record& record) { return is_durable(record) || is_deregistered(record); };
+  const auto is_stored = [](const Record& record) {
+    return is_durable(record) || is_deregistered(record) ||
+           (record.extensions && record.registration && noted_failure(record));
+  };
   if (tracks_unsaved_ && (is_stored(entry->record) || is_stored(slot.entry->record))) {
     if (newest(entry->record))
       unsaved_[entry->key()] = entry;

@@ -55,7 +55,8 @@ std::string_view reason_of(Evidence evidence) {
 
 std::string_view reason_of_presumption(const Record& record) {
   if (is_checked(record)) return reason_of(Evidence::check_silent);
-  return reason_of(noted_failure(record) ? Evidence::succeeded : Evidence::port_closed);
+  const auto failure = noted_failure(record);
+  return reason_of(failure && failure->ended_ms != 0 ? Evidence::succeeded : Evidence::port_closed);
 }
 
 }  // namespace muster::core

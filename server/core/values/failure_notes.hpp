@@ -29,8 +29,8 @@ struct Failure {
   WallMs began_ms = 0;
   WallMs ended_ms = 0;  ///< 0 while it lasts
 };
-/// The last failure, unless the instance was heard after it began. A lease has one only if it has had a successor, and
-/// it begins when that appeared.
+/// The last failure, unless the instance was heard after it began. That of a lease lasts from when its port was found
+/// closed, and ends when a successor has taken the port. Both times are then that of the successor's appearance.
 std::optional<Failure> noted_failure(const Record& record);
 void note_failure(Record& record, Failure failure, const Version& version);
 

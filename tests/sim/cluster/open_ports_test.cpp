@@ -136,6 +136,62 @@ TEST_CASE("open ports: a lease that was found dead does not return with its succ
   CHECK(pods.stays(Status::up, 12s));
 }
 
+TEST_CASE("open ports: a failed probe still counts after all nodes that made it were killed") {
+  Pods pods;
+  pods.cluster.power_off(0);
+  pods.first.vanish();
+  pods.cluster.run_for(30s);
+  pods.first.rename("new");
+  pods.first.move(1);
+  for (const std::size_t node : {1u, 2u}) pods.cluster.machine(node).kill();
+  pods.first.start();
+  for (const std::size_t node : {1u, 2u}) pods.cluster.machine(node).start();
+  pods.cluster.run_for(20s);
+  CHECK(pods.stays(Status::down, 60s));
+  CHECK(pods.evidence(2) == Evidence::succeeded);
+}
+
+TEST_CASE("open ports: a node that starts from an old snapshot does not take a succeeded lease back") {
+  Pods pods;
+  pods.first.freeze();
+  pods.add_neighbour(1);
+  pods.cluster.run_for(18s);
+  REQUIRE(pods.status(1, "0") != Status::up);
+  pods.restart(0);
+  for (int second = 0; second < 60; ++second) {
+    pods.cluster.run_for(1s);
+    for (const std::size_t node : pods.cluster.members()) REQUIRE(pods.status(node, "0") != Status::up);
+  }
+}
+
+TEST_CASE("open ports: a home node that hangs, and returns empty, keeps no succeeded lease") {
+  Pods pods;
+  pods.cluster.machine(0).pause();
+  pods.first.freeze();
+  pods.add_neighbour(1);
+  pods.cluster.run_for(10s);
+  pods.restart(0, DiskFate::fresh);
+  pods.cluster.run_for(30s);
+  CHECK(pods.listed_by_none("0"));
+}
+
+TEST_CASE("open ports: an evicted id that returns to its address is the successor of whoever had it meanwhile") {
+  Pods pods;
+  const auto replace_by = [&](const std::string& id) {
+    pods.first.vanish();
+    pods.cluster.run_for(1s);
+    pods.first.rename(id);
+    pods.first.start();
+  };
+  replace_by("between");
+  pods.cluster.run_for(20s);
+  REQUIRE(pods.listed_by_none("0"));
+  replace_by("0");
+  pods.cluster.run_for(16s);
+  CHECK(pods.listed_by_none("between"));
+  CHECK(pods.all_show("0", Status::up));
+}
+
 TEST_CASE("open ports: a Eureka lease gets two more intervals, once after each heartbeat") {
   Pods pods;
   for (int time = 0; time < 2; ++time) {  // the next heartbeat comes after four intervals
