@@ -12,7 +12,7 @@ void Readiness::update_startup() {
   Startup::View view;
   view.expected = settings_.peers;
   view.refused = settings_.refused;
-  view.restored = was_restored_ && !settings_.started_empty;
+  view.restored = was_restored_ && !started_empty_;
   view.import = settings_.import;
   view.progress = time_.awake_at(replication_.progressed());
   for (const auto& [node, member] : membership_.members()) {

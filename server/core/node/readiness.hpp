@@ -40,7 +40,7 @@ class Readiness {
   }
   void notice(Reader reader);
   /// Call it when the node has loaded a record.
-  void restored_record() { has_stored_instances_ = records_.catalog().live() > 0 && !settings_.started_empty; }
+  void restored_record() { has_stored_instances_ = records_.catalog().live() > 0 && !started_empty_; }
   /// Call it when the node has loaded a snapshot.
   void restored() {
     was_restored_ = true;
@@ -58,6 +58,7 @@ class Readiness {
   Startup& startup_;
   Refill& refill_;
   Beacons& beacons_;
+  const bool started_empty_ = settings_.started_empty;  ///< later settings do not repeat it
   bool was_restored_ = false;
   bool has_stored_instances_ = false;
 };
