@@ -40,6 +40,12 @@ bool lists_vip(std::string_view list, std::string_view wanted) {
   return found;
 }
 
+/// Only such instances have successors. This spares the many behind an ingress an examination at each write.
+bool may_have_own_address(const Slot& slot) {
+  const Record& record = slot.entry->record;
+  return slot.port.own_address || slot.evidence.own_address || is_checked(record) || has_own_address(record);
+}
+
 ContentHash hash_of_name(const Service& service) {
   const XXH128_hash_t hash = XXH3_128bits(service.name->data(), service.name->size());
   return {hash.low64, hash.high64};
@@ -242,7 +248,8 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
     index_vips(*slot.service, *slot.entry, true);
     ports_.add(slot);
   }
-  if (slot.may_share_port || slot.lease_has_failed) ports_.mark_changed(slot);
+  if (slot.lease_has_failed || (slot.may_share_port && (!same_addresses || may_have_own_address(slot))))
+    ports_.mark_changed(slot);
   was_live ? leaves_.touch(slot) : leaves_.insert(slot);
 }
 

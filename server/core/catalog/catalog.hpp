@@ -80,7 +80,7 @@ class Catalog {
   /// The number of instances that are UP, and renew, pass their checks or have an open port.
   std::size_t serving(const Service& service) const;
   const PortIndex& ports() const { return ports_; }
-  /// Each write to an instance with a shared port or a failed lease marks its endpoints, for Successors to examine.
+  /// A write to an instance that may have or be a successor marks its endpoints, for Successors to examine.
   std::optional<std::uint64_t> take_changed_endpoint() { return ports_.take_changed(); }
   /// The number of late leases, whichever node is their home.
   std::size_t late() const { return by_lease_state_[static_cast<std::size_t>(LeaseState::late)]; }

@@ -8,7 +8,6 @@
 #include <xxhash.h>
 
 #include "proto/model/ip_address.hpp"
-#include "proto/model/sorting.hpp"
 
 namespace muster::core {
 
@@ -68,7 +67,7 @@ std::vector<Slot*> PortIndex::at(std::uint64_t endpoint, std::size_t count_max) 
   const auto& slots = shared_.at(endpoint);
   if (slots.size() > count_max) return {};
   std::vector<Slot*> out(slots.begin(), slots.end());
-  model::stable_sort(out, {}, &Slot::key_hash);
+  std::ranges::sort(out, {}, &Slot::key_hash);
   return out;
 }
 

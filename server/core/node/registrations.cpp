@@ -144,15 +144,14 @@ void Registrations::repeat_checked(const Register& command, Slot& slot, const Ca
 void Registrations::note_for_succession(Record& record, const Slot& slot, const Caller* caller) const {
   const Record& before = slot.entry->record;
   const Version& version = record.registration->version;
-  if (is_checked(record)) {
-    const std::string address(model::addresses_in(*record.registration->payload).address);
-    const bool is_own = caller != nullptr && !is_gateway(caller) && calls_from(*caller, {address});
-    if (is_own != has_own_address(record)) note_own_address(record, is_own, version);
-  }
+  if (!before.registration && !is_checked(record)) return;
+  const std::string address(model::addresses_in(*record.registration->payload).address);
+  const bool is_own = caller != nullptr && !is_gateway(caller) && calls_from(*caller, {address});
+  if (is_checked(record) && is_own != has_own_address(record)) note_own_address(record, is_own, version);
   if (slot.live && (slot.lease_has_failed || (is_checked(before) && has_own_address(before))))
     note_heard(record, time_.wall_ms(), version);
   // An eviction was not the owner's word, so a registration after it can be a repeated one.
-  if (!before.registration || is_deregistered(before)) return;
+  if (!before.registration || is_deregistered(before) || !(is_own || has_own_address(record))) return;
   const PortIndex& ports = records_.catalog().ports();
   const Endpoints endpoints = endpoints_of(record);
   if (!ports.has_others(endpoints, slot)) return;

@@ -2,6 +2,7 @@
 """Goal: `muster status` names the reason of each shipped alert, and an operator can end those about what is gone.
 Method: real nodes get real faults. The metrics show what Prometheus would see."""
 import contextlib
+import itertools
 import json
 import re
 import subprocess
@@ -51,8 +52,8 @@ class Status(AlertTest):
 
     def test_apply_ends_a_suspicion_although_its_entry_has_not_changed(self):
         with contextlib.closing(alert_scenes.of_failing_checks()) as scenes:
-            _, (node, texts) = next(scenes), next(scenes)
-            self.says(node, *texts)
+            for node, texts in itertools.islice(scenes, 2):
+                self.says(node, *texts)
             entry = {"service": "orders", "id": "o1", "address": "127.0.0.1",
                      "port": node.get("/v1/services/orders/instances/o1").json()["port"],
                      "check": {"kind": "http", "path": "/o1", "interval_s": 1, "timeout_s": 1}}

@@ -184,6 +184,8 @@ TEST_CASE("a node that has not yet got the state of its peers refuses to list, a
   CHECK(fixture.put("/v1/services/orders/instances/unknown/renew").status == 503);
   CHECK(fixture.call("DELETE", "/v1/services/orders/instances/unknown").status == 503);
   fixture.registry.advance(std::chrono::seconds(4));  // no peer can be reached
+  CHECK(fixture.get("/v1/services").status == 503);
+  fixture.registry.advance(std::chrono::seconds(30));
   CHECK(fixture.get("/v1/services").status == 200);
   CHECK(fixture.put("/v1/services/orders/instances/unknown/renew").status == 404);
 }

@@ -153,6 +153,7 @@ TEST_CASE("a node that returns with a new id counts once, so one more failure is
   if (GENERATE(false, true)) node.membership.apply(b, late_relay, 2500ms);
   const bool new_node_survives = GENERATE(false, true);
   node.membership.up(new_node_survives ? new_c : b, true, 10s);
+  node.membership.note_progress(new_node_survives ? new_c : b, 10s);
   node.membership.down(new_node_survives ? b : new_c);
   CHECK_FALSE(node.membership.isolated(2, 10s));
   CHECK(node.membership.isolated(2, 13s));

@@ -73,7 +73,8 @@ TEST_CASE("a peer that sends beacons but answers no pull cannot keep a node from
   world.node->restored({}, {});
   world.handle(registration("a"));
   world.handle(PeerUp{sick, true});
-  for (std::uint64_t tick = 1; tick <= 24; ++tick) {
+  // It gives the peer up after 10 s, and then waits for clients, since it has no instances from its disk.
+  for (std::uint64_t tick = 1; tick <= 24 + Startup::warming_time / 500ms; ++tick) {
     model::VersionVector more;
     more.raise(sick, world.clock());
     world.handle(PeerMessage{sick, beacon(tick, more)});
