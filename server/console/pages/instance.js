@@ -39,7 +39,7 @@ function registrationCard(instance, atHome) {
       `${duration(lease.duration_s * 1000)}, to be renewed every ${duration(lease.interval_s * 1000)}`],
     ['Last renewal', !check && lease.renewed_at && (atHome ? ago(lease.renewed_at) : 'Known only at its home node')],
     ['Reason', lease.evidence && lease.reason && `${sentence(lease.reason)} (${lease.evidence})`],
-    ['Successor', lease.successor && link(instanceHref(lease.successor), `${lease.successor.service} ${lease.successor.id}`)],
+    ['Successor', lease.successor && link(instanceHref(lease.successor), instanceText(lease.successor))],
     ['Home node', !check && instance.home_node],
     ['Crash detection', unprobed && `Off. ${sentence(unprobed.reason)}`],
     ['VIP address', instance.vip_address !== instance.service && instance.vip_address],

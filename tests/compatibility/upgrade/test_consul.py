@@ -8,7 +8,6 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE.parents[1] / folder) for folder in ("compatibility", "functional", "support")]
 
-import musterd
 from check_targets import HttpTarget
 from consul_calls import Consul, consul_port
 from musterd import eventually

@@ -97,7 +97,8 @@ class Readers(TeamsTest):
             wait_for("/v1/alerts", "MusterChecksTimeOut")
             hanging.clear()
             self.add("payroll", "new", address="127.0.0.1", port=port, check={**check, "path": "/old"})
-            for target, text in ((failed, "payroll"), ("/v1/alerts", "payroll new"), ("/v1/self-preservation", "payroll"),
+            for target, text in ((failed, "payroll"), ("/v1/alerts", "payroll new"),
+                                 ("/v1/self-preservation", "payroll"),
                                  ("/v1/events?cause=preservation_began", "payroll"),
                                  ("/v1/alerts", "MusterInstancesPreserved")):
                 wait_for(target, text)
