@@ -83,13 +83,27 @@ TEST_CASE("a presumption ends with the split, and no peer or moving reader keeps
   zones.cluster.run_for(40s);
   REQUIRE(zones.status(1, "0") == model::Status::down);
   reader.poll(zones.cluster.machine(1));
-  CHECK(zones.cluster.node(1).content_root() == zones.cluster.node(0).content_root());
+  // The record notes the closed port, but its status stays.
+  CHECK(core::same_content(zones.cluster.node(1).instance(key("0")).entry->record,
+                           zones.cluster.node(0).instance(key("0")).entry->record));
   zones.cluster.heal_all();
   zones.cluster.run_for(3s);
   CHECK(zones.all_show("0", model::Status::up));
   reader.poll(zones.cluster.machine(0));
   CHECK(zones.accusations() == 2);
   expect_agreement(zones.cluster);
+}
+
+TEST_CASE("a presumption is no part of what the nodes compare") {
+  Zones zones(3);
+  zones.start();
+  zones.lose_zone(0);
+  zones.cluster.run_for(13s);  // the record has the note of its closed port
+  REQUIRE(zones.status(1, "0") == model::Status::up);
+  const std::uint64_t root = zones.cluster.node(1).content_root();
+  zones.cluster.run_for(10s);
+  REQUIRE(zones.status(1, "0") == model::Status::down);
+  CHECK(zones.cluster.node(1).content_root() == root);
 }
 
 TEST_CASE("a node hides no instance whose port is open to a linked peer, until that finds it closed") {
