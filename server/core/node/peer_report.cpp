@@ -73,11 +73,11 @@ SelfPreservation::HomeState PeerReport::state_of_home(const std::string& home) c
   using State = SelfPreservation::HomeState;
   const auto is_home = [&](std::uint64_t node) { return model::node_name(node) == home; };
   if (is_home(settings_.origin.node)) return State::explained;
-  bool was_met = false;
+  bool may_have_met = names_.all().empty();  // without addresses, nothing remembers a forgotten member
   for (const auto& each : names_.all()) {
     if (!is_home(each.node)) continue;
     if (names_.replaced(each.node)) return State::explained;
-    was_met = true;
+    may_have_met = true;
   }
   for (const auto& [node, member] : membership_.members()) {
     if (!is_home(node)) continue;
@@ -86,7 +86,7 @@ SelfPreservation::HomeState PeerReport::state_of_home(const std::string& home) c
     return member.closed_link ? State::ended : State::silent;
   }
   const bool has_all_peers = settings_.peers > 0 && membership_.linked() >= settings_.peers;
-  return !was_met && has_all_peers ? State::explained : State::silent;
+  return !may_have_met && has_all_peers ? State::explained : State::silent;
 }
 
 Reach PeerReport::reach_of(const Membership::Member& member, Monotonic running) const {
