@@ -76,6 +76,10 @@ void Records::presume_dead(Slot& slot, bool dead) {
   change.at_ms = time_.wall_ms();
 }
 
+void Records::drop_views_of(const Key& key) {
+  if (Slot* slot = find(key); slot != nullptr && slot->live) catalog_.replace(*slot, slot->entry, /*live=*/true);
+}
+
 void Records::set_suspicion(Slot& slot, Suspicion suspicion) {
   auto entry = std::make_shared<Entry>(*slot.entry);
   entry->suspicion = suspicion;
@@ -123,7 +127,10 @@ Change& Records::report(const Slot& slot, Cause cause, const std::string& by, En
 
 void Records::store(Slot& slot, Record record, bool live) {
   auto entry = std::make_shared<Entry>(*slot.entry);
-  if (live) settle_times(record, entry->times);
+  if (live)
+    settle_times(record, entry->times);
+  else
+    entry->action = Action::deleted;
   entry->record = std::move(record);
   replace(slot, std::move(entry), live);
 }

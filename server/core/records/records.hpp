@@ -43,6 +43,7 @@ class Records {
   void track(Dialect dialect) { catalog_.track(dialect); }  ///< see ContentTree::track()
   std::optional<std::uint64_t> take_changed_endpoint() { return catalog_.take_changed_endpoint(); }
   void drop_views() { catalog_.drop_views(), delta_view_.reset(); }
+  void drop_views_of(const Key& key);
   const ChangeLog& log() const { return log_; }
   /// The revision of the last change of content.
   std::uint64_t revision() const { return revision_; }
