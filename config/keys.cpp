@@ -202,6 +202,8 @@ constexpr Key table[] = {
 
     key<&S::eureka, &Eureka::delta>("eureka.delta", yes, {}),
     key<&S::eureka, &Eureka::short_deltas>("eureka.short_deltas", yes, {}),
+    key<&S::eureka, &Eureka::repair_period>("eureka.repair_period_s", yes, {0, day_s}),
+    key<&S::eureka, &Eureka::repair_bytes_per_second>("eureka.repair_bytes_per_second", yes, {1000, 10'000 * million}),
     key<&S::eureka, &Eureka::environment>("eureka.environment", yes, {0, 255}, refuse_control),
     key<&S::eureka, &Eureka::own_id>("eureka.own_id", yes, {0, 512}, refuse_control),
 

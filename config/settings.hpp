@@ -137,6 +137,8 @@ struct Http {
 struct Eureka {
   bool delta = true;
   bool short_deltas = true;
+  std::chrono::seconds repair_period{600};
+  std::size_t repair_bytes_per_second = 3'000'000;
   std::string environment = "production";
   std::string own_id;
 };

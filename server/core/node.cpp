@@ -420,6 +420,9 @@ std::vector<GatewayInstances> Node::by_gateway(std::size_t examples_max) const {
 std::vector<EntryPtr> Node::all_ended() const {
   return impl_->tombstones.entries();
 }
+void Node::drop_views_of(const Key& key) {
+  impl_->records.drop_views_of(key);
+}
 void Node::drop_views() {
   impl_->records.drop_views();
 }
@@ -428,8 +431,13 @@ bool Node::may_import() const {
 }
 DeltaReach Node::delta_reach() const {
   const ChangeLog& log = impl_->records.log();
-  return {impl_->settings.change_retention, impl_->peer_report.readers_may_arrive_late(), impl_->records.revision(),
-          log.oldest_revision(), log.size()};
+  return {impl_->settings.change_retention,
+          impl_->peer_report.hash_of_reachable(),
+          impl_->records.revision(),
+          log.oldest_revision(),
+          log.size(),
+          impl_->records.catalog().live(),
+          impl_->time.behind()};
 }
 DeltaViewPtr Node::delta_since(std::uint64_t revision) const {
   return impl_->change_feed.delta_since(revision);

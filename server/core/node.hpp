@@ -75,11 +75,13 @@ struct RefillView {
 /// Which readers a delta brings up to date.
 struct DeltaReach {
   Monotonic retention{0};  ///< those whose last read is no older than this
-  /// Whether a peer has hung or vanished lately. Its readers may arrive here after a long time-out.
-  bool readers_may_arrive_late = false;
+  /// A hash of this process and the peers that it reaches; never 0. Nodes with the same one get the same changes.
+  std::uint32_t cluster = 0;
   std::uint64_t revision = 0;         ///< of the registry
   std::uint64_t oldest_revision = 0;  ///< for Node::delta_since()
   std::size_t changes = 0;            ///< in the whole delta, with those that a later one has replaced
+  std::size_t instances = 0;          ///< in the full list
+  bool is_overloaded = false;
 };
 
 /// Everything that a node keeps on disk, at one moment. Immutable, for any thread.
@@ -122,6 +124,8 @@ class Node {
   std::vector<GatewayInstances> by_gateway(std::size_t examples_max) const;
   /// Makes all views anew. Call it when the bodies that are attached to them would be encoded differently now.
   void drop_views();
+  /// Does the same for the views that have this instance.
+  void drop_views_of(const Key& key);
   /// The segments of registry(), with the lease states.
   std::vector<LeasedSegment> leased_segments() const;
   ServicesViewPtr services() const;

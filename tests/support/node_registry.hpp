@@ -99,6 +99,7 @@ class NodeRegistry final : public api::Registry {
   core::SelfPreservationView self_preservation() const override { return node_.self_preservation(now_); }
   std::vector<core::OrphanedOverride> orphaned_overrides() const override { return node_.orphaned_overrides(); }
   void drop_views() override { node_.drop_views(); }
+  void drop_views_of(const core::Key& key) override { node_.drop_views_of(key); }
   std::unique_ptr<api::Subscription> subscribe(api::Follower& follower, api::CommandFollower* commands) override {
     return std::make_unique<Subscriber>(subscribers_, follower, commands);
   }

@@ -38,6 +38,9 @@ ClientKind client_kind(std::string_view name) {
   // Its name follows the property http.agent.
   kind.java_url_connection = name.starts_with("Java/") || name.find(" Java/") != std::string_view::npos;
   kind.apache_http_client = name.starts_with("Apache-HttpClient/");
+  kind.java = kind.java_url_connection || kind.apache_http_client || name.starts_with("Java-") ||
+              name.starts_with("Jersey/") || name.starts_with("ReactorNetty/");
+  kind.steeltoe = name.starts_with("Steeltoe/");
   kind.nacos_java = name.starts_with("Nacos-Java-Client");
   kind.nacos_java_2_0_or_2_1 =
       name.starts_with("Nacos-Java-Client:v2.0.") || name.starts_with("Nacos-Java-Client:v2.1.");
@@ -51,6 +54,8 @@ ClientKind client_kind(const Request& request) {
   ClientKind kind = client_kind(name);
   kind.bare = name.empty() && !accepts_gzip(request);
   kind.proxied = names_a_proxy(request);
+  kind.eureka_js_client = name.empty() && request.header("Accept") == "application/json" &&
+                          request.header("Accept-Encoding") == "gzip, deflate";
   kind.py_eureka_client = is_like_py_eureka_client(request, name, kind.proxied);
   return kind;
 }

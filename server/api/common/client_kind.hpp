@@ -14,6 +14,9 @@ struct ClientKind {
   bool bare = false;    ///< it has no name and accepts no gzip, unlike all of Eureka's clients
   bool java_url_connection = false;
   bool apache_http_client = false;  ///< the default of Spring Cloud Netflix
+  bool java = false;                ///< any of the transports of Netflix's Eureka client and of Spring
+  bool steeltoe = false;
+  bool eureka_js_client = false;
   bool py_eureka_client = false;
   bool async_python = false;  ///< a library that programs give to py-eureka-client in place of its own
   bool proxied = false;       ///< a header shows that a proxy has passed the request on

@@ -85,6 +85,7 @@ class Registry {
 
   /// See core::Node::drop_views().
   virtual void drop_views() = 0;
+  virtual void drop_views_of(const core::Key& key) = 0;
 
   // For followers.
 

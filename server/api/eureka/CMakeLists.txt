@@ -1,21 +1,23 @@
 target_sources(muster_api PRIVATE
   batches.cpp
   document.cpp
-  earlier_readers.cpp
   encode.cpp
   entry_out.cpp
   errors.cpp
   eureka_api.cpp
-  late_readers.cpp
   native_defaults.cpp
   negotiate.cpp
   path_names.cpp
   python_refusals.cpp
+  readers/reader_record.cpp
+  readers/reader_table.cpp
+  readers/readers.cpp
+  readers/repair_budget.cpp
+  readers/short_deltas.cpp
   reads.cpp
   registration.cpp
   resting.cpp
   run.cpp
-  short_deltas.cpp
   status_page.cpp
   writes.cpp
 )

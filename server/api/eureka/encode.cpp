@@ -1,6 +1,8 @@
 #include "server/api/eureka/encode.hpp"
 
+#include <algorithm>
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -88,6 +90,16 @@ DocumentPtr encode_list(std::span<const core::EntryPtr> entries, std::string_vie
   return in_runs->finish(std::move(tag), revision);
 }
 
+DocumentPtr encode_changes(core::DeltaView view, Form form, const Presentation& presentation, Compression compression,
+                           std::string tag) {
+  std::stable_partition(view.entries.begin(), view.entries.end(), [&](const core::EntryPtr& entry) {
+    return (entry->action == core::Action::deleted) == presentation.removes_first;
+  });
+  return encode_list(view.entries, delta_version(*view.registry, presentation),
+                     hash_of_registry(*view.registry, presentation), form, presentation, compression, std::move(tag),
+                     view.registry->revision);
+}
+
 /// A few entries stand for all, since reading a hundred thousand would block the loop. The rates were measured with
 /// the instances of Spring's clients.
 EncodingCost cost_of_entries(std::span<const core::EntryPtr> entries, Form form) {
@@ -102,10 +114,10 @@ EncodingCost cost_of_entries(std::span<const core::EntryPtr> entries, Form form)
 }  // namespace
 
 DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Presentation& presentation,
-                            std::string tag, bool as_delta) {
+                            std::string tag) {
   EntryWriter writer(presentation);
   DocumentBuilder builder(form);
-  const std::string version = as_delta ? delta_version(view, presentation) : std::string(registry_version);
+  const std::string_view version = registry_version;
   const std::string hash = hash_of_registry(view, presentation);
   dialect::open_list(builder.text(), version, hash, form.format, form.shape);
   const core::Segment* before = nullptr;
@@ -121,14 +133,25 @@ DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Pre
   }
   if (before != nullptr) dialect::close_application(builder.text(), form.format);
   dialect::close_list(builder.text(), version, hash, form.format, form.shape);
-  // In place of a delta, the list removes nothing from that of its reader.
-  return builder.finish(std::move(tag), as_delta ? std::nullopt : std::optional(view.revision));
+  return builder.finish(std::move(tag), view.revision);
 }
 
 DocumentPtr encode_delta(const core::DeltaView& view, Form form, const Presentation& presentation, std::string tag) {
-  return encode_list(view.entries, delta_version(*view.registry, presentation),
-                     hash_of_registry(*view.registry, presentation), form, presentation, Compression::thorough,
-                     std::move(tag), view.registry->revision);
+  return encode_changes(view, form, presentation, Compression::thorough, std::move(tag));
+}
+
+DocumentPtr encode_delta_of_all(core::DeltaView view, Form form, const Presentation& presentation) {
+  std::set<std::pair<std::string_view, std::string_view>> changed;
+  for (const core::EntryPtr& entry : view.entries) changed.emplace(*entry->service, entry->id);
+  for (const core::SegmentPtr& segment : view.registry->segments)
+    for (const core::EntryPtr& entry : segment->entries)
+      if (!changed.contains({*entry->service, entry->id}))
+        view.entries.push_back(with_action(entry, core::Action::added));
+  return encode_changes(std::move(view), form, presentation, Compression::fast, {});
+}
+
+DocumentPtr encode_wrong_hash(Form form, std::uint64_t version) {
+  return encode_list({}, std::to_string(version), "REPAIR_1_", form, {}, Compression::fast);
 }
 
 DocumentPtr encode_service(const core::ServiceView& view, Form form, const Presentation& presentation,

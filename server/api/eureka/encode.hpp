@@ -14,12 +14,22 @@
 namespace muster::api::eureka {
 
 /// The whole registry. The hash code comes from the same view as the instances.
-/// `as_delta` writes the delta's version, since py-eureka-client ignores a delta whose version has not changed.
 DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Presentation& presentation,
-                            std::string tag, bool as_delta = false);
+                            std::string tag);
 
 /// The recent changes. The hash code is that of the whole registry in the same state.
+///
+/// Removals come last: if one empties an application, Netflix's client drops that. A later addition then brings it back
+/// together with the removed instance. But eureka-js-client knows instances by host and port, so there a removal that
+/// comes last would hit the replacement. It needs Presentation::removes_first.
 DocumentPtr encode_delta(const core::DeltaView& view, Form form, const Presentation& presentation, std::string tag);
+
+/// The same, with every other live instance as ADDED. A reader that applies it lacks nothing. If it still has a dead
+/// instance, its hash differs, and it fetches the full list.
+DocumentPtr encode_delta_of_all(core::DeltaView view, Form form, const Presentation& presentation);
+
+/// An empty delta with a hash code that no list has.
+DocumentPtr encode_wrong_hash(Form form, std::uint64_t version);
 
 /// One application.
 DocumentPtr encode_service(const core::ServiceView& view, Form form, const Presentation& presentation, std::string tag);

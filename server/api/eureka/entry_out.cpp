@@ -125,6 +125,13 @@ model::Status shown_status(const core::Entry& entry, const Presentation& present
   return rests ? model::Status::out_of_service : entry.visible;
 }
 
+core::EntryPtr with_action(const core::EntryPtr& entry, core::Action action) {
+  if (entry->action == action) return entry;
+  auto copy = std::make_shared<core::Entry>(*entry);
+  copy->action = action;
+  return copy;
+}
+
 std::size_t work_of(const core::Entry& entry) {
   const auto& registration = entry.record.registration;
   return work_fixed + (registration && registration->payload ? registration->payload.size() : 0);

@@ -46,6 +46,9 @@ class EntryWriter {
 
 model::Status shown_status(const core::Entry& entry, const Presentation& presentation);
 
+/// The entry as a delta lists it with this action.
+core::EntryPtr with_action(const core::EntryPtr& entry, core::Action action);
+
 /// How much work it is to encode an entry, in bytes.
 std::size_t work_of(const core::Entry& entry);
 

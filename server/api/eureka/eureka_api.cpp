@@ -160,6 +160,7 @@ class EurekaApi::Impl {
   bool is_batch(const Request& head);
   Batches& batches() { return batches_; }
   bool take_has_freed() { return reads_.take_has_freed(); }
+  RepairCounts repair_counts() const { return reads_.repair_counts(); }
 
  private:
   void handle_instance(const EurekaRoute& route, Exchange& exchange, std::vector<core::Key> keys);
@@ -299,7 +300,7 @@ bool EurekaApi::is_batch(const Request& head) {
 }
 
 void EurekaApi::adapt_refusal(const Request& request, Response& refusal) {
-  if (request.connection != nullptr) ShortDeltas::end(*request.connection);
+  if (request.connection != nullptr) Readers::refused(*request.connection);
   adapt_refusal_for_python(request, refusal);
 }
 
@@ -309,6 +310,10 @@ void EurekaApi::set_java_servers(JavaServers* servers) {
 
 bool EurekaApi::take_has_freed() {
   return impl_->take_has_freed();
+}
+
+RepairCounts EurekaApi::repair_counts() const {
+  return impl_->repair_counts();
 }
 
 std::vector<Endpoint> EurekaApi::endpoints() {

@@ -2,7 +2,9 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,11 +25,22 @@ struct Settings {
   int depth_max = 32;                    ///< nesting of a JSON or XML body
   bool delta = true;                     ///< if false, apps/delta responds with 403, like Eureka with disableDelta
   std::string environment = "production";
-  std::string own_id;                   ///< the id under which this server itself is registered, or empty
-  std::uint32_t native_interval_s = 0;  ///< see Presentation
-  bool short_deltas = true;             ///< see ShortDeltas
+  std::string own_id;                       ///< the id under which this server itself is registered, or empty
+  std::uint32_t native_interval_s = 0;      ///< see Presentation
+  bool short_deltas = true;                 ///< see ShortDeltas
+  std::chrono::seconds repair_period{600};  ///< see Readers; 0 leaves only the repairs of readers in doubt
+  std::size_t repair_bytes_per_second = 3'000'000;
+  std::optional<std::uint64_t> seed = {};  ///< of all random numbers, for tests; it is read only at the start
 
   Presentation presentation() const { return {own_id, native_interval_s}; }
+};
+
+/// The repairs of readers since the start. See Readers.
+struct RepairCounts {
+  std::uint64_t regular = 0;
+  std::uint64_t in_doubt = 0;
+  std::uint64_t postponed = 0;     ///< requests at which a repair was due, but had to wait
+  std::chrono::seconds period{0};  ///< the present one
 };
 
 /// The limit of a batch, unless that of all bodies is higher. Java sends 250 instances, whatever their size.
@@ -66,6 +79,7 @@ class EurekaApi final : public Handler {
   void set_java_servers(JavaServers* servers);
   /// See ListCache::take_has_freed().
   bool take_has_freed();
+  RepairCounts repair_counts() const;
 
   static std::vector<Endpoint> endpoints();
 

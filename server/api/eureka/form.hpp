@@ -30,6 +30,8 @@ struct Presentation {
   std::uint64_t first_delta_version = 1;
   /// Whether a removed instance is written without its URLs, metadata and times.
   bool shrinks_removed = false;
+  /// Whether a delta begins with its removals, instead of ending with them. See encode_delta().
+  bool removes_first = false;
 
   bool operator==(const Presentation&) const = default;
 };

@@ -46,12 +46,12 @@ bool is_known(const Exchange& exchange, const std::string& tag) {
   return !tag.empty() && matches_etag(exchange.request, tag);
 }
 
-void respond_unchanged(const Exchange& exchange, const std::string& tag) {
+Response unchanged_response(const std::string& tag) {
   Response response;
   response.status = 304;
   response.header_lines = vary_header;
   response.add_header("ETag", tag);
-  exchange.respond(std::move(response));
+  return response;
 }
 
 void respond_refilling(const Exchange& exchange) {
@@ -64,13 +64,12 @@ void respond_refilling(const Exchange& exchange) {
 
 /// py-eureka-client ignores a delta that has the same version and hash as its last one. Two nodes often have the same
 /// revision, so each process starts at a random version. It stays well below 2^31, for clients with 32-bit integers.
-std::uint64_t random_delta_version() {
-  std::random_device random;
+std::uint64_t random_delta_version(std::mt19937_64& random) {
   return std::uniform_int_distribution<std::uint64_t>(2, 1'000'000'000)(random);
 }
 
-/// py-eureka-client gets all instances after a delta of the same revision, so they need another version.
-constexpr std::uint64_t python_version_offset = 1'000'000;
+/// All instances may follow a delta of the same revision, so they need another version.
+constexpr std::uint64_t version_offset_of_all = 1'000'000;
 
 ListPtr encode_or_null(const Encoding& encoding) {
   try {
@@ -80,20 +79,11 @@ ListPtr encode_or_null(const Encoding& encoding) {
   }
 }
 
-/// If a removal empties an application, Netflix's client drops it. A later addition then brings it back together with
-/// the removed instance, so that the client must fetch the full list.
-core::DeltaViewPtr with_removals_last(core::DeltaView delta) {
-  std::stable_partition(delta.entries.begin(), delta.entries.end(),
-                        [](const core::EntryPtr& entry) { return entry->action != core::Action::deleted; });
-  return std::make_shared<const core::DeltaView>(std::move(delta));
-}
-
 /// Whether the cached delta is older than the list that the reader has, and so would bring back removed instances. No
 /// client polls twice in a second, and the connection of a proxy serves many: neither may force an encoding.
-bool would_undo_changes(const LiveList& delta, const Request& request) {
+bool would_undo_changes(const LiveList& delta, const ReadPlan& plan) {
   const ListResult last = delta.last();
-  return last.list && last.age >= std::chrono::seconds(1) &&
-         last.as<Document>()->revision < request.connection->last_eureka_revision && !client_kind(request).proxied;
+  return last.list && last.age >= std::chrono::seconds(1) && last.as<Document>()->revision < plan.revision_min;
 }
 
 Response document_response(const DocumentPtr& document, std::chrono::milliseconds age) {
@@ -134,7 +124,7 @@ void respond_document(const Exchange& exchange, const DocumentPtr& document, std
     busy.add_header("Retry-After", "1");
     return exchange.respond(std::move(busy));
   }
-  if (is_known(exchange, document->tag)) return respond_unchanged(exchange, document->tag);
+  if (is_known(exchange, document->tag)) return exchange.respond(unchanged_response(document->tag));
   Response response = document_response(document, age);
   add_warning(response, warning);
   exchange.respond(std::move(response));
@@ -161,19 +151,20 @@ Reads::Reads(Registry& registry, Background& background, const Settings& setting
       by_id_(segment_ids,
              [](const core::Entry& entry, const std::function<void(std::string_view)>& add) { add(entry.id); }),
       settings_(settings),
-      first_delta_version_(random_delta_version()) {
+      random_(settings.seed ? *settings.seed : std::random_device()()),
+      first_delta_version_(random_delta_version(random_)) {
   model::append_hex(boot_, static_cast<std::uint64_t>(registry_.wall_ms()));
 }
 
 void Reads::encode_anew() {
   registry_.drop_views();
-  short_deltas_.forget_until(registry_.core().delta_reach().revision);
+  readers_.short_deltas().forget_until(registry_.core().delta_reach().revision);
   boot_.resize(std::min(boot_.find('+'), boot_.size()));
   model::append_hex(boot_.append("+"), ++presentations_);
 }
 
 Presentation Reads::presentation_now() {
-  if (resting_.update()) encode_anew();
+  resting_.update();
   Presentation out = settings_.presentation();
   out.resting = resting_.keys();
   out.first_delta_version = first_delta_version_;
@@ -195,101 +186,111 @@ std::shared_ptr<LiveList> Reads::list_of(char kind, Form form, std::string_view 
   return cache_.at(std::string{kind, static_cast<char>(form.index())}.append(name));
 }
 
-/// Returns whether a delta would be too short for the reader.
-bool Reads::note_list_read(const Exchange& exchange) {
-  return late_readers_.note_read(exchange.request, registry_.core().delta_reach(), registry_.monotonic());
-}
-
-bool Reads::needs_all_instances(const Exchange& exchange, bool python) {
-  const bool late = note_list_read(exchange);
-  return python ? late_readers_.is_full_list_due(exchange.request, late, registry_.core().delta_reach(),
-                                                 registry_.monotonic())
-                : late;
-}
-
-void Reads::respond_list(const Exchange& exchange, const ListResult& result) {
+void Reads::respond_list(const ListRead& read, const ListResult& result) {
+  const Exchange& exchange = *read.exchange;
   const DocumentPtr document = result.as<Document>();
-  if (!document || is_known(exchange, document->tag)) return respond_document(exchange, document, result.age);
+  if (!document) return respond_document(exchange, nullptr, {});
+  if (respond_if_known(read, document->tag)) return;
   Response response = document_response(document, result.age);
-  if (document->revision) exchange.request.connection->last_eureka_revision = *document->revision;
-  short_deltas_.note_response(*exchange.request.connection, document->revision, registry_.monotonic(), response);
+  readers_.served(exchange.request, read.plan, document.get(), response);
   exchange.respond(std::move(response));
 }
 
-LiveList::Done Reads::list_callback(const ExchangePtr& exchange) {
-  return [this, exchange](const ListResult& result) { respond_list(*exchange, result); };
+bool Reads::respond_if_known(const ListRead& read, const std::string& its_tag) {
+  if (!is_known(*read.exchange, its_tag)) return false;
+  Response response = unchanged_response(its_tag);
+  readers_.served(read.exchange->request, read.plan, nullptr, response);
+  read.exchange->respond(std::move(response));
+  return true;
+}
+
+LiveList::Done Reads::list_callback(const ListRead& read) {
+  return [this, read](const ListResult& result) { respond_list(read, result); };
 }
 
 /// A client that is over its rate limit gets what is encoded already. Returns false if it has got no response.
-bool Reads::respond_with_last(const LiveList& list, const Exchange& exchange) {
-  if (!exchange.request.connection->throttled) return false;
+bool Reads::respond_with_last(const LiveList& list, const ListRead& read) {
+  if (!read.exchange->request.connection->throttled) return false;
   const ListResult last = list.last();
   if (!last.list || last.age > std::chrono::seconds(1)) return false;
-  respond_list(exchange, last);
+  respond_list(read, last);
   return true;
 }
 
 void Reads::registry(const ExchangePtr& exchange) {
-  if (settings_.short_deltas)
-    ShortDeltas::note_full_read(exchange->request, registry_.monotonic());
-  else
-    ShortDeltas::end(*exchange->request.connection);
-  note_list_read(*exchange);
-  if (const core::CallerPtr& caller = exchange->request.caller) earlier_readers_.gets_list(caller);
-  read_full(exchange, /*as_delta=*/false, client_kind(exchange->request).py_eureka_client);
-}
-
-void Reads::read_full(const ExchangePtr& exchange, bool as_delta, bool python) {
-  const Form form = list_form(exchange->request);
-  const auto list = list_of(!as_delta ? 'r' : python ? 'p' : 'a', form);
-  if (respond_with_last(*list, *exchange)) return;
-  Presentation presentation = presentation_now();
-  if (as_delta && python) presentation.first_delta_version += python_version_offset;
+  const ListRead read{exchange, readers_.plan(exchange->request, ListReply::full_list)};
+  const Form form = read.plan.form;
+  const auto list = list_of('r', form);
+  if (respond_with_last(*list, read)) return;
+  const Presentation presentation = presentation_now();
   const core::RegistryViewPtr view = registry_.registry();
-  const std::string its_tag = tag(as_delta ? 'a' : 'r', view->revision, view->size, form);
-  if (is_known(*exchange, its_tag)) return respond_unchanged(*exchange, its_tag);
+  const std::string its_tag = tag('r', view->revision, view->size, form);
+  if (respond_if_known(read, its_tag)) return;
   const ListState state{.numbers = {presentations_, view->revision, view->size}};
-  if (ListPtr found = list->find(state)) return respond_list(*exchange, {std::move(found)});
+  if (ListPtr found = list->find(state)) return respond_list(read, {std::move(found)});
   const auto prepare = [=] {
     return Encoding{cost_of_runs(view->segments, form),
-                    [=](const ListPtr&) { return encode_registry(*view, form, presentation, its_tag, as_delta); }};
+                    [=](const ListPtr&) { return encode_registry(*view, form, presentation, its_tag); }};
   };
-  if (as_delta || !python) return list->read_recent(state, prepare, list_callback(exchange));
+  if (!read.plan.kind.py_eureka_client) return list->read_recent(state, prepare, list_callback(read));
   // A refusal would cost py-eureka-client its list. So if the background is busy, the loop encodes what has changed.
-  list->read_recent(state, prepare, [this, exchange, prepare](const ListResult& result) {
-    respond_list(*exchange, result.list ? result : ListResult{encode_or_null(prepare())});
+  list->read_recent(state, prepare, [this, read, prepare](const ListResult& result) {
+    respond_list(read, result.list ? result : ListResult{encode_or_null(prepare())});
   });
 }
 
 void Reads::delta(const ExchangePtr& exchange) {
-  const core::CallerPtr& caller = exchange->request.caller;
-  if (caller && earlier_readers_.must_wait(*caller)) return respond_refilling(*exchange);
+  const ListRead read{exchange, readers_.plan(exchange->request, ListReply::delta)};
+  const ReadPlan& plan = read.plan;
+  if (plan.reply == ListReply::refusal) return respond_refilling(*exchange);
   // Unlike Netflix's client, py-eureka-client does not fetch the full list when deltas are disabled.
-  const bool python = client_kind(exchange->request).py_eureka_client;
-  if (!settings_.delta && !python)
+  if (!settings_.delta && !plan.kind.py_eureka_client)
     return respond_error(*exchange, 403, "apps/delta is disabled on this node (eureka.delta); use apps");
-  if (resting_.update()) encode_anew();
-  const core::DeltaReach reach = registry_.core().delta_reach();
-  std::optional<std::uint64_t> since;
-  if (settings_.short_deltas)
-    since = short_deltas_.note_delta_read(exchange->request, reach, registry_.monotonic());
-  else
-    ShortDeltas::end(*exchange->request.connection);
-  if (!settings_.delta || needs_all_instances(*exchange, python)) return read_full(exchange, /*as_delta=*/true, python);
-  if (!since || !try_read_short_delta(exchange, *since, reach.revision)) read_whole_delta(exchange);
+  if (!settings_.delta || plan.reply == ListReply::all_instances) return read_all_as_delta(read);
+  if (plan.reply == ListReply::wrong_hash)
+    return respond_list(read, {encode_wrong_hash(plan.form, random_delta_version(random_))});
+  if (!plan.since || !try_read_short_delta(read, *plan.since)) read_whole_delta(read);
 }
 
-bool Reads::try_read_short_delta(const ExchangePtr& exchange, std::uint64_t since, std::uint64_t revision) {
-  const Form form = list_form(exchange->request);
+void Reads::read_all_as_delta(const ListRead& read) {
+  const Form form = read.plan.form;
+  Presentation presentation = presentation_now();
+  presentation.first_delta_version += version_offset_of_all;
+  presentation.removes_first = read.plan.kind.eureka_js_client;
+  const auto prepare = [&] {
+    const core::DeltaViewPtr view = resting_.with_affected(registry_.delta());
+    EncodingCost cost = cost_of_delta(view->entries, form);
+    for (const core::SegmentPtr& segment : view->registry->segments) cost += cost_of_delta(segment->entries, form);
+    return Encoding{.cost = cost,
+                    .encode = [=](const ListPtr&) { return encode_delta_of_all(*view, form, presentation); },
+                    .period_factor = delta_period_factor};
+  };
+  // If the node is too busy for it, the repair stays due.
+  const auto done = [this, read](const ListResult& result) {
+    if (result.list) return respond_list(read, result);
+    ListRead plain = read;
+    plain.plan.reply = ListReply::delta;
+    read_whole_delta(plain);
+  };
+  const core::DeltaReach reach = registry_.core().delta_reach();
+  const ListState state{.numbers = {presentations_, reach.revision, reach.changes}};
+  const auto list = list_of(presentation.removes_first ? 'A' : 'a', form);
+  if (would_undo_changes(*list, read.plan)) return list->read(state, prepare, done);
+  if (!list->try_read_recent(done)) list->read_recent(state, prepare, done);
+}
+
+bool Reads::try_read_short_delta(const ListRead& read, std::uint64_t since) {
+  const Form form = read.plan.form;
+  const std::uint64_t revision = registry_.core().revision();
   const auto list = list_of('n', form, std::to_string(since));
   const ListState state{.numbers = {presentations_, revision}};
-  if (ListPtr found = list->find(state)) return respond_list(*exchange, {std::move(found)}), true;
-  if (would_undo_changes(*list, exchange->request)) return false;
-  if (list->try_read_recent(list_callback(exchange))) return true;
-  if (!short_deltas_.take_encoding_quota(revision - since, registry_.monotonic())) return false;
+  if (ListPtr found = list->find(state)) return respond_list(read, {std::move(found)}), true;
+  if (would_undo_changes(*list, read.plan)) return false;
+  if (list->try_read_recent(list_callback(read))) return true;
+  if (!readers_.short_deltas().take_encoding_quota(revision - since, registry_.monotonic())) return false;
   Presentation presentation = presentation_now();
   presentation.shrinks_removed = true;
-  const core::DeltaViewPtr view = with_removals_last(*registry_.core().delta_since(since));
+  const core::DeltaViewPtr view = resting_.with_affected(registry_.core().delta_since(since));
   const std::string its_tag = tag('n', revision, since, form);
   const auto prepare = [&] {
     return Encoding{.cost = cost_of_delta(view->entries, form),
@@ -297,31 +298,34 @@ bool Reads::try_read_short_delta(const ExchangePtr& exchange, std::uint64_t sinc
                     .period_min = short_delta_period,
                     .backoff_max = delta_backoff_max};
   };
-  list->read_recent(state, prepare, list_callback(exchange));
+  list->read_recent(state, prepare, list_callback(read));
   return true;
 }
 
-void Reads::read_whole_delta(const ExchangePtr& exchange) {
-  const Form form = list_form(exchange->request);
-  const auto list = list_of('d', form);
-  const bool needs_newest = would_undo_changes(*list, exchange->request);
+void Reads::read_whole_delta(const ListRead& read) {
+  const Form form = read.plan.form;
+  const char kind = read.plan.kind.eureka_js_client ? 'D' : 'd';
+  const auto list = list_of(kind, form);
+  const bool needs_newest = would_undo_changes(*list, read.plan);
   // A view of the delta lists all recent changes. With 100,000 of them, making it blocks the loop for milliseconds.
-  if (!needs_newest && (respond_with_last(*list, *exchange) || list->try_read_recent(list_callback(exchange)))) return;
-  const Presentation presentation = presentation_now();
-  const core::DeltaViewPtr view = registry_.delta();
+  if (!needs_newest && (respond_with_last(*list, read) || list->try_read_recent(list_callback(read)))) return;
+  Presentation presentation = presentation_now();
+  presentation.removes_first = read.plan.kind.eureka_js_client;
+  const core::DeltaViewPtr logged = registry_.delta();
   // The delta also changes when old entries leave it, without a new revision. So the tag includes the number of
   // entries.
-  const std::string its_tag = tag('d', view->registry->revision, view->entries.size(), form);
-  if (is_known(*exchange, its_tag)) return respond_unchanged(*exchange, its_tag);
+  const std::string its_tag = tag(kind, logged->registry->revision, logged->entries.size(), form);
+  if (respond_if_known(read, its_tag)) return;
   const auto prepare = [&] {
+    const core::DeltaViewPtr view = resting_.with_affected(logged);
     return Encoding{.cost = cost_of_delta(view->entries, form),
                     .encode = [=](const ListPtr&) { return encode_delta(*view, form, presentation, its_tag); },
                     .period_factor = delta_period_factor,
                     .backoff_max = delta_backoff_max};
   };
-  const ListState state{.numbers = {presentations_, view->registry->revision, view->entries.size()}};
-  if (needs_newest) return list->read(state, prepare, list_callback(exchange));
-  list->read_recent(state, prepare, list_callback(exchange));
+  const ListState state{.numbers = {presentations_, logged->registry->revision, logged->entries.size()}};
+  if (needs_newest) return list->read(state, prepare, list_callback(read));
+  list->read_recent(state, prepare, list_callback(read));
 }
 
 void Reads::service(const ExchangePtr& exchange) {
@@ -339,7 +343,7 @@ void Reads::respond_service(const ExchangePtr& exchange, const core::ServiceView
   Form form = list_form(exchange->request);
   if (form.gzip && !is_worth_compressing(view->segments)) form = form.plain();
   const std::string its_tag = tag('s', view->revision, view->hash.low, form);
-  if (is_known(*exchange, its_tag)) return respond_unchanged(*exchange, its_tag);
+  if (is_known(*exchange, its_tag)) return exchange->respond(unchanged_response(its_tag));
   const auto prepare = [&] {
     return Encoding{cost_of_runs(view->segments, form),
                     [=](const ListPtr&) { return encode_service(*view, form, presentation, its_tag); }};

@@ -3,19 +3,18 @@
 #include <array>
 #include <chrono>
 #include <memory>
+#include <random>
 #include <string>
 #include <vector>
 
 #include "server/api/common/background.hpp"
 #include "server/api/common/registry.hpp"
 #include "server/api/eureka/document.hpp"
-#include "server/api/eureka/earlier_readers.hpp"
 #include "server/api/eureka/encode.hpp"
 #include "server/api/eureka/eureka_api.hpp"
 #include "server/api/eureka/exchange.hpp"
-#include "server/api/eureka/late_readers.hpp"
+#include "server/api/eureka/readers/readers.hpp"
 #include "server/api/eureka/resting.hpp"
-#include "server/api/eureka/short_deltas.hpp"
 #include "server/api/lists/instance_index.hpp"
 
 namespace muster::api::eureka {
@@ -35,6 +34,7 @@ class Reads {
   void secure_vip(const ExchangePtr& exchange);
 
   bool take_has_freed() { return cache_.take_has_freed(); }
+  RepairCounts repair_counts() const { return readers_.repair_counts(); }
   /// Call it when the presentation has changed: cached documents and their tags are out of date.
   void encode_anew();
 
@@ -43,15 +43,19 @@ class Reads {
   Presentation presentation_now();
   std::string tag(char kind, std::uint64_t revision, std::uint64_t more, Form form) const;
   std::shared_ptr<LiveList> list_of(char kind, Form form, std::string_view name = {});
-  bool note_list_read(const Exchange& exchange);
-  bool needs_all_instances(const Exchange& exchange, bool python);
-  void read_full(const ExchangePtr& exchange, bool as_delta, bool python);
-  bool try_read_short_delta(const ExchangePtr& exchange, std::uint64_t since, std::uint64_t revision);
-  void read_whole_delta(const ExchangePtr& exchange);
-  /// These respond with the full list or a delta.
-  void respond_list(const Exchange& exchange, const ListResult& result);
-  LiveList::Done list_callback(const ExchangePtr& exchange);
-  bool respond_with_last(const LiveList& list, const Exchange& exchange);
+
+  /// A request for the full list or the delta.
+  struct ListRead {
+    ExchangePtr exchange;
+    ReadPlan plan;
+  };
+  void read_all_as_delta(const ListRead& read);
+  bool try_read_short_delta(const ListRead& read, std::uint64_t since);
+  void read_whole_delta(const ListRead& read);
+  void respond_list(const ListRead& read, const ListResult& result);
+  LiveList::Done list_callback(const ListRead& read);
+  bool respond_with_last(const LiveList& list, const ListRead& read);
+  bool respond_if_known(const ListRead& read, const std::string& its_tag);
 
   void read_instance(const ExchangePtr& exchange, core::Key key);
   void respond_service(const ExchangePtr& exchange, const core::ServiceViewPtr& view, const Presentation& presentation);
@@ -64,10 +68,9 @@ class Reads {
 
   std::string boot_;                 ///< part of every entity tag, since revisions start again with each process
   std::uint64_t presentations_ = 0;  ///< how often it has changed
+  std::mt19937_64 random_;
   const std::uint64_t first_delta_version_;
-  EarlierReaders earlier_readers_{registry_};
-  LateReaders late_readers_;
-  ShortDeltas short_deltas_;
+  Readers readers_{registry_, settings_, random_};
   Resting resting_{registry_};
 };
 

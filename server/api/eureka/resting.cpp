@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/api/common/weight.hpp"
+#include "server/api/eureka/entry_out.hpp"
 #include "server/core/values/metadata_undo.hpp"
 
 namespace muster::api::eureka {
@@ -42,26 +43,42 @@ void Resting::on_changes(const std::vector<core::Change>& changes) {
     if (change.revision != 0) note(*change.entry);
 }
 
-bool Resting::update() {
+void Resting::update() {
   if (!std::exchange(has_looked_, true))
     for (const core::SegmentPtr& segment : registry_.registry()->segments)
       for (const core::EntryPtr& entry : segment->entries) note(*entry);
-  bool flipped = false;
   for (const std::string& name : std::exchange(changed_, {})) {
     Service& service = services_.at(name);
     const core::ServiceViewPtr view = registry_.service(name);
     const bool has_others =
         view && view->counts[static_cast<std::size_t>(core::Status::up)] > service.weightless.size();
-    if (!std::exchange(service.is_new, false) && has_others != service.has_others) flipped = true;
+    if (!std::exchange(service.is_new, false) && has_others != service.has_others) {
+      keys_are_old_ = true;
+      for (const std::string& id : service.weightless) registry_.drop_views_of({name, id});
+    }
     service.has_others = has_others;
   }
-  if (!std::exchange(keys_are_old_, false) && !flipped) return false;
+  if (!std::exchange(keys_are_old_, false)) return;
   auto keys = std::make_shared<std::set<core::Key>>();
   for (const auto& [name, service] : services_)
     if (service.has_others)
       for (const std::string& id : service.weightless) keys->insert({name, id});
   keys_ = keys->empty() ? nullptr : std::move(keys);
-  return flipped;
+}
+
+core::DeltaViewPtr Resting::with_affected(core::DeltaViewPtr delta) const {
+  if (services_.empty()) return delta;
+  std::map<std::string, std::set<std::string>> unlisted;
+  for (const core::EntryPtr& entry : delta->entries)
+    if (const auto found = services_.find(*entry->service); found != services_.end())
+      unlisted.try_emplace(found->first, found->second.weightless).first->second.erase(entry->id);
+  if (unlisted.empty()) return delta;
+  auto longer = std::make_shared<core::DeltaView>(*delta);
+  for (const auto& [name, ids] : unlisted)
+    for (const std::string& id : ids)
+      if (const core::EntryPtr entry = registry_.core().instance({name, id}).entry)
+        longer->entries.push_back(with_action(entry, core::Action::modified));
+  return longer;
 }
 
 }  // namespace muster::api::eureka

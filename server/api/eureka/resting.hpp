@@ -19,9 +19,12 @@ class Resting final : Follower {
   Resting(const Resting&) = delete;
   Resting& operator=(const Resting&) = delete;
 
-  /// Brings keys() up to date. Returns whether an instance has begun or ceased to rest without a change of its own.
-  /// What was encoded before is then wrong.
-  bool update();
+  /// Brings keys() up to date. Call it before a view is taken: it drops the views of instances that have begun or
+  /// ceased to rest without a change of their own.
+  void update();
+  /// Any change in a service may decide whether its instances of weight 0 rest. So this adds them to a delta that has
+  /// such a change. Call update() first.
+  core::DeltaViewPtr with_affected(core::DeltaViewPtr delta) const;
   /// Null if there are none.
   const std::shared_ptr<const std::set<core::Key>>& keys() const { return keys_; }
 

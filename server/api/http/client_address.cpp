@@ -83,7 +83,14 @@ std::optional<IpAddress> client_by(std::string_view name, const Request& request
 
 bool is_on_own_host(const core::Caller& caller) {
   const auto address = model::parse_ip_address(caller.address);
-  return !address || model::is_loopback(*address);
+  return !caller.through_proxy && (!address || model::is_loopback(*address));
+}
+
+std::string claimed_address(const Request& request) {
+  for (const std::string_view name : {forwarded_for, forwarded, std::string_view("X-Real-IP")})
+    if (const auto client = client_by(name, request, [](const IpAddress&) { return true; }))
+      return model::to_string(*client);
+  return {};
 }
 
 bool is_from_silent_proxy(const Request& request, std::span<const model::IpNetwork> trusted_proxies) {

@@ -12,8 +12,12 @@ namespace muster::api {
 /// Whether the request comes from the address of a trusted proxy, and has no header that names a client.
 bool is_from_silent_proxy(const Request& request, std::span<const model::IpNetwork> trusted_proxies);
 
-/// Whether the caller has a loopback address, or no IP address at all.
+/// Whether the caller has a loopback address, or no IP address at all, and no header shows a proxy.
 bool is_on_own_host(const core::Caller& caller);
+
+/// The first client that `X-Forwarded-For`, `Forwarded` or `X-Real-IP` names, or an empty string. Anyone can send
+/// these headers, so the result must grant nothing.
+std::string claimed_address(const Request& request);
 
 /// Finds the clients behind proxies. Runs on the loop of the sessions.
 class ClientAddresses {

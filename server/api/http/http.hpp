@@ -25,7 +25,9 @@ struct Header {
   std::string_view value;  ///< without surrounding blanks
 };
 
-struct DeltaCursor;
+namespace eureka {
+struct ReaderConnection;
+}
 struct Login;
 
 /// What the session and the APIs share about a connection. It lasts over all its requests.
@@ -42,9 +44,7 @@ struct Connection {
   std::shared_ptr<Login> login;  ///< what Access knows from the last request
   ServiceFilter readable = {};   ///< see Request::readable()
   core::SendAway::Reader reader = {};
-  std::optional<core::Monotonic> last_eureka_list = {};  ///< when it last got the full list or the delta
-  std::uint64_t last_eureka_revision = 0;                ///< the revision of what it got then
-  std::shared_ptr<DeltaCursor> delta_cursor = {};        ///< see eureka::ShortDeltas
+  std::shared_ptr<eureka::ReaderConnection> eureka_reader = {};
 };
 
 /// One complete request. All views point into the session's buffers. They are valid as long as its Responder, also

@@ -102,6 +102,7 @@ class RegistryLoop final : public api::Registry {
   core::SelfPreservationView self_preservation() const override;
   std::vector<core::OrphanedOverride> orphaned_overrides() const override { return node_.orphaned_overrides(); }
   void drop_views() override { node_.drop_views(); }
+  void drop_views_of(const core::Key& key) override { node_.drop_views_of(key); }
   std::unique_ptr<api::Subscription> subscribe(api::Follower& follower, api::CommandFollower* commands) override;
   const core::Node& core() const override { return node_; }
   core::Monotonic monotonic() const override;

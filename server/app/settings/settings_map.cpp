@@ -95,6 +95,8 @@ api::eureka::Settings eureka_settings(const config::Settings& settings) {
   out.depth_max = settings.http.body_depth;
   out.delta = settings.eureka.delta;
   out.short_deltas = settings.eureka.short_deltas;
+  out.repair_period = settings.eureka.repair_period;
+  out.repair_bytes_per_second = settings.eureka.repair_bytes_per_second;
   out.environment = settings.eureka.environment;
   out.own_id = settings.eureka.own_id;
   return out;

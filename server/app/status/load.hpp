@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/api/access/access.hpp"
+#include "server/api/eureka/eureka_api.hpp"
 #include "server/api/http/counted_api.hpp"
 #include "server/api/v1/watches.hpp"
 #include "server/net/io/limits.hpp"
@@ -22,6 +23,7 @@ struct Load {
   api::WatchCounts watches;
   api::AccessCounts access;
   std::uint64_t clients_sent_away = 0;
+  api::eureka::RepairCounts eureka_repairs = {};
   std::chrono::microseconds loop_lag{0};
 };
 

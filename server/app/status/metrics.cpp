@@ -176,6 +176,18 @@ void add_self_preservation(Families& out, const core::SelfPreservationView& view
   }
 }
 
+void add_eureka_repairs(Families& out, const api::eureka::RepairCounts& repairs) {
+  out.begin("muster_delta_repairs_total", "Times that a Eureka client was given the whole registry again, by reason.",
+            MetricType::Counter);
+  out.add({{"reason", "regular"}}, static_cast<double>(repairs.regular));
+  out.add({{"reason", "doubt"}}, static_cast<double>(repairs.in_doubt));
+  out.counter("muster_delta_repairs_postponed_total", "Fetches at which a repair was due, but had to wait.",
+              repairs.postponed);
+  out.gauge("muster_delta_repair_period_seconds",
+            "Time between the regular repairs of a Eureka client; longer than configured if their bytes are limited.",
+            repairs.period.count());
+}
+
 void add_http(Families& out, const MetricsSnapshot& now) {
   constexpr std::string_view classes[] = {"", "1xx", "2xx", "3xx", "4xx", "5xx"};
   out.begin("muster_http_requests_total", "Responses sent, by API and status class.", MetricType::Counter);
@@ -376,6 +388,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_self_preservation(families, snapshot.self_preservation, snapshot.cluster.address);
   add_cluster(families, snapshot);
   add_http(families, snapshot);
+  add_eureka_repairs(families, snapshot.eureka_repairs);
   add_watches(families, snapshot.watches);
   add_security(families, snapshot);
   add_process(families, snapshot);

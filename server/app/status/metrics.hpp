@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "server/api/access/access.hpp"
+#include "server/api/eureka/eureka_api.hpp"
 #include "server/api/http/counted_api.hpp"
 #include "server/api/v1/watches.hpp"
 #include "server/app/cluster/cluster.hpp"
@@ -46,6 +47,7 @@ struct MetricsSnapshot {
   std::vector<std::string> retired_nodes;
   std::optional<std::size_t> nodes_wanted;  ///< only after a retirement
   std::uint64_t clients_sent_away = 0;
+  api::eureka::RepairCounts eureka_repairs = {};
   std::uint64_t unusable_saved_records = 0;
   std::vector<parts::Metric> reported;  ///< see parts::Reporter
   bool ready = false;

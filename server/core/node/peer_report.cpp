@@ -1,5 +1,7 @@
 #include "server/core/node/peer_report.hpp"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
@@ -12,7 +14,6 @@ void PeerReport::watch_nodes(std::vector<NodeChange>& changes) {
   for (const auto& [node, member] : membership_.members()) {
     if (!member.linked && names_.replaced(node)) continue;
     const Reach reach = reach_of(member, time_.running());
-    expect_late_readers(member);
     if (const auto news = node_watch_.update(member.origin, reach, member.last_message, time_.running()))
       changes.push_back({names_.name(node), reach, news->known, news->away, member.leases.count});
   }
@@ -107,14 +108,14 @@ Withheld PeerReport::withheld_from(Dialect dialect) const {
   return out;
 }
 
-/// The clients of a node whose process has ended move at once. Those of a hung node or a lost host wait for their
-/// time-outs, also if another node has replaced it meanwhile. Spring's have needed up to 15 minutes.
-void PeerReport::expect_late_readers(const Membership::Member& member) {
-  constexpr Monotonic silence_min = std::chrono::seconds(10);
-  constexpr Monotonic wait_max = std::chrono::minutes(20);
-  if (member.closed_link || time_.running() - member.last_message < silence_min) return;
-  if (time_.running() >= late_readers_until_) late_readers_from_ = member.last_message + settings_.change_retention / 2;
-  late_readers_until_ = std::max(late_readers_until_, member.last_message + wait_max);
+std::uint32_t PeerReport::hash_of_reachable() const {
+  const auto hash = [](const model::Origin& origin) {
+    return XXH3_64bits_withSeed(&origin.node, sizeof origin.node, origin.boot);
+  };
+  std::uint64_t sum = hash(settings_.origin);
+  for (const auto& [node, member] : membership_.members())
+    if (!member.left && membership_.is_reachable(node, time_.running())) sum += hash(member.origin);
+  return static_cast<std::uint32_t>(sum) | 1U;
 }
 
 }  // namespace muster::core

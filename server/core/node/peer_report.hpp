@@ -44,15 +44,12 @@ class PeerReport {
   /// or was replaced by another node at its address. That is also assumed if all listed peers are linked, and no node
   /// has met the home node since its own start.
   SelfPreservation::HomeState state_of_home(const std::string& home) const;
-  /// Whether a peer has hung or vanished lately. Its readers may arrive here after a long time-out.
-  bool readers_may_arrive_late() const {
-    return time_.running() >= late_readers_from_ && time_.running() < late_readers_until_;
-  }
+  /// See DeltaReach::cluster.
+  std::uint32_t hash_of_reachable() const;
 
  private:
   Reach reach_of(const Membership::Member& member, Monotonic running) const;
   Withheld withheld_from(Dialect dialect) const;
-  void expect_late_readers(const Membership::Member& member);
 
   const Settings& settings_;
   const RunningTime& time_;
@@ -63,8 +60,6 @@ class PeerReport {
   const AntiEntropy& anti_entropy_;
   const NodeNames& names_;
   NodeWatch node_watch_;
-  Monotonic late_readers_from_{0};  ///< running time
-  Monotonic late_readers_until_{0};
 };
 
 }  // namespace muster::core

@@ -19,11 +19,12 @@ class Basics(musterd.DaemonTest):
         self.assertNotIn("content-type", reply.headers)
         self.assertEqual(read(self.daemon, "BASICS", "a")["status"], "UP")
 
-    def test_only_a_spring_client_without_a_proxy_gets_the_cookie_for_short_deltas(self):
+    def test_a_client_gets_its_cookie_also_through_a_proxy_but_a_script_gets_none(self):
         spring = {"User-Agent": "Apache-HttpClient/5.5.1"}
         self.assertIn("muster-delta=", self.daemon.request("GET", "/eureka/apps", spring).headers["set-cookie"])
         for header in ("X-Real-IP", "X-Envoy-Internal", "X-Forwarded-Proto"):
-            self.assertNotIn("set-cookie", self.daemon.request("GET", "/eureka/apps", {**spring, header: "x"}).headers)
+            self.assertIn("set-cookie", self.daemon.request("GET", "/eureka/apps", {**spring, header: "x"}).headers)
+        self.assertNotIn("set-cookie", self.daemon.request("GET", "/eureka/apps", {"User-Agent": "curl/8.5.0"}).headers)
 
     def test_register_in_xml_and_compressed(self):
         import gzip

@@ -4,16 +4,16 @@ muster_test_program(muster_unit_api_eureka TEST unit_api_eureka LABELS unit SLOW
     command_test.cpp
     cut_off_test.cpp
     document_test.cpp
-    earlier_readers_test.cpp
     entry_out_test.cpp
     hostile_test.cpp
-    late_readers_test.cpp
     names_test.cpp
     negotiate_test.cpp
     read_test.cpp
-    resting_test.cpp
     short_deltas_test.cpp
   BATCH
+    refill_test.cpp
     register_test.cpp
+    repairs_test.cpp
+    resting_test.cpp
     route_test.cpp
 )

@@ -114,13 +114,12 @@ TEST_CASE("a delta of many megabytes is written in parts, and has the same text 
   for (const core::SegmentPtr& segment : delta.registry->segments)
     delta.entries.insert(delta.entries.end(), segment->entries.begin(), segment->entries.end());
   const Form form{Format::json, Shape::full, GENERATE(false, true)};
-  const DocumentPtr document = encode_delta(delta, form, {}, "");
+  const DocumentPtr document = encode_delta(delta, form, {.first_delta_version = 1 - delta.registry->revision}, "");
   api::Response response;
   Document::attach(document, response);
   CHECK(response.shared.size() > 1);
   CHECK(document->revision == delta.registry->revision);
-  const bool is_same =
-      plain_of(document) == plain_of(encode_registry(*delta.registry, form, {}, "", /*as_delta=*/true));
+  const bool is_same = plain_of(document) == plain_of(encode_registry(*delta.registry, form, {}, ""));
   CHECK(is_same);
 }
 

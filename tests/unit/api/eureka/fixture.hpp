@@ -58,9 +58,11 @@ struct EurekaServer {
   core::SendAway send_away;
   api::eureka::EurekaApi api;
 
-  explicit EurekaServer(api::eureka::Settings settings = {})
-      : api(registry, background, access, send_away, std::move(settings), [this] { return replicas; }) {
-    registry.node().restored({}, {});  // a node that starts without data refuses some deltas
+  explicit EurekaServer(api::eureka::Settings settings = {},
+                        const core::Settings& of_core = NodeRegistry::default_settings(), bool has_data = true)
+      : registry(of_core),
+        api(registry, background, access, send_away, std::move(settings), [this] { return replicas; }) {
+    if (has_data) registry.node().restored({}, {});  // a node that starts without data refuses some deltas
   }
 
   Answer send(std::string method, std::string target, Headers headers = {}, std::string body = {}) {

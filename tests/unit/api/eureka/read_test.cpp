@@ -209,8 +209,8 @@ TEST_CASE("a busy node keeps its delta longer, but not for a reader that has a n
   api::eureka::EurekaApi busy(server.registry, background, server.access, server.send_away, {},
                               [] { return api::eureka::Replicas{}; });
   const auto lists_newcomer = [&](const char* path, api::Connection& connection) {
-    const test::Answer answer =
-        test::send(busy, {"GET", path, "", {{"Accept-Encoding", "gzip"}}, "10.1.0.1"}, connection);
+    const test::Answer answer = test::send(
+        busy, {"GET", path, "", {{"Accept-Encoding", "gzip"}, {"User-Agent", "curl/8.5.0"}}, "10.1.0.1"}, connection);
     return test::gunzip(answer.body).find("newcomer") != std::string::npos;
   };
   api::Connection steady;

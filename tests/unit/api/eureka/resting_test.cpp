@@ -2,7 +2,9 @@
 // hash codes stay right. Method: instances as the Nacos API stores them, and each kind of read after each change.
 #include <catch2/catch.hpp>
 
-#include "tests/unit/api/eureka/fixture.hpp"
+#include <random>
+
+#include "tests/unit/api/eureka/list_keeper.hpp"
 
 namespace muster::test {
 
@@ -34,6 +36,30 @@ TEST_CASE("an instance of Nacos with the weight 0 is out of service while anothe
   shows(true, "OUT_OF_SERVICE_1_UP_1_");
   server.registry.run(core::SetStatus{{"orders", "b"}, core::Status::down});
   shows(false, "DOWN_1_UP_1_");
+}
+
+TEST_CASE("deltas alone keep a reader right while instances begin and cease to rest") {
+  core::Settings settings = NodeRegistry::default_settings();
+  settings.change_retention = std::chrono::seconds(2);
+  EurekaServer server({}, settings);
+  ListKeeper reader("curl");  // it gets no repairs
+  std::mt19937 random(GENERATE(1U, 2U));
+  for (int turn = 0; turn < 200; ++turn) {
+    const auto number = random() % 6;
+    const core::Key key{"s" + std::to_string(number % 2), "i" + std::to_string(number)};
+    model::Instance instance;
+    instance.native = true;
+    instance.address = instance.host_name = "10.0.0.5";
+    instance.metadata = {{"nacos-name", key.service}, {"nacos-weight", random() % 2 == 0 ? "0.0" : "2.0"}};
+    server.registry.run(random() % 3 == 0 ? core::Command(core::Cancel{key})
+                                          : core::Register{key, model::pack(instance)});
+    server.registry.advance(std::chrono::seconds(1));
+    reader.fetch(server, "delta");
+    ListKeeper fresh("curl");
+    fresh.fetch(server, "");
+    REQUIRE(reader.statuses == fresh.statuses);
+    REQUIRE(reader.hash() == reader.last.hash);
+  }
 }
 
 }  // namespace muster::test

@@ -53,6 +53,8 @@ TEST_CASE("the listener's and the APIs' defaults are those of the configuration"
   CHECK(eureka.depth_max == api::eureka::Settings{}.depth_max);
   CHECK(eureka.delta == api::eureka::Settings{}.delta);
   CHECK(eureka.short_deltas == api::eureka::Settings{}.short_deltas);
+  CHECK(eureka.repair_period == api::eureka::Settings{}.repair_period);
+  CHECK(eureka.repair_bytes_per_second == api::eureka::Settings{}.repair_bytes_per_second);
   CHECK(eureka.environment == api::eureka::Settings{}.environment);
   CHECK(eureka.own_id == api::eureka::Settings{}.own_id);
 
@@ -142,6 +144,8 @@ TEST_CASE("every key changes the settings of a part of the program") {
     add(net.idle_timeout.count()), add(net.write_timeout.count());
     add(eureka.body_bytes_max), add(eureka.depth_max), add(eureka.delta), add(eureka.native_interval_s);
     add(eureka.short_deltas);
+    add(eureka.repair_period);
+    add(eureka.repair_bytes_per_second);
     config::Settings bridged = settings;
     config::find_key("eureka.peers", parts::all_keys())->write(bridged, config::Texts{"http://10.0.0.1/"});
     add(app::api_settings(bridged).eureka.native_interval_s);

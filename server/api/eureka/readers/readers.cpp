@@ -1,0 +1,246 @@
+#include "server/api/eureka/readers/readers.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "server/api/eureka/negotiate.hpp"
+#include "server/api/http/client_address.hpp"
+
+namespace muster::api::eureka {
+namespace {
+
+/// The sizes of Spring's instances stand in until a full list has been served.
+constexpr std::size_t usual_instance_bytes = 1'100, usual_compressed_instance_bytes = 60;
+
+/// The default of all clients. An operator who lowers the retention keeps it at three intervals or more.
+core::Monotonic usual_fetch_interval(const core::DeltaReach& reach) {
+  return std::min<core::Monotonic>(std::chrono::seconds(30), reach.retention / 3);
+}
+
+/// Every reader reads within this time.
+core::Monotonic round_of_reads(const core::DeltaReach& reach) {
+  return std::max(reach.retention / 4, usual_fetch_interval(reach));
+}
+
+}  // namespace
+
+Readers::Readers(Registry& registry, const Settings& settings, std::mt19937_64& random)
+    : registry_(registry), settings_(settings), random_(random), node_(static_cast<std::uint32_t>(random())) {}
+
+ReadPlan Readers::plan(const Request& request, ListReply wanted) {
+  ReadPlan plan{.reply = wanted, .form = list_form(request), .kind = client_kind(request)};
+  if (!request.caller) return plan;
+  plan.kind.proxied = plan.kind.proxied || request.caller->through_proxy;
+  plan.kind.script = plan.kind.script || request.method != Method::get;
+  Arrival arrival{registry_.monotonic(), registry_.core().delta_reach()};
+  plan.reader = table_.find(request, unknown_reader(wanted, arrival), {arrival.now, registry_.wall_ms()});
+  if (wanted == ListReply::delta && must_wait_for_refill(*request.caller, plan)) return {.reply = ListReply::refusal};
+  note_doubts(plan, arrival);
+
+  ReaderConnection& connection = *request.connection->eureka_reader;
+  if (!settings_.short_deltas || !ShortDeltas::has_sole_reader(connection.cursor, request, plan.kind))
+    connection.cursor.has_ended = true;
+  if (wanted == ListReply::full_list) {
+    const bool is_repair = plan.reader.known_by == KnownBy::cookie && plan.reader.record->owes_full_read;
+    ShortDeltas::note_full_read(connection.cursor, request, is_repair, arrival.now);
+    return plan;
+  }
+  plan.since = short_deltas_.note_delta_read(connection.cursor, arrival.reach, arrival.now);
+  if (!plan.kind.proxied) plan.revision_min = connection.revision;
+  if (settings_.delta && may_repair(plan, arrival) && take_repair(plan, arrival))
+    plan.reply = kind_of_repair(plan, arrival);
+  return plan;
+}
+
+ReaderRecord Readers::unknown_reader(ListReply wanted, const Arrival& arrival) {
+  // A fleet that starts together must not be repaired together.
+  ReaderRecord record{.first_read = arrival.now,
+                      .last_read = arrival.now,
+                      .repaired_at = arrival.now - random_below(core::Monotonic(settings_.repair_period) / 2),
+                      .cluster = arrival.reach.cluster};
+  if (wanted == ListReply::delta) record.all_doubted_at = record.doubted_at = arrival.now;
+  return record;
+}
+
+/// Whether the reader's list may be from before a loss of all data. A delta would make it fetch the full list, which
+/// still lacks instances. Clients ask for deltas only when their list is not empty, so a new cluster refuses nothing.
+bool Readers::must_wait_for_refill(const core::Caller& caller, const ReadPlan& plan) {
+  const core::RefillView refill = registry_.core().refill();
+  if (refill.phase == peer::RefillPhase::complete) return false;
+  const ClientKind& kind = plan.kind;
+  // Scripts and tests on the node's own host ask for a delta without having a list.
+  const bool is_client = kind.java || kind.py_eureka_client || kind.eureka_js_client || kind.steeltoe;
+  if (refill.single && is_on_own_host(caller) && !is_client) return false;
+  ReaderRecord& record = *plan.reader.record;
+  if (plan.reader.known_by == KnownBy::cookie &&
+      (record.node == node_ || record.cluster == registry_.core().delta_reach().cluster))
+    return false;
+  if (refill.phase != peer::RefillPhase::refilling) {
+    const bool list_is_older = refill.phase == peer::RefillPhase::unread && (refill.empty || !is_on_own_host(caller));
+    if (record.got_full_list || !list_is_older) return false;
+    registry_.notice(core::Reader::of_earlier_life);
+  } else if (record.got_full_list && !record.was_refused_in_refill && !plan.reader.has_neighbour) {
+    // Spring would have returned the cookie of that list.
+    if (!kind.apache_http_client) return false;
+  }
+  record.was_refused_in_refill = true;
+  return true;
+}
+
+void Readers::note_doubts(const ReadPlan& plan, Arrival& arrival) const {
+  const KnownBy known_by = plan.reader.known_by;
+  if (known_by == KnownBy::nothing) return;
+  ReaderRecord& record = *plan.reader.record;
+  const core::DeltaReach& reach = arrival.reach;
+  const core::Monotonic pause = arrival.now - record.last_read;
+  if (plan.reply == ListReply::delta) arrival.is_steady = record.note_interval(pause, usual_fetch_interval(reach));
+  // Only a proxy with a cookie store of its own makes readers share a cookie.
+  if (known_by == KnownBy::cookie && !plan.kind.proxied) record.irregularity = 0;
+
+  // A busy node serves documents that are some seconds old.
+  const auto document_age_max = std::max<core::Monotonic>(reach.retention / 18, std::chrono::milliseconds(500));
+  arrival.is_late = pause > reach.retention - document_age_max;
+  // Moving is harmless among nodes that have stayed connected, since their deltas have the same changes.
+  const bool may_have_moved =
+      known_by == KnownBy::cookie ? record.node != node_ : known_by == KnownBy::source || record.is_shared();
+  const bool may_have_other_list = may_have_moved && record.cluster != reach.cluster;
+  if (record.cluster != reach.cluster) record.cluster = may_have_moved ? reach.cluster : 0;
+
+  if (!record.doubted_at && (arrival.is_late || may_have_other_list)) record.doubted_at = arrival.now;
+  if (may_have_other_list || (arrival.is_late && !arrival.is_steady)) record.all_doubted_at = arrival.now;
+}
+
+bool Readers::may_repair(const ReadPlan& plan, const Arrival& arrival) const {
+  // Scripts keep no list, and ask for the delta to see the recent changes.
+  if (plan.kind.script || (plan.kind.bare && !arrival.is_steady) || plan.reader.known_by == KnownBy::nothing)
+    return false;
+  if (registry_.core().refill().phase == peer::RefillPhase::refilling) return false;
+  if (!plan.kind.py_eureka_client && !plan.kind.async_python) return true;
+  // That client hangs if it needs the full list right after a failure. A doubt or an uneven interval suggests one.
+  const ReaderRecord& record = *plan.reader.record;
+  if (record.all_doubted_at && arrival.now < *record.all_doubted_at + round_of_reads(arrival.reach)) return false;
+  return arrival.is_steady || record.is_shared();
+}
+
+/// Returns whether a repair is due and the budget allows it, and counts it if so.
+bool Readers::take_repair(const ReadPlan& plan, const Arrival& arrival) {
+  const ReaderRecord& record = *plan.reader.record;
+  const core::Monotonic usual = usual_fetch_interval(arrival.reach);
+  const bool is_random = record.is_shared() && arrival.now - record.first_read >= usual;
+  const core::Monotonic interval =
+      std::clamp(record.interval, is_random ? usual : core::Monotonic{0}, arrival.reach.retention);
+  std::size_t bytes = bytes_per_instance_.at(plan.form.index());
+  if (bytes == 0) bytes = plan.form.gzip ? usual_compressed_instance_bytes : usual_instance_bytes;
+  bytes *= arrival.reach.instances;
+  budget_.note_reader(bytes, interval, arrival.now);
+
+  std::optional<core::Monotonic> advance = advance_for_doubt(plan.reader, arrival);
+  std::uint64_t& count = advance ? counts_.in_doubt : counts_.regular;
+  if (const core::Monotonic period = budget_.period(arrival.now); !advance && period.count() > 0) {
+    const core::Monotonic overdue = arrival.now - record.repaired_at - period;
+    if (overdue.count() >= 0 || (is_random && random_below(period) < std::min(interval, period / 3)))
+      advance = std::chrono::seconds(1) + std::max(overdue, core::Monotonic{0}) / 30;
+  }
+  if (!advance) return false;
+  const bool is_allowed =
+      (arrival.is_late || !arrival.reach.is_overloaded) && budget_.take(bytes, *advance, arrival.now);
+  ++(is_allowed ? count : counts_.postponed);
+  return is_allowed;
+}
+
+/// Returns nothing unless a doubt calls for a repair now. See RepairBudget::take() for the result.
+std::optional<core::Monotonic> Readers::advance_for_doubt(const FoundReader& reader, const Arrival& arrival) {
+  constexpr core::Monotonic advance_min = std::chrono::seconds(1);
+  const ReaderRecord& record = *reader.record;
+  const core::Monotonic round = round_of_reads(arrival.reach);
+  const bool is_same_reader = reader.known_by != KnownBy::source;
+  if (arrival.is_late) return is_same_reader ? RepairBudget::advance_max : advance_min;
+  if (record.owes_full_read && !record.doubted_at && !record.is_shared()) return advance_min;
+  // The first read after a failover comes while the node is busiest, so a doubt waits for the second.
+  if (record.doubted_at && *record.doubted_at < arrival.now) {
+    const core::Monotonic waited = arrival.now - *record.doubted_at;
+    if (is_same_reader || (arrival.is_steady && !reader.has_neighbour) || waited >= round)
+      return advance_min + waited / 15;
+  }
+  if (!record.is_shared() || !record.all_doubted_at) return std::nullopt;
+  const core::Monotonic waited = arrival.now - *record.all_doubted_at;
+  return waited >= round && waited < 2 * round ? std::optional(advance_min) : std::nullopt;
+}
+
+/// A wrong hash is cheaper for the node, whose full list is cached in parts. All instances suit every client.
+ListReply Readers::kind_of_repair(const ReadPlan& plan, const Arrival& arrival) {
+  const ReaderRecord& record = *plan.reader.record;
+  const ClientKind& kind = plan.kind;
+  if (record.owes_full_read) return ListReply::all_instances;
+  // py-eureka-client ignores the instances of a new service in a delta, so only a full list removes every doubt.
+  const bool suits_python = record.doubted_at && !record.is_shared() && !arrival.is_late;
+  // Behind a balancer, only a cookie shows that the reader has fetched the full list from another node.
+  const bool suits_java = kind.java && (!kind.proxied || kind.apache_http_client);
+  return (kind.py_eureka_client ? suits_python : suits_java) ? ListReply::wrong_hash : ListReply::all_instances;
+}
+
+void Readers::served(const Request& request, const ReadPlan& plan, const Document* document, Response& response) {
+  if (!request.caller || request.method != Method::get) return;
+  const core::DeltaReach reach = registry_.core().delta_reach();
+  const core::Now now{registry_.monotonic(), registry_.wall_ms()};
+  const FoundReader& reader = plan.reader;
+  note_served(*reader.record, plan.reply, reach);
+  if (reader.new_record) note_served(*reader.new_record, plan.reply, reach);
+  if (plan.reply == ListReply::full_list) {
+    // The wrong hash may have gone to a request that had no cookie yet.
+    if (ReaderRecord* const other = table_.find_by_source(request); other != nullptr && other->owes_full_read)
+      note_repaired(*other, reach);
+    const core::RefillView refill = registry_.core().refill();
+    if (refill.phase == peer::RefillPhase::unread && !refill.empty) registry_.notice(core::Reader::got_instances);
+  }
+  const bool has_all = plan.reply == ListReply::full_list || plan.reply == ListReply::all_instances;
+  if (has_all && document != nullptr && reach.instances > 0)
+    bytes_per_instance_.at(plan.form.index()) = document->size() / reach.instances + 1;
+
+  ReaderConnection& connection = *request.connection->eureka_reader;
+  const std::optional<std::uint64_t> revision = document != nullptr ? document->revision : std::nullopt;
+  if (revision) connection.revision = *revision;
+  if (plan.kind.script || plan.kind.bare) return;
+  std::string cookie =
+      to_cookie(reader.new_record ? *reader.new_record : *reader.record, static_cast<std::uint32_t>(random_()), now);
+  response.add_header("Set-Cookie", cookie + "; Path=/eureka");
+  short_deltas_.note_response(connection.cursor, revision, std::move(cookie), now.monotonic);
+}
+
+void Readers::note_served(ReaderRecord& record, ListReply reply, const core::DeltaReach& reach) {
+  const bool is_full_list = reply == ListReply::full_list;
+  record.last_read = registry_.monotonic();
+  record.node = node_;
+  record.got_full_list = record.got_full_list || is_full_list;
+  record.saw_two_starts = record.saw_two_starts || (is_full_list && record.is_starting);
+  record.is_starting = is_full_list && reach.instances > 0;
+  if (reply == ListReply::wrong_hash) record.owes_full_read = true;
+  // Any other full list may go to another reader, or to an application that does not store it.
+  if (reply == ListReply::all_instances || (is_full_list && record.owes_full_read)) note_repaired(record, reach);
+}
+
+void Readers::note_repaired(ReaderRecord& record, const core::DeltaReach& reach) {
+  // With an exact period, the same one of two readers that look like one could get every repair.
+  record.repaired_at = registry_.monotonic() - random_below(core::Monotonic(settings_.repair_period) / 10);
+  record.cluster = reach.cluster;
+  record.doubted_at.reset();
+  record.owes_full_read = false;
+}
+
+void Readers::refused(Connection& connection) {
+  if (connection.eureka_reader) connection.eureka_reader->cursor.has_ended = true;
+}
+
+RepairCounts Readers::repair_counts() const {
+  RepairCounts out = counts_;
+  out.period = std::chrono::ceil<std::chrono::seconds>(budget_.period(registry_.monotonic()));
+  return out;
+}
+
+core::Monotonic Readers::random_below(core::Monotonic limit) {
+  return core::Monotonic(limit.count() > 0 ? random_() % static_cast<std::uint64_t>(limit.count()) : 0);
+}
+
+}  // namespace muster::api::eureka

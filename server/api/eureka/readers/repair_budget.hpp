@@ -1,0 +1,40 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "server/api/eureka/eureka_api.hpp"
+#include "server/core/base/time.hpp"
+
+namespace muster::api::eureka {
+
+/// Keeps the repairs of one node within Settings::repair_bytes_per_second. Lives on the loop.
+class RepairBudget {
+ public:
+  /// The most that a burst may use in advance.
+  static constexpr core::Monotonic advance_max = std::chrono::seconds(30);
+
+  /// `settings` must outlive this object.
+  explicit RepairBudget(const Settings& settings) : settings_(settings) {}
+
+  /// Call it for each delta, with the size of the reader's full list, and the time between its reads.
+  void note_reader(std::size_t list_bytes, core::Monotonic interval, core::Monotonic now);
+  /// The period of the settings, or a longer one if the budget is too small for that. 0 if regular repairs are off.
+  core::Monotonic period(core::Monotonic now) const;
+  /// Pays for a repair, unless earlier ones have used the budget for longer than `advance` from now. So the repairs
+  /// with the largest advance come first.
+  bool take(std::size_t bytes, core::Monotonic advance, core::Monotonic now);
+
+ private:
+  core::Monotonic time_to_send(double bytes) const;
+  core::Monotonic window() const;
+
+  const Settings& settings_;
+  core::Monotonic used_until_{0};
+  core::Monotonic window_began_{0};
+  double byte_seconds_ = 0;        ///< the sum of list size times interval, over the reads in this window
+  double bytes_of_all_lists_ = 0;  ///< that sum of the last window, divided by its length
+};
+
+}  // namespace muster::api::eureka
