@@ -48,8 +48,8 @@ nacos='proto/nacos/ server/api/nacos/ server/parts/nacos/ server/net/grpc/ tests
 group eureka "$eureka server/api/common/client_kind tests/interop/differen tests/interop/eureka-server/
     tests/interop/intended tests/interop/late_reader tests/interop/python_refusals tests/interop/recording
     tests/interop/secure tests/interop/short_delta tests/interop/steeltoe tests/interop/tap tests/interop/transcripts/
-    tests/interop/unreliable_proxy" \
-  'tests/run interop differential late-readers short-deltas python-refusals secure steeltoe'
+    tests/interop/unreliable_proxy tests/interop/repair" \
+  'tests/run interop differential late-readers repairs short-deltas python-refusals secure steeltoe'
 group eureka-faults "$eureka server/parts/ server/core/health/crash tests/interop/cluster tests/interop/crash
     tests/interop/migration/" \
   'tests/run interop cluster crash java-peer'

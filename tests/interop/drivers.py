@@ -53,6 +53,9 @@ class Driver:
         for line in self.process.stdout:
             if line.startswith("{"):
                 self.replies.put(json.loads(line))
+            else:  # py-eureka-client logs here
+                with open(self.log, "a", encoding="utf-8") as log:
+                    log.write(line)
         self.replies.put(None)
 
     def wait_ready(self, seconds):

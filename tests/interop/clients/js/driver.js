@@ -9,7 +9,7 @@ const emit = (value) => process.stdout.write(`${JSON.stringify(value)}\n`);
 const log = (...words) => process.stderr.write(`${words.join(' ')}\n`);
 
 const client = new Eureka({
-  logger: { debug: log, info: log, warn: log, error: log },
+  logger: { debug: log, info: log, warn: log.bind(null, 'WARN'), error: log.bind(null, 'ERROR') },
   shouldUseDelta: delta === 'delta',
   instance: {
     app,
