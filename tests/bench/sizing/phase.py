@@ -53,6 +53,7 @@ class Phase:
             Row("of that, deltas, MB/s", eureka["delta_bytes"] * megabytes, cost=True),
             Row("between nodes, MB/s", sum(self.growth("muster_link_sent_bytes_total")) * megabytes, cost=True),
             Row("probes a second", sum(self.growth("muster_probes_total")) / self.seconds, cost=True),
+            Row("repairs of Eureka clients a second", sum(self.growth("muster_delta_repairs_total")) / self.seconds),
             Row("heartbeats a second", clients["heartbeat"] / self.seconds),
             Row("events of new instances a second", clients["event"] / self.seconds),
             *(Row(f"{name}, {which}, ms", clients.get(f"{name}_{which}_ms"))

@@ -52,6 +52,25 @@ func (c countedConn) Write(buffer []byte) (int, error) {
 	return count, err
 }
 
+// bodyStart keeps the first bytes that are written to it.
+type bodyStart []byte
+
+const bodyStartMax = 200
+
+func (b *bodyStart) Write(data []byte) (int, error) {
+	kept := data
+	if room := bodyStartMax - len(*b); len(kept) > room {
+		kept = kept[:room]
+	}
+	*b = append(*b, kept...)
+	return len(data), nil
+}
+
+// ReadFrom lets io.Copy drop the rest without a buffer of its own.
+func (b *bodyStart) ReadFrom(body io.Reader) (int64, error) {
+	return io.Copy(io.Discard, io.TeeReader(body, b))
+}
+
 // Client keeps one connection. It has its own order of the nodes, and stays at a node until that fails.
 type Client struct {
 	kind       string
@@ -63,6 +82,7 @@ type Client struct {
 	hasStarter bool
 	cookie     string        // as in Spring's default transport, it ends with the connection
 	sentAt     time.Duration // when a request was last written
+	shortBody  bodyStart     // of the last response to measure()
 }
 
 // newClient returns a client on the host with this number.
@@ -173,7 +193,8 @@ func (c *Client) ask(method, path, headers, body string, out io.Writer) int {
 // measure sends a request that was due at `due`, and records its delay as `name`. A failure counts with its delay, too.
 func (c *Client) measure(name string, due time.Duration, method, path, headers, body string) int {
 	tally.add("unanswered", due, 1)
-	status := c.ask(method, path, headers, body, io.Discard)
+	c.shortBody = c.shortBody[:0]
+	status := c.ask(method, path, headers, body, &c.shortBody)
 	tally.add("unanswered", due, -1)
 	tally.delay(name, due)
 	took := now() - due

@@ -45,9 +45,12 @@ func runFetcher(client *Client, due time.Duration, replacements chan job) {
 			client.disconnect()
 		}
 		if hasList {
-			client.measure("delta", due, "GET", "/eureka/apps/delta", eurekaHeaders, "")
+			client.fetchDelta(due)
 		} else {
-			hasList = client.measure("registry", due, "GET", "/eureka/apps", eurekaHeaders, "") == http.StatusOK
+			hasList = client.fetchRegistry(due)
+			if due <= interval {
+				client.backdateLastRepair()
+			}
 		}
 	}
 }
