@@ -14,10 +14,10 @@ from collections import Counter
 import owners
 import world
 from disasters import RETENTION_S, ROUNDS, Disasters
-from faults import CONVERGE_S, equal, in_namespaces, keep_logs, wait_until
+from faults import CONVERGE_S, connect, equal, in_namespaces, running, wait_until
 from history import History
 from last_write import EXEMPTIONS, REGISTRATION, UNACKNOWLEDGED, allowed, last_acknowledged
-from nodes import Node
+from nodes import CONSUL_PORT, NACOS_PORT
 
 CONFIG = f"""
 [snapshot]
@@ -28,9 +28,9 @@ change_s = 1
 [checks]
 allow = ["{world.CLIENTS}/32"]
 [consul]
-listen = "0.0.0.0:{owners.CONSUL_PORT}"
+listen = "0.0.0.0:{CONSUL_PORT}"
 [nacos]
-listen = "0.0.0.0:{owners.NACOS_PORT}"
+listen = "0.0.0.0:{NACOS_PORT}"
 [log]
 level = "debug"
 """
@@ -130,34 +130,22 @@ def rounds(options):
 
 
 def trial(options, folder):
-    addresses = [f"{world.NETWORK}{number + 1}" for number in range(options.nodes)]
-    nodes = [Node(number, folder, addresses, CONFIG) for number in range(options.nodes)]
-    switch = world.Switch([world.Place(world.CLIENTS, own=True), *(node.place for node in nodes)], options.seed)
+    nodes, switch = connect(options, folder, CONFIG)
     instances = [owners.KINDS[kind](number) for kind in options.kinds for number in range(options.instances)]
     history = History()
     judge, disasters = Judge(nodes, instances, history), Disasters(nodes, switch, history, instances, options.seed)
     try:
-        disasters.start(*nodes)
-        judge.settle("the start")
-        for name in rounds(options):
-            began, before = time.monotonic() - history.began, len(history.findings)
-            disasters.run(name)
-            if not judge.settle(name):
-                break
-            judge.look(name)
-            print(f"  {began:6.1f} s  {name}: {len(history.findings) - before} findings", flush=True)
-        judge.check_coverage()
-        for node in nodes:
-            if (code := node.stop()) != 0:
-                history.find("bad_exit", node.address, f"at the end: {code}")
+        with running(nodes, history, options.keep_logs and f"{options.keep_logs}/durable"):
+            judge.settle("the start")
+            for name in rounds(options):
+                began, before = time.monotonic() - history.began, len(history.findings)
+                disasters.run(name)
+                if not judge.settle(name):
+                    break
+                judge.look(name)
+                print(f"  {began:6.1f} s  {name}: {len(history.findings) - before} findings", flush=True)
+            judge.check_coverage()
     finally:
-        for node in nodes:
-            if node.up():
-                node.crash()
-            for line in node.faults():
-                history.find("fault_of_the_program", node.address, line)
-        if options.keep_logs:
-            keep_logs(nodes, f"{options.keep_logs}/durable")
         judge.report(options.examples)
     return 1 if history.findings else 0
 

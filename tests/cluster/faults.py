@@ -5,6 +5,7 @@ Method: five real daemons run in network namespaces, which a switch in this prog
 do. A seed determines the faults. Then all faults end, and the test checks the records. The exit code is 0 if there were
 no errors, 1 if there were some, and 3 if this machine cannot run the test."""
 import argparse
+import contextlib
 import os
 import sys
 import tempfile
@@ -13,7 +14,7 @@ import time
 from clients import Client
 from history import History, check_end
 from nemesis import Nemesis
-from nodes import Node
+from nodes import CONFIG, Node
 import world
 
 CONVERGE_S = 60
@@ -38,7 +39,7 @@ def wait_until(seconds, condition):
     while not condition():
         if time.monotonic() - began > seconds:
             return None
-        time.sleep(0.05)
+        time.sleep(0.05 if time.monotonic() - began < 0.5 else 0.25)
     return time.monotonic() - began
 
 
@@ -101,11 +102,6 @@ def check(nodes, clients, history):
     keys = [key for client in clients for key in client.keys]
     check_end(history, nodes, keys, {node.number: listing(node) for node in nodes})
     same_lists(nodes, history)
-    for node in nodes:
-        for line in node.faults():
-            history.find("fault_of_the_program", node.address, line)
-        if not node.up():
-            history.find("fault_of_the_program", node.address, "it is gone")
     return keys
 
 
@@ -135,13 +131,17 @@ def keep_logs(nodes, folder):
             out.write(log.read())
 
 
-def trial(options, folder):
+def connect(options, folder, config=CONFIG, places=()):
+    """Returns the nodes, and a switch between them, this program and `places`."""
     addresses = [f"{world.NETWORK}{number + 1}" for number in range(options.nodes)]
-    nodes = [Node(number, folder, addresses) for number in range(options.nodes)]
-    switch = world.Switch([world.Place(world.CLIENTS, own=True), *(node.place for node in nodes)], options.seed)
-    if options.possible:
-        return 0
-    history = History()
+    nodes = [Node(number, folder, addresses, config) for number in range(options.nodes)]
+    everywhere = [world.Place(world.CLIENTS, own=True), *(node.place for node in nodes), *places]
+    return nodes, world.Switch(everywhere, options.seed)
+
+
+@contextlib.contextmanager
+def running(nodes, history, log_folder):
+    """Runs the nodes as one cluster. At the end, each must still run, stop cleanly, and have logged no internal error."""
     try:
         for node in nodes:
             node.start()
@@ -149,6 +149,28 @@ def trial(options, folder):
             node.wait_listening(60)
         if wait_until(60, lambda: equal(nodes)) is None:
             raise RuntimeError("the nodes do not become one cluster")
+        yield
+        for node in nodes:
+            if not node.up():
+                history.find("fault_of_the_program", node.address, "it is gone")
+            if (code := node.stop()) != 0:
+                history.find("bad_exit", node.address, f"at the end: {code}")
+    finally:
+        for node in nodes:
+            if node.up():
+                node.crash()
+            for line in node.faults():
+                history.find("fault_of_the_program", node.address, line)
+        if log_folder:
+            keep_logs(nodes, log_folder)
+
+
+def trial(options, folder):
+    nodes, switch = connect(options, folder)
+    if options.possible:
+        return 0
+    history = History()
+    with running(nodes, history, options.keep_logs):
         clients = [Client(number, nodes, history, options.seed, options.instances) for number in range(options.clients)]
         for client in clients:
             client.register_lasting()
@@ -160,18 +182,7 @@ def trial(options, folder):
         nemesis.run(options.seconds)
         healed_after = settle(nodes, clients, history)
         keys = check(nodes, clients, history)
-        for node in nodes:
-            code = node.stop()
-            if code != 0:
-                history.find("bad_exit", node.address, f"at the end: {code}")
-        return report(history, healed_after, keys, nodes, switch)
-    finally:
-        for node in nodes:
-            if node.up():
-                node.thaw()
-                node.crash()
-        if options.keep_logs:
-            keep_logs(nodes, options.keep_logs)
+    return report(history, healed_after, keys, nodes, switch)
 
 
 def in_namespaces(run_trial, options):

@@ -29,7 +29,7 @@ class Nemesis:
                     self.next[kind] = now + self.random.uniform(*SETTLE_S)
                 elif kind not in self.under_way and now >= self.next[kind]:
                     self.begin(kind)
-            time.sleep(0.02)
+            time.sleep(0.1)
         self.heal()
 
     def heal(self):
@@ -154,3 +154,38 @@ class Nemesis:
         node = self.random.choice(self.nodes)
         node.fill_disk()
         return f"the disk of {node.address} is full", self.random.uniform(3, 8), node.free_disk
+
+
+class FleetNemesis(Nemesis):
+    """For clients that have their own addresses. It also kills all nodes at once. It sets no clock, since writes at
+    different nodes would then have no order."""
+
+    def __init__(self, clients, *arguments):
+        super().__init__(*arguments)
+        self.clients = clients
+        self.network.append(self.site)
+        self.machine.remove(self.clock)
+        self.machine += [self.all_crashed, self.all_crashed]
+
+    def part(self, some, others):
+        return self.cut((some, others), (others, some))
+
+    def no_clients(self):
+        one = self.random.choice(self.everybody)
+        return f"{one} is cut off from the clients", self.random.uniform(4, 10), self.part([one], self.clients)
+
+    def site(self):
+        site = [self.random.choice(self.everybody), *sorted(self.random.sample(self.clients, len(self.clients) // 3))]
+        others = [one for one in self.everybody + self.clients if one not in site]
+        return f"a site is cut off: {' '.join(site)}", self.random.uniform(5, 20), self.part(site, others)
+
+    def all_crashed(self):
+        for node in self.nodes:
+            node.process.kill()
+        self.history.count("events: all nodes killed")
+
+        def undo():
+            for node in self.random.sample(self.nodes, len(self.nodes)):
+                node.process.wait()
+                self.start(node)
+        return "all nodes are killed", self.random.uniform(0.1, 15), undo

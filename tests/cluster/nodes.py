@@ -15,7 +15,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 import faulty_disk
 import world
 
-PORT = 8761
+PORT, CONSUL_PORT, NACOS_PORT, DNS_PORT = 8761, 8500, 8848, 8600  # the namespaces belong to the test
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 FAULT = re.compile(r"(Address|Thread|Leak|Memory)Sanitizer|runtime error:|terminate called|Assertion .* failed")
 CONFIG = """

@@ -10,10 +10,10 @@ from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlencode
 
 from last_write import REGISTRATION, UNACKNOWLEDGED, WARNED, Write
-from nodes import PORT
+from nodes import CONSUL_PORT, NACOS_PORT, PORT
 from world import CLIENTS
 
-CONSUL_PORT, NACOS_PORT, CHECKED_PORT = 8500, 8848, 9000  # the namespaces belong to the test
+CHECKED_PORT = 9000
 PATIENCE_S = 10
 WRITERS = 12
 PAUSE_MAX_S = 0.1

@@ -3,7 +3,9 @@
 of nodes."""
 import time
 import unittest
+from types import SimpleNamespace
 
+from apps.judge import Entry, Judge
 from clients import Client, LONG, SHORT
 from history import History, Key, check_end
 from last_write import DESTROYED, EXPIRED, REGISTRATION, TOO_CLOSE, UNACKNOWLEDGED, WARNED, Write, allowed
@@ -144,6 +146,50 @@ class LastWrite(unittest.TestCase):
         self.assertEqual(self.verdict(removal, write("a", 3), again), ({"a", None}, EXPIRED))
         self.assertEqual(self.verdict(removal, again, write("a", 5)), ({"a"}, None))
         self.assertEqual(self.verdict(write("a", 1), removal, again, ends_with_instance=False), ({"a"}, None))
+
+
+class Lists(unittest.TestCase):
+    LIVE, DEAD = Entry("orders", "a", 1, "live"), Entry("orders", "b", 1, "dead")
+
+    def verdict(self, reader, node=lambda _: [Lists.LIVE], exempt=()):
+        """`reader` and `node` return their lists at each second."""
+        self.judge, now = Judge({self.LIVE}, set(exempt), {self.DEAD: 60}), 0
+        caller = SimpleNamespace(kind="reader", address="r", services=["orders"], sees_pods=True, within_s=5,
+                                 entries=lambda: reader(now))
+        while not self.judge.is_done(now):
+            self.judge.look_at_node(now, "n", node(now))
+            self.judge.look_at_reader(now, caller)
+            now += 1
+        return [f"{kind} {error} {entry.pod}" for kind, _, error, entry in self.judge.findings]
+
+    def with_dead_until(self, end):
+        return lambda now: [self.LIVE, self.DEAD] if now <= end else [self.LIVE]
+
+    def test_a_reader_must_have_each_pod_once_and_with_its_weight(self):
+        for entries, findings in (([self.LIVE], []), ([], ["reader lacks live"]), (2 * [self.LIVE], ["reader has live"]),
+                                  ([self.LIVE._replace(weight=2)], ["reader lacks live", "reader has live"]),
+                                  ([self.LIVE._replace(pod="earlier")], ["reader lacks live", "reader has earlier"])):
+            self.assertEqual(self.verdict(lambda _, entries=entries: entries), findings)
+
+    def test_the_time_of_a_reader_begins_when_the_nodes_are_right(self):
+        self.assertEqual(self.verdict(self.with_dead_until(45), self.with_dead_until(40)), [])
+        self.assertEqual(self.judge.lingered, {self.DEAD})
+        self.assertEqual(self.verdict(self.with_dead_until(46), self.with_dead_until(40)), ["reader has dead"])
+
+    def test_a_slow_eviction_excuses_no_other_error(self):
+        self.assertEqual(self.verdict(lambda now: [self.LIVE] * (now > 20), self.with_dead_until(40)),
+                         ["reader lacks live"])
+
+    def test_a_list_must_stay_right(self):
+        self.assertEqual(self.verdict(lambda now: [self.LIVE] * (now != 9)), ["reader lacks live"])
+
+    def test_it_is_not_enough_to_agree_with_the_nodes(self):
+        self.assertEqual(self.verdict(lambda _: [], lambda _: []), ["node lacks live"])
+        self.assertEqual(self.verdict(self.with_dead_until(999), self.with_dead_until(999)), ["node has dead"])
+
+    def test_an_exemption_is_counted(self):
+        self.assertEqual(self.verdict(self.with_dead_until(999), self.with_dead_until(999), [self.DEAD]), [])
+        self.assertEqual(self.judge.excused, {self.DEAD})
 
 
 if __name__ == "__main__":

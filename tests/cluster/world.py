@@ -57,6 +57,7 @@ class Place:
     def __init__(self, address, own=False):
         self.address, self.namespace, self.tun = address, None, None
         self.problem = None
+        self.plugged = True  # otherwise the switch drops all its packets
         if own:
             self._open()
         else:  # a new thread enters the new namespace, so that the rest of this process stays in its own
@@ -68,6 +69,11 @@ class Place:
             run("ip", "link", "set", "lo", "up", namespace=self.namespace)
         run("ip", "address", "add", f"{address}/24", "dev", "tun0", namespace=self.namespace)
         run("ip", "link", "set", "tun0", "up", namespace=self.namespace)
+
+    def enter(self):
+        """Moves the calling thread here, with the threads that it starts later."""
+        if libc.setns(self.namespace, CLONE_NEWNET) != 0:
+            raise Impossible(f"setns: {os.strerror(ctypes.get_errno())}")
 
     def _make(self):
         try:
@@ -141,7 +147,8 @@ class Switch:
             weather = self.weather.get((source, target))
             if packet[0] >> 4 != 4 or weather is None:
                 continue
-            if weather.cut or (weather.loss and self.random.random() < weather.loss):
+            plugged = self.places[source].plugged and self.places[target].plugged
+            if not plugged or weather.cut or (weather.loss and self.random.random() < weather.loss):
                 self.dropped += 1
             elif weather.delay:
                 late = weather.delay + self.random.random() * weather.jitter

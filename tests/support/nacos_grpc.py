@@ -13,6 +13,7 @@ except ImportError:  # this Python is not Debian's, but h2 is pure Python
     sys.path.append("/usr/lib/python3/dist-packages")
     import h2.connection
 import h2.events
+import h2.exceptions
 
 PATIENCE = 20.0
 UNARY = "/Request/request"
@@ -81,10 +82,11 @@ class Call:
 
 
 class GrpcConnection:
-    """One connection to a loopback port. `tls` is an ssl.SSLContext. A wait ends with TimeoutError or Closed."""
+    """One connection. `tls` is an ssl.SSLContext. A wait ends with TimeoutError or Closed."""
 
-    def __init__(self, port, tls=None):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=PATIENCE)
+    def __init__(self, port, tls=None, host="127.0.0.1", patience=PATIENCE):
+        self.patience = patience
+        self.socket = socket.create_connection((host, port), timeout=patience)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.scheme = "https" if tls else "http"
         if tls:
@@ -104,6 +106,8 @@ class GrpcConnection:
 
     def begin(self, path):
         """Returns the id of a new call. Its headers leave with its first message."""
+        if self.goodbye is not None:
+            raise Closed(self.goodbye)
         call = self.http2.get_next_available_stream_id()
         self.calls[call] = Call()
         self.http2.send_headers(call, [(":method", "POST"), (":scheme", self.scheme), (":authority", "localhost"),
@@ -114,9 +118,11 @@ class GrpcConnection:
         """Sends a message, or as much of it as the server takes before it ends the call."""
         rest = struct.pack(">BI", 0, len(message)) + message
         while rest and not self.calls[call].ended:
+            if self.goodbye is not None:
+                raise Closed(self.goodbye)
             room = min(self.http2.local_flow_control_window(call), self.http2.max_outbound_frame_size)
             if room == 0:
-                self.pump(time.monotonic() + PATIENCE)
+                self.pump(time.monotonic() + self.patience)
                 continue
             self.http2.send_data(call, rest[:room], end_stream=last and len(rest) <= room)
             rest = rest[room:]
@@ -133,7 +139,7 @@ class GrpcConnection:
     def unary(self, path, message):
         call = self.begin(path)
         self.write(call, message, last=True)
-        response = self.read(call)
+        response = self.read(call, self.patience)
         del self.calls[call]
         return response
 
@@ -156,7 +162,7 @@ class GrpcConnection:
 
     def flush(self):
         try:
-            self.socket.settimeout(PATIENCE)
+            self.socket.settimeout(self.patience)
             if output := self.http2.data_to_send():
                 self.socket.sendall(output)
         except ConnectionError as error:
@@ -173,7 +179,13 @@ class GrpcConnection:
             raise Closed(self.goodbye)
         if self.goodbye is not None:  # h2 refuses all frames after a GOAWAY
             return
-        for event in self.http2.receive_data(data):
+        try:
+            events = self.http2.receive_data(data)
+        except h2.exceptions.ProtocolError as error:
+            if "ConnectionState.CLOSED" in str(error):  # such a frame has arrived together with the GOAWAY
+                raise Closed(None) from error
+            raise
+        for event in events:
             self.note(event)
         self.flush()
 
@@ -215,5 +227,5 @@ class NacosConnection(GrpcConnection):
         self.open_stream()
         self.send("ConnectionSetupRequest",
                   {"clientVersion": "tests", "labels": {"module": "naming"}, "abilityTable": {}})
-        assert self.receive()[0] == "SetupAckRequest"
+        assert self.receive(self.patience)[0] == "SetupAckRequest"
         return self

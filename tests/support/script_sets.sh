@@ -64,18 +64,28 @@ cannot_run() {
 }
 
 run_cluster() {
-  install_test_packages "${cluster_packages[@]}" "${sanitizer_packages[@]}"
-  export MUSTERD="$root/build/asan/bin/musterd" PYTHONDONTWRITEBYTECODE=1
+  install_test_packages "${cluster_packages[@]}"
+  export PYTHONDONTWRITEBYTECODE=1
   local why
   if ! why="$(MUSTERD=none python3 tests/cluster/faults.py --possible 2>&1)"; then
     cannot_run cluster "$why It needs root, network namespaces and /dev/net/tun."
   fi
+  if [ "${1:-}" = lists ]; then
+    [ -n "${MUSTERD:-}" ] || need_build release musterd
+    export MUSTERD="${MUSTERD:-$root/build/release/bin/musterd}"
+    step "cluster lists" python3 tests/cluster/lists.py "${@:2}"
+    finish cluster
+    return
+  fi
+  install_test_packages "${sanitizer_packages[@]}"
+  export MUSTERD="$root/build/asan/bin/musterd"
   need_build asan musterd
   set_sanitizer_options
   step "cluster self-test" python3 tests/cluster/selftest.py
   step "cluster scenes" python3 tests/cluster/scenes.py
   step "cluster faults" python3 tests/cluster/faults.py "$@"
   step "cluster durable data" python3 tests/cluster/durable.py "$@"
+  step "cluster lists" python3 tests/cluster/lists.py "$@"
   finish cluster
 }
 
