@@ -5,9 +5,11 @@ target_sources(muster_api PRIVATE
   blocking_queries.cpp
   catalog_writes.cpp
   consul_api.cpp
+  dated_maintenance.cpp
   listed.cpp
   lists.cpp
   maintenance.cpp
+  maintenance_keeper.cpp
   part_encoder.cpp
   question.cpp
   reads.cpp

@@ -35,7 +35,7 @@ void Agents::on_time() {
   const core::Node& core = registry_.core();
   for (; !ended_.empty() && !core.ended(ended_.front()); ended_.pop_front())
     if (!core.instance(ended_.front()).entry) remove(ended_.front());
-  // A drain can keep a record for a year, and must not hold up the others.
+  // A record that waits for an absent peer must not hold up the others.
   if (!ended_.empty()) {
     ended_.push_back(ended_.front());
     ended_.pop_front();
@@ -51,7 +51,6 @@ void Agents::add(const core::Entry& entry) {
   names = {{By::agent, service.agent}, {By::service_id, service.id}, {By::service_id, entry.id}};
   if (!service.loopback.empty()) names.emplace(By::loopback, service.loopback);
   names.emplace(By::node, model::to_lower(service.node_name()));
-  if (is_in_maintenance(entry.record, host_maintenance_prefix)) names.emplace(By::agent_in_maintenance, service.agent);
   for (const model::Check& check : service.checks) names.emplace(By::check_id, check.id);
   for (const Name& name : names) keys_[name].insert(entry.key());
 }

@@ -20,7 +20,7 @@ namespace muster::api::consul {
 /// have ended as long as the core does, so that a repeated deregistration does not find the instance of another host.
 class Agents final : Follower {
  public:
-  enum class By : std::uint8_t { service_id, check_id, agent, node, agent_in_maintenance, loopback };
+  enum class By : std::uint8_t { service_id, check_id, agent, node, loopback };
 
   struct Match {
     core::EntryPtr entry;       ///< null if there is no live instance, or if it is ambiguous

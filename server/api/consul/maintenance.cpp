@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "proto/consul/scalars.hpp"
@@ -13,8 +14,6 @@ namespace muster::api::consul {
 namespace {
 
 constexpr std::size_t maintenance_reason_bytes_max = 1000;
-/// Where one reason has both.
-constexpr std::size_t shared_reason_bytes_max = 500;
 
 /// Responds, and returns nothing, if the parameter is wrong.
 std::optional<bool> read_enable(const Exchange& exchange) {
@@ -32,16 +31,10 @@ std::string maintenance_reason(const Exchange& exchange, std::string_view prefix
   return std::string(prefix) + (reason.empty() ? "no reason" : reason);
 }
 
-core::SetOverride drain_for(const core::Key& key, Maintenance both) {
-  if (!both.of_host.empty() && !both.of_service.empty())
-    for (std::string* part : {&both.of_host, &both.of_service})
-      part->resize(model::utf8_prefix(*part, shared_reason_bytes_max).size());
-  return {.key = key, .reason = both.reason()};
-}
-
-core::EntryPtr live_or_ended(const core::Node& node, const core::Key& key) {
-  const core::EntryPtr live = node.instance(key).entry;
-  return live ? live : node.ended(key);
+/// Whether an operator has set something that a maintenance must leave as it is.
+bool operator_decides(const core::Record& record, bool enables) {
+  const std::optional<core::Status> set = core::override_value(core::without_owned_drains(record));
+  return set && !DatedMaintenance::of(record) && (!enables || set != core::Status::up);
 }
 
 }  // namespace
@@ -51,34 +44,33 @@ void Writes::maintenance(const ExchangePtr& exchange) {
   const auto enable = read_enable(*exchange);
   if (!enable) return;
   const auto found = [this, exchange, enables = *enable](const core::Entry& entry) {
-    const core::Record record = core::without_owned_drains(entry.record);
-    if (Maintenance both = maintenance_of(record); !both.of_host.empty()) {
-      both.of_service = enables ? maintenance_reason(*exchange, maintenance_prefix) : std::string();
-      return registry_.execute(exchange->request.caller, drain_for(entry.key(), std::move(both)), /*confirm=*/true,
-                               responding(exchange));
-    }
-    const bool is_kept_away = core::override_value(record).value_or(core::Status::up) != core::Status::up;
-    const bool in_maintenance = is_in_maintenance(record);
-    // An earlier end of that drain, at another node, must not put the instance back into service.
-    if (enables && is_kept_away && !in_maintenance && core::status_if_reachable(record) == core::Status::out_of_service)
+    if (operator_decides(entry.record, enables)) {
+      if (!enables) return execute_all(exchange, {MaintenanceKeeper::note_of_end(entry.key())});
+      if (core::status_if_reachable(core::without_owned_drains(entry.record)) != core::Status::out_of_service)
+        return exchange->respond({});
+      // An earlier end of that drain, at another node, must not put the instance back into service.
       return registry_.execute(nullptr, core::SetOverride{.key = entry.key(), .kind = core::OverrideKind::status},
                                responding(exchange));
-    if (!in_maintenance && (enables ? is_kept_away : core::override_value(record).has_value()))
-      return exchange->respond({});
+    }
+    const std::string agent = registered_service(entry).agent;
+    DatedMaintenance wanted = maintenance_.of_instance(entry, agent);
+    if (!enables) {
+      wanted.of_service = {};
+      if (!wanted) wanted = maintenance_.of_host(agent);
+    } else if (wanted.of_service && !wanted.of_host) {
+      wanted.of_service.since_ms = 0;
+    } else {
+      wanted = {wanted.of_host, {maintenance_reason(*exchange, maintenance_prefix)}, exchange->request.caller->name()};
+    }
     // A request that changes nothing here is written too, since another node may have an earlier one.
-    core::Command command = core::ClearOverride{.key = entry.key(), .reason_prefix = std::string(maintenance_prefix)};
-    if (enables && in_maintenance)
-      command = core::SetOverride{.key = entry.key(), .reason = record.override_->reason, .by = record.override_->by};
-    else if (enables)
-      command = core::SetOverride{.key = entry.key(), .reason = maintenance_reason(*exchange, maintenance_prefix)};
-    else if (const auto drain = drain_of_host(registered_service(entry).agent, entry.key()))
-      command = *drain;
+    core::Command command = wanted.write(entry.key(), maintenance_prefix);
+    if (!enables) return execute_all(exchange, {std::move(command), MaintenanceKeeper::note_of_end(entry.key())});
     registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, responding(exchange));
   };
   find({exchange, Agents::By::service_id, exchange->name, Role::register_or_operate, found});
 }
 
-/// There is no record of a host, so its maintenance is stored with its instances.
+/// There is no record of a host, so its maintenance is stored with its instances. See MaintenanceKeeper.
 void Writes::host_maintenance(const ExchangePtr& exchange) {
   const auto enable = read_enable(*exchange);
   if (!enable) return;
@@ -86,36 +78,44 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   if (*enable && exchange->request.caller->behind_proxy)
     return exchange->fail(400, "The host of the client is unknown. " + std::string(trust_the_proxy));
   if (!registry_.ready()) return exchange->fail(503, starting);
+  const Request& request = exchange->request;
+  const std::set<std::string> agents{exchange->host, request.caller->address};  // see Agents::own_keys()
+  DatedMaintenance asked{.by = request.caller->name()};
+  if (*enable) asked.of_host.reason = maintenance_reason(*exchange, host_maintenance_prefix);
   std::vector<core::Command> commands;
-  bool has_instances = false;
-  for (const core::Key& key : agents_.own_keys(*exchange)) {
-    const core::EntryPtr entry = *enable ? registry_.core().instance(key).entry : live_or_ended(registry_.core(), key);
-    if (!entry) continue;
-    has_instances = true;
-    if (const auto problem = access_.check_found_service(exchange->request, Role::register_or_operate, key.service))
-      return exchange->fail(*problem);
-    const std::optional<core::Status> set = core::override_value(core::without_owned_drains(entry->record));
-    const Maintenance now = maintenance_of(entry->record);
-    if (*enable && (set.value_or(core::Status::up) == core::Status::up || is_in_maintenance(entry->record)))
-      commands.emplace_back(drain_for(key, {maintenance_reason(*exchange, host_maintenance_prefix), now.of_service}));
-    else if (!*enable && !now.of_host.empty() && !now.of_service.empty() && core::is_live(entry->record))
-      commands.emplace_back(drain_for(key, {{}, now.of_service}));
-    else if (!*enable && (!set || !now.of_host.empty()))
-      commands.emplace_back(core::ClearOverride{.key = key, .reason_prefix = std::string(host_maintenance_prefix)});
+  std::set<std::string> services;
+  for (const std::string& agent : agents) {
+    for (const core::Key& key : maintenance_.absent_of(agent)) {
+      services.insert(key.service);
+      commands.push_back(asked.write(key));
+    }
+    for (const core::Key& key : agents_.keys(Agents::By::agent, agent)) {
+      const core::EntryPtr entry = registry_.core().instance(key).entry;
+      if (!entry) continue;
+      services.insert(key.service);
+      if (*enable ? operator_decides(entry->record, /*enables=*/true)
+                  : !is_in_maintenance(entry->record, host_maintenance_prefix))
+        continue;
+      commands.push_back(
+          DatedMaintenance{asked.of_host, maintenance_.of_instance(*entry, agent).of_service, asked.by}.write(key));
+    }
   }
-  if (*enable && !has_instances)
+  for (const std::string& service : services)
+    if (const auto problem = access_.check_found_service(request, Role::register_or_operate, service))
+      return exchange->fail(*problem);
+  if (*enable && services.empty())
     return exchange->fail(
         404, "The host " + exchange->host + " has registered nothing. For other instances, use `muster drain`.");
+  // Only a caller that may change every service can leave a note for those that this node does not know.
+  if (access_.has_role(request, Role::register_or_operate, "*")) services = {"*"};
+  if (services.empty() && !registry_.core().hears_all_peers())
+    return exchange->fail(
+        503, "This node knows no service of the host, but one that cannot be reached may. Try again later.");
+  // The notes come last, so that no peer corrects a drain that this request is about to change.
+  for (const std::string& agent : agents)
+    for (const std::string& service : services)
+      commands.emplace_back(MaintenanceKeeper::note_for_host(agent, service, *enable));
   execute_all(exchange, std::move(commands));
-}
-
-std::optional<core::SetOverride> Writes::drain_of_host(const std::string& agent, const core::Key& key) const {
-  for (const core::Key& other : agents_.keys(Agents::By::agent_in_maintenance, agent))
-    if (const core::EntryPtr entry = live_or_ended(registry_.core(), other);
-        entry && is_in_maintenance(entry->record, host_maintenance_prefix))
-      return core::SetOverride{
-          .key = key, .reason = maintenance_of(entry->record).of_host, .by = core::unowned_override(entry->record)->by};
-  return std::nullopt;
 }
 
 }  // namespace muster::api::consul

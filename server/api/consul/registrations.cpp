@@ -45,10 +45,17 @@ void move_owned_drains(Registry& registry, const std::vector<core::EntryPtr>& re
   if (has_stopgap) registry.execute(nullptr, core::ClearOverride{key}, ignore);
 }
 
-/// An operator's drain stays. The maintenance of the service in its earlier life does not.
-bool takes_drain(const core::Record& record, bool is_new) {
-  return !core::override_value(record) ||
-         (is_new && (core::has_status_override(record) || is_in_maintenance(record, host_maintenance_prefix)));
+/// Returns what must be written after a registration, so that the instance has `drain`. An operator's drain stays. A
+/// maintenance of the instance's earlier life does not, which is one that was written before `registered_clock`.
+std::optional<core::Command> write_of_drain(const core::Entry& entry, const std::optional<core::SetOverride>& drain,
+                                            bool is_new, std::uint64_t registered_clock) {
+  const core::Record record = core::without_owned_drains(entry.record);
+  const bool is_left_over =
+      is_new && DatedMaintenance::of(record) && record.override_->version.clock <= registered_clock;
+  if (drain && (!core::override_value(record) || is_left_over || (is_new && core::has_status_override(record))))
+    return *drain;
+  if (is_left_over) return DatedMaintenance{}.write(entry.key());
+  return std::nullopt;
 }
 
 }  // namespace
@@ -201,28 +208,31 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
   const auto is_out = [](const core::EntryPtr& old) {
     return core::override_value(core::without_owned_drains(old->record)) == core::Status::out_of_service;
   };
-  std::optional<core::SetOverride> drain = drain_of_host(service.agent, command.key);
-  if (const auto old = std::ranges::find_if(replaced, is_out); old != replaced.end())
-    drain = moved_drain(*core::unowned_override((*old)->record), command.key, registry_.wall_ms());
+  std::optional<core::SetOverride> drain;
+  if (const DatedMaintenance inherited = maintenance_.of_host(service.agent)) drain = inherited.drain(command.key);
+  if (const auto old = std::ranges::find_if(replaced, is_out); old != replaced.end()) {
+    DatedMaintenance moved = DatedMaintenance::of((*old)->record);
+    moved.of_service.since_ms = 0;  // an earlier deregistration at the new address must not end it
+    drain = moved ? moved.drain(command.key)
+                  : moved_drain(*core::unowned_override((*old)->record), command.key, registry_.wall_ms());
+  }
   const bool has_owners =
       std::ranges::any_of(replaced, [](const core::EntryPtr& old) { return core::has_owned_drains(old->record); });
   if ((drain || has_owners) && !known) command.override_ = core::Status::out_of_service;
   const auto done = [this, exchange, key = command.key, drain, is_new = !known, has_owners,
-                     replaced](core::Outcome outcome) {
+                     clock = registry_.core().clock(), replaced](core::Outcome outcome) {
     if (!core::executed(outcome.result)) return responding(exchange)(std::move(outcome));
     const core::EntryPtr entry = registry_.core().instance(key).entry;
     if (entry && has_owners)
       move_owned_drains(registry_, replaced, key, is_new && !drain && core::has_status_override(entry->record));
-    finish_registration(exchange, key,
-                        entry && takes_drain(core::without_owned_drains(entry->record), is_new) ? drain : std::nullopt,
-                        replaced);
+    finish_registration(exchange, key, entry ? write_of_drain(*entry, drain, is_new, clock) : std::nullopt, replaced);
   };
   registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, done);
 }
 
 /// Removes what the instance replaces. An operator's weight moves with it.
-void Writes::finish_registration(const ExchangePtr& exchange, const core::Key& key,
-                                 std::optional<core::SetOverride> drain, const Replaced& replaced) {
+void Writes::finish_registration(const ExchangePtr& exchange, const core::Key& key, std::optional<core::Command> drain,
+                                 const Replaced& replaced) {
   // The same id on the same host was of another service until now.
   std::vector<core::Command> commands;
   for (const core::Key& other : agents_.keys(Agents::By::service_id, key.id)) {

@@ -9,6 +9,7 @@
 #include "proto/consul/read.hpp"
 #include "server/api/access/access.hpp"
 #include "server/api/consul/agents.hpp"
+#include "server/api/consul/maintenance_keeper.hpp"
 #include "server/api/consul/unknown_removals.hpp"
 #include "server/api/watch/watch_hub.hpp"
 
@@ -89,10 +90,8 @@ class Writes {
   Replaced at_earlier_addresses_of_node(const wire::Service& service) const;
   void put_after_trying_old_addresses(const ExchangePtr& exchange, const wire::Service& service);
   void put_with_known_checks(const ExchangePtr& exchange, wire::Service service, const Replaced& replaced);
-  void finish_registration(const ExchangePtr& exchange, const core::Key& key, std::optional<core::SetOverride> drain,
+  void finish_registration(const ExchangePtr& exchange, const core::Key& key, std::optional<core::Command> drain,
                            const Replaced& replaced);
-  /// The drain for an instance of this agent, if its host is in maintenance.
-  std::optional<core::SetOverride> drain_of_host(const std::string& agent, const core::Key& key) const;
   void change_checks(const ExchangePtr& exchange, const core::Key& key, const std::string& check_id,
                      const std::function<void(wire::Service&)>& change);
   void put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit,
@@ -107,6 +106,7 @@ class Writes {
   const Settings& settings_;
   const TryPort try_port_;
   UnknownRemovals unknown_removals_{registry_, agents_};
+  MaintenanceKeeper maintenance_{registry_, agents_};
   std::list<Delayed> delayed_;  ///< at most one for each connection
 };
 

@@ -1,0 +1,195 @@
+#include "server/api/consul/maintenance_keeper.hpp"
+
+#include <xxhash.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "server/api/consul/unknown_removals.hpp"
+#include "server/core/base/hybrid_clock.hpp"
+#include "server/core/values/drains/owned_drains.hpp"
+#include "server/core/values/owner_writes.hpp"
+
+namespace muster::api::consul {
+namespace {
+
+constexpr std::chrono::seconds review_period{1};
+/// After this many instances, further hosts wait for the next review.
+constexpr std::size_t reviewed_instances_max = 2'000;
+
+/// The form is stored.
+core::Cancel maintenance_note(const char* kind, const std::string& subject) {
+  return {
+      .key = {UnknownRemovals::reserved_service, kind + std::to_string(XXH3_64bits(subject.data(), subject.size()))},
+      .even_if_unknown = true};
+}
+
+/// Under a memory limit the core may forget the registration of an instance that has left. Then the address in its key
+/// stands for its agent.
+std::string agent_of_absent(const core::Key& key, const std::map<std::string, core::EntryPtr>& ended_by_id) {
+  const auto found = ended_by_id.find(key.id);
+  return found != ended_by_id.end() ? registered_service(*found->second).agent : key.id.substr(key.id.rfind('@') + 1);
+}
+
+}  // namespace
+
+MaintenanceKeeper::MaintenanceKeeper(Registry& registry, const Agents& agents)
+    : registry_(registry), agents_(agents), subscription_(registry.subscribe(*this, nullptr)) {
+  const core::RegistryViewPtr restored = registry.registry();
+  for (const core::SegmentPtr& segment : restored->segments)
+    for (const core::EntryPtr& entry : segment->entries) follow(*entry);
+  subscription_->wake_at(registry_.monotonic());
+}
+
+core::Cancel MaintenanceKeeper::note_for_host(const std::string& agent, const std::string& service, bool begins) {
+  return maintenance_note(begins ? "host-maintenance-begin-" : "host-maintenance-end-", agent + " " + service);
+}
+
+core::Cancel MaintenanceKeeper::note_of_end(const core::Key& key) {
+  return maintenance_note("maintenance-end-", key.service + " " + key.id);
+}
+
+core::Incarnation MaintenanceKeeper::noted_ms(const std::string& agent, const std::string& service, bool begins) const {
+  const core::Node& node = registry_.core();
+  return std::max(node.removed_ms(note_for_host(agent, "*", begins).key),
+                  node.removed_ms(note_for_host(agent, service, begins).key));
+}
+
+bool MaintenanceKeeper::is_ended_for_host(const DatedMaintenance& maintenance, const std::string& agent,
+                                          const core::Key& key) const {
+  return maintenance.of_host.since_ms < noted_ms(agent, key.service, /*begins=*/false);
+}
+
+DatedMaintenance MaintenanceKeeper::of_instance(const core::Entry& entry, const std::string& agent) const {
+  const core::Record& record = entry.record;
+  DatedMaintenance out = DatedMaintenance::of(record);
+  if (out.of_host && is_ended_for_host(out, agent, entry.key())) out.of_host = {};
+  if (!out.of_service) return out;
+  core::Incarnation deregistered_ms = core::removed_ms(record);
+  if (deregistered_ms != 0)  // an incarnation that a client has chosen can put it into the future
+    deregistered_ms = std::min(deregistered_ms, core::HybridClock::physical_ms(record.tombstone->cancelled));
+  if (out.of_service.since_ms < std::max(deregistered_ms, registry_.core().removed_ms(note_of_end(entry.key()).key)))
+    out.of_service = {};
+  return out;
+}
+
+DatedMaintenance MaintenanceKeeper::of_host(const std::string& agent) {
+  if (const auto host = hosts_.find(agent);
+      !has_read_when_ready_ || (host != hosts_.end() && !host->second.absent.empty()))
+    read_absent();
+  const auto host = hosts_.find(agent);
+  return host == hosts_.end() ? DatedMaintenance{} : inherited(agent, host->second);
+}
+
+DatedMaintenance MaintenanceKeeper::inherited(const std::string& agent, const Host& host) const {
+  for (const core::Key& key : host.live) {
+    const core::EntryPtr entry = registry_.core().instance(key).entry;
+    if (!entry || !is_in_maintenance(entry->record, host_maintenance_prefix)) continue;
+    if (const DatedMaintenance own = of_instance(*entry, agent);
+        own.of_host && agents_.keys(Agents::By::agent, agent).contains(key))
+      return {.of_host = own.of_host, .by = own.by};
+  }
+  for (const auto& [key, own] : host.absent)
+    if (!is_ended_for_host(own, agent, key)) return {.of_host = own.of_host, .by = own.by};
+  return {};
+}
+
+std::vector<core::Key> MaintenanceKeeper::absent_of(const std::string& agent) {
+  read_absent();
+  std::vector<core::Key> out;
+  if (const auto host = hosts_.find(agent); host != hosts_.end())
+    for (const auto& [key, maintenance] : host->second.absent) out.push_back(key);
+  return out;
+}
+
+void MaintenanceKeeper::on_changes(const std::vector<core::Change>& changes) {
+  for (const core::Change& change : changes) follow(*change.entry);
+}
+
+void MaintenanceKeeper::follow(const core::Entry& entry) {
+  if (!entry.record.override_ || !entry.record.registration || !core::is_checked(entry.record)) return;
+  const DatedMaintenance maintenance = DatedMaintenance::of(entry.record);
+  if (!maintenance) return;
+  Host& host = hosts_[registered_service(entry).agent];
+  if (core::is_live(entry.record))
+    host.live.insert(entry.key());
+  else if (maintenance.of_host)
+    host.absent[entry.key()] = maintenance;
+}
+
+/// The core reports no change of a drain whose instance has left, so this reads them all.
+void MaintenanceKeeper::read_absent() {
+  has_read_when_ready_ = registry_.ready();
+  std::map<core::Key, Host*> known;
+  for (auto& [agent, host] : hosts_)
+    for (const auto& [key, maintenance] : std::exchange(host.absent, {})) known[key] = &host;
+  std::map<std::string, std::map<std::string, core::EntryPtr>> ended_by_service;
+  for (const core::OrphanedOverride& orphan : registry_.orphaned_overrides()) {
+    core::Record record;
+    record.override_ = orphan.override_;
+    record.extensions = orphan.extensions;
+    if (!is_in_maintenance(record, host_maintenance_prefix)) continue;
+    Host*& host = known[orphan.key];
+    if (host == nullptr) {
+      const auto [ended, is_first] = ended_by_service.try_emplace(orphan.key.service);
+      if (is_first)
+        for (const core::EntryPtr& entry : registry_.core().ended_instances(orphan.key.service, SIZE_MAX))
+          if (core::override_value(entry->record)) ended->second[entry->id] = entry;
+      host = &hosts_[agent_of_absent(orphan.key, ended->second)];
+    }
+    host->absent[orphan.key] = DatedMaintenance::of(record);
+  }
+}
+
+void MaintenanceKeeper::on_time() {
+  subscription_->wake_at(registry_.monotonic() + review_period);
+  if (!registry_.ready()) return;
+  read_absent();
+  std::vector<core::Command> corrections;
+  auto host = hosts_.lower_bound(next_agent_);
+  for (std::size_t reviewed = 0; host != hosts_.end() && reviewed < reviewed_instances_max;) {
+    reviewed += review(host->first, host->second, corrections);
+    host = host->second.live.empty() && host->second.absent.empty() ? hosts_.erase(host) : std::next(host);
+  }
+  next_agent_ = host == hosts_.end() ? std::string() : host->first;
+  for (core::Command& command : corrections)
+    registry_.execute(nullptr, std::move(command), [](const core::Outcome&) {});
+}
+
+/// Whether the last request for the host began its maintenance, and no operator has decided otherwise for the instance.
+/// A drain alone is not enough, since 0.4.0 has left some behind after their end.
+bool MaintenanceKeeper::has_missed_begin(const core::Entry& entry, const std::string& agent) const {
+  const core::Incarnation begin_ms = noted_ms(agent, *entry.service, /*begins=*/true);
+  if (begin_ms <= noted_ms(agent, *entry.service, /*begins=*/false)) return false;
+  const auto set = core::unowned_override(entry.record);
+  if (!set || DatedMaintenance::of(entry.record)) return true;
+  const bool is_undrained_by_caller = !set->ends && !set->by.empty();
+  return !set->value && !(is_undrained_by_caller && core::HybridClock::physical_ms(set->version) >= begin_ms);
+}
+
+/// Returns how many instances it has read.
+std::size_t MaintenanceKeeper::review(const std::string& agent, Host& host,
+                                      std::vector<core::Command>& corrections) const {
+  const core::Node& node = registry_.core();
+  const std::set<core::Key>& all = agents_.keys(Agents::By::agent, agent);
+  std::erase_if(host.live, [&](const core::Key& key) {
+    const core::EntryPtr entry = node.instance(key).entry;
+    return !entry || !all.contains(key) || !DatedMaintenance::of(entry->record);
+  });
+  for (const auto& [key, maintenance] : host.absent)
+    if (is_ended_for_host(maintenance, agent, key)) corrections.push_back(DatedMaintenance{}.write(key));
+  const DatedMaintenance shared = inherited(agent, host);
+  const std::set<core::Key>& keys = shared ? all : host.live;
+  for (const core::Key& key : keys) {
+    const core::EntryPtr entry = node.instance(key).entry;
+    if (!entry) continue;
+    DatedMaintenance wanted = of_instance(*entry, agent);
+    if (shared && !wanted.of_host && !is_ended_for_host(shared, agent, key) && has_missed_begin(*entry, agent))
+      wanted = {shared.of_host, wanted.of_service, shared.by};
+    if (wanted != DatedMaintenance::of(entry->record)) corrections.push_back(wanted.write(key));
+  }
+  return keys.size() + host.absent.size();
+}
+
+}  // namespace muster::api::consul
