@@ -23,6 +23,8 @@ add_library(muster_net STATIC
   overload/handshake_turns.cpp
   overload/reserved_callers.cpp
   overload/throttle.cpp
+  pauses/pauses.cpp
+  pauses/sender_probe.cpp
   peers/address_book.cpp
   peers/admission.cpp
   peers/async_stream.cpp

@@ -62,7 +62,10 @@ void Server::Impl::accepted(const Port& port, std::unique_ptr<ByteStream> stream
     ++stats.accepted;
   }
   ++(full ? refused_open_ : stats.open);
-  if (!ticking_) start_ticking();
+  if (!ticking_) {
+    pauses.note_first_connection(stream->descriptor(), std::chrono::steady_clock::now());
+    start_ticking();
+  }
   auto caller = std::make_shared<core::Caller>();
   caller->address = plain(peer.address()).to_string();
   if (!full) caller->connection = stats.accepted;
@@ -146,6 +149,7 @@ void Server::Impl::tick() {
     const auto self = weak.lock();
     if (!self || !self->ticking_) return;
     self->clock.tick();
+    self->pauses.note_running(std::chrono::steady_clock::now());
     self->check_sessions_and_queues();
     self->body_files.drop_unread();
     const bool accepted = std::exchange(self->accepted_at_tick_, self->stats.accepted) != self->stats.accepted;

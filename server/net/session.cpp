@@ -63,7 +63,7 @@ Share Session::share(std::size_t size) const {
           .size = size,
           .last_active = last_active_,
           .busy = (phase_ == Phase::handling && !long_request_) || phase_ == Phase::yielding ||
-                  (grpc_ && grpc_->is_handling())};
+                  phase_ == Phase::probing || (grpc_ && grpc_->is_handling())};
 }
 
 void Session::enter(Phase phase) {
@@ -89,6 +89,7 @@ void Session::enter(Phase phase) {
       deadline_ = clock.deadline(linger_time);
       break;
     case Phase::throttled:
+    case Phase::probing:
     case Phase::handling:
     case Phase::streaming:
     case Phase::yielding:
@@ -101,10 +102,12 @@ void Session::enter(Phase phase) {
 
 void Session::on_ready(Poller::Ready ready) {
   const SessionPtr self(this);
+  if (delayed_ && phase_ == Phase::idle && !readable_ && !reader_.started()) delayed_ = false;
   readable_ |= ready.input;
   if (ready.ended) note_end();
   if (!preferred_ && wants_input()) look_for_end();
   if (phase_ == Phase::handshake) shake_hands();
+  if (phase_ == Phase::probing && ready.broken) return probe_sender();
   if (phase_ == Phase::throttled && ended_) return close();
   const bool with_handler = phase_ == Phase::handling || phase_ == Phase::streaming;
   if (with_handler && ready.broken) return close();
@@ -175,7 +178,8 @@ bool Session::discard() {
 }
 
 void Session::process() {
-  const auto until = std::chrono::steady_clock::now() + requests_turn;
+  const auto now = std::chrono::steady_clock::now(), until = now + requests_turn;
+  look_for_pause(now);
   do {
     switch (reader_.advance()) {
       case RequestReader::Progress::need_more:
@@ -191,6 +195,7 @@ void Session::process() {
     if (server_->tls && !connection().secure) ++server_->stats.plain_requests;
     if (lacks_tls()) return refuse_plain();
     if (reader_.request().target == server_->upgrade_path && port_->for_peers) return upgrade();
+    if (delayed_ && needs_probe()) return probe_sender();
     if (is_abandoned() && !outlives_its_client(reader_.request())) return close();
     if (!preferred_ && port_->for_peers && std::ranges::count(server_->health_paths, reader_.request().target) > 0)
       note_reserved_caller();
@@ -199,6 +204,32 @@ void Session::process() {
     if (phase_ != Phase::idle) return;  // The response is not complete yet, or was the last one.
   } while (!(reader_.started() || readable_) || std::chrono::steady_clock::now() < until);
   process_later();
+}
+
+/// Whether the request is a write whose sender may have given up. It may have been repeated at another node, and would
+/// now undo what was written since.
+bool Session::needs_probe() const {
+  const api::Request& request = reader_.request();
+  if (request.method == api::Method::get || request.method == api::Method::head) return false;
+  if (server_->limits.only_renews && server_->limits.only_renews(request)) return false;
+  return !probe_.has_found_sender() && has_left(stream_->descriptor());
+}
+
+void Session::probe_sender() {
+  ended_ = true;
+  switch (probe_.step(*stream_)) {
+    case SenderProbe::Verdict::pending:
+      return enter(Phase::probing);
+    case SenderProbe::Verdict::waits:
+      call_handler();
+      return serve_next();
+    case SenderProbe::Verdict::gone:
+      ++server_->stats.abandoned;
+      return close();
+    case SenderProbe::Verdict::silent:
+      ++server_->stats.abandoned;
+      return fail(503, "this server was paused, and has not executed the request; send it again");
+  }
 }
 
 void Session::process_later() {
@@ -317,6 +348,7 @@ void Session::give_up_request() {
 void Session::check_deadline() {
   if (server_->clock.wall_time() >= certificate_expiry_) return close();
   if (grpc_) return check_grpc();
+  if (phase_ == Phase::probing) return probe_sender();
   if (phase_ == Phase::idle) reader_.release_buffer();  // Idle connections need no buffers.
   if (!counted_ && wants_input() && server_->clock.now() - accepted_at_ > refused_request_time) return refuse_as_full();
   if (deadline_ >= server_->clock.now()) return;
@@ -339,6 +371,7 @@ void Session::check_deadline() {
     case Phase::lingering:
       return close();
     case Phase::throttled:
+    case Phase::probing:
     case Phase::handling:
     case Phase::yielding:
     case Phase::grpc:

@@ -28,6 +28,8 @@
 #include "server/net/overload/reserved_callers.hpp"
 #include "server/net/overload/throttle.hpp"
 #include "server/net/overload/unsent_bodies.hpp"
+#include "server/net/pauses/pauses.hpp"
+#include "server/net/pauses/sender_probe.hpp"
 #include "server/net/tls/tls_context.hpp"
 
 namespace muster::net {
@@ -82,6 +84,7 @@ struct ServerContext {
   std::vector<std::string> health_paths;
   ReservedCallers reserved;
   Departures departures;
+  Pauses pauses;
 
   /// Removes the session from the server's list, which may destroy it.
   virtual void session_closed(Session& session) = 0;
@@ -182,6 +185,7 @@ class Session final : public api::Responder,
     idle,       ///< between requests
     header,     ///< from the first byte of a request
     body,
+    probing,    ///< a write waits for the verdict of the SenderProbe
     handling,   ///< until the handler responds
     streaming,  ///< until the handler has finished the stream
     throttled,  ///< the response waits in a Throttle
@@ -213,7 +217,17 @@ class Session final : public api::Responder,
   void move_to(Poller& poller);
   void note_reserved_caller();
   /// Whether the client has left a server that is behind. Others also respond to one that has only stopped sending.
-  bool is_abandoned() const { return ended_ && server_->precedence->behind(); }
+  bool is_abandoned() const { return ended_ && server_->precedence->behind() && !probe_.has_found_sender(); }
+  /// Call it with new input. Returns whether that is the first since a pause of the server.
+  bool look_for_pause(Pauses::Time now) {
+    server_->pauses.note_running(now);
+    if (pauses_seen_ == server_->pauses.count()) return false;
+    pauses_seen_ = server_->pauses.count();
+    delayed_ |= server_->pauses.has_delayed(stream_->descriptor());
+    return true;
+  }
+  bool needs_probe() const;
+  void probe_sender();
   void note_end();
   void look_for_end();
   void upgrade();
@@ -249,6 +263,7 @@ class Session final : public api::Responder,
   void serve_grpc();
   bool step_grpc();
   bool receive_grpc();
+  std::string read_backlog(std::string_view start);
   void finish_grpc();
   void end_grpc();
   void check_grpc();
@@ -270,6 +285,8 @@ class Session final : public api::Responder,
   CoarseClock::Duration writing_since_{0};
   const void* unsent_ = nullptr;
   api::LongRequest* long_request_ = nullptr;  ///< the handler's object, while a request waits or a stream is open
+  std::uint32_t pauses_seen_ = 0;
+  SenderProbe probe_;
   Phase phase_ = Phase::idle;
   const bool counted_;
   bool on_trial_ = false;      ///< the handshake is done, and no request was admitted yet
@@ -277,6 +294,7 @@ class Session final : public api::Responder,
   bool reserved_ = false;      ///< its handshake does not wait for turns
   bool readable_ = false;      ///< there may be unread input
   bool ended_ = false;         ///< the client has closed its side: reading on will find the end
+  bool delayed_ = false;       ///< the input has waited through a pause of the server
   bool response_due_ = false;  ///< the handler has yet to respond, or to finish the stream
   bool resume_due_ = false;
   bool inside_handler_ = false;

@@ -12,6 +12,8 @@ namespace {
 constexpr std::chrono::microseconds grpc_turn{200};
 // A client needs several calls before it has registered or subscribed.
 constexpr std::chrono::milliseconds grpc_newcomer_time{2'000};
+// What is read at once after a pause. Flow control lets a client send less than this without a response.
+constexpr std::size_t backlog_bytes_max = 256 << 10;
 
 }  // namespace
 
@@ -89,11 +91,37 @@ bool Session::receive_grpc() {
   const std::size_t memory = grpc_->buffer_bytes();
   const std::uint64_t requests = server_->stats.requests;
   const std::string_view bytes(room.data(), input.bytes);
-  server_->precedence->behind() ? grpc_->receive_late(bytes) : grpc_->receive(bytes);
+  if (!look_for_pause(std::chrono::steady_clock::now())) {
+    server_->precedence->behind() ? grpc_->receive_late(bytes) : grpc_->receive(bytes);
+  } else {
+    const std::string backlog = read_backlog(bytes);
+    // A client of HTTP/2 that still waits keeps both directions open.
+    if (std::exchange(delayed_, false) && (ended_ || has_left(stream_->descriptor()))) {
+      ended_ = true;
+      ++server_->stats.abandoned;
+      close();
+      return false;
+    }
+    grpc_->receive_late(backlog);
+  }
   if (server_->tls && !connection().secure) server_->stats.plain_requests += server_->stats.requests - requests;
   if (grpc_->buffer_bytes() > memory && server_->request_bytes > server_->limits.request_bytes)
     server_->refuse_requests(*this);
   return true;
+}
+
+/// Returns `start` and all further input that has arrived. The frame that cancels a call may be far behind the call.
+std::string Session::read_backlog(std::string_view start) {
+  std::string out(start);
+  std::array<char, 16 << 10> room;
+  while (readable_ && out.size() < backlog_bytes_max) {
+    const ByteStream::Input input = stream_->read(room);
+    ended_ |= input.ended;
+    readable_ = input.more || ended_;
+    if (input.bytes == 0) break;
+    out.append(room.data(), input.bytes);
+  }
+  return out;
 }
 
 /// Closes the connection when no more will be sent on it.

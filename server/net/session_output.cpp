@@ -166,6 +166,7 @@ void Session::start_response(api::Response&& response, bool keep_alive, bool str
   if (!response.shared.empty() && !streamed && !connection().secure)
     writer_.use_file(server_->body_files.find(response));
   writer_.start(std::move(response), form, server_->clock.date());
+  writer_.skip(probe_.take_sent());
 }
 
 void Session::write_response() {

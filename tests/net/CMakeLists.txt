@@ -35,6 +35,7 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
     overload/handshake_turns_test.cpp
     overload/overload_rules_test.cpp
     overload/overload_test.cpp
+    pauses/sender_probe_test.cpp
 )
 set_target_properties(net_tests PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)
 if(MUSTER_SANITIZE MATCHES undefined)

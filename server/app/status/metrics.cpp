@@ -206,6 +206,9 @@ void add_http(Families& out, const MetricsSnapshot& now) {
               "Failures to accept connections, for example for lack of file descriptors.", now.net.accept_errors);
   out.counter("muster_http_malformed_requests_total", "Invalid requests refused before they reached an API.",
               now.net.malformed);
+  out.counter("muster_http_connections_abandoned_total",
+              "Connections whose requests were dropped because the client gave up during a pause of this node.",
+              now.net.abandoned);
   out.begin("muster_http_timeouts_total", "Connections closed by a time-out, by phase.", MetricType::Counter);
   out.add({{"phase", "header"}}, static_cast<double>(now.net.header_timeouts));
   out.add({{"phase", "body"}}, static_cast<double>(now.net.body_timeouts));

@@ -32,6 +32,8 @@ class ResponseWriter {
   };
 
   void start(api::Response&& response, Form form, std::string_view date);
+  /// Call it after start(), if the first bytes of the status line are already sent.
+  void skip(std::size_t bytes) { offset_ = written_ = bytes; }
   /// Call it before start(), and only without TLS. The body is sent from this file for as long as that exists.
   void use_file(std::weak_ptr<const BodyFile> file) { file_ = std::move(file); }
   /// Begins a part of a streamed body. The previous part must be done.

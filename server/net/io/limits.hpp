@@ -29,6 +29,9 @@ struct Limits {
   std::function<void(const core::Caller& caller)> too_large;  ///< such a request has exceeded it
   /// May change a refusal that the server has made itself. The request may lack its body.
   std::function<void(const api::Request& head, api::Response& refusal)> adapt_refusal;
+  /// Whether a write is a mere heartbeat. That is executed even if its sender has given up during a pause of the
+  /// server.
+  std::function<bool(const api::Request& request)> only_renews;
   /// Memory for all requests in progress. Above it, some requests get a 503. They are chosen like the connections to
   /// close.
   std::size_t request_bytes = 128 << 20;
@@ -57,6 +60,7 @@ struct Stats {
   std::uint64_t requests = 0;       ///< requests passed to the handler
   std::uint64_t upgraded = 0;       ///< connections that became links to other nodes
   std::uint64_t malformed = 0;      ///< invalid requests, refused before they reach an API; without time-outs
+  std::uint64_t abandoned = 0;      ///< connections whose requests were dropped after a pause
   std::uint64_t header_timeouts = 0;
   std::uint64_t body_timeouts = 0;
   std::uint64_t write_timeouts = 0;
