@@ -27,6 +27,14 @@ bool is_like_py_eureka_client(const Request& request, std::string_view name, boo
   return name.empty() && accept.empty() && proxied && accepts_gzip(request);
 }
 
+/// It sends the same headers, but asks for JSON.
+bool is_like_eureka_js_client(const Request& request, std::string_view name, bool proxied) {
+  if (request.header("Accept") != "application/json") return false;
+  if (request.header("Accept-Encoding") == "gzip, deflate")
+    return name.empty() || (proxied && is_name_from_gateway(name));
+  return name.empty() && proxied;
+}
+
 }  // namespace
 
 ClientKind client_kind(std::string_view name) {
@@ -54,9 +62,9 @@ ClientKind client_kind(const Request& request) {
   ClientKind kind = client_kind(name);
   kind.bare = name.empty() && !accepts_gzip(request);
   kind.proxied = names_a_proxy(request);
-  kind.eureka_js_client = name.empty() && request.header("Accept") == "application/json" &&
-                          request.header("Accept-Encoding") == "gzip, deflate";
+  kind.eureka_js_client = is_like_eureka_js_client(request, name, kind.proxied);
   kind.py_eureka_client = is_like_py_eureka_client(request, name, kind.proxied);
+  kind.java = kind.java && !kind.eureka_js_client && !kind.py_eureka_client;
   return kind;
 }
 

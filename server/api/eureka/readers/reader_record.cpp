@@ -74,7 +74,8 @@ std::string to_cookie(const ReaderRecord& record, std::uint32_t nonce, core::Now
 }
 
 std::optional<ReaderRecord> from_cookies(std::string_view cookies, core::Now now) {
-  const std::size_t place = cookies.find(cookie_prefix);
+  // Clients send the cookie of an earlier release first, since it has a longer path.
+  const std::size_t place = cookies.rfind(cookie_prefix);
   if (place == std::string_view::npos) return std::nullopt;
   const auto numbers = read_cookie_numbers(cookies.substr(place + cookie_prefix.size()));
   if (!numbers) return std::nullopt;

@@ -38,7 +38,7 @@ struct ReaderRecord {
   bool is_shared() const;
 };
 
-/// Returns `NAME=VALUE`. Its times are by the wall clock, so other nodes can read them. `nonce` makes it unique.
+/// Returns `NAME=VALUE`. Its times are by the wall clock, so other nodes can read them. It ends with a dot and `nonce`.
 std::string to_cookie(const ReaderRecord& record, std::uint32_t nonce, core::Now now);
 /// Reads the header `Cookie`. Returns nothing if it has no valid record. Times in the future become the present.
 std::optional<ReaderRecord> from_cookies(std::string_view cookies, core::Now now);

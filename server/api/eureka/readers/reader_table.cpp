@@ -8,7 +8,8 @@
 
 namespace muster::api::eureka {
 
-FoundReader ReaderTable::find(const Request& request, const ReaderRecord& unknown, core::Now now) {
+FoundReader ReaderTable::find(const Request& request, const ClientKind& kind, const ReaderRecord& unknown,
+                              core::Now now) {
   if (!request.connection->eureka_reader) request.connection->eureka_reader = std::make_shared<ReaderConnection>();
   if (const auto carried = from_cookies(request.header("Cookie"), now))
     return {KnownBy::cookie, std::make_shared<ReaderRecord>(*carried)};
@@ -19,9 +20,10 @@ FoundReader ReaderTable::find(const Request& request, const ReaderRecord& unknow
   if (!source) source = std::make_shared<ReaderSource>(ReaderSource{std::make_shared<ReaderRecord>(unknown)});
   FoundReader found{known_by, source->record, std::make_shared<ReaderRecord>(unknown)};
 
+  if (kind.steeltoe) return found;  // .NET replaces its connections and cookies every two minutes
+
   ReaderConnection& connection = *request.connection->eureka_reader;
-  if (request.caller->through_proxy || (connection.source && connection.source != source))
-    connection.is_of_proxy = true;
+  if (kind.proxied || (connection.source && connection.source != source)) connection.is_of_proxy = true;
   if (connection.is_of_proxy || model::equal_ignoring_case(request.header("Connection"), "close")) return found;
   if (connection.source) return {KnownBy::connection, connection.record, found.new_record};
 

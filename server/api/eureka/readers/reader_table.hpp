@@ -47,7 +47,7 @@ class ReaderTable {
   static constexpr std::chrono::hours idle_max{2};
 
   /// `unknown` is the record for a reader of which nothing is known. Creates Connection::eureka_reader.
-  FoundReader find(const Request& request, const ReaderRecord& unknown, core::Now now);
+  FoundReader find(const Request& request, const ClientKind& kind, const ReaderRecord& unknown, core::Now now);
   /// The record for the requests without a cookie from this source, or null.
   ReaderRecord* find_by_source(const Request& request);
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
-#include <utility>
 
 #include "server/api/eureka/negotiate.hpp"
 #include "server/api/http/client_address.hpp"
@@ -35,9 +34,11 @@ ReadPlan Readers::plan(const Request& request, ListReply wanted) {
   plan.kind.proxied = plan.kind.proxied || request.caller->through_proxy;
   plan.kind.script = plan.kind.script || request.method != Method::get;
   Arrival arrival{registry_.monotonic(), registry_.core().delta_reach()};
-  plan.reader = table_.find(request, unknown_reader(wanted, arrival), {arrival.now, registry_.wall_ms()});
-  if (wanted == ListReply::delta && must_wait_for_refill(*request.caller, plan)) return {.reply = ListReply::refusal};
+  const bool has_stayed = plan.kind.proxied || request.connection->eureka_reader != nullptr;
+  plan.reader = table_.find(request, plan.kind, unknown_reader(wanted, arrival), {arrival.now, registry_.wall_ms()});
+  if (wanted == ListReply::delta && must_wait_for_refill(request, plan)) return {.reply = ListReply::refusal};
   note_doubts(plan, arrival);
+  arrival.was_away = arrival.is_late && has_stayed && plan.reader.known_by != KnownBy::source;
 
   ReaderConnection& connection = *request.connection->eureka_reader;
   if (!settings_.short_deltas || !ShortDeltas::has_sole_reader(connection.cursor, request, plan.kind))
@@ -49,8 +50,7 @@ ReadPlan Readers::plan(const Request& request, ListReply wanted) {
   }
   plan.since = short_deltas_.note_delta_read(connection.cursor, arrival.reach, arrival.now);
   if (!plan.kind.proxied) plan.revision_min = connection.revision;
-  if (settings_.delta && may_repair(plan, arrival) && take_repair(plan, arrival))
-    plan.reply = kind_of_repair(plan, arrival);
+  if (settings_.delta && may_repair(plan, arrival) && take_repair(plan, arrival)) plan.reply = kind_of_repair(plan);
   return plan;
 }
 
@@ -66,12 +66,14 @@ ReaderRecord Readers::unknown_reader(ListReply wanted, const Arrival& arrival) {
 
 /// Whether the reader's list may be from before a loss of all data. A delta would make it fetch the full list, which
 /// still lacks instances. Clients ask for deltas only when their list is not empty, so a new cluster refuses nothing.
-bool Readers::must_wait_for_refill(const core::Caller& caller, const ReadPlan& plan) {
+bool Readers::must_wait_for_refill(const Request& request, const ReadPlan& plan) {
+  const core::Caller& caller = *request.caller;
   const core::RefillView refill = registry_.core().refill();
   if (refill.phase == peer::RefillPhase::complete) return false;
   const ClientKind& kind = plan.kind;
   // Scripts and tests on the node's own host ask for a delta without having a list.
-  const bool is_client = kind.java || kind.py_eureka_client || kind.eureka_js_client || kind.steeltoe;
+  const bool is_client =
+      request.has_header("User-Agent") ? !kind.script : kind.py_eureka_client || kind.eureka_js_client;
   if (refill.single && is_on_own_host(caller) && !is_client) return false;
   ReaderRecord& record = *plan.reader.record;
   if (plan.reader.known_by == KnownBy::cookie &&
@@ -145,7 +147,7 @@ bool Readers::take_repair(const ReadPlan& plan, const Arrival& arrival) {
   }
   if (!advance) return false;
   const bool is_allowed =
-      (arrival.is_late || !arrival.reach.is_overloaded) && budget_.take(bytes, *advance, arrival.now);
+      (arrival.was_away || !arrival.reach.is_overloaded) && budget_.take(bytes, *advance, arrival.now);
   ++(is_allowed ? count : counts_.postponed);
   return is_allowed;
 }
@@ -156,7 +158,7 @@ std::optional<core::Monotonic> Readers::advance_for_doubt(const FoundReader& rea
   const ReaderRecord& record = *reader.record;
   const core::Monotonic round = round_of_reads(arrival.reach);
   const bool is_same_reader = reader.known_by != KnownBy::source;
-  if (arrival.is_late) return is_same_reader ? RepairBudget::advance_max : advance_min;
+  if (arrival.is_late) return arrival.was_away ? RepairBudget::advance_max : advance_min;
   if (record.owes_full_read && !record.doubted_at && !record.is_shared()) return advance_min;
   // The first read after a failover comes while the node is busiest, so a doubt waits for the second.
   if (record.doubted_at && *record.doubted_at < arrival.now) {
@@ -170,15 +172,11 @@ std::optional<core::Monotonic> Readers::advance_for_doubt(const FoundReader& rea
 }
 
 /// A wrong hash is cheaper for the node, whose full list is cached in parts. All instances suit every client.
-ListReply Readers::kind_of_repair(const ReadPlan& plan, const Arrival& arrival) {
-  const ReaderRecord& record = *plan.reader.record;
+ListReply Readers::kind_of_repair(const ReadPlan& plan) {
   const ClientKind& kind = plan.kind;
-  if (record.owes_full_read) return ListReply::all_instances;
-  // py-eureka-client ignores the instances of a new service in a delta, so only a full list removes every doubt.
-  const bool suits_python = record.doubted_at && !record.is_shared() && !arrival.is_late;
   // Behind a balancer, only a cookie shows that the reader has fetched the full list from another node.
-  const bool suits_java = kind.java && (!kind.proxied || kind.apache_http_client);
-  return (kind.py_eureka_client ? suits_python : suits_java) ? ListReply::wrong_hash : ListReply::all_instances;
+  const bool takes_wrong_hash = kind.java && (!kind.proxied || kind.apache_http_client);
+  return takes_wrong_hash && !plan.reader.record->owes_full_read ? ListReply::wrong_hash : ListReply::all_instances;
 }
 
 void Readers::served(const Request& request, const ReadPlan& plan, const Document* document, Response& response) {
@@ -202,11 +200,11 @@ void Readers::served(const Request& request, const ReadPlan& plan, const Documen
   ReaderConnection& connection = *request.connection->eureka_reader;
   const std::optional<std::uint64_t> revision = document != nullptr ? document->revision : std::nullopt;
   if (revision) connection.revision = *revision;
-  if (plan.kind.script || plan.kind.bare) return;
-  std::string cookie =
+  if (plan.kind.script || plan.kind.bare || plan.kind.steeltoe) return;
+  const std::string cookie =
       to_cookie(reader.new_record ? *reader.new_record : *reader.record, static_cast<std::uint32_t>(random_()), now);
-  response.add_header("Set-Cookie", cookie + "; Path=/eureka");
-  short_deltas_.note_response(connection.cursor, revision, std::move(cookie), now.monotonic);
+  response.add_header("Set-Cookie", cookie + "; Path=/");  // a proxy may add a prefix to the path
+  short_deltas_.note_response(connection.cursor, revision, cookie.substr(cookie.rfind('.')), now.monotonic);
 }
 
 void Readers::note_served(ReaderRecord& record, ListReply reply, const core::DeltaReach& reach) {

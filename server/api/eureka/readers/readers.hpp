@@ -59,15 +59,17 @@ class Readers {
     core::DeltaReach reach;
     bool is_late = false;    ///< the delta does not reach back to the last read
     bool is_steady = false;  ///< it comes at the reader's usual interval
+    /// It is late, and has not just failed over to a node that it used long ago.
+    bool was_away = false;
   };
 
   ReaderRecord unknown_reader(ListReply wanted, const Arrival& arrival);
-  bool must_wait_for_refill(const core::Caller& caller, const ReadPlan& plan);
+  bool must_wait_for_refill(const Request& request, const ReadPlan& plan);
   void note_doubts(const ReadPlan& plan, Arrival& arrival) const;
   bool may_repair(const ReadPlan& plan, const Arrival& arrival) const;
   bool take_repair(const ReadPlan& plan, const Arrival& arrival);
   static std::optional<core::Monotonic> advance_for_doubt(const FoundReader& reader, const Arrival& arrival);
-  static ListReply kind_of_repair(const ReadPlan& plan, const Arrival& arrival);
+  static ListReply kind_of_repair(const ReadPlan& plan);
   void note_served(ReaderRecord& record, ListReply reply, const core::DeltaReach& reach);
   void note_repaired(ReaderRecord& record, const core::DeltaReach& reach);
   core::Monotonic random_below(core::Monotonic limit);

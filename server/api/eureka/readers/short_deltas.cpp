@@ -21,7 +21,7 @@ bool is_early(const DeltaCursor& cursor, core::Monotonic pause) {
 bool ShortDeltas::has_sole_reader(const DeltaCursor& cursor, const Request& request, const ClientKind& kind) {
   // A cache in the client could answer with an older list than its cookie stands for.
   return request.method == Method::get && kind.apache_http_client && !kind.proxied &&
-         !request.has_header("If-None-Match") && request.header("Cookie").find(cursor.cookie) != std::string_view::npos;
+         !request.has_header("If-None-Match") && request.header("Cookie").find(cursor.nonce) != std::string_view::npos;
 }
 
 /// An application can fetch the full list through its client without storing it, by getApplications(String). So only
@@ -52,10 +52,10 @@ std::optional<std::uint64_t> ShortDeltas::note_delta_read(DeltaCursor& cursor, c
   return is_short ? since : std::nullopt;
 }
 
-void ShortDeltas::note_response(DeltaCursor& cursor, std::optional<std::uint64_t> revision, std::string cookie,
+void ShortDeltas::note_response(DeltaCursor& cursor, std::optional<std::uint64_t> revision, std::string nonce,
                                 core::Monotonic now) {
   if (cursor.has_ended) return;
-  const bool is_first = std::exchange(cursor.cookie, std::move(cookie)).empty();
+  const bool is_first = std::exchange(cursor.nonce, std::move(nonce)).empty();
   if (!revision) return;
   cursor.earlier_revision = std::exchange(cursor.revision, round_down(*revision, now));
   if (is_first) cursor.earlier_revision = cursor.revision;

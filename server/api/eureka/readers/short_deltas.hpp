@@ -15,7 +15,7 @@ namespace muster::api::eureka {
 /// What the sole reader of a connection has received.
 struct DeltaCursor {
   bool has_ended = false;  ///< the connection gets only whole deltas from now on
-  std::string cookie;      ///< with its name; that of the last response
+  std::string nonce;       ///< the end of the last response's cookie
   /// The revisions of the last list or delta, and of the one before it.
   std::optional<std::uint64_t> revision, earlier_revision;
   bool has_applied_last = false;     ///< if it returns the cookie
@@ -53,7 +53,7 @@ class ShortDeltas {
   std::optional<std::uint64_t> note_delta_read(DeltaCursor& cursor, const core::DeltaReach& reach,
                                                core::Monotonic now) const;
   /// A reader that applies the response has the registry of `revision`. Without one, its list stays as it was.
-  void note_response(DeltaCursor& cursor, std::optional<std::uint64_t> revision, std::string cookie,
+  void note_response(DeltaCursor& cursor, std::optional<std::uint64_t> revision, std::string nonce,
                      core::Monotonic now);
 
   /// Returns whether this many changes may be encoded now, and counts them if so.

@@ -28,7 +28,7 @@ inline ReadingHabits habits_of(const std::string& client) {
       {"spring", {named("Apache-HttpClient/5.5.1 (Java/17.0.16)"), true}},
       {"netflix", {named("Java-EurekaClient/v2.0.5")}},
       {"jersey", {named("Jersey/4.0.2 (HttpUrlConnection 17.0.15)"), false, false}},
-      {"steeltoe", {named("Steeltoe/4.0.0"), true}},
+      {"steeltoe", {named("Steeltoe/4.0.0"), true, false}},
       {"python", {{{"Accept-Encoding", "gzip, deflate"}, {"Connection", "close"}}, false, false}},
       {"js", {{{"Accept-Encoding", "gzip, deflate"}, {"Accept", "application/json"}}, false, false, false}},
       {"nameless", {json_accept}},

@@ -112,16 +112,18 @@ TEST_CASE_METHOD(SettledServer, "readers that look alike are repaired at random,
   CHECK(most < 12);
 }
 
-TEST_CASE_METHOD(SettledServer, "clients that warn of a wrong hash, or can hang, never see one in a regular repair") {
+TEST_CASE_METHOD(SettledServer,
+                 "clients that warn of a wrong hash, or can hang, never see one if their list is right") {
   ListKeeper reader(GENERATE("steeltoe", "python"));
-  reader.poll(*this);
+  reader.statuses = {{"kept", "UP"}, {"new", "UP"}};
   for (int turn = 0; turn < 45; ++turn) {
     add("i" + std::to_string(turn + 1));
     send("DELETE", "/eureka/apps/BILLING/i" + std::to_string(turn));
     repairs_after(30, reader);
   }
   CHECK(api.repair_counts().regular >= 2);
-  CHECK(reader.full_lists == 1);
+  CHECK(api.repair_counts().in_doubt == 1);
+  CHECK(reader.full_lists == 0);
 }
 
 TEST_CASE_METHOD(SettledServer, "scripts are never repaired, and nobody regularly if the period is 0") {
@@ -244,6 +246,15 @@ TEST_CASE_METHOD(SettledServer, "the readers of a dead node are repaired at the 
   CHECK(api.repair_counts().postponed > 0);
 }
 
+TEST_CASE_METHOD(SettledServer, "old cookies make no crowd of readers that fail over to their former node") {
+  configure(0, ListKeeper("spring", "10.9.0.1").request(*this, "").body.size());
+  std::vector<ListKeeper> readers = readers_at_one_address("spring", 30);
+  one_round(readers);
+  pass(200);
+  for (ListKeeper& reader : readers) reader.reconnect();
+  CHECK(one_round(readers, false) <= 5);
+}
+
 TEST_CASE_METHOD(SettledServer, "beyond the limit the period grows, and every reader still has its turn") {
   configure(60, ListKeeper("spring", "10.9.0.1").request(*this, "").body.size() / 3);
   std::vector<ListKeeper> readers = readers_at_one_address("spring", 80);
@@ -277,9 +288,10 @@ TEST_CASE_METHOD(SettledServer, "after the log has overflowed, a peer's removal 
   core::Settings settings = of_node(1);
   settings.limits.changes = 2;
   registry.node().reconfigure(settings);
+  peer::StoreRequest message;
+  message.records = {{gone->key(), gone->record}};
   hear_from(2);
-  registry.node().handle(core::PeerMessage{{.node = 2, .boot = 1}, peer::Repair{0, {{gone->key(), gone->record}}, {}}},
-                         registry.now());
+  registry.node().handle(core::PeerMessage{{.node = 2, .boot = 1}, message}, registry.now());
   for (const char* id : {"a", "b", "c"}) add(id);
   ListKeeper reader("curl");
   reader.fetch(*this, "delta");
@@ -290,6 +302,8 @@ TEST_CASE_METHOD(SettledServer, "after the log has overflowed, a peer's removal 
 TEST_CASE_METHOD(SettledServer, "removals come last, but first for the client that knows instances by their port") {
   const std::string client = GENERATE("netflix", "js");
   ListKeeper reader(client);
+  if (GENERATE(false, true))
+    reader.habits.headers.insert(reader.habits.headers.end(), {{"Via", "gateway"}, {"User-Agent", "ReactorNetty/1.3"}});
   add("a");
   send("DELETE", "/eureka/apps/BILLING/new");
   add("b");
