@@ -45,7 +45,7 @@ void Writes::maintenance(const ExchangePtr& exchange) {
   if (!enable) return;
   const auto found = [this, exchange, enables = *enable](const core::Entry& entry) {
     if (operator_decides(entry.record, enables)) {
-      if (!enables) return execute_all(exchange, {}, {MaintenanceKeeper::note_of_end(entry.key())});
+      if (!enables) return execute_all(exchange, {MaintenanceKeeper::note_of_end(entry.key())});
       if (core::status_if_reachable(core::without_owned_drains(entry.record)) != core::Status::out_of_service)
         return exchange->respond({});
       // An earlier end of that drain, at another node, must not put the instance back into service.
@@ -64,7 +64,7 @@ void Writes::maintenance(const ExchangePtr& exchange) {
     }
     // A request that changes nothing here is written too, since another node may have an earlier one.
     core::Command command = wanted.write(entry.key(), maintenance_prefix);
-    if (!enables) return execute_all(exchange, {std::move(command)}, {MaintenanceKeeper::note_of_end(entry.key())});
+    if (!enables) return execute_all(exchange, {std::move(command), MaintenanceKeeper::note_of_end(entry.key())});
     registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, responding(exchange));
   };
   find({exchange, Agents::By::service_id, exchange->name, Role::register_or_operate, found});
@@ -111,11 +111,11 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   if (services.empty() && !registry_.core().hears_all_peers())
     return exchange->fail(
         503, "This node knows no service of the host, but one that cannot be reached may. Try again later.");
-  std::vector<core::Cancel> notes;
+  // The notes come last, so that no peer corrects a drain that this request is about to change.
   for (const std::string& agent : agents)
     for (const std::string& service : services)
-      notes.push_back(MaintenanceKeeper::note_for_host(agent, service, *enable));
-  execute_all(exchange, std::move(commands), std::move(notes));
+      commands.emplace_back(MaintenanceKeeper::note_for_host(agent, service, *enable));
+  execute_all(exchange, std::move(commands));
 }
 
 }  // namespace muster::api::consul

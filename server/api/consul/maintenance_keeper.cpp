@@ -22,7 +22,8 @@ constexpr std::size_t reviewed_instances_max = 2'000;
 core::Cancel maintenance_note(const char* kind, const std::string& subject) {
   return {
       .key = {UnknownRemovals::reserved_service, kind + std::to_string(XXH3_64bits(subject.data(), subject.size()))},
-      .even_if_unknown = true};
+      .even_if_unknown = true,
+      .succeeds_without_disk = true};
 }
 
 /// Under a memory limit the core may forget the registration of an instance that has left. Then the address in its key

@@ -167,20 +167,14 @@ void Writes::remove_unknown(const Search& search) {
   execute_all(search.exchange, std::move(commands));
 }
 
-/// Responds when all are done. It is no error if an instance is gone already. The `notes` are those of
-/// MaintenanceKeeper. As with a drain, it is only worth a warning if no disk has stored them.
-void Writes::execute_all(const ExchangePtr& exchange, std::vector<core::Command> commands,
-                         std::vector<core::Cancel> notes) {
-  if (commands.empty() && notes.empty()) return responding(exchange)({});
-  // The save of the commands includes all earlier writes, and they wait less long for a hanging disk.
-  if (!commands.empty())
-    for (core::Cancel& note : std::exchange(notes, {}))
-      registry_.execute(nullptr, std::move(note), [](const core::Outcome&) {});
+/// Responds when all are done. It is no error if an instance is gone already.
+void Writes::execute_all(const ExchangePtr& exchange, std::vector<core::Command> commands) {
+  if (commands.empty()) return responding(exchange)({});
   struct Progress {
     std::size_t open = 0;
     core::Outcome worst;
   };
-  const auto progress = std::make_shared<Progress>(Progress{commands.size() + notes.size(), {}});
+  const auto progress = std::make_shared<Progress>(Progress{commands.size(), {}});
   const auto done = [this, exchange, progress](core::Outcome outcome) {
     if (outcome.not_stored) progress->worst = std::move(outcome);
     if (--progress->open == 0) responding(exchange)(progress->worst);
@@ -191,9 +185,6 @@ void Writes::execute_all(const ExchangePtr& exchange, std::vector<core::Command>
         cancel != nullptr && cancel->even_if_unknown ? nullptr : exchange->request.caller;  // for the audit log
     registry_.execute(caller, std::move(command), /*confirm=*/true, done);
   }
-  for (core::Cancel& note : notes)
-    registry_.execute(nullptr, std::move(note), /*confirm=*/true,
-                      [done](const core::Outcome& outcome) { done({.not_stored = outcome.not_stored}); });
 }
 
 Writes::Delayed::Delayed(Writes& writes, Search search)

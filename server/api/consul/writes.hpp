@@ -81,8 +81,7 @@ class Writes {
   Agents::Match match(const Search& search);
   void finish(const Search& search, const Agents::Match& match);
   void remove_unknown(const Search& search);
-  void execute_all(const ExchangePtr& exchange, std::vector<core::Command> commands,
-                   std::vector<core::Cancel> notes = {});
+  void execute_all(const ExchangePtr& exchange, std::vector<core::Command> commands);
   /// Responds, and returns false, if the body is refused.
   bool read_body(Exchange& exchange, const std::function<wire::Reading(std::string_view, int)>& read);
   bool read_catalog_body(Exchange& exchange, decltype(wire::read_catalog_removal)& read, wire::Service& out);
