@@ -5,12 +5,28 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/values/failure_notes.hpp"
 #include "server/core/values/inheritance.hpp"
+#include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
+
+namespace {
+
+/// Whether the instance has registered again at a node that did not know of its cancel, and so still has patches or a
+/// status that should have ended with it.
+bool has_missed_cancel(const Record& record) {
+  if (!record.tombstone || !is_live(record) || !applies(Rule::old_metadata_ends)) return false;
+  const Version cancel = record.tombstone->cancelled;
+  if (cancel <= end_of_last_life(record) || owners_version(record) < cancel) return false;
+  return !keys_patched_before(record, cancel).empty() ||
+         (has_status_override(record) && first_set(*record.override_) < cancel);
+}
+
+}  // namespace
 
 void MergeCorrections::apply(const Slot& slot, Record& record) {
   if (const Record& before = slot.entry->record;
@@ -20,6 +36,10 @@ void MergeCorrections::apply(const Slot& slot, Record& record) {
   if (!record.registration) return;
   if (record.extensions) end_rewrite_of_removed(slot, record);
   if (record.tombstone) undo_earlier_cancel(record);
+  // Only as it happens: an upgrade must not change weights, or put instances back into service.
+  if (const Record& before = slot.entry->record;
+      has_missed_cancel(record) && newest(before) && !has_missed_cancel(without_owned_drains(before)))
+    end_earlier_life(record);
   if (is_heir(record) && is_live(record))
     inherit_at_merge(record, without_owned_drains(slot.entry->record), records_.next_version(record));
   if (!is_checked(record)) return;
@@ -61,6 +81,24 @@ void MergeCorrections::undo_earlier_cancel(Record& record) {
   if (!is_registered_after_cancel(record) || fenced(record) == model::incarnation_max) return;
   record.registration->incarnation = std::max(record.registration->rank, fenced(record) + 1);
   set_rewrite_version(record, records_.next_version(record));
+}
+
+/// Does what the node that took the registration would have done, had it known of the cancel.
+void MergeCorrections::end_earlier_life(Record& record) {
+  const Record before = record;
+  const Version version = records_.next_version(record);
+  const Tombstone& end = *before.tombstone;
+  if (!heritable_keys(record).empty()) {  // these stay, and only an API could say how to inherit them
+    if (const auto keys = keys_patched_before(record, end.cancelled); !keys.empty())
+      undo_metadata(record, keys, version);
+    return;
+  }
+  Record next_life;
+  next_life.superseded = std::make_shared<const Superseded>(Superseded{{end.fenced, end.cancelled, version}, {}});
+  record = merge(record, next_life);
+  keep_ends_of_drains(record, before, version);
+  if (has_own_address(before)) note_own_address(record, true, version);
+  if (has_override_of_earlier_life(record)) clear_override(record, version);
 }
 
 /// An eviction does not end an instance whose `Home` was written since.

@@ -20,6 +20,7 @@ class MergeCorrections {
  private:
   void end_rewrite_of_removed(const Slot& slot, Record& record);
   void undo_earlier_cancel(Record& record);
+  void end_earlier_life(Record& record);
   void undo_automatic_removal(const Slot& slot, Record& record);
 
   const Replication& replication_;

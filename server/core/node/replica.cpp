@@ -39,6 +39,13 @@ bool follows_forgotten_cancel(const Record& ended, const Record& news) {
   return version == news.home.version && version.origin == cancelled.origin && version > cancelled;
 }
 
+Record without_drains(const Record& record) {
+  Record out = without_owned_drains(record);
+  if (!has_status_override(out)) out.override_.reset();
+  if (has_drain_ledger(out)) set_extension(out, ledger_extension, {newest(record), DrainLedger().encode()});
+  return out;
+}
+
 bool has_other_drain(const Record& before, const Record& record) {
   return override_value(before) && override_value(record) && !has_status_override(record) &&
          before.override_->version != record.override_->version;
@@ -266,7 +273,9 @@ void Replica::defend(const Slot& slot, Record& record) {
   if (!leases_.has_renewed_since_start(slot) && record.registration && noted_failure(record)) return;
   Record reclaimed = record;
   if (!record.registration && renewed_since_forgotten(slot)) {
-    reclaimed = merge(record, written_anew(slot.entry->record, records_.next_version(slot.entry->record)));
+    // A node that forgets an instance keeps its drains. So if none has come with the state, they were ended.
+    const Record& own = slot.entry->record;
+    reclaimed = merge(record, written_anew(record.override_ ? own : without_drains(own), records_.next_version(own)));
     if (!is_reported_status_replaced(slot.entry->record))  // with the version of the override, it would count as such
       reclaimed.registration->version = records_.next_version(reclaimed);
   }

@@ -226,6 +226,15 @@ std::set<std::string> heritable_keys(const Record& record) {
   return keys;
 }
 
+std::set<std::string> keys_patched_before(const Record& record, const Version& version) {
+  std::set<std::string> keys;
+  if (!record.metadata_overrides) return keys;
+  for (const auto& [key, entry] : *record.metadata_overrides)
+    if (const auto patch = wanted_patch(record, key, entry); patch && patch->version < version) keys.insert(key);
+  for (const std::string& key : heritable_keys(record)) keys.erase(key);
+  return keys;
+}
+
 void inherit_patches(Record& record, const Record& earlier, const std::set<std::string>& keys,
                      std::uint64_t after_clock, const Version& version) {
   constexpr std::size_t bare_notes_max = 64;  // they pass from life to life

@@ -41,6 +41,9 @@ void note_patches(Record& record, const Version& version, bool heritable);
 /// The keys whose present patch was noted as heritable, or is inherited. See inheritance.hpp.
 std::set<std::string> heritable_keys(const Record& record);
 
+/// The other keys whose present patch was requested before this version.
+std::set<std::string> keys_patched_before(const Record& record, const Version& version);
+
 /// The present patch of this key, if it is inherited. Its version has the clock of the original patch.
 std::optional<MetadataOverride> inherited_patch(const Record& record, std::string_view key);
 
