@@ -11,6 +11,7 @@
 #include "server/core/values/drains/owned_drains.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/status_rules.hpp"
+#include "server/core/values/write_times.hpp"
 
 namespace muster::api::nacos {
 namespace {
@@ -171,6 +172,25 @@ std::vector<core::Command> after_end_of_override(const core::Entry& entry) {
   return out;
 }
 
+std::vector<core::Command> after_unseen_removal(const core::Entry& entry) {
+  const core::Record record = core::without_owned_drains(entry.record);
+  const auto* const enabled = core::find_patch(record, wire::enabled_key);
+  if (!record.tombstone || enabled == nullptr) return {};
+  const core::Version removal = record.tombstone->version();
+  // A node has disabled it again, and did not know yet that an operator had enabled it.
+  if (enabled->value == "true" && enabled->version > removal && core::has_status_override(record) &&
+      record.override_->by.empty() && record.override_->reason == disabled_reason)
+    return {core::ClearOverride{.key = entry.key(), .kind = core::OverrideKind::status}};
+  if (removal <= core::end_of_last_life(record)) return {};
+  MarkedKeys keys = core::heritable_keys(record);
+  std::erase_if(keys, [&](const std::string& key) { return record.metadata_overrides->at(key).version > removal; });
+  const bool has_lost_override = !core::override_value(record) && has_override_ended_with_instance(record);
+  if (!has_lost_override || !keys.contains(std::string(wire::enabled_key))) return {};
+  const auto removed_ms = core::time_of_write(record, removal);
+  if (entry.times.registered_ms < removed_ms + mark_memory_ms) return after_end_of_override(entry);
+  return {core::UndoMetadata{entry.key(), std::move(keys)}};
+}
+
 void keep_mark(const core::Entry& entry, core::Register& registration) {
   if (registration.reported != core::Status::out_of_service ||
       overridden_value(entry.record, wire::enabled_key) != "true")
@@ -185,9 +205,11 @@ void inherit_mark(const core::Record& ended, core::Register& registration) {
   MarkedKeys keys = marked_keys(ended);
   keys.emplace(wire::marked_keys_key);
   if (has_marked_weight(ended)) keys.insert({std::string(wire::weight_key), std::string(wire::exact_weight_key)});
-  // `muster undrain` ends only the override. So the instance was disabled if the override has ended with it.
-  if (overridden_value(ended, wire::enabled_key) == "true" ||
-      has_override_ended_with_instance(core::without_owned_drains(ended)))
+  // `muster undrain` ends only the override. So the instance was disabled if the override has ended with it, or is
+  // still set because the node that removed the instance did not know it.
+  const core::Record unowned = core::without_owned_drains(ended);
+  if (overridden_value(ended, wire::enabled_key) == "true" || has_override_ended_with_instance(unowned) ||
+      core::has_status_override(unowned))
     keys.emplace(wire::enabled_key);
   registration.inheritance =
       std::make_shared<const core::Inheritance>(core::Inheritance{std::move(keys), std::string(wire::enabled_key)});

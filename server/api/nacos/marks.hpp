@@ -32,6 +32,13 @@ std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::H
 /// override, that ends the mark too.
 std::vector<core::Command> after_end_of_override(const core::Entry& entry);
 
+/// As in Nacos, a mark outlasts its instance by a minute.
+inline constexpr core::WallMs mark_memory_ms = 60'000;
+
+/// A disabled instance may return at a node that does not know of its removal. The merge then gives it the mark without
+/// the override. Returns the commands that disable it again, or that end the mark if it was away for too long.
+std::vector<core::Command> after_unseen_removal(const core::Entry& entry);
+
 /// Lets the mark of a live instance win over its new registration.
 void keep_mark(const core::Entry& entry, core::Register& registration);
 

@@ -7,15 +7,13 @@
 #include "server/api/common/memory_refusal.hpp"
 #include "server/api/nacos/marks.hpp"
 #include "server/core/values/checked_record.hpp"
+#include "server/core/values/write_times.hpp"
 
 namespace muster::api::nacos {
 namespace {
 
 /// Subscriptions and cached lists keep the selection.
 constexpr std::size_t clusters_bytes_max = 512;
-
-/// As in Nacos, a mark outlasts its instance by a minute.
-constexpr core::WallMs mark_memory_ms = 60'000;
 
 /// With that of its mark.
 model::Metadata shown_metadata(const core::Entry& entry) {
@@ -215,10 +213,13 @@ std::optional<model::LeaseRequest> Naming::marked_lease(const core::Entry& entry
 
 /// Nacos removes an instance when its connection ends, or some time after its last heartbeat.
 core::WallMs Naming::removal_ms(const core::Entry& ended) {
-  if (core::is_cancelled(ended.record)) return ended.times.evicted_ms;
+  // The entry has that time only at a node that has seen the instance leave.
+  const auto& end = ended.record.tombstone;
+  const core::WallMs ended_ms = end ? core::time_of_write(ended.record, end->version()) : ended.times.evicted_ms;
+  if (core::is_cancelled(ended.record)) return ended_ms;
   const core::WallMs lease_s = ended.record.registration->lease.duration_s;
   const core::WallMs timeout_s = is_held(ended) ? 0 : wire::removal_timeout_s(shown_metadata(ended));
-  return ended.times.evicted_ms + (timeout_s - lease_s) * 1000;
+  return ended_ms + (timeout_s - lease_s) * 1000;
 }
 
 void Naming::execute_all(const core::CallerPtr& caller, std::vector<core::Command> commands, Done done) {
