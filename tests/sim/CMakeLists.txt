@@ -10,7 +10,6 @@ add_library(muster_sim OBJECT
   cluster/machine.cpp
   cluster/oracles/acknowledged_present.cpp
   cluster/oracles/bytes.cpp
-  cluster/oracles/delta_reader.cpp
   cluster/oracles/empties_out.cpp
   cluster/oracles/no_false_eviction.cpp
   cluster/oracles/no_resurrection.cpp
@@ -50,7 +49,6 @@ muster_batches(muster_sim
   BATCH oracles/preservations.cpp
   BATCH oracles/resurrection.cpp
   BATCH cluster/oracles/roaming_reader.cpp
-  BATCH cluster/oracles/delta_reader.cpp
 )
 
 muster_test_program(sim_tests
@@ -104,3 +102,4 @@ add_test(NAME sim_random COMMAND sim_tests "random*")
 add_test(NAME sim_scenarios COMMAND sim_tests "~random*")
 set_tests_properties(sim_random sim_scenarios PROPERTIES LABELS sim)
 add_subdirectory(cluster/callers)
+add_subdirectory(cluster/healing)

@@ -95,7 +95,7 @@ core::Effects Machine::handle(core::Event event) {
   core::Effects effects = node_->handle(std::move(event), now());
   effects_hash_.add(effects);
   disk_.follow(*node_, schedule_.now(), now().wall_ms);
-  for (core::Change& change : effects.changes) changes_.push_back({schedule_.now(), std::move(change)});
+  for (const core::Change& change : effects.changes) changes_.push_back({schedule_.now(), change});
   plan(effects.wake_up);
   for (core::Outgoing& message : std::exchange(effects.messages, {})) post_(*this, std::move(message));
   for (const core::Probe& each : effects.probes) probe(each, settings_.origin.boot);
@@ -108,6 +108,7 @@ core::Effects Machine::handle(core::Event event) {
     unanswered_.erase(waits);
     answered(reply.outcome);
   }
+  if (follow_) follow_(effects);
   return effects;
 }
 

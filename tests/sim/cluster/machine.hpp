@@ -68,6 +68,9 @@ class Machine {
   /// Probes and checks of an address without a route fail at once. Without this, all addresses have one.
   void route_by(std::function<bool(const std::string& address)> has_route) { has_route_ = std::move(has_route); }
 
+  /// Calls `follow` at the end of each step of the node. It may deliver further events.
+  void follow_by(std::function<void(const core::Effects&)> follow) { follow_ = std::move(follow); }
+
   /// Delivers the event at once, or when a paused process continues.
   void deliver(core::Event event);
   /// Executes a command and returns the result. Returns nothing if the process does not respond now. A paused process
@@ -96,6 +99,7 @@ class Machine {
   Post post_;
   Connect connect_;
   Check check_;
+  std::function<void(const core::Effects&)> follow_;
   std::function<bool(const std::string&)> has_route_ = [](const std::string&) { return true; };
   Disk disk_;
   DiskHealth disk_health_ = DiskHealth::works;

@@ -125,9 +125,6 @@ void RandomCluster::come_to_rest() {
 void RandomCluster::look() {
   expect_no_resurrection(cluster_, chronicle_);
   no_false_eviction_.poll(cluster_, chronicle_);
-  readers_.resize(cluster_.size());
-  for (const std::size_t i : cluster_.members())
-    if (random_.permille(300)) readers_[i].poll(cluster_.machine(i));
   roam(/*everywhere=*/false);
 }
 

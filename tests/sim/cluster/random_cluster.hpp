@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "tests/sim/cluster/chronicle.hpp"
-#include "tests/sim/cluster/oracles/delta_reader.hpp"
 #include "tests/sim/cluster/oracles/no_false_eviction.hpp"
 #include "tests/sim/cluster/oracles/roaming_reader.hpp"
 
@@ -57,7 +56,6 @@ class RandomCluster {
   Cluster cluster_;
   Chronicle chronicle_;
   NoFalseEviction no_false_eviction_;
-  std::vector<DeltaReader> readers_;  ///< one for each machine
   /// Readers that move between machines, with the machine that each reads from.
   std::vector<std::pair<RoamingReader, std::size_t>> roamers_;
   std::vector<std::unique_ptr<Tenant>> tenants_;

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "tests/sim/cluster/fleet.hpp"
-#include "tests/sim/cluster/oracles/delta_reader.hpp"
 
 // Scenarios of starting: a whole cluster, or one node that joins, with and without snapshots.
 namespace muster::sim {
@@ -179,29 +178,6 @@ TEST_CASE("the writes of a node whose clock was set back while it was down win o
   expect_agreement(fleet.cluster);
   const auto outcome = fleet.cluster.machine(1).ask(core::ReadInstance{key("a")});
   CHECK(outcome->state.entry->record.registration->reported == model::Status::starting);
-}
-
-TEST_CASE("a reader of deltas sees an instance that was replaced just before a warm restart") {
-  for (bool saved : {true, false}) {
-    Fleet fleet;
-    for (const char* id : {"a", "b", "c"}) fleet.cluster.machine(0).ask(registration(id, 1, 60, 300));
-    fleet.cluster.run_for(1s);
-    DeltaReader reader;
-    reader.poll(fleet.cluster.machine(1));
-    if (!saved) fleet.cluster.machine(1).save();
-    fleet.cluster.machine(0).ask(cancel("b"));
-    fleet.cluster.machine(0).ask(registration("d", 1, 60, 300));
-    fleet.cluster.run_for(20ms);
-    if (saved) fleet.cluster.machine(1).save();
-    fleet.cluster.machine(1).kill();
-    fleet.cluster.machine(1).start();
-    for (int i = 0; i < 10; ++i) {
-      fleet.cluster.run_for(100ms);
-      reader.poll(fleet.cluster.machine(1));  // throws if its copy differs from the full view
-    }
-    CHECK(reader.polls() >= 8);
-    CHECK(reader.ids() == std::set<std::string>{"a", "c", "d"});
-  }
 }
 
 TEST_CASE("if an instance left shortly before a node started, the node's deltas report it") {

@@ -1,0 +1,150 @@
+#include <catch2/catch.hpp>
+
+#include "tests/sim/cluster/healing/readers/eureka.hpp"
+#include "tests/sim/cluster/healing/scene.hpp"
+
+// Goal: faults that gave wrong lists stay fixed. Method: the shortest history of each, on three nodes.
+namespace muster::sim::healing {
+
+TEST_CASE("a weight ends with its instance, also if that returns at a node that missed the deregistration") {
+  Instance instance = GENERATE(Instance{}, Instance{Api::eureka}, Instance{Api::native, Proof::check},
+                               Instance{Api::consul, Proof::check}, Instance{Api::nacos, Proof::check});
+  Scene scene;
+  scene.add(0, instance);
+  scene.set(0, instance, Part::weight, 0);
+  scene.cut_off(2);
+  scene.remove(0, instance);
+  if (instance.api == Api::eureka) instance.port = "81";  // an equal registration would only renew the lease
+  scene.add(2, instance);
+  SECTION("the registered weight counts") {
+    CHECK(scene.healed(instance) == "UP 100");
+  }
+  SECTION("a later weight stays") {
+    scene.set(2, instance, Part::weight, 50);
+    CHECK(scene.healed(instance) == "UP 50");
+  }
+  SECTION("a drain stays") {
+    scene.set(2, instance, Part::drain_of_deploy);
+    CHECK(scene.healed(instance) == "OUT_OF_SERVICE 100");
+  }
+}
+
+TEST_CASE("a status ends with its instance, also if the node that deregistered it did not know the status") {
+  const Instance instance{Api::eureka};
+  Scene scene;
+  scene.add(0, instance);
+  scene.cut_off(2);
+  scene.set(2, instance, Part::eureka_status);
+  scene.remove(0, instance);
+  scene.add(2, {.api = Api::eureka, .weight = 300});
+  CHECK(scene.healed(instance) == "UP 300");
+}
+
+TEST_CASE("the late deregistration of an old process leaves the weight of the new one") {
+  const Instance instance;
+  Scene scene;
+  scene.add(0, instance);
+  const Call late = deregistration_of(instance, scene.started_ms);
+  scene.cut_off(2);
+  scene.add(2, instance);
+  scene.set(2, instance, Part::weight, 50);
+  REQUIRE(scene.send(0, late).ok());
+  CHECK(scene.healed(instance) == "UP 50");
+}
+
+TEST_CASE("a node that takes back a forgotten lease does not bring back its ended drain") {
+  const Part drain = GENERATE(Part::drain, Part::drain_of_deploy);
+  const bool is_ended = GENERATE(true, false);
+  const Instance instance;
+  ClusterOptions options = Scene::usual_options();
+  options.settings.limits.tombstones = 0;
+  Scene scene(options);
+  scene.add(2, instance);
+  scene.set(2, instance, drain);
+  scene.cut_off(2);
+  if (is_ended) scene.set(0, instance, drain, unset);
+  for (int i = 0; i < 40; ++i) {
+    scene.run_for(interval);
+    REQUIRE(scene.send(2, heartbeat_of(instance, scene.started_ms)).ok());
+  }
+  REQUIRE(scene.site.cluster().evictions() > 0);
+  CHECK(scene.healed(instance) == (is_ended ? "UP 100" : "OUT_OF_SERVICE 100"));
+}
+
+TEST_CASE("a Nacos instance stays offline over a restart if the node that deregistered it did not know that") {
+  const Instance instance{Api::nacos};
+  Scene scene;
+  scene.add(0, instance);
+  scene.cut_off(2);
+  scene.set(2, instance, Part::nacos_offline);
+  scene.remove(0, instance);
+  scene.healed(instance);
+  scene.add(1, instance);
+  CHECK(scene.healed(instance) == "OUT_OF_SERVICE 100");
+}
+
+TEST_CASE("a Nacos instance that returns within a minute stays offline, also at a node that never knew it") {
+  const Time absence = GENERATE(5s, 70s);
+  const Instance instance{Api::nacos};
+  Scene scene;
+  scene.cut_off(2);
+  scene.add(0, instance);
+  scene.set(0, instance, Part::nacos_offline);
+  scene.remove(0, instance);
+  scene.run_for(absence);
+  scene.add(2, instance);
+  CHECK(scene.healed(instance) == (absence < 1min ? "OUT_OF_SERVICE 100" : "UP 100"));
+}
+
+TEST_CASE("a Nacos instance stays offline over a restart during which its node has restarted too") {
+  const Instance instance{Api::nacos};
+  Scene scene;
+  scene.add(0, instance);
+  scene.set(0, instance, Part::nacos_offline);
+  scene.remove(0, instance);
+  scene.run_for(20s);
+  scene.site.kill(0);
+  scene.site.start(0);
+  scene.run_for(2s);
+  scene.add(0, instance);
+  CHECK(scene.healed(instance) == "OUT_OF_SERVICE 100");
+}
+
+TEST_CASE("an operator who puts a Nacos instance online wins over a node that restores its offline state") {
+  const Instance instance{Api::nacos, Proof::check};
+  Scene scene;
+  scene.cut_off(2);
+  scene.add(0, instance);
+  scene.set(0, instance, Part::nacos_offline);
+  scene.cut_off(1);
+  scene.remove(0, instance);
+  scene.set(1, instance, Part::nacos_offline, unset);
+  scene.add(2, instance);
+  scene.site.cluster().heal_all();
+  scene.cut_off(1);
+  scene.run_for(5s);
+  CHECK(scene.healed(instance) == "UP 100");
+}
+
+TEST_CASE("a reader of deltas sees an instance that was replaced just before a warm restart") {
+  const bool is_in_snapshot = GENERATE(true, false);
+  const Instance old{.name = "old"}, next{.name = "new", .port = "81"};
+  Scene scene;
+  scene.add(0, old);
+  EurekaReader reader(scene.site, "10.0.5.1", /*returns_cookies=*/false, nullptr);
+  reader.client.move_to(1);
+  scene.run_for(interval);
+  REQUIRE(reader.list() == List{{"shop", old.endpoint()}});
+  reader.client.pause(1s);
+  scene.site.cluster().machine(1).save();
+  scene.remove(0, old);
+  scene.add(0, next);
+  if (is_in_snapshot) scene.site.cluster().machine(1).save();
+  scene.site.kill(1);
+  scene.site.start(1);
+  scene.run_for(interval);
+  CHECK(reader.client.node() == 1);
+  CHECK(reader.list() == List{{"shop", next.endpoint()}});
+}
+
+}  // namespace muster::sim::healing

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "tests/sim/cluster/healing/instance.hpp"
+#include "tests/sim/cluster/healing/site/messages.hpp"
+
+// The writes of each API, as its clients and operators send them.
+namespace muster::sim::healing {
+
+/// `started_ms` is the wall-clock time at which the process has started, or has last found itself unregistered.
+Call registration_of(const Instance& instance, std::int64_t started_ms);
+Call heartbeat_of(const Instance& instance, std::int64_t started_ms);
+Call deregistration_of(const Instance& instance, std::int64_t started_ms);
+Call setting_of(const Instance& instance, Part part, int value);
+/// Changes metadata that decides nothing.
+Call note_for(const Instance& instance, int number);
+
+}  // namespace muster::sim::healing
