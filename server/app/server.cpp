@@ -20,7 +20,6 @@
 #include "server/app/process/process.hpp"
 #include "server/app/process/version.hpp"
 #include "server/app/registry/known_ports_file.hpp"
-#include "server/app/registry/renewal_requests.hpp"
 #include "server/app/settings/connection_limits.hpp"
 #include "server/app/settings/exposure.hpp"
 #include "server/app/settings/settings_map.hpp"
@@ -386,7 +385,6 @@ net::Limits Server::connection_limits() {
   memory_watch_.plan().fit_buffers(configuration_, limits);
   limits.may_be_large = [this](const api::Request& head) { return apis_.eureka().is_batch(head); };
   limits.adapt_refusal = api::eureka::EurekaApi::adapt_refusal;
-  limits.only_renews = only_renews;
   limits.too_large = [this](const core::Caller& caller) {
     access_.warn(caller, "batch refused", "it is too large; raise http.body_bytes above 16 MiB");
   };

@@ -211,7 +211,6 @@ void Session::process() {
 bool Session::needs_probe() const {
   const api::Request& request = reader_.request();
   if (request.method == api::Method::get || request.method == api::Method::head) return false;
-  if (server_->limits.only_renews && server_->limits.only_renews(request)) return false;
   return !probe_.has_found_sender() && has_left(stream_->descriptor());
 }
 

@@ -29,9 +29,6 @@ struct Limits {
   std::function<void(const core::Caller& caller)> too_large;  ///< such a request has exceeded it
   /// May change a refusal that the server has made itself. The request may lack its body.
   std::function<void(const api::Request& head, api::Response& refusal)> adapt_refusal;
-  /// Whether a write is a mere heartbeat. That is executed even if its sender has given up during a pause of the
-  /// server.
-  std::function<bool(const api::Request& request)> only_renews;
   /// Memory for all requests in progress. Above it, some requests get a 503. They are chosen like the connections to
   /// close.
   std::size_t request_bytes = 128 << 20;

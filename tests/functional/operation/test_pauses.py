@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Goal: a node that wakes from a pause executes the writes whose senders still wait, and no others but heartbeats.
+"""Goal: a node that wakes from a pause executes the writes whose senders still wait, and no others.
 Method: requests arrive while a real node is stopped. Each has a service of its own."""
 import contextlib
 import re
@@ -113,8 +113,8 @@ class Direct(PausedNode):
             stop_sending(old)
         with old.socket.makefile("rb") as response:
             self.assertEqual(response.readline(), b"HTTP/1.1 404 Not Found\r\n")
-        self.await_metric(ABANDONED, len(writes))
-        self.await_metric("muster_renewals_total", len(heartbeats))
+        self.await_metric(ABANDONED, len(writes + heartbeats))
+        self.await_metric("muster_renewals_total", 0)
         self.assertEqual({one["service"]: one["status"] for one in node.get("/v1/instances").json()["instances"]},
                          {"stays": "UP", "fails": "DOWN"})
 
