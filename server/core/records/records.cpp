@@ -140,7 +140,11 @@ void Records::replace(Slot& slot, EntryPtr entry, bool live) {
     return is_durable(record) || is_deregistered(record) ||
            (record.extensions && record.registration && noted_failure(record));
   };
-  if (tracks_unsaved_ && (is_stored(entry->record) || is_stored(slot.entry->record))) {
+  // A heartbeat need not say which registration it renews, so it would keep the older one of a snapshot alive for good.
+  const auto changes_payload = [&before = slot.entry->record.registration, &after = entry->record.registration] {
+    return before && after && before->payload != after->payload && *before->payload != *after->payload;
+  };
+  if (tracks_unsaved_ && (is_stored(entry->record) || is_stored(slot.entry->record) || changes_payload())) {
     if (newest(entry->record))
       unsaved_[entry->key()] = entry;
     else

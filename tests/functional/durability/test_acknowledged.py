@@ -94,6 +94,18 @@ class DeregisteredLease(DiskTest):
         self.assertEqual(send_and_crash(writes.LEASED), 200)
 
 
+class ChangedLease(DiskTest):
+    def test_its_older_data_does_not_return_from_a_snapshot(self):
+        self.start(1, prepared=())
+        done(writes.LEASED(self.node, "pod"))
+        self.node.stop()
+        crash_and_restart(self.nodes)
+        done(writes.native("PUT", body={"metadata": {"version": "2"}})(self.node, "pod"))
+        done(writes.CHECKED(self.node, "other"))  # its save includes all that waits to be stored
+        crash_and_restart(self.nodes)
+        self.assertEqual(writes.native("GET")(self.node, "pod").json()["metadata"], {"version": "2"})
+
+
 class BadDisk:
     """The tests that hold for every fault."""
 
