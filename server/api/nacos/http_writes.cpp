@@ -165,14 +165,19 @@ void HttpCall::renew_instance() {
 }
 
 /// Nacos keeps an instance for a while after it has become unhealthy, and a heartbeat brings it back as it was.
+/// The heartbeat may come from a successor that has registered behind a partition. So the registration keeps its old
+/// date, and loses to that one.
 std::optional<core::Register> HttpCall::revival(const wire::ServiceName& service, const wire::Host& host) const {
   for (const core::EntryPtr& ended : lapsed.at({service.key, wire::instance_id({.ip = host.ip, .port = host.port})})) {
     if (naming.instances.spelling(*ended) != service.spelled || naming.registry.wall_ms() > naming.removal_ms(*ended))
       continue;
     const core::Registration& before = *ended->record.registration;
     const bool disabled = before.reported == core::Status::out_of_service;
-    return core::Register{ended->key(), before.payload, disabled ? before.reported : core::Status::up,
-                          model::LeaseRequest{before.lease.interval_s, before.lease.duration_s}};
+    return core::Register{.key = ended->key(),
+                          .payload = before.payload,
+                          .reported = disabled ? before.reported : core::Status::up,
+                          .lease = {before.lease.interval_s, before.lease.duration_s},
+                          .dirty_ms = before.dirty_ms};
   }
   return std::nullopt;
 }

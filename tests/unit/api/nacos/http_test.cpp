@@ -135,6 +135,31 @@ TEST_CASE("a heartbeat with a beat registers an unknown instance, and changes no
   CHECK(node.hosts("Orders")[0]["weight"] == 2);
 }
 
+TEST_CASE("what a heartbeat brings back loses to a registration that its node has missed") {
+  Node reviving, informed;
+  for (Node* node : {&reviving, &informed}) {
+    write_orders(*node, "POST", "metadata=version=1");
+    node->registry.advance(5s);
+  }
+  write_orders(informed, "POST", "metadata=version=2");
+  reviving.registry.advance(15s);
+  REQUIRE_FALSE(reviving.entry("orders"));
+  REQUIRE(beat(reviving)["code"] == 10'200);
+  const core::Record merged = core::merge(reviving.entry("orders")->record, informed.entry("orders")->record);
+  CHECK(core::is_live(merged));
+  CHECK(*merged.registration->payload == *informed.entry("orders")->record.registration->payload);
+}
+
+TEST_CASE("an operator's weight survives a changed registration") {
+  Node node;
+  write_orders(node, "POST", "weight=2");
+  write_orders(node, "PUT", "weight=4");
+  node.registry.advance(5s);
+  write_orders(node, "POST", "weight=3&metadata=version=2");
+  node.registry.advance(5s);
+  CHECK(node.hosts("Orders")[0]["weight"] == 4);
+}
+
 TEST_CASE("over HTTP, a program is one instance, whichever of its requests name a cluster") {
   Node node;
   const std::string plain_beat = R"(beat={"ip":"10.0.0.5","port":80,"weight":1})";
