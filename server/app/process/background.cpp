@@ -12,7 +12,8 @@
 namespace muster::app {
 namespace {
 
-/// High enough that the loop comes first on a single core, low enough that encoding continues beside other programs.
+/// It is added to that of the loop. High enough that the loop comes first on a single core, low enough that encoding
+/// continues beside other programs.
 constexpr int niceness = 5;
 
 }  // namespace
@@ -53,7 +54,8 @@ void Background::stop() {
 
 void Background::work() {
   // On Linux this affects the calling thread only. If it fails, all threads have the same priority.
-  ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), niceness);
+  const auto thread = static_cast<id_t>(::gettid());
+  ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) + niceness);
   for (;;) {
     Item item;
     {

@@ -1,5 +1,8 @@
 // Goal: jobs run in order on another thread, and their completions run on the event loop. Method: the test runs the
 // loop.
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -31,6 +34,22 @@ TEST_CASE("jobs run in order on another thread, completions on the loop") {
   CHECK(worker != std::this_thread::get_id());
   CHECK(completed_on == std::this_thread::get_id());
   CHECK(background.jobs() == 0);
+}
+
+TEST_CASE("the worker's priority follows that of the loop") {
+  int of_loop = 0;
+  int of_worker = 0;
+  std::thread([&] {
+    ::setpriority(PRIO_PROCESS, 0, 3);
+    of_loop = ::getpriority(PRIO_PROCESS, 0);
+    boost::asio::io_context loop(1);
+    auto busy = boost::asio::make_work_guard(loop);
+    Log log("error");
+    Background background(loop, log, 1);
+    background.run([&] { of_worker = ::getpriority(PRIO_PROCESS, 0); }, [&] { busy.reset(); });
+    loop.run();
+  }).join();
+  CHECK(of_worker == std::min(of_loop + 5, 19));
 }
 
 TEST_CASE("a job that throws is completed like any other") {
