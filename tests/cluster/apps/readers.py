@@ -137,13 +137,14 @@ class ConsulQuery(LongPoll):
         self.link.send("GET", f"/v1/health/service/{service}?passing&index={self.version}")
 
     def take(self, service):
-        """Like Consul's watches, it ignores a response with the same index, and begins anew after a lower one."""
+        """Like Consul's watches, it ignores a response with the same index. Unlike them, it keeps its index
+        after a failure, so the next node must understand it."""
         response, document = self.link.receive()
         index = int(response.getheader("X-Consul-Index"))
         if index != self.version:
             self.lists[service] = [entry(service, one["Address"], one["Port"], one["Weights"]["Passing"], one["Meta"])
                                    for one in (each["Service"] for each in document)]
-        self.version = index if index >= self.version else 0
+        self.version = index
 
 
 class EurekaSpring(Reader):

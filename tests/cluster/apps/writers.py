@@ -121,7 +121,8 @@ class NacosPersistent(NacosHttp):
 
 class NacosGrpc(Writer):
     id = NacosHttp.id
-    term_s = 25 + 60  # a node closes a silent connection, and then waits for the client's return
+    # A node closes a silent connection after 25 s, and then waits for a lease. One that was isolated waits for two.
+    term_s = 25 + 2 * 60
 
     def connect(self, *link):
         return GrpcLink(*link)
