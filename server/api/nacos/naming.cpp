@@ -154,11 +154,12 @@ void Naming::register_program(const Request& request, const wire::ServiceName& s
   command.lease = wire::heartbeat_lease(host.metadata);
   core::EntryPtr earlier = instance_of_program(service, host);
   if (earlier && host.ephemeral && core::is_checked(earlier->record)) return done(persistent_conflict(*earlier));
-  if (earlier && earlier->id == command.key.id) {
-    // It must outrank the old data, which a heartbeat may bring back at a node that has missed this registration.
-    if (host.ephemeral) command.new_incarnation = *earlier->record.registration->payload != *command.payload;
-    earlier = nullptr;
-  }
+  if (earlier && earlier->id == command.key.id) earlier = nullptr;
+  // New data must outrank the old, which another node may still have or bring back. But a connection that renews the
+  // instance needs its incarnation.
+  if (const auto known = registry.core().instance(command.key); known.entry && host.ephemeral)
+    command.new_incarnation = *known.entry->record.registration->payload != *command.payload &&
+                              (!is_held(*known.entry) || known.lease != core::LeaseState::ok);
   auto then = [this, caller = request.caller, earlier, finish = std::move(done)](const core::Outcome& outcome) {
     if (!earlier || !core::executed(outcome.result)) return finish(write_failure(outcome));
     execute_all(caller, {core::Cancel{earlier->key(), earlier->record.registration->incarnation}}, finish);

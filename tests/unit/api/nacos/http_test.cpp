@@ -150,6 +150,16 @@ TEST_CASE("what a heartbeat brings back loses to a registration that its node ha
   CHECK(*merged.registration->payload == *informed.entry("orders")->record.registration->payload);
 }
 
+TEST_CASE("a registration outranks that of a connection that has ended") {
+  Node node;
+  Client(node).add("Orders");
+  const auto before = node.entry("orders")->record.registration->rank;
+  node.registry.advance(10s);
+  REQUIRE(node.entry("orders"));
+  write_orders(node, "POST", "metadata=version=2");
+  CHECK(node.entry("orders")->record.registration->rank > before + 9'000);
+}
+
 TEST_CASE("an operator's weight survives a changed registration") {
   Node node;
   write_orders(node, "POST", "weight=2");
