@@ -29,7 +29,8 @@ Measure measure_of(const Key& key) {
   if (key.name.ends_with("_ms")) return {1, times};
   if (key.name.ends_with("_s")) return {1000, times};
   // Without kB and MB: they mean 1024 in some programs, and 1000 in others.
-  if (key.name.ends_with("_bytes")) return {1, {{"B", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}}};
+  if (key.name.ends_with("_bytes") || key.name.ends_with("_bytes_per_second"))
+    return {1, {{"B", 1}, {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}}};
   if (key.name.ends_with("_percent")) return {1, {{"%", 1}}};
   return {};
 }

@@ -37,8 +37,8 @@ bool ReaderRecord::note_interval(core::Monotonic pause, core::Monotonic usual_in
   using std::chrono::milliseconds;
   const core::Monotonic before = std::exchange(interval, std::max<core::Monotonic>(pause, milliseconds(1)));
   if (before == core::Monotonic{0}) return false;
-  // Clients take their interval in whole seconds. Readers that have started in turn may also read in turn.
-  const core::Monotonic pause_min = saw_two_starts ? usual_interval * 2 / 3 : milliseconds(500);
+  // No client reads more than twice a second. Readers that have started in turn may also read in turn.
+  const core::Monotonic pause_min = saw_two_starts ? usual_interval * 2 / 3 : milliseconds(400);
   const bool is_even = pause >= pause_min && std::chrono::abs(pause - before) <= before / 10 + milliseconds(250);
   irregularity =
       static_cast<std::uint8_t>(std::clamp(irregularity + (is_even ? -1 : irregularity_step), 0, irregularity_max));

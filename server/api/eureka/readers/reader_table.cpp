@@ -47,8 +47,8 @@ ReaderRecord* ReaderTable::find_by_source(const Request& request) {
 /// A client can fake these headers, but they grant no right. Netflix's client names its own address in the last one.
 std::uint64_t ReaderTable::key_of(const Request& request) const {
   std::string name = request.caller->address + ' ' + claimed_address(request);
-  name.append(" ").append(request.header("User-Agent")).append(" ").append(request.header("Accept"));
-  name.append(" ").append(request.header("DiscoveryIdentity-Id"));
+  for (const std::string_view header : {"User-Agent", "Accept", "Accept-Encoding", "DiscoveryIdentity-Id"})
+    name.append(" ").append(request.header(header));
   const std::uint64_t key = std::hash<std::string>{}(name);
   return sources_.size() < sources_max || sources_.contains(key) ? key : 0;
 }

@@ -23,8 +23,10 @@ core::Monotonic RepairBudget::period(core::Monotonic now) const {
 }
 
 bool RepairBudget::take(std::size_t bytes, core::Monotonic advance, core::Monotonic now) {
-  if (used_until_ > now + std::min(advance, advance_max)) return false;
-  used_until_ = std::max(used_until_, now) + time_to_send(static_cast<double>(bytes));
+  const std::chrono::duration<double> passed = now - std::exchange(settled_at_, now);
+  owed_bytes_ = std::max(owed_bytes_ - passed.count() * static_cast<double>(settings_.repair_bytes_per_second), 0.0);
+  if (time_to_send(owed_bytes_) > std::min(advance, advance_max)) return false;
+  owed_bytes_ += static_cast<double>(bytes);
   return true;
 }
 

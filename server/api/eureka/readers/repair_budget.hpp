@@ -31,7 +31,8 @@ class RepairBudget {
   core::Monotonic window() const;
 
   const Settings& settings_;
-  core::Monotonic used_until_{0};
+  double owed_bytes_ = 0;  ///< what earlier repairs had used in advance at `settled_at_`
+  core::Monotonic settled_at_{0};
   core::Monotonic window_began_{0};
   double byte_seconds_ = 0;        ///< the sum of list size times interval, over the reads in this window
   double bytes_of_all_lists_ = 0;  ///< that sum of the last window, divided by its length
