@@ -405,6 +405,15 @@ EntryPtr Node::ended(const Key& key) const {
   return slot != nullptr && !slot->live && !slot->archived && slot->entry->record.tombstone ? slot->entry : nullptr;
 }
 
+EntryPtr Node::orphaned(const Key& key) const {
+  const auto found = impl_->overrides.orphaned().find(key);
+  return found != impl_->overrides.orphaned().end() ? found->second->entry : nullptr;
+}
+
+std::uint64_t Node::orphaned_overrides_revision() const {
+  return impl_->overrides.orphaned_revision();
+}
+
 Incarnation Node::removed_ms(const Key& key) const {
   const Slot* slot = impl_->records.find(key);
   return slot != nullptr ? core::removed_ms(slot->entry->record) : 0;

@@ -165,6 +165,10 @@ class Node {
   /// Returns the first `limit`, ordered by key.
   std::vector<OrphanedOverride> orphaned_overrides(std::size_t limit = SIZE_MAX) const;
   std::size_t orphaned_override_count() const;
+  /// Grows whenever an orphaned override comes, changes or goes.
+  std::uint64_t orphaned_overrides_revision() const;
+  /// The record of this key if it has an orphaned override, or null.
+  EntryPtr orphaned(const Key& key) const;
 
   /// Up to which write this node knows the writes of each node. snapshot() has this too, with all records that it
   /// keeps.

@@ -76,9 +76,7 @@ DatedMaintenance MaintenanceKeeper::of_instance(const core::Entry& entry, const 
 }
 
 DatedMaintenance MaintenanceKeeper::of_host(const std::string& agent) {
-  if (const auto host = hosts_.find(agent);
-      !has_read_when_ready_ || (host != hosts_.end() && !host->second.absent.empty()))
-    read_absent();
+  if (!has_read_when_ready_) read_absent();
   const auto host = hosts_.find(agent);
   return host == hosts_.end() ? DatedMaintenance{} : inherited(agent, host->second);
 }
@@ -91,8 +89,14 @@ DatedMaintenance MaintenanceKeeper::inherited(const std::string& agent, const Ho
         own.of_host && agents_.keys(Agents::By::agent, agent).contains(key))
       return {.of_host = own.of_host, .by = own.by};
   }
-  for (const auto& [key, own] : host.absent)
-    if (!is_ended_for_host(own, agent, key)) return {.of_host = own.of_host, .by = own.by};
+  for (const auto& [key, as_last_read] : host.absent) {
+    const core::EntryPtr entry = registry_.core().orphaned(key);
+    // An old drain without a note may be one whose end 0.4.0 has lost.
+    if (!entry || (noted_ms(agent, key.service, /*begins=*/true) == 0 && !registry_.core().ended(key))) continue;
+    if (const DatedMaintenance own = DatedMaintenance::of(entry->record);
+        own.of_host && !is_ended_for_host(own, agent, key))
+      return {.of_host = own.of_host, .by = own.by};
+  }
   return {};
 }
 
@@ -115,13 +119,15 @@ void MaintenanceKeeper::follow(const core::Entry& entry) {
   Host& host = hosts_[registered_service(entry).agent];
   if (core::is_live(entry.record))
     host.live.insert(entry.key());
-  else if (maintenance.of_host)
+  else if (maintenance.of_host && registry_.core().orphaned(entry.key()))
     host.absent[entry.key()] = maintenance;
 }
 
 /// The core reports no change of a drain whose instance has left, so this reads them all.
 void MaintenanceKeeper::read_absent() {
   has_read_when_ready_ = registry_.ready();
+  const std::uint64_t revision = registry_.core().orphaned_overrides_revision();
+  if (std::exchange(read_revision_, revision) == revision) return;
   std::map<core::Key, Host*> known;
   for (auto& [agent, host] : hosts_)
     for (const auto& [key, maintenance] : std::exchange(host.absent, {})) known[key] = &host;

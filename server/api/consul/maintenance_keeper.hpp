@@ -55,6 +55,7 @@ class MaintenanceKeeper final : Follower {
   const Agents& agents_;
   std::map<std::string, Host> hosts_;  ///< by agent
   std::string next_agent_;             ///< where the next review begins
+  std::uint64_t read_revision_ = 0;    ///< that of the orphaned overrides at the last read_absent()
   bool has_read_when_ready_ = false;
   const std::unique_ptr<Subscription> subscription_;
 };

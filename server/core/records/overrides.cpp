@@ -97,7 +97,7 @@ void Overrides::update(Slot& slot) {
     const auto found = ends_.find(&slot);
     if (found == ends_.end()) return;
     set_due(slot, found->second, none);
-    orphaned_.erase(slot.key());
+    orphaned_revision_ += orphaned_.erase(slot.key());
     ends_.erase(found);
     return;
   }
@@ -106,10 +106,12 @@ void Overrides::update(Slot& slot) {
   std::erase_if(end.terms, [&](const auto& item) { return !all.contains(item.first); });
   for (const auto& [owner, override_] : all)
     if (Term& term = end.terms[owner]; term.version != override_.version) term = {override_.version, until(override_)};
-  if (slot.live)
-    orphaned_.erase(slot.key());
-  else
+  if (slot.live) {
+    orphaned_revision_ += orphaned_.erase(slot.key());
+  } else {
     orphaned_[slot.key()] = &slot;
+    ++orphaned_revision_;
+  }
   set_due(slot, end, until(slot, end));
 }
 

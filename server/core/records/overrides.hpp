@@ -52,6 +52,7 @@ class Overrides {
   void follow_clock();
 
   const std::map<Key, Slot*>& orphaned() const { return orphaned_; }
+  std::uint64_t orphaned_revision() const { return orphaned_revision_; }
 
  private:
   static constexpr Monotonic none = Monotonic::max();
@@ -80,6 +81,7 @@ class Overrides {
   boost::unordered_flat_map<const Slot*, End> ends_;  ///< the ends of all overrides that are set
   std::map<std::pair<Monotonic, Key>, Slot*> dues_;
   std::map<Key, Slot*> orphaned_;
+  std::uint64_t orphaned_revision_ = 0;
   std::uint64_t corrections_ = 0;  ///< those of the clock that have been followed
   Monotonic correct_at_ = none;    ///< when to correct the ends of own drains
 };
