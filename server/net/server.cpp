@@ -62,10 +62,8 @@ void Server::Impl::accepted(const Port& port, std::unique_ptr<ByteStream> stream
     ++stats.accepted;
   }
   ++(full ? refused_open_ : stats.open);
-  if (!ticking_) {
-    pauses.note_first_connection(stream->descriptor(), std::chrono::steady_clock::now());
-    start_ticking();
-  }
+  if (!ticking_) start_ticking();
+  if (!has_ticked_) pauses.note_first_connection(stream->descriptor(), std::chrono::steady_clock::now());
   auto caller = std::make_shared<core::Caller>();
   caller->address = plain(peer.address()).to_string();
   if (!full) caller->connection = stats.accepted;
@@ -138,6 +136,7 @@ void Server::Impl::report(const std::string& sentence) {
 
 void Server::Impl::start_ticking() {
   ticking_ = true;
+  has_ticked_ = false;
   clock.start(tick_for(limits));
   tick();
 }
@@ -149,6 +148,7 @@ void Server::Impl::tick() {
     const auto self = weak.lock();
     if (!self || !self->ticking_) return;
     self->clock.tick();
+    self->has_ticked_ = true;
     self->pauses.note_running(std::chrono::steady_clock::now());
     self->check_sessions_and_queues();
     self->body_files.drop_unread();

@@ -99,6 +99,7 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
   boost::asio::steady_timer tick_;
   boost::asio::steady_timer drain_deadline_;
   std::function<void()> drained_;
+  bool has_ticked_ = false;  ///< since the ticks last began
   bool ticking_ = false;
   bool cut_due_ = false;
   std::optional<std::chrono::milliseconds> all_busy_at_;

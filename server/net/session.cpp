@@ -224,6 +224,8 @@ void Session::probe_sender() {
       return serve_next();
     case SenderProbe::Verdict::gone:
       ++server_->stats.abandoned;
+      server_->report("a write from " + caller().address +
+                      " was dropped, because its sender gave up while this node was paused");
       return close();
     case SenderProbe::Verdict::silent:
       ++server_->stats.abandoned;

@@ -18,7 +18,8 @@ class Pauses {
     }
     last_running_ = now;
   }
-  /// A server without connections has no ticks. Then the wait of its first connection shows whether it stood still.
+  /// A server without connections has no ticks. Until its first tick, the wait of each new connection
+  /// shows whether it stood still.
   void note_first_connection(int socket, Time now);
 
   std::uint32_t count() const { return count_; }
