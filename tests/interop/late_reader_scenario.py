@@ -56,7 +56,8 @@ class LateReaders(unittest.TestCase):
                 self.follow(driver, "new", PATIENCE_S)
 
     def test_python_follows_at_another_node_with_the_same_revision_and_hash(self):
-        first, second = self.enterContext(Daemon()), self.enterContext(Daemon())
+        # The second node takes the unknown client for a sign of lost data, and refuses deltas for about one interval.
+        first, second = (self.enterContext(Daemon(config="[lease]\ninterval_s = 3\n")) for _ in range(2))
         for node, name in ((first, "kept"), (second, "kept"), (second, "new")):
             self.assertEqual(eureka.register(node, "SHOP", name, leaseInfo=eureka.lease(1000, 3000)).status, 204)
         driver = all_drivers()["python"]()

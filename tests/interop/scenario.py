@@ -251,6 +251,13 @@ def arguments(description):
     return parser
 
 
+class QuickMusterd(Musterd):
+    """After an empty restart, a node refuses deltas for at least its default interval. The clients renew each second."""
+
+    def environment(self):
+        return {**super().environment(), "MUSTER_LEASE_INTERVAL_S": "3"}
+
+
 def play(clients, directory, make_server, kind):
     """Runs a scenario with these clients. `kind`: the class of the scenario. Returns the exit code."""
     known = all_drivers()
@@ -278,7 +285,7 @@ def main():
     parser = arguments(__doc__)
     parser.add_argument("--server", choices=("musterd", "spring"), default="musterd")
     options = parser.parse_args()
-    return play(options.clients, CACHE / "scenario", Musterd if options.server == "musterd" else Spring, Scenario)
+    return play(options.clients, CACHE / "scenario", QuickMusterd if options.server == "musterd" else Spring, Scenario)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Goal: real Java clients that get short deltas miss no replacement, despite lost responses, connections and nodes.
 Method: each client fetches every 3 s, through a proxy of its own. An instance is replaced just before each fault. The
-hash stays the same, and the client must follow without fetching the full list."""
+hash stays the same, and the client must follow without a full list, except that of a repair."""
 import contextlib
 import itertools
 import shutil
@@ -88,7 +88,9 @@ class Scene(contextlib.ExitStack):
             with self.proxy.lock:  # the fault has ended
                 pass
             self.expect_current(f"getting {body} of a body, with shares={shares}")
-            self.test.assertTrue(all(one.is_delta for one in self.proxy.fetches))
+            # Spring drops its cookie after a failure, and is repaired. The empty delta for that must not come first.
+            for before, one in itertools.pairwise(self.proxy.fetches):
+                self.test.assertTrue(one.is_delta or (before.instances == 0 and before.cookie), (before, one))
 
     def share_a_connection(self):
         self.expect_short_deltas(shares=True)
