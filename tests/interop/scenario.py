@@ -221,6 +221,8 @@ class Scenario:
         registered = registrations(lines)
         beats = [status for method, path, status in lines[:registered[0]]
                  if method == "PUT" and f"/apps/{driver.app}/" in path and "/status" not in path]
+        if beats[:2] == [200, 404]:  # the first came between the mark and the removal
+            del beats[0]
         if set(beats) - {404} or not (beats or driver.registers_unasked):
             raise Failed(f"{driver.name}, unknown after the restart, had its heartbeats answered with {beats}: {lines[:10]}")
         self.checks += 1
