@@ -10,7 +10,7 @@
 namespace muster::api::consul {
 namespace {
 
-/// Where one reason has both kinds.
+/// The limit for each reason, if a drain has both the host's and the instance's.
 constexpr std::size_t shared_reason_bytes_max = 500;
 constexpr std::string_view since_prefix = "since ";
 

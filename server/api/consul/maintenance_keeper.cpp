@@ -18,7 +18,7 @@ constexpr std::chrono::seconds review_period{1};
 /// After this many instances, further hosts wait for the next review.
 constexpr std::size_t reviewed_instances_max = 2'000;
 
-/// The form is stored.
+/// These keys are on disks and at peers, so their format must not change.
 core::Cancel maintenance_note(const char* kind, const std::string& subject) {
   return {
       .key = {UnknownRemovals::reserved_service, kind + std::to_string(XXH3_64bits(subject.data(), subject.size()))},

@@ -1,11 +1,9 @@
 #pragma once
 
-#include <array>
 #include <chrono>
 #include <memory>
 #include <random>
 #include <string>
-#include <vector>
 
 #include "server/api/common/background.hpp"
 #include "server/api/common/registry.hpp"

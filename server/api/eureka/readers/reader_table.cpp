@@ -44,7 +44,8 @@ ReaderRecord* ReaderTable::find_by_source(const Request& request) {
   return found != sources_.end() ? found->second->record.get() : nullptr;
 }
 
-/// A client can fake these headers, but they grant no right. Netflix's client names its own address in the last one.
+/// A client can fake these headers, but they grant no right. Netflix's client names its own address in
+/// DiscoveryIdentity-Id.
 std::uint64_t ReaderTable::key_of(const Request& request) const {
   std::string name = request.caller->address + ' ' + claimed_address(request);
   for (const std::string_view header : {"User-Agent", "Accept", "Accept-Encoding", "DiscoveryIdentity-Id"})

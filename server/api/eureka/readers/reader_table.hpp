@@ -15,7 +15,8 @@ namespace muster::api::eureka {
 
 using RecordPtr = std::shared_ptr<ReaderRecord>;
 
-/// The requests with the same address, the same client in a proxy's headers, and the same kind of client.
+/// The requests with the same address, the same client in a proxy's headers, and the same kind of client. Each of their
+/// open connections points to it, so use_count() counts them.
 struct ReaderSource {
   RecordPtr record;
 };

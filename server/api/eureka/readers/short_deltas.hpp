@@ -18,7 +18,7 @@ struct DeltaCursor {
   std::string nonce;       ///< the end of the last response's cookie
   /// The revisions of the last list or delta, and of the one before it.
   std::optional<std::uint64_t> revision, earlier_revision;
-  bool has_applied_last = false;     ///< if it returns the cookie
+  bool has_applied_last = false;     ///< the reader has applied the last response, provided that it returns its cookie
   bool will_apply_response = false;  ///< to the present request, as far as its time tells
   std::optional<core::Monotonic> last_read;
   std::optional<core::Monotonic> interval;  ///< before the last delta
