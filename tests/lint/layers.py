@@ -26,7 +26,7 @@ FREE = {"tests"}  # may include everything
 ORDER = {
     "server/core": ["base", "values", "catalog", "cluster", "records", "leases", "health", "node", "."],
     "server/api": ["http", "common", "access", "watch", "lists", "eureka v1 nacos consul dns prometheus ops", "."],
-    "server/net": ["io", "tls", "overload pauses", "http", "grpc dns peers checks", "."],
+    "server/net": ["io", "tls", "overload", "pauses", "http", "grpc dns peers checks", "."],
     "server/parts": ["interface", "nacos consul dns prometheus eureka_peers", "."],
     "server/app": ["process", "settings", "events", "registry", "memory", "cluster", "status", "."],
 }

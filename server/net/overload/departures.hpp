@@ -1,9 +1,13 @@
 #pragma once
 
+#include <chrono>
+
 namespace muster::net {
 
 /// Whether the client of this socket has closed its side. Unlike a Poller's event, the answer is never old.
 bool has_left(int socket);
+/// How long ago the kernel received the last bytes of this socket.
+std::chrono::milliseconds age_of_input(int socket);
 
 /// Notices that clients give up before the server has read their request or hello. On a very slow server, they leave
 /// before ticks can see them wait.
