@@ -142,7 +142,8 @@ void Records::replace(Slot& slot, EntryPtr entry, bool live) {
   };
   // A heartbeat need not say which registration it renews, so it would keep the older one of a snapshot alive for good.
   const auto changes_payload = [&before = slot.entry->record.registration, &after = entry->record.registration] {
-    return before && after && before->payload != after->payload && *before->payload != *after->payload;
+    return before && after && before->payload && after->payload && before->payload != after->payload &&
+           *before->payload != *after->payload;
   };
   if (tracks_unsaved_ && (is_stored(entry->record) || is_stored(slot.entry->record) || changes_payload())) {
     if (newest(entry->record))
