@@ -16,11 +16,13 @@ constexpr Time refill_max = 5min + 40s;
 /// These APIs keep only the ratios of a service's weights.
 List comparable(const List& list, Api api) {
   if (api == Api::native || api == Api::eureka) return list;
+  // Nacos's clients never call an instance of weight 0. The others take equal weights alike.
+  const double all_zero = api == Api::nacos ? 0 : 1200;
   double most = 0;
   for (const Target& target : list) most = std::max(most, target.weight);
   List out;
   for (const Target& target : list)
-    out.insert({target.service, target.endpoint, most == 0 ? 1200 : std::round(1200 * target.weight / most)});
+    out.insert({target.service, target.endpoint, most == 0 ? all_zero : std::round(1200 * target.weight / most)});
   return out;
 }
 

@@ -27,7 +27,7 @@ void ConsulReader::ask() {
 void ConsulReader::take(const Reply& reply) {
   const std::uint64_t index = std::stoull(reply.headers("X-Consul-Index").at(0));
   if (index == index_) return;
-  index_ = index < index_ ? 0 : index;
+  index_ = index;
   const Json entries(reply.body);
   List passing;
   for (const JsonValue* entry : entries.root().items()) {

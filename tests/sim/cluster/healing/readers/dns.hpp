@@ -4,7 +4,7 @@
 
 namespace muster::sim::healing {
 
-/// A balancer that asks for the SRV records of a service in each interval, over UDP with EDNS.
+/// A resolver without a cache that asks for the SRV records of a service in each interval, over UDP with EDNS.
 ///
 /// * An answer replaces its list. NODATA and NXDOMAIN empty it.
 /// * After another error or a timeout it keeps its list, and asks the next node.

@@ -43,15 +43,19 @@ std::optional<Time> EurekaReader::healing_time() const {
 
 void EurekaReader::fetch(bool full, int attempts) {
   Call call{Port::main, "GET", full ? "/eureka/apps/" : "/eureka/apps/delta"};
+  const char* const with_cookies = keeps_cookies_ ? "Java-EurekaClient/v1.10.18" : "Apache-HttpClient/5.5 (Java/17)";
   call.headers = {{"Accept", "application/json"},
-                  {"User-Agent", returns_cookies_ ? "Apache-HttpClient/5.5 (Java/17)" : "Java-EurekaClient/v2.0.5"}};
+                  {"User-Agent", returns_cookies_ ? with_cookies : "Jersey/3.0.5 (HttpUrlConnection 17.0.15)"}};
   std::string cookies;
   for (const auto& [cookie_name, cookie] : cookies_) cookies += (cookies.empty() ? "" : "; ") + cookie;
   if (!cookies.empty()) call.headers.emplace_back("Cookie", cookies);
-  client.send(std::move(call), [this, full, attempts](const Reply& reply) {
+  client.send(std::move(call), [this, full, attempts, node = client.node()](const Reply& reply) {
     if (reply.ok()) return receive(reply, full);
     tell("comes from a failure, with status " + std::to_string(reply.status));
-    cookies_.clear();
+    if (attempts == attempts_max)
+      client.move_to(node);
+    else if (!keeps_cookies_)
+      cookies_.clear();
     attempts > 1 ? fetch(full, attempts - 1) : fetch_later();
   });
 }

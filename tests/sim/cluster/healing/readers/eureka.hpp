@@ -10,11 +10,13 @@ namespace muster::sim::healing {
 
 /// Netflix's DiscoveryClient.
 ///
-/// * It fetches the full list while it has no instance, and otherwise the delta. One fetch tries three nodes.
+/// * It fetches the full list while it has no instance, and otherwise the delta. One fetch tries its node twice,
+///   and then the next.
 /// * It applies a delta in order, to the list that callers use. If an added or modified instance belongs to an
 ///   application that it lacks, it first takes that whole application from the delta, with its DELETED instances.
 /// * It then counts its instances by status, and fetches the full list if the delta's hash differs.
-/// * With Apache's HttpClient it returns every cookie. A failure gives it a new HTTP client, without cookies.
+/// * With Apache's HttpClient it returns every cookie. After failures, Spring's client starts without cookies
+///   at the next node, while Netflix's 1.10 keeps them. Each reader draws one of the two.
 /// * After an OutOfMemoryError it has the cookies of a delta, but not its changes.
 class EurekaReader final : public Reader {
  public:
@@ -23,13 +25,16 @@ class EurekaReader final : public Reader {
   std::optional<Time> healing_time() const override;
 
  private:
-  void fetch(bool full, int attempts = 3);
+  static constexpr int attempts_max = 3;
+
+  void fetch(bool full, int attempts = attempts_max);
   void fetch_later();
   void receive(const Reply& reply, bool full);
   Listing with_delta(const JsonValue& applications) const;
   std::string hash() const;
 
   const bool returns_cookies_;
+  const bool keeps_cookies_ = client.site().random().permille(300);
   std::map<std::string, std::string> cookies_;  ///< NAME=VALUE, by name
   Listing known_;
 };
