@@ -176,7 +176,8 @@ void Writes::execute_all(const ExchangePtr& exchange, std::vector<core::Command>
   };
   const auto progress = std::make_shared<Progress>(Progress{commands.size(), {}});
   const auto done = [this, exchange, progress](core::Outcome outcome) {
-    if (outcome.not_stored) progress->worst = std::move(outcome);
+    if (outcome.not_stored) progress->worst.not_stored = true;
+    if (outcome.not_stored && outcome.result == core::Result::check_refused) progress->worst = std::move(outcome);
     if (--progress->open == 0) responding(exchange)(progress->worst);
   };
   for (core::Command& command : commands) {
