@@ -49,10 +49,13 @@ bool has_marked_weight(const core::Record& record) {
 bool has_override_ended_with_instance(const core::Record& record) {
   if (!record.override_ || !record.override_->ends_with_cancel || !record.tombstone) return false;
   const core::Override& last = *record.override_;
-  // That end is written again when the last drain with an owner ends.
-  return last.version == record.tombstone->version() ||
-         (!core::is_live(record) && !last.value && last.ends && core::has_drain_ledger(record) &&
-          last.version > record.tombstone->version());
+  const core::Version removal = record.tombstone->version();
+  if (last.version <= removal) return last.version == removal;
+  // That end is written again when the last drain with an owner ends. A node that has missed all this may have taken
+  // a new registration meanwhile.
+  const auto* const ledger = core::find_extension(record, core::ledger_extension);
+  return ledger != nullptr && !last.value && last.ends &&
+         (!core::is_live(record) || (ledger->version == last.version && last.ends < removal));
 }
 
 /// Otherwise a peer has ended it for a restart that has not arrived here yet, and that will inherit the mark.

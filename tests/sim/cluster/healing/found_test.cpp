@@ -110,6 +110,19 @@ TEST_CASE("a Nacos instance stays offline over a restart during which its node h
   CHECK(scene.healed(instance) == "OUT_OF_SERVICE 100");
 }
 
+TEST_CASE("a Nacos instance stays offline at a node that has missed its whole deployment") {
+  const Instance instance{Api::nacos};
+  Scene scene;
+  scene.add(0, instance);
+  scene.set(0, instance, Part::nacos_offline);
+  scene.cut_off(2);
+  scene.set(0, instance, Part::drain_of_deploy);
+  scene.remove(0, instance);
+  scene.set(0, instance, Part::drain_of_deploy, unset);
+  scene.add(2, {.api = Api::nacos, .weight = 300});
+  CHECK(scene.healed(instance) == "OUT_OF_SERVICE 300");
+}
+
 TEST_CASE("an operator who puts a Nacos instance online wins over a node that restores its offline state") {
   const Instance instance{Api::nacos, Proof::check};
   Scene scene;
