@@ -144,7 +144,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     add(net.idle_timeout.count()), add(net.write_timeout.count());
     add(eureka.body_bytes_max), add(eureka.depth_max), add(eureka.delta), add(eureka.native_interval_s);
     add(eureka.short_deltas);
-    add(eureka.repair_period);
+    add(eureka.repair_period.count());
     add(eureka.repair_bytes_per_second);
     config::Settings bridged = settings;
     config::find_key("eureka.peers", parts::all_keys())->write(bridged, config::Texts{"http://10.0.0.1/"});
