@@ -27,12 +27,12 @@ group asan-functional 'server/ client/cli/ client/cpp/ tests/functional/' \
   '& tests/run build asan:functional' \
   'tests/run sanitized functional' \
   'tests/run sanitized prometheus'
-group asan-sim 'server/core/ proto/peer/ tests/sim/ tests/balancing/' \
+group asan-sim 'server/core/ server/api/ proto/peer/ tests/sim/ tests/balancing/' \
   '& tests/run sanitized sim'
 group asan-sync 'client/sync/ tests/interop/sync/' \
   '& tests/run build asan:muster_sync asan:muster_sync_tests' \
   'tests/run sanitized sync'
-group cluster 'server/core/ server/net/peers/ server/store/ proto/peer/ tests/cluster/' \
+group cluster 'server/core/ server/api/ server/net/ server/app/ server/store/ proto/peer/ tests/cluster/' \
   '& tests/run build asan:musterd' \
   '& tests/run sim --seeds 1000' \
   'tests/run cluster'

@@ -109,6 +109,26 @@ void disturb_reader(Site& site, Reader& reader, Time length) {
   }
 }
 
+void disturb_disks(Site& site, Time length) {
+  for (const std::size_t node : site.cluster().members()) {
+    if (site.random().permille(400)) continue;
+    announce(site, "the disk of node " + std::to_string(node) + " fails or hangs", length);
+    Machine& machine = site.cluster().machine(node);
+    machine.set_disk_health(site.random().permille(500) ? DiskHealth::fails : DiskHealth::hangs);
+    site.after(length, [&machine] { machine.set_disk_health(DiskHealth::works); });
+  }
+}
+
+void drop_large_packets(Site& site, Time length) {
+  Cluster& cluster = site.cluster();
+  const std::size_t to = site.any_node();
+  announce(site, "large messages to node " + std::to_string(to) + " stall their links", length);
+  for (const std::size_t from : cluster.members()) {
+    cluster.limit_size(from, to, 400);
+    site.after(length, [&cluster, from, to] { cluster.limit_size(from, to, SIZE_MAX); });
+  }
+}
+
 void destroy_all_disks(Site& site, Time length) {
   for (const std::size_t node : site.cluster().members())
     stop_node(site, node, DiskFate::fresh, site.any_time(0s, length));

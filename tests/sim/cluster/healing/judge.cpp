@@ -136,6 +136,8 @@ void Judge::close_round() {
     tally_.instances += record.registered ? 1 : 0;
     if (const std::string reason = model_.exemption_of(record); !reason.empty()) ++tally_.exemptions[reason];
   }
+  for (; counted_refusals_ < fleet_.refused_writes(); ++counted_refusals_)
+    ++tally_.exemptions["a node refused the write of an operator, which must then have no effect"];
   tally_.lists += readers_.size();
   for (const auto& reader : readers_)
     if (!reader->healing_time() && !fault_of(*reader).empty())

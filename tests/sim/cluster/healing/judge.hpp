@@ -55,6 +55,7 @@ class Judge {
   std::map<std::size_t, std::size_t> followed_changes_;  ///< by node
   std::set<std::string> evicted_;                        ///< by any node, in this round
   Time round_began_{0};
+  std::size_t counted_refusals_ = 0;
 };
 
 }  // namespace muster::sim::healing

@@ -36,6 +36,7 @@ class Trial {
  public:
   Trial(std::uint64_t seed, Tally& tally, std::ostream* story)
       : random_(seed),
+        has_rare_round_(seed % 5 == 0),
         proxy_{.names_clients = random_.permille(700), .balances = random_.permille(400)},
         skew_(random_.permille(100) ? 2s : 80ms),
         site_{draw_cluster(random_),
@@ -59,6 +60,9 @@ class Trial {
       // Some faults show only when a timer ends.
       judge_.await_healing(round < rounds ? 2 * interval : random_.permille(30) ? 70s : lease + interval);
     }
+    if (!has_rare_round_) return;
+    run_rare_round();
+    judge_.await_healing(lease + interval);
   }
 
  private:
@@ -119,6 +123,15 @@ class Trial {
     workload_.patch_often();
   }
 
+  /// No node is killed beside a broken disk, since the manual allows the loss of what no disk has stored.
+  void run_rare_round() {
+    if (random_.permille(300)) return run_round(90s);  // longer than Nacos's lease, and its memory of a removal
+    constexpr Time length = 18s;
+    random_.permille(500) ? disturb_disks(site_, length) : drop_large_packets(site_, length);
+    scatter(0, 2, length, [this](Time rest) { disturb_network(site_, hosts_, part_of(rest)); });
+    run_writes(length);
+  }
+
   /// Quiet rounds matter too: among many changes, one soon gives a wrong Eureka list a wrong hash, which repairs it.
   void run_round(Time length) {
     if (random_.permille(30) && !fleet_.is_writing()) {
@@ -132,6 +145,10 @@ class Trial {
     } else if (random_.permille(200)) {
       return run_round_of_short_deltas();
     }
+    run_writes(length);
+  }
+
+  void run_writes(Time length) {
     for (const auto& reader : readers_)
       scatter(0, 1, length, [this, &reader](Time rest) { disturb_reader(site_, *reader, part_of(rest)); });
     scatter(1, random_.permille(400) ? 3 : 20, length, [this](Time rest) { workload_.act(rest); });
@@ -139,6 +156,7 @@ class Trial {
   }
 
   Random random_;
+  const bool has_rare_round_;
   Proxy proxy_;
   const Time skew_;  ///< the most by which the nodes' wall clocks are stepped apart
   Site site_;

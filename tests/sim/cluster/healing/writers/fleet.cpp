@@ -90,7 +90,10 @@ void Fleet::set(const Instance& instance, Part part, int value) {
   if (!begin_write(instance, "gets " + call.method + ' ' + call.target + ' ' + call.body)) return;
   Client& client = operators_.emplace_back(site_, call.port == Port::consul ? instance.host : operators_host);
   insist(client, call, [this, &client, instance, part, value](Fate fate) {
-    if (fate != Fate::refused) model_.set(instance.key(), part, value, fate == Fate::acknowledged ? "" : unanswered);
+    if (fate == Fate::refused)
+      ++refused_writes_;
+    else
+      model_.set(instance.key(), part, value, fate == Fate::acknowledged ? "" : unanswered);
     client.move_to(client.node());
     end_write(instance);
   });

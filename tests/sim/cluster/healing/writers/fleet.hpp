@@ -34,6 +34,8 @@ class Fleet {
   void stop_ingress(Time length) { ingress_returns_ = site_.now() + length; }
 
   bool is_writing() const { return !busy_.empty(); }
+  /// How many writes of operators the nodes have refused, as they do for an instance that they do not know.
+  std::size_t refused_writes() const { return refused_writes_; }
   Time gap() const { return gap_; }
 
  private:
@@ -50,6 +52,7 @@ class Fleet {
   std::deque<Client> operators_;
   std::set<std::string> busy_;
   Time ingress_returns_{0};
+  std::size_t refused_writes_ = 0;
 };
 
 }  // namespace muster::sim::healing
