@@ -22,6 +22,10 @@ bool has_missed_cancel(const Record& record) {
   if (!record.tombstone || !is_live(record) || !applies(Rule::old_metadata_ends)) return false;
   const Version cancel = record.tombstone->cancelled;
   if (cancel <= end_of_last_life(record) || owners_version(record) < cancel) return false;
+  // The cancel was for an older process, if this one had started before it and is not fenced by it.
+  const Incarnation started = record.registration->incarnation;
+  if (!is_checked(record) && started > record.tombstone->fenced + 1 && started < HybridClock::physical_ms(cancel))
+    return false;
   return !keys_patched_before(record, cancel).empty() ||
          (has_status_override(record) && first_set(*record.override_) < cancel);
 }

@@ -49,6 +49,7 @@ TEST_CASE("the late deregistration of an old process leaves the weight of the ne
   scene.add(2, instance);
   scene.set(2, instance, Part::weight, 50);
   REQUIRE(scene.send(0, late).ok());
+  if (GENERATE(false, true)) REQUIRE(scene.send(2, registration_of({.port = "81"}, scene.started_ms)).ok());
   CHECK(scene.healed(instance) == "UP 50");
 }
 
