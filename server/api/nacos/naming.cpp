@@ -157,9 +157,11 @@ void Naming::register_program(const Request& request, const wire::ServiceName& s
   if (earlier && earlier->id == command.key.id) earlier = nullptr;
   // New data must outrank the old, which another node may still have or bring back. But a connection that renews the
   // instance needs its incarnation.
-  if (const auto known = registry.core().instance(command.key); known.entry && host.ephemeral)
-    command.new_incarnation = *known.entry->record.registration->payload != *command.payload &&
+  if (const auto known = registry.core().instance(command.key); known.entry && host.ephemeral) {
+    const core::Registration& before = *known.entry->record.registration;
+    command.new_incarnation = (*before.payload != *command.payload || before.reported != command.reported) &&
                               (!is_held(*known.entry) || known.lease != core::LeaseState::ok);
+  }
   auto then = [this, caller = request.caller, earlier, finish = std::move(done)](const core::Outcome& outcome) {
     if (!earlier || !core::executed(outcome.result)) return finish(write_failure(outcome));
     execute_all(caller, {core::Cancel{earlier->key(), earlier->record.registration->incarnation}}, finish);

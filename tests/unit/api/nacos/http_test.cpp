@@ -160,6 +160,15 @@ TEST_CASE("a registration outranks that of a connection that has ended") {
   CHECK(node.entry("orders")->record.registration->rank > before + 9'000);
 }
 
+TEST_CASE("a registration that only disables its instance outranks earlier ones too") {
+  Node node;
+  write_orders(node, "POST", "enabled=true");
+  const auto before = node.entry("orders")->record.registration->rank;
+  node.registry.advance(5s);
+  write_orders(node, "POST", "enabled=false");
+  CHECK(node.entry("orders")->record.registration->rank > before + 4'000);
+}
+
 TEST_CASE("an operator's weight survives a changed registration") {
   Node node;
   write_orders(node, "POST", "weight=2");
