@@ -1,17 +1,20 @@
+#include <cstdlib>
 #include <exception>
 #include <iostream>
-#include <string>
 
 #include "tests/sim/cluster/healing/trial.hpp"
 
 int main(int count, char** arguments) {
-  if (count != 2 && count != 3) {
+  const auto seed_at = [&](int place) -> std::uint64_t {
+    return count == 2 || count == 3 ? std::strtoull(arguments[place], nullptr, 10) : 0;
+  };
+  const std::uint64_t first = seed_at(1), last = seed_at(count - 1);
+  if (first == 0 || last < first) {
     std::cerr << "sim_healing SEED         tells the story of a seed\n"
                  "sim_healing FIRST LAST   runs these seeds, and lists those that fail\n";
     return 2;
   }
   muster::sim::healing::Tally tally;
-  const std::uint64_t first = std::stoull(arguments[1]), last = std::stoull(arguments[count - 1]);
   std::uint64_t failed = 0;
   for (std::uint64_t seed = first; seed <= last; ++seed) {
     try {
