@@ -1,11 +1,13 @@
 #include "server/api/nacos/naming.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/memory_refusal.hpp"
 #include "server/api/nacos/marks.hpp"
+#include "server/api/nacos/removed_programs.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -175,12 +177,15 @@ void Naming::cancel_program(const core::CallerPtr& caller, const wire::ServiceNa
   const std::vector<core::EntryPtr> entries = own ? std::vector{std::move(own)} : instances.named_by(service, address);
   const core::Key key{service.key, wire::instance_id(address)};
   // The response is a success in any case, so it must also hold for a registration that has not arrived here yet.
-  if (!address.ephemeral && entries.empty() && !registry.core().instance(key).entry &&
-      !model::check_instance_id(key.id, settings.instance)) {
-    std::vector<core::Command> commands{core::Cancel{.key = key, .even_if_unknown = true}};
+  const auto is_persistent = [](const core::EntryPtr& entry) { return core::is_checked(entry->record); };
+  if (!address.ephemeral && std::ranges::none_of(entries, is_persistent)) {
     const core::Key plain{service.key, wire::instance_id({.ip = address.ip, .port = address.port})};
-    if (plain != key && !registry.core().instance(plain).entry)
-      commands.emplace_back(core::Cancel{.key = plain, .even_if_unknown = true});  // see RemovedPrograms
+    const bool is_taken =
+        !entries.empty() || registry.core().instance(key).entry || registry.core().instance(plain).entry;
+    std::vector<core::Command> commands;
+    for (const core::Key& each : is_taken ? std::set{RemovedPrograms::key_of_note(plain)} : std::set{key, plain})
+      if (!registry.core().instance(each).entry && !model::check_instance_id(each.id, settings.instance))
+        commands.emplace_back(core::Cancel{.key = each, .even_if_unknown = true});
     return execute_all(caller, std::move(commands), std::move(done));
   }
   cancel(caller, entries, address.ephemeral, std::move(done));

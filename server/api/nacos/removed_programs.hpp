@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <set>
@@ -22,6 +23,9 @@ class RemovedPrograms final : Follower {
       for (const core::EntryPtr& entry : segment->entries) note(*entry);
   }
 
+  /// The key that gets the tombstone if another instance is live at that address and port, and must stay. It is stored.
+  static core::Key key_of_note(const core::Key& plain) { return {plain.service, "persistent@" + plain.id}; }
+
  private:
   void note(const core::Entry& entry) {
     if (!entry.record.registration || !core::is_checked(entry.record)) return;
@@ -39,7 +43,9 @@ class RemovedPrograms final : Follower {
       if (!entry || naming_.instances.spelling(*entry).empty()) continue;
       const std::size_t before_port = key.id.find(':', key.id.starts_with('[') ? key.id.find(']') : 0);
       const core::Key plain{key.service, key.id.substr(0, key.id.find(':', before_port + 1))};
-      const core::Incarnation removed_ms = plain == key ? 0 : naming_.registry.core().removed_ms(plain);
+      const core::Node& node = naming_.registry.core();
+      const core::Incarnation removed_ms =
+          std::max(plain == key ? 0 : node.removed_ms(plain), node.removed_ms(key_of_note(plain)));
       if (removed_ms > core::HybridClock::physical_ms(core::owners_version(entry->record)))
         naming_.registry.execute(nullptr, core::Cancel{.key = key, .as_of_ms = removed_ms},
                                  [](const core::Outcome&) {});

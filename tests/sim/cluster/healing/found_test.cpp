@@ -124,6 +124,20 @@ TEST_CASE("a Nacos instance stays offline at a node that has missed its whole de
   CHECK(scene.healed(instance) == "OUT_OF_SERVICE 300");
 }
 
+TEST_CASE("a persistent Nacos instance stays removed if its node knew only an ephemeral predecessor") {
+  const Instance ephemeral{Api::nacos}, persistent{Api::nacos, Proof::check};
+  const bool returns = GENERATE(false, true);
+  Scene scene;
+  scene.add(0, ephemeral);
+  scene.cut_off(2);
+  scene.remove(0, ephemeral);
+  scene.add(0, persistent);
+  scene.remove(2, persistent);
+  if (returns) scene.add(0, persistent);
+  scene.healed(persistent);
+  CHECK(scene.send(0, {Port::main, "GET", "/v1/services/shop/instances/" + persistent.id()}).ok() == returns);
+}
+
 TEST_CASE("an operator who puts a Nacos instance online wins over a node that restores its offline state") {
   const Instance instance{Api::nacos, Proof::check};
   Scene scene;
