@@ -173,12 +173,11 @@ void Naming::register_program(const Request& request, const wire::ServiceName& s
 
 void Naming::cancel_program(const core::CallerPtr& caller, const wire::ServiceName& service, const wire::Host& address,
                             Done done) {
-  core::EntryPtr own = instance_of_program(service, address);
-  const std::vector<core::EntryPtr> entries = own ? std::vector{std::move(own)} : instances.named_by(service, address);
+  const core::EntryPtr own = instance_of_program(service, address);
+  const std::vector<core::EntryPtr> entries = own ? std::vector{own} : instances.named_by(service, address);
   const core::Key key{service.key, wire::instance_id(address)};
   // The response is a success in any case, so it must also hold for a registration that has not arrived here yet.
-  const auto is_persistent = [](const core::EntryPtr& entry) { return core::is_checked(entry->record); };
-  if (!address.ephemeral && std::ranges::none_of(entries, is_persistent)) {
+  if (!address.ephemeral && !(own && core::is_checked(own->record))) {
     const core::Key plain{service.key, wire::instance_id({.ip = address.ip, .port = address.port})};
     const bool is_taken =
         !entries.empty() || registry.core().instance(key).entry || registry.core().instance(plain).entry;
@@ -186,6 +185,8 @@ void Naming::cancel_program(const core::CallerPtr& caller, const wire::ServiceNa
     for (const core::Key& each : is_taken ? std::set{RemovedPrograms::key_of_note(plain)} : std::set{key, plain})
       if (!registry.core().instance(each).entry && !model::check_instance_id(each.id, settings.instance))
         commands.emplace_back(core::Cancel{.key = each, .even_if_unknown = true});
+    for (const core::EntryPtr& entry : entries)
+      if (core::is_checked(entry->record)) commands.emplace_back(core::Cancel{entry->key()});
     return execute_all(caller, std::move(commands), std::move(done));
   }
   cancel(caller, entries, address.ephemeral, std::move(done));

@@ -124,13 +124,14 @@ TEST_CASE("a Nacos instance stays offline at a node that has missed its whole de
   CHECK(scene.healed(instance) == "OUT_OF_SERVICE 300");
 }
 
-TEST_CASE("a persistent Nacos instance stays removed if its node knew only an ephemeral predecessor") {
-  const Instance ephemeral{Api::nacos}, persistent{Api::nacos, Proof::check};
+TEST_CASE("a persistent Nacos instance stays removed if its node knew only a predecessor") {
+  const Instance predecessor = GENERATE(Instance{Api::nacos}, Instance{Api::consul, Proof::check});
+  const Instance persistent{Api::nacos, Proof::check};
   const bool returns = GENERATE(false, true);
   Scene scene;
-  scene.add(0, ephemeral);
+  scene.add(0, predecessor);
   scene.cut_off(2);
-  scene.remove(0, ephemeral);
+  scene.remove(0, predecessor);
   scene.add(0, persistent);
   scene.remove(2, persistent);
   if (returns) scene.add(0, persistent);
