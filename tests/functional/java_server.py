@@ -1,5 +1,6 @@
 """A small stand-in for a Java Eureka server, with its rules for batches. Tests can make it misbehave."""
 
+import contextlib
 import http.server
 import json
 import socket
@@ -87,7 +88,7 @@ class JavaServer(http.server.ThreadingHTTPServer):
         self.shutdown()
         self.server_close()
         for connection in self.connections:
-            if connection.fileno() >= 0:
+            with contextlib.suppress(OSError):  # either side may have closed it
                 socket.socket.shutdown(connection, socket.SHUT_RD)
 
     def process_request(self, request, client_address):
