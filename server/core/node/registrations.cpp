@@ -135,13 +135,14 @@ void Registrations::repeat_checked(const Register& command, Slot& slot, const Ca
   record.registration->version = records_.next_version(record);
   note_owners_write(command, record, slot.entry->record);
   mark_repetition(record, shown_version(slot.entry->record));
-  note_for_succession(record, slot, caller);
+  note_for_succession(command, record, slot, caller);
   records_.replace_quietly(slot, std::move(record));
 }
 
 /// Adds what successor_rules.hpp needs to `record`, which is about to replace the slot's record with a new
 /// registration.
-void Registrations::note_for_succession(Record& record, const Slot& slot, const Caller* caller) const {
+void Registrations::note_for_succession(const Register& command, Record& record, const Slot& slot,
+                                        const Caller* caller) const {
   const Record& before = slot.entry->record;
   const Version& version = record.registration->version;
   if (!before.registration && !is_checked(record)) return;
@@ -152,16 +153,29 @@ void Registrations::note_for_succession(Record& record, const Slot& slot, const 
     note_heard(record, time_.wall_ms(), version);
   // An eviction was not the owner's word, so a registration after it can be a repeated one.
   if (!before.registration || is_deregistered(before) || !(is_own || has_own_address(record))) return;
-  const PortIndex& ports = records_.catalog().ports();
   const Endpoints endpoints = endpoints_of(record);
-  if (!ports.has_others(endpoints, slot)) return;
-  const auto has_had_the_port_since = [&](const Slot* other) {
-    return other != &slot && appeared_ms(other->entry->record) > last_heard_ms(before);
-  };
-  const bool returns = !is_checked(before) && (!slot.live || slot.lease_is_succeeded) &&
-                       std::ranges::any_of(ports.at(endpoints[0], PortIndex::neighbours_max), has_had_the_port_since);
-  note_appearance(record, endpoints == endpoints_of(before) && !returns ? appeared_ms(before) : time_.wall_ms(),
-                  version);
+  if (!is_checked(before) && returns_to_port(command, slot, endpoints))
+    note_appearance(record, time_.wall_ms(), version);
+  else if (records_.catalog().ports().has_others(endpoints, slot))
+    note_appearance(record, endpoints == endpoints_of(before) ? appeared_ms(before) : time_.wall_ms(), version);
+}
+
+/// Whether another instance may have had the port of this lease since its last heartbeat. A node that has restarted or
+/// is cut off may not know that instance. So it is enough that a new process follows a silence.
+bool Registrations::returns_to_port(const Register& command, const Slot& slot, const Endpoints& endpoints) const {
+  if (endpoints.empty()) return false;
+  const Record& before = slot.entry->record;
+  if (slot.live && !slot.lease_is_succeeded) {
+    const bool may_be_new_process =
+        command.incarnation > before.registration->incarnation || *command.payload != *before.registration->payload;
+    if (!may_be_new_process) return false;
+    const bool is_heard =
+        leases_.is_home(slot) ? leases_.has_renewed_since_start(slot) : membership_.linked(before.home.node);
+    if (!is_heard || slot.lease != LeaseState::ok) return true;
+  }
+  return std::ranges::any_of(
+      records_.catalog().ports().at(endpoints[0], PortIndex::neighbours_max),
+      [&](const Slot* other) { return other != &slot && appeared_ms(other->entry->record) > last_heard_ms(before); });
 }
 
 bool Registrations::only_marks(const Register& command, const Slot* slot) {
@@ -351,7 +365,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   if (is_gateway(caller) || slot.via_gateway)
     set_gateway(record, is_gateway(caller) ? caller->gateway : "", record.registration->version);
   if (has_ledger) records_.keep_owned_drains(record, before);
-  note_for_succession(record, slot, caller);
+  note_for_succession(command, record, slot, caller);
 
   Times times;
   times.registered_ms = time_of_own_write(record.registration->version, time_.wall_ms());

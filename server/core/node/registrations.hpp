@@ -59,7 +59,8 @@ class Registrations {
   void renew_old_registration(const Register& command, Slot& slot);
   bool only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const;
   void repeat_checked(const Register& command, Slot& slot, const Caller* caller);
-  void note_for_succession(Record& record, const Slot& slot, const Caller* caller) const;
+  void note_for_succession(const Register& command, Record& record, const Slot& slot, const Caller* caller) const;
+  bool returns_to_port(const Register& command, const Slot& slot, const Endpoints& endpoints) const;
   Outcome mark_checked(const Register& command, Slot& slot);
   Outcome edit_checks(const Register& command, Slot* slot);
   void replicate_dirty(Slot& slot, std::int64_t dirty_ms);

@@ -37,7 +37,8 @@ struct Pods : Programs {
     instance.host_name = instance.address = first.target().address;
     instance.port = {first.target().port, true};
     instance.metadata = {{"version", version}};
-    const core::Register command{.key = {"billing", "new"}, .payload = model::pack(instance), .lease = {600, 1'800}};
+    core::Register command{.key = {"billing", "new"}, .payload = model::pack(instance), .lease = {600, 1'800}};
+    command.new_incarnation = true;
     REQUIRE(cluster.machine(node).ask(
         command, std::make_shared<core::Caller>(core::Caller{caller.empty() ? instance.address : caller})));
     cluster.run_for(300ms);
@@ -190,6 +191,40 @@ TEST_CASE("open ports: an evicted id that returns to its address is the successo
   pods.cluster.run_for(16s);
   CHECK(pods.listed_by_none("between"));
   CHECK(pods.all_show("0", Status::up));
+}
+
+TEST_CASE("open ports: an id that returns is a successor, also at a node that has missed its absence") {
+  Pods pods;
+  pods.first.freeze();
+  pods.add_neighbour(GENERATE(1u, 2u));
+  REQUIRE(pods.cluster.machine(0).ask(cancel("0")));
+  pods.cluster.run_for(1s);
+  pods.save_all();
+  pods.cluster.machine(2).kill();
+  if (GENERATE(false, true)) REQUIRE(pods.cluster.machine(1).ask(core::Cancel{{"billing", "new"}}));
+  pods.first.rename("between");
+  pods.first.start();
+  pods.cluster.run_for(6s);
+  pods.first.freeze();
+  pods.save_all();
+  for (const std::size_t node : {0u, 1u}) pods.cluster.machine(node).kill();
+  pods.cluster.machine(2).start();
+  pods.cluster.run_for(4s);
+  pods.add_neighbour(2, "2");
+  for (const std::size_t node : {0u, 1u}) pods.cluster.machine(node).start();
+  pods.cluster.run_for(20s);
+  for (const std::size_t node : pods.cluster.members()) CHECK(pods.status(node, "between") != Status::up);
+}
+
+TEST_CASE("open ports: a neighbour that only repeats its registration at a restarted node is no successor") {
+  Pods pods;
+  pods.add_neighbour(0);
+  pods.cluster.run_for(6s);
+  pods.save_all();
+  pods.first.freeze();
+  pods.restart(0);
+  pods.add_neighbour(0);
+  CHECK(pods.stays(Status::up, 60s));
 }
 
 TEST_CASE("open ports: a Eureka lease gets two more intervals, once after each heartbeat") {
