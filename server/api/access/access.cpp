@@ -10,6 +10,7 @@
 #include "proto/model/service_name.hpp"
 #include "server/api/access/taken_names.hpp"
 #include "server/api/http/content.hpp"
+#include "server/core/values/author.hpp"
 
 namespace muster::api {
 
@@ -187,6 +188,19 @@ bool Access::has_role(const Request& request, Role role, std::string_view servic
   const Identity* const identity = identity_of(*request.connection);
   return (identity && identity->roles.allow(role, service, settings_.matching)) ||
          settings_.anonymous.allow(role, service, settings_.matching);
+}
+
+bool Access::author_may_change(std::string_view author, std::string_view service) const {
+  const auto may_change = [&](const Roles& roles) {
+    return roles.allow(Role::register_or_operate, service, settings_.matching);
+  };
+  return !tokens_ || may_change(settings_.anonymous) ||
+         (is_known_author(author) &&
+          std::ranges::all_of(tokens_->roles_named(core::name_of_author(author)), may_change));
+}
+
+bool Access::is_known_author(std::string_view author) const {
+  return tokens_ && !tokens_->roles_named(core::name_of_author(author)).empty();
 }
 
 bool Access::will_have_role(Request head, Role role) {

@@ -113,6 +113,12 @@ class Access {
   bool will_have_role(Request head, Role role);
   /// Like check_service(), but counts and reports nothing.
   bool has_role(const Request& request, Role role, std::string_view service);
+  /// Whether the author of a stored write may change this service, by today's tokens. A record has only the author's
+  /// name, so every token of that name must allow it.
+  bool author_may_change(std::string_view author, std::string_view service) const;
+  /// Whether this author has the name of a token.
+  bool is_known_author(std::string_view author) const;
+  bool has_tokens() const { return tokens_ != nullptr; }
   /// Call it after admit(). Refuses an unknown token, and a client that lacks a required certificate.
   std::optional<Problem> describe(const Request& request, Standing& out);
   /// Whether the last request of this connection would still be allowed to read, and the same services.

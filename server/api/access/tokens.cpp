@@ -123,6 +123,7 @@ std::string Tokens::add(const std::vector<std::string>& words, std::vector<std::
       return "word " + std::to_string(i + 1) + " is no role: each must be " + std::string(role_forms) +
              (is_certificate ? ". Put a name with blanks in quotes: cert:\"NAME\"" : "");
   patterns.insert(patterns.end(), identity.roles.patterns().begin(), identity.roles.patterns().end());
+  roles_by_name_[identity.name].push_back(identity.roles);
 
   if (is_certificate && proof.size() > certificate_prefix.size()) {
     const std::string name = proof.substr(certificate_prefix.size());
@@ -139,6 +140,11 @@ std::string Tokens::add(const std::vector<std::string>& words, std::vector<std::
     if (place->second.hash == proof) return "an earlier line has the same hash; remove one of them";
   by_hash_.emplace(index, Hashed{std::move(proof), std::move(identity)});
   return {};
+}
+
+std::span<const Roles> Tokens::roles_named(std::string_view name) const {
+  const auto found = roles_by_name_.find(name);
+  return found == roles_by_name_.end() ? std::span<const Roles>() : found->second;
 }
 
 const Identity* Tokens::find_token(std::string_view token) const {

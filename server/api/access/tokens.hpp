@@ -35,6 +35,8 @@ class Tokens {
   /// These return null if there is no such line. The result is valid as long as this object.
   const Identity* find_token(std::string_view token) const;
   const Identity* find_certificate(std::span<const CertificateName> names) const;
+  /// The roles of each line that has this name.
+  std::span<const Roles> roles_named(std::string_view name) const;
   /// All lines, by their second word: `sha256:HASH` or `cert:NAME`.
   std::map<std::string, Identity> by_proof() const;
   /// Whether any line has a `register` pattern other than `*` that matches this name.
@@ -59,6 +61,7 @@ class Tokens {
   std::multimap<std::string, Hashed> by_hash_;  ///< by the first digits of the hash
   std::map<std::string, Identity> by_certificate_;
   std::map<std::string, std::string> spellings_;  ///< the keys of `by_certificate_`, by their lower case
+  std::map<std::string, std::vector<Roles>, std::less<>> roles_by_name_;
   PatternIndex claimed_;
 };
 

@@ -12,7 +12,7 @@ namespace {
 
 /// The limit for each reason, if a drain has both the host's and the instance's.
 constexpr std::size_t shared_reason_bytes_max = 500;
-constexpr std::string_view since_prefix = "since ";
+constexpr std::string_view since_prefix = "since ", host_prefix = " at ";
 
 core::Incarnation time_or(std::string_view digits, core::Incarnation written_ms) {
   core::Incarnation ms = 0;
@@ -30,6 +30,8 @@ DatedMaintenance DatedMaintenance::of(const core::Record& record) {
   std::string_view times;
   if (const std::string_view remark = core::remark_of_author(set->by); remark.starts_with(since_prefix)) {
     times = remark.substr(since_prefix.size());
+    if (const std::size_t at = times.find(host_prefix); at != std::string_view::npos)
+      out.host = times.substr(at + host_prefix.size());
     out.by.resize(out.by.size() - core::author_with_remark({}, std::string(remark)).size());
   }
   const core::Incarnation written_ms = core::HybridClock::physical_ms(core::first_set(*set));
@@ -45,9 +47,11 @@ core::SetOverride DatedMaintenance::drain(const core::Key& key) const {
     for (std::string* part : {&reasons.of_host, &reasons.of_service})
       part->resize(model::utf8_prefix(*part, shared_reason_bytes_max).size());
   core::SetOverride out{.key = key, .reason = reasons.reason(), .by = by};
-  if ((of_host.since_ms != 0 || of_service.since_ms != 0) && core::remark_of_author(by).empty())
-    out.by = core::author_with_remark(
-        by, std::string(since_prefix) + std::to_string(of_host.since_ms) + "/" + std::to_string(of_service.since_ms));
+  const bool names_host = of_host && host_for(key) != host_in_id(key);
+  if ((of_host.since_ms != 0 || of_service.since_ms != 0 || names_host) && core::remark_of_author(by).empty())
+    out.by = core::author_with_remark(by, std::string(since_prefix) + std::to_string(of_host.since_ms) + "/" +
+                                              std::to_string(of_service.since_ms) +
+                                              (names_host ? std::string(host_prefix) + host : ""));
   return out;
 }
 

@@ -56,11 +56,12 @@ void Writes::maintenance(const ExchangePtr& exchange) {
     DatedMaintenance wanted = maintenance_.of_instance(entry, agent);
     if (!enables) {
       wanted.of_service = {};
-      if (!wanted) wanted = maintenance_.of_host(agent);
+      if (!wanted) wanted = maintenance_.of_host(agent, *entry.service);
     } else if (wanted.of_service && !wanted.of_host) {
       wanted.of_service.since_ms = 0;
     } else {
-      wanted = {wanted.of_host, {maintenance_reason(*exchange, maintenance_prefix)}, exchange->request.caller->name()};
+      wanted.of_service = {maintenance_reason(*exchange, maintenance_prefix)};
+      if (!wanted.of_host) wanted.by = exchange->request.caller->name();
     }
     // A request that changes nothing here is written too, since another node may have an earlier one.
     core::Command command = wanted.write(entry.key(), maintenance_prefix);
@@ -83,25 +84,37 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   DatedMaintenance asked{.by = request.caller->name()};
   if (*enable) asked.of_host.reason = maintenance_reason(*exchange, host_maintenance_prefix);
   std::vector<core::Command> commands;
-  std::set<std::string> services;
+  std::set<std::string> services, foreign_services;
+  const auto may_change = [&](const core::Key& key) {
+    return access_.has_role(request, Role::register_or_operate, key.service);
+  };
   for (const std::string& agent : agents) {
+    if (access_.has_tokens()) asked.host = agent;
     for (const core::Key& key : maintenance_.absent_of(agent)) {
+      if (!may_change(key)) continue;
       services.insert(key.service);
       commands.push_back(asked.write(key));
     }
     for (const core::Key& key : agents_.keys(Agents::By::agent, agent)) {
       const core::EntryPtr entry = registry_.core().instance(key).entry;
       if (!entry) continue;
+      if (!may_change(key)) {
+        foreign_services.insert(key.service);
+        continue;
+      }
       services.insert(key.service);
       if (*enable ? operator_decides(entry->record, /*enables=*/true)
                   : !is_in_maintenance(entry->record, host_maintenance_prefix))
         continue;
       commands.push_back(
-          DatedMaintenance{asked.of_host, maintenance_.of_instance(*entry, agent).of_service, asked.by}.write(key));
+          DatedMaintenance{asked.of_host, maintenance_.of_instance(*entry, agent).of_service, asked.by, asked.host}
+              .write(key));
     }
   }
-  for (const std::string& service : services)
-    if (const auto problem = access_.check_found_service(request, Role::register_or_operate, service))
+  // A maintenance does not begin in part, since the caller would take the host for drained. But it ends in part, since
+  // another team must not be able to keep the caller's instances drained.
+  if (!foreign_services.empty() && (*enable || services.empty()))
+    if (const auto problem = access_.check_found_service(request, Role::register_or_operate, *foreign_services.begin()))
       return exchange->fail(*problem);
   if (*enable && services.empty())
     return exchange->fail(
@@ -111,6 +124,7 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   if (services.empty() && !registry_.core().hears_all_peers())
     return exchange->fail(
         503, "This node knows no service of the host, but one that cannot be reached may. Try again later.");
+  if (!services.empty() && !services.contains("*")) services.insert(MaintenanceKeeper::scope_of_author(asked.by));
   // The notes come last, so that no peer corrects a drain that this request is about to change.
   for (const std::string& agent : agents)
     for (const std::string& service : services)

@@ -6,8 +6,9 @@
 #include <chrono>
 #include <utility>
 
-#include "server/api/consul/unknown_removals.hpp"
+#include "server/api/http/reserved_services.hpp"
 #include "server/core/base/hybrid_clock.hpp"
+#include "server/core/values/author.hpp"
 #include "server/core/values/drains/owned_drains.hpp"
 #include "server/core/values/owner_writes.hpp"
 
@@ -20,52 +21,54 @@ constexpr std::size_t reviewed_instances_max = 2'000;
 
 /// These keys are on disks and at peers, so their format must not change.
 core::Cancel maintenance_note(const char* kind, const std::string& subject) {
-  return {
-      .key = {UnknownRemovals::reserved_service, kind + std::to_string(XXH3_64bits(subject.data(), subject.size()))},
-      .even_if_unknown = true,
-      .succeeds_without_disk = true};
+  return {.key = {consul_notes_service, kind + std::to_string(XXH3_64bits(subject.data(), subject.size()))},
+          .even_if_unknown = true,
+          .succeeds_without_disk = true};
 }
 
 /// Under a memory limit the core may forget the registration of an instance that has left. Then the address in its key
 /// stands for its agent.
 std::string agent_of_absent(const core::Key& key, const std::map<std::string, core::EntryPtr>& ended_by_id) {
   const auto found = ended_by_id.find(key.id);
-  return found != ended_by_id.end() ? registered_service(*found->second).agent : key.id.substr(key.id.rfind('@') + 1);
+  return found != ended_by_id.end() ? registered_service(*found->second).agent : host_in_id(key);
 }
 
 }  // namespace
 
-MaintenanceKeeper::MaintenanceKeeper(Registry& registry, const Agents& agents)
-    : registry_(registry), agents_(agents), subscription_(registry.subscribe(*this, nullptr)) {
+MaintenanceKeeper::MaintenanceKeeper(Registry& registry, const Access& access, const Agents& agents)
+    : registry_(registry), access_(access), agents_(agents), subscription_(registry.subscribe(*this, nullptr)) {
   const core::RegistryViewPtr restored = registry.registry();
   for (const core::SegmentPtr& segment : restored->segments)
     for (const core::EntryPtr& entry : segment->entries) follow(*entry);
   subscription_->wake_at(registry_.monotonic());
 }
 
-core::Cancel MaintenanceKeeper::note_for_host(const std::string& agent, const std::string& service, bool begins) {
-  return maintenance_note(begins ? "host-maintenance-begin-" : "host-maintenance-end-", agent + " " + service);
+core::Cancel MaintenanceKeeper::note_for_host(const std::string& agent, const std::string& scope, bool begins) {
+  return maintenance_note(begins ? "host-maintenance-begin-" : "host-maintenance-end-", agent + " " + scope);
 }
 
 core::Cancel MaintenanceKeeper::note_of_end(const core::Key& key) {
   return maintenance_note("maintenance-end-", key.service + " " + key.id);
 }
 
-core::Incarnation MaintenanceKeeper::noted_ms(const std::string& agent, const std::string& service, bool begins) const {
-  const core::Node& node = registry_.core();
-  return std::max(node.removed_ms(note_for_host(agent, "*", begins).key),
-                  node.removed_ms(note_for_host(agent, service, begins).key));
+core::Incarnation MaintenanceKeeper::noted_ms(const std::string& agent, const std::string& service,
+                                              const std::string& author, bool begins) const {
+  const auto noted = [&](const std::string& scope) {
+    return registry_.core().removed_ms(note_for_host(agent, scope, begins).key);
+  };
+  return std::max(
+      {noted("*"), noted(service), access_.author_may_change(author, service) ? noted(scope_of_author(author)) : 0});
 }
 
 bool MaintenanceKeeper::is_ended_for_host(const DatedMaintenance& maintenance, const std::string& agent,
-                                          const core::Key& key) const {
-  return maintenance.of_host.since_ms < noted_ms(agent, key.service, /*begins=*/false);
+                                          const std::string& service) const {
+  return maintenance.of_host.since_ms < noted_ms(agent, service, maintenance.by, /*begins=*/false);
 }
 
 DatedMaintenance MaintenanceKeeper::of_instance(const core::Entry& entry, const std::string& agent) const {
   const core::Record& record = entry.record;
   DatedMaintenance out = DatedMaintenance::of(record);
-  if (out.of_host && is_ended_for_host(out, agent, entry.key())) out.of_host = {};
+  if (out.of_host && is_ended_for_host(out, agent, *entry.service)) out.of_host = {};
   if (!out.of_service) return out;
   core::Incarnation deregistered_ms = core::removed_ms(record);
   if (deregistered_ms != 0)  // an incarnation that a client has chosen can put it into the future
@@ -75,28 +78,46 @@ DatedMaintenance MaintenanceKeeper::of_instance(const core::Entry& entry, const 
   return out;
 }
 
-DatedMaintenance MaintenanceKeeper::of_host(const std::string& agent) {
+DatedMaintenance MaintenanceKeeper::of_host(const std::string& agent, const std::string& service) {
   if (!has_read_when_ready_) read_absent();
   const auto host = hosts_.find(agent);
-  return host == hosts_.end() ? DatedMaintenance{} : inherited(agent, host->second);
+  return host == hosts_.end() ? DatedMaintenance{} : inherited(inheritance_of(agent, host->second), agent, service);
 }
 
-DatedMaintenance MaintenanceKeeper::inherited(const std::string& agent, const Host& host) const {
-  for (const core::Key& key : host.live) {
-    const core::EntryPtr entry = registry_.core().instance(key).entry;
-    if (!entry || !is_in_maintenance(entry->record, host_maintenance_prefix)) continue;
-    if (const DatedMaintenance own = of_instance(*entry, agent);
-        own.of_host && agents_.keys(Agents::By::agent, agent).contains(key))
-      return {.of_host = own.of_host, .by = own.by};
-  }
+MaintenanceKeeper::Inheritance MaintenanceKeeper::inheritance_of(const std::string& agent, const Host& host) const {
+  const core::Node& node = registry_.core();
+  Inheritance out;
+  // Returns true if this maintenance passes to all services, so that no other needs to be read.
+  const auto add = [&](const core::Key& key, const DatedMaintenance& own) {
+    if (!own.of_host || is_ended_for_host(own, agent, key.service)) return false;
+    const DatedMaintenance passed{
+        .of_host = own.of_host, .by = own.by, .host = access_.has_tokens() ? own.host_for(key) : ""};
+    out.by_service.try_emplace(key.service, passed);
+    if (access_.has_tokens() && passed.host != agent) return false;
+    out.by_author.try_emplace(std::string(core::name_of_author(own.by)), passed);
+    return access_.author_may_change(own.by, "*");
+  };
+  const std::set<core::Key>& all = agents_.keys(Agents::By::agent, agent);
+  for (const core::Key& key : host.live)
+    if (const core::EntryPtr entry = node.instance(key).entry;
+        entry && all.contains(key) && add(key, DatedMaintenance::of(entry->record)))
+      return out;
   for (const auto& [key, as_last_read] : host.absent) {
-    const core::EntryPtr entry = registry_.core().orphaned(key);
+    const core::EntryPtr entry = node.orphaned(key);
+    if (!entry) continue;
+    const DatedMaintenance own = DatedMaintenance::of(entry->record);
     // An old drain without a note may be one whose end 0.4.0 has lost.
-    if (!entry || (noted_ms(agent, key.service, /*begins=*/true) == 0 && !registry_.core().ended(key))) continue;
-    if (const DatedMaintenance own = DatedMaintenance::of(entry->record);
-        own.of_host && !is_ended_for_host(own, agent, key))
-      return {.of_host = own.of_host, .by = own.by};
+    if ((node.ended(key) || noted_ms(agent, key.service, own.by, /*begins=*/true) != 0) && add(key, own)) break;
   }
+  return out;
+}
+
+DatedMaintenance MaintenanceKeeper::inherited(const Inheritance& inheritance, const std::string& agent,
+                                              const std::string& service) const {
+  if (const auto own = inheritance.by_service.find(service); own != inheritance.by_service.end()) return own->second;
+  for (const auto& [author, maintenance] : inheritance.by_author)
+    if (access_.author_may_change(author, service) && !is_ended_for_host(maintenance, agent, service))
+      return maintenance;
   return {};
 }
 
@@ -166,9 +187,10 @@ void MaintenanceKeeper::on_time() {
 
 /// Whether the last request for the host began its maintenance, and no operator has decided otherwise for the instance.
 /// A drain alone is not enough, since 0.4.0 has left some behind after their end.
-bool MaintenanceKeeper::has_missed_begin(const core::Entry& entry, const std::string& agent) const {
-  const core::Incarnation begin_ms = noted_ms(agent, *entry.service, /*begins=*/true);
-  if (begin_ms <= noted_ms(agent, *entry.service, /*begins=*/false)) return false;
+bool MaintenanceKeeper::has_missed_begin(const core::Entry& entry, const std::string& agent,
+                                         const std::string& author) const {
+  const core::Incarnation begin_ms = noted_ms(agent, *entry.service, author, /*begins=*/true);
+  if (begin_ms <= noted_ms(agent, *entry.service, author, /*begins=*/false)) return false;
   const auto set = core::unowned_override(entry.record);
   if (!set || DatedMaintenance::of(entry.record)) return true;
   const bool is_undrained_by_caller = !set->ends && !set->by.empty();
@@ -185,15 +207,17 @@ std::size_t MaintenanceKeeper::review(const std::string& agent, Host& host,
     return !entry || !all.contains(key) || !DatedMaintenance::of(entry->record);
   });
   for (const auto& [key, maintenance] : host.absent)
-    if (is_ended_for_host(maintenance, agent, key)) corrections.push_back(DatedMaintenance{}.write(key));
-  const DatedMaintenance shared = inherited(agent, host);
-  const std::set<core::Key>& keys = shared ? all : host.live;
+    if (is_ended_for_host(maintenance, agent, key.service)) corrections.push_back(DatedMaintenance{}.write(key));
+  const Inheritance inheritance = inheritance_of(agent, host);
+  const std::set<core::Key>& keys = inheritance.by_service.empty() ? host.live : all;
   for (const core::Key& key : keys) {
     const core::EntryPtr entry = node.instance(key).entry;
     if (!entry) continue;
     DatedMaintenance wanted = of_instance(*entry, agent);
-    if (shared && !wanted.of_host && !is_ended_for_host(shared, agent, key) && has_missed_begin(*entry, agent))
-      wanted = {shared.of_host, wanted.of_service, shared.by};
+    if (const DatedMaintenance shared =
+            wanted.of_host ? DatedMaintenance{} : inherited(inheritance, agent, key.service);
+        shared && has_missed_begin(*entry, agent, shared.by))
+      wanted = {shared.of_host, wanted.of_service, shared.by, shared.host};
     if (wanted != DatedMaintenance::of(entry->record)) corrections.push_back(wanted.write(key));
   }
   return keys.size() + host.absent.size();

@@ -35,6 +35,12 @@ core::SetOverride moved_drain(const model::Override& set, const core::Key& key, 
   return drain;
 }
 
+/// Whether the drains and the weight of a replaced instance go to the one that replaces it. With tokens they stay
+/// within their service, since those who have set them may have no role for the other.
+bool passes_on(const core::Entry& replaced, const core::Key& key, const Access& access) {
+  return *replaced.service == key.service || !access.has_tokens();
+}
+
 /// `has_stopgap` is true if the registration has set an override only to keep callers away until now.
 void move_owned_drains(Registry& registry, const std::vector<core::EntryPtr>& replaced, const core::Key& key,
                        bool has_stopgap) {
@@ -75,7 +81,7 @@ bool Writes::needs_agent_in_key(const Exchange& exchange, const wire::Service& s
                                             {By::agent, service.loopback},
                                             {By::service_id, service.id + "@" + service.address}})) {
     const core::EntryPtr entry = registry_.core().instance(key).entry;
-    if (!entry) continue;
+    if (!entry || !access_.has_role(exchange.request, Role::register_, key.service)) continue;
     const wire::Service known = registered_service(*entry);
     if (known.address != service.address) continue;
     if (exchange.has_registered(known)) return known.has_agent_in_key;
@@ -208,23 +214,27 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
   const auto is_out = [](const core::EntryPtr& old) {
     return core::override_value(core::without_owned_drains(old->record)) == core::Status::out_of_service;
   };
+  Replaced passing = replaced;
+  std::erase_if(passing, [&](const core::EntryPtr& old) { return !passes_on(*old, command.key, access_); });
   std::optional<core::SetOverride> drain;
-  if (const DatedMaintenance inherited = maintenance_.of_host(service.agent)) drain = inherited.drain(command.key);
-  if (const auto old = std::ranges::find_if(replaced, is_out); old != replaced.end()) {
+  if (const DatedMaintenance inherited = maintenance_.of_host(service.agent, command.key.service))
+    drain = inherited.drain(command.key);
+  if (const auto old = std::ranges::find_if(passing, is_out); old != passing.end()) {
     DatedMaintenance moved = DatedMaintenance::of((*old)->record);
     moved.of_service.since_ms = 0;  // an earlier deregistration at the new address must not end it
+    if (access_.has_tokens()) moved.host = moved.host_for((*old)->key());
     drain = moved ? moved.drain(command.key)
                   : moved_drain(*core::unowned_override((*old)->record), command.key, registry_.wall_ms());
   }
   const bool has_owners =
-      std::ranges::any_of(replaced, [](const core::EntryPtr& old) { return core::has_owned_drains(old->record); });
+      std::ranges::any_of(passing, [](const core::EntryPtr& old) { return core::has_owned_drains(old->record); });
   if ((drain || has_owners) && !known) command.override_ = core::Status::out_of_service;
   const auto done = [this, exchange, key = command.key, drain, is_new = !known, has_owners,
-                     clock = registry_.core().clock(), replaced](core::Outcome outcome) {
+                     clock = registry_.core().clock(), replaced, passing](core::Outcome outcome) {
     if (!core::executed(outcome.result)) return responding(exchange)(std::move(outcome));
     const core::EntryPtr entry = registry_.core().instance(key).entry;
     if (entry && has_owners)
-      move_owned_drains(registry_, replaced, key, is_new && !drain && core::has_status_override(entry->record));
+      move_owned_drains(registry_, passing, key, is_new && !drain && core::has_status_override(entry->record));
     finish_registration(exchange, key, entry ? write_of_drain(*entry, drain, is_new, clock) : std::nullopt, replaced);
   };
   registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, done);
@@ -246,7 +256,8 @@ void Writes::finish_registration(const ExchangePtr& exchange, const core::Key& k
     const core::EntryPtr entry = registry_.core().instance(old->key()).entry;
     if (!entry || entry->record.registration->incarnation != old->record.registration->incarnation) continue;
     commands.emplace_back(removal_of(entry->key()));
-    if (const auto* weight = core::find_patch(entry->record, "weight"))
+    if (const auto* weight = core::find_patch(entry->record, "weight");
+        weight != nullptr && passes_on(*entry, key, access_))
       commands.emplace_back(core::PatchMetadata{key, {{"weight", weight->value}}});
   }
   if (drain) commands.emplace_back(std::move(*drain));

@@ -8,6 +8,7 @@
 
 #include "proto/consul/mapping.hpp"
 #include "server/api/consul/listed.hpp"
+#include "server/api/http/reserved_services.hpp"
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/registration_parts.hpp"
@@ -33,7 +34,7 @@ UnknownRemovals::UnknownRemovals(Registry& registry, const Agents& agents)
 /// The form is stored. It has a hash, since the request's id may be no valid one.
 core::Key UnknownRemovals::key_of(Agents::By by, const std::string& id, const std::string& agent) {
   const std::string text = agent + " " + id;
-  return {reserved_service,
+  return {consul_notes_service,
           (by == Agents::By::check_id ? "check-" : "service-") + std::to_string(XXH3_64bits(text.data(), text.size()))};
 }
 

@@ -15,8 +15,6 @@ namespace muster::api::consul {
 /// service, and this class applies it when an earlier registration with that id arrives.
 class UnknownRemovals final : Follower {
  public:
-  static constexpr const char* reserved_service = "muster-consul-deregistrations";
-
   /// The references must outlive this object.
   UnknownRemovals(Registry& registry, const Agents& agents);
 

@@ -106,7 +106,7 @@ class Writes {
   const Settings& settings_;
   const TryPort try_port_;
   UnknownRemovals unknown_removals_{registry_, agents_};
-  MaintenanceKeeper maintenance_{registry_, agents_};
+  MaintenanceKeeper maintenance_{registry_, access_, agents_};
   std::list<Delayed> delayed_;  ///< at most one for each connection
 };
 

@@ -277,8 +277,8 @@ void Writes::drain(const ExchangePtr& exchange) {
   const core::Caller& caller = *exchange->request.caller;
   if (command.by.empty())
     command.by = caller.name();
-  else if (!caller.identity.empty())  // a client must not hide behind a name of its choice
-    command.by = core::author_with_remark(caller.identity, command.by);
+  else if (!caller.identity.empty() || access_.is_known_author(command.by))
+    command.by = core::author_with_remark(caller.name(), command.by);  // a client must not hide behind another name
   if (drain->ttl_s) command.ttl = std::chrono::seconds(*drain->ttl_s);
   run(exchange, std::move(command), options);
 }

@@ -7,27 +7,23 @@
 #include <utility>
 
 #include "proto/model/hex.hpp"
+#include "server/api/http/reserved_services.hpp"
 #include "server/core/values/owner_writes.hpp"
 
 namespace muster::app {
-namespace {
 
 /// The id is "n" for a node or "s" for a service, and then the name in hexadecimal, since it may be no valid id.
-constexpr const char* retirements_service = "muster-retirements";
-
-}  // namespace
-
 core::Cancel command_to_store(peer::RetiredKind kind, const std::string& name, core::WallMs now_ms) {
   std::string id = kind == peer::RetiredKind::node ? "n" : "s";
   for (const char c : name) model::append_hex(id, static_cast<std::uint8_t>(c), 2);
-  return {.key = {retirements_service, std::move(id)},
+  return {.key = {api::retirements_service, std::move(id)},
           .even_if_unknown = true,
           .as_of_ms = now_ms,
           .succeeds_without_disk = true};
 }
 
 std::optional<peer::Retirement> retirement_in(const peer::KeyedRecord& item, core::WallMs now_ms) {
-  if (item.key.service != retirements_service || item.record.registration) return std::nullopt;
+  if (item.key.service != api::retirements_service || item.record.registration) return std::nullopt;
   const std::string& id = item.key.id;
   const auto at_ms = static_cast<core::WallMs>(core::removed_ms(item.record));
   peer::Retirement out{id.starts_with('n') ? peer::RetiredKind::node : peer::RetiredKind::service,

@@ -18,6 +18,10 @@ inline std::string author_via(const std::string& gateway) {
   return "via " + gateway;
 }
 
+inline std::string_view name_of_author(std::string_view author) {
+  return author.substr(0, author.find(" ("));
+}
+
 /// Empty if the author has no remark.
 inline std::string_view remark_of_author(std::string_view author) {
   const std::size_t begin = author.find(" (");

@@ -21,6 +21,7 @@ add_library(muster_sim_healing OBJECT
   writers/writer.cpp
 )
 target_link_libraries(muster_sim_healing PUBLIC muster_api)
+target_include_directories(muster_sim_healing SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})
 target_compile_options(muster_sim_healing PRIVATE -O1)
 muster_batches(muster_sim_healing)
 
@@ -30,7 +31,7 @@ add_dependencies(simulators sim_healing)
 
 muster_test_program(sim_healing_tests
   LIBRARIES muster_sim_healing muster_sim
-  SOURCES found_test.cpp judge_test.cpp ../../seeds.cpp
+  SOURCES found_test.cpp judge_test.cpp teams_test.cpp ../../seeds.cpp
 )
 add_test(NAME sim_healing COMMAND sim_healing_tests)
 set_tests_properties(sim_healing PROPERTIES LABELS sim)

@@ -20,6 +20,7 @@ struct Instance {
   std::string port = "80";
   std::string host = address;  ///< from which it registers
   int weight = usual_weight;
+  std::string team = {};  ///< the token of its process and its operators; empty at a site without tokens
 
   /// It stays registered until it is deregistered.
   bool is_durable() const { return proof == Proof::check || proof == Proof::ttl; }

@@ -10,8 +10,9 @@ void assign(Model::Values& values, int value, const std::string& exemption) {
   if (values.possible.insert(value).second) values.exemption = exemption;
 }
 
+/// A team's maintenance of a host covers only its own services.
 bool share_an_agent(const Instance& a, const Instance& b) {
-  return a.api == Api::consul && b.api == Api::consul && a.host == b.host;
+  return a.api == Api::consul && b.api == Api::consul && a.host == b.host && a.team == b.team;
 }
 
 }  // namespace

@@ -19,7 +19,10 @@ struct Scene {
     return options;
   }
 
-  explicit Scene(const ClusterOptions& options = usual_options()) : site(options, {}, nullptr) { run_for(1s); }
+  explicit Scene(const ClusterOptions& options = usual_options(), const ApiOptions& apis = {})
+      : site(options, apis, nullptr) {
+    run_for(1s);
+  }
 
   void run_for(Time span) { site.cluster().run_for(span); }
   Reply send(std::size_t node, const Call& call) {

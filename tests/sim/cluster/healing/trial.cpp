@@ -40,7 +40,8 @@ class Trial {
         proxy_{.names_clients = random_.permille(700), .balances = random_.permille(400)},
         skew_(random_.permille(100) ? 2s : 80ms),
         site_{draw_cluster(random_),
-              {seed % 2 == 0 ? 20s : 0s, proxy_.names_clients && random_.permille(500) ? Proxy::address : ""},
+              {seed % 2 == 0 ? 20s : 0s, proxy_.names_clients && random_.permille(500) ? Proxy::address : "",
+               seed % 3 == 0 ? Workload::teams : std::map<std::string, std::string>{}},
               story},
         judge_(site_, model_, fleet_, readers_, tally) {
     site_.closed_ports_are_silent = random_.permille(300);
@@ -75,7 +76,7 @@ class Trial {
                (settings.limits.memory.whole_archive_bytes == 0 ? ", bare archive" : "") +
                (site_.closed_ports_are_silent ? ", silent ports" : "") + (proxy_.balances ? ", balancing proxy" : "") +
                (site_.apis().trusted_proxy.empty() ? "" : ", trusted proxy") +
-               (proxy_.names_clients ? "" : ", hidden proxy"));
+               (site_.apis().roles_by_token.empty() ? "" : ", teams") + (proxy_.names_clients ? "" : ", hidden proxy"));
   }
 
   template <class Kind, class... Arguments>

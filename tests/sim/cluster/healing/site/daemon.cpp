@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <protozero/pbf_writer.hpp>
+
 #include "proto/nacos/payload.hpp"
 #include "server/api/apis.hpp"
 #include "server/api/consul/consul_api.hpp"
@@ -22,6 +24,30 @@ api::Apis::Settings api_settings(const Machine& machine, const ApiOptions& optio
   return out;
 }
 
+void give_tokens(api::Access& access, const ApiOptions& options) {
+  if (options.roles_by_token.empty()) return;
+  std::string file;
+  for (const auto& [token, roles] : options.roles_by_token)
+    file.append(token).append(" ").append(api::token_hash(token)).append(" ").append(roles).append("\n");
+  api::AccessSettings settings;
+  settings.anonymous.add("read");
+  access.reconfigure(std::move(settings));
+  access.set_tokens(std::make_shared<const api::Tokens>(std::get<api::Tokens>(api::Tokens::parse(file))));
+}
+
+/// The fields of Nacos's Payload have the numbers of its nacos_grpc_service.proto.
+std::string grpc_message_of(const Call& call) {
+  std::string header, metadata, body, out;
+  protozero::pbf_writer(header).add_string(1, "accessToken");
+  protozero::pbf_writer(header).add_string(2, call.token);
+  protozero::pbf_writer(metadata).add_string(3, call.target);
+  if (!call.token.empty()) protozero::pbf_writer(metadata).add_message(7, header);
+  protozero::pbf_writer(body).add_bytes(2, call.body);
+  protozero::pbf_writer(out).add_message(2, metadata);
+  protozero::pbf_writer(out).add_message(3, body);
+  return out;
+}
+
 api::Method method_named(const std::string& name) {
   using enum api::Method;
   return name == "GET" ? get : name == "PUT" ? put : name == "POST" ? post : name == "PATCH" ? patch : delete_;
@@ -34,7 +60,9 @@ struct Daemon::Parts {
       : machine(host),
         check(std::move(run_check)),
         registry(host, schedule),
-        apis(registry, registry, access, api_settings(host, options, seed), {}) {}
+        apis(registry, registry, access, api_settings(host, options, seed), {}) {
+    give_tokens(access, options);
+  }
 
   void try_port(const std::string& host, std::uint16_t port,
                 const std::function<void(const model::CheckResult&)>& done) {
@@ -88,6 +116,7 @@ class Daemon::Session final : api::Responder, api::ResponseStream, api::grpc::Ch
  private:
   void receive_http() {
     headers_.clear();
+    if (!call_.token.empty()) call_.headers.emplace_back("Authorization", "Bearer " + call_.token);
     for (const auto& [name, value] : call_.headers) headers_.push_back({name, value});
     request_ = {method_named(call_.method), call_.method, call_.target, headers_, call_.body, caller_, &connection_};
     owes_response_ = true;
@@ -98,7 +127,7 @@ class Daemon::Session final : api::Responder, api::ResponseStream, api::grpc::Ch
   void receive_grpc() {
     constexpr api::grpc::CallId stream = 1;
     if (!grpc_) grpc_ = parts_.nacos.grpc_service().connect(*this);
-    const std::string message = nacos::write_payload(call_.target, call_.body);
+    const std::string message = grpc_message_of(call_);
     call_.method == "CALL" ? grpc_->on_call(stream + ++calls_, message) : grpc_->on_message(stream, message);
   }
 

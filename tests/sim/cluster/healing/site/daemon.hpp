@@ -13,7 +13,8 @@ namespace muster::sim::healing {
 
 struct ApiOptions {
   std::chrono::seconds repair_period{0};
-  std::string trusted_proxy = {};  ///< an address, or empty
+  std::string trusted_proxy = {};                          ///< an address, or empty
+  std::map<std::string, std::string> roles_by_token = {};  ///< with any, only reading needs no token
 };
 
 /// All APIs of one boot of a machine, and their ends of the connections. Destroy it before the machine is killed.

@@ -16,6 +16,7 @@ struct Call {
   std::string target = {};
   std::string body = {};
   std::vector<std::pair<std::string, std::string>> headers = {};
+  std::string token = {};
 };
 
 /// A response, or a part of a stream.

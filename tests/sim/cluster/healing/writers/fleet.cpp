@@ -99,6 +99,14 @@ void Fleet::set(const Instance& instance, Part part, int value) {
   });
 }
 
+void Fleet::imitate(Instance instance) {
+  instance.api = Api::consul;
+  instance.service = instance.team = "stranger";
+  Client& client = operators_.emplace_back(site_, operators_host);
+  insist(client, lookalike_of(instance),
+         [&client, instance](Fate) { insist(client, drain_like_maintenance(instance), [](Fate) {}); });
+}
+
 void Fleet::give_up_durable_data() {
   model_.forget_parts();
   for (const auto& [key, record] : model_.records()) {

@@ -27,6 +27,9 @@ class Fleet {
   /// Stops the process if it runs, and deregisters it.
   void remove(const Instance& instance);
   void set(const Instance& instance, Part part, int value);
+  /// A stranger copies the id and the host of this instance into its own service, and drains that. The model is not
+  /// told, since it must change nothing.
+  void imitate(Instance instance);
   /// Makes so many changes that deltas become short, and small logs overflow.
   void patch_often(const Instance& instance);
   /// Call it when all nodes lose their data. The durable instances end with it, since nobody registers them again.

@@ -15,6 +15,7 @@ std::string filled(std::string text, const Instance& instance, std::int64_t numb
     if (name == "id") return instance.id();
     if (name == "name") return instance.name;
     if (name == "address") return instance.address;
+    if (name == "host") return instance.host;
     if (name == "port") return instance.port;
     if (name == "weight") return std::to_string(instance.weight);
     if (name == "factor") return std::to_string(instance.weight / usual_weight);
@@ -31,6 +32,7 @@ std::string filled(std::string text, const Instance& instance, std::int64_t numb
 Call filled(Call call, const Instance& instance, std::int64_t number) {
   call.target = filled(std::move(call.target), instance, number);
   call.body = filled(std::move(call.body), instance, number);
+  call.token = instance.team;
   if (call.target.starts_with("/eureka"))
     call.headers = {{"User-Agent", "Java-EurekaClient/v2.0.5"}, {"Content-Type", "application/json"}};
   return call;
@@ -133,6 +135,20 @@ Call deregistration_of(const Instance& instance, std::int64_t started_ms) {
 
 Call setting_of(const Instance& instance, Part part, int value) {
   return filled(setting_form(instance, part, value), instance, value);
+}
+
+Call lookalike_of(const Instance& instance) {
+  return filled(
+      Call{Port::main, "PUT", native_path,
+           "{'address':'<address>','host_name':'<address>','port':<port>,'status':'DOWN','check':{'kind':'none'},"
+           "'metadata':{'consul-id':'<name>','consul-agent':'<host>'}}"},
+      instance, 0);
+}
+
+Call drain_like_maintenance(const Instance& instance) {
+  return filled(Call{Port::main, "PUT", native_path + "/drain",
+                     "{'reason':'Consul node maintenance: x','by':'since 0/0 at <host>'}"},
+                instance, 0);
 }
 
 Call note_for(const Instance& instance, int number) {

@@ -22,6 +22,7 @@ Instance Workload::draw_instance() {
   Instance out;
   std::tie(out.api, out.proof) = random_.pick(kinds_);
   out.service = random_.pick(services);
+  if (has_teams()) out.team = out.service == "shop" ? "shop" : "media";
   out.host = out.address = random_.pick(hosts);
   out.port = random_.permille(700) ? "80" : "81";
   out.name = out.api == Api::eureka      ? "eureka"
@@ -60,6 +61,7 @@ Part Workload::draw_part(const Instance& instance) {
 void Workload::act(Time time_left) {
   const Instance instance = pick(/*registered=*/true);
   const Time soon = std::min(time_left, site_.any_time(200ms, 6s));
+  if (has_teams() && random_.permille(50)) return fleet_.imitate(instance);
   switch (random_.below(15)) {
     case 0:
       return add_instance();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,10 @@ namespace muster::sim::healing {
 class Workload {
  public:
   static inline const std::vector<std::string> hosts{"10.0.1.1", "10.0.1.2", "10.0.1.3", "10.0.1.4"};
+  static inline const std::map<std::string, std::string> teams{
+      {"shop", "register:shop* operate:shop*"},
+      {"media", "register:blog operate:blog register:wiki operate:wiki"},
+      {"stranger", "register:stranger operate:stranger"}};
 
   Workload(Site& site, const Model& model, Fleet& fleet);
 
@@ -20,6 +25,7 @@ class Workload {
   void patch_often() { fleet_.patch_often(pick(/*registered=*/true)); }
 
  private:
+  bool has_teams() const { return !site_.apis().roles_by_token.empty(); }
   Instance draw_instance();
   Instance at_ingress(Instance instance);
   /// One of the instances so far. It is as asked for, if there is such a one.
