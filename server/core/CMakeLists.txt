@@ -60,6 +60,7 @@ add_library(muster_core STATIC
   values/drains/ledger.cpp
   values/drains/owned_drains.cpp
   values/evidence.cpp
+  values/extensions.cpp
   values/failure_notes.cpp
   values/gateway.cpp
   values/inheritance.cpp
@@ -68,6 +69,7 @@ add_library(muster_core STATIC
   values/probe.cpp
   values/probe_obstacle.cpp
   values/record.cpp
+  values/record_memory.cpp
   values/registration_parts.cpp
   values/status_rules.cpp
   values/view.cpp

@@ -339,6 +339,9 @@ Gauges Node::Impl::gauges() const {
   Gauges out;
   out.instances = records.catalog().live();
   out.instance_bytes = records.catalog().live_bytes();
+  out.tombstone_bytes = tombstones.bytes();
+  out.archive_bytes = tombstones.archive_bytes();
+  out.orphan_bytes = records.catalog().orphan_bytes();
   out.services = records.catalog().live_services();
   out.preserved = records.catalog().preserved();
   out.presumed_dead = records.catalog().presumed_dead();

@@ -48,6 +48,7 @@ struct Counters {
 struct Gauges {
   std::size_t instances = 0;
   std::size_t instance_bytes = 0;  ///< an estimate of their memory: see MemoryLimits
+  std::size_t tombstone_bytes = 0, archive_bytes = 0, orphan_bytes = 0;
   std::size_t services = 0;
   std::size_t late = 0;
   std::size_t preserved = 0;

@@ -52,6 +52,8 @@ struct MemoryLimits {
   std::size_t archive_bytes = SIZE_MAX;        ///< for archived removals
   std::size_t whole_archive_bytes = SIZE_MAX;  ///< above this, they are archived without their instances
   std::size_t small_changes_bytes = 0;         ///< for weights and the like, beyond `rollout_bytes`
+  std::size_t crash_reserve_bytes = 0;         ///< for the replacements of crashed instances, beyond `rollout_bytes`
+  std::size_t orphan_bytes = SIZE_MAX;         ///< for drains that have outlived their instances
 
   bool operator==(const MemoryLimits&) const = default;
 };

@@ -46,6 +46,22 @@ bool may_have_own_address(const Slot& slot) {
   return slot.port.own_address || slot.evidence.own_address || is_checked(record) || has_own_address(record);
 }
 
+/// A checked instance must have been UP before, since a new one may fail its checks while it starts.
+bool seems_crashed(const Slot& slot, const Entry& next) {
+  if (next.visible == Status::up) return false;
+  const Record& record = next.record;
+  if (!is_checked(record)) return next.presumed_dead() || is_unreachable(record);
+  const bool fails_runs = is_unreachable(record) && !awaits_first_check(record);
+  if (!slot.live) return fails_runs;
+  return (fails_runs || next.visible == Status::down) && (slot.has_crashed || slot.entry->visible == Status::up);
+}
+
+/// Call it before an instance of the service begins to count as crashed.
+void note_size_before_crash(Service& service) {
+  if (service.crashed_bytes == 0) service.bytes_before_crashes = 0;
+  service.bytes_before_crashes = std::max(service.bytes_before_crashes, service.bytes - service.crashed_bytes);
+}
+
 ContentHash hash_of_name(const Service& service) {
   const XXH128_hash_t hash = XXH3_128bits(service.name->data(), service.name->size());
   return {hash.low64, hash.high64};
@@ -151,6 +167,7 @@ void Catalog::count_in(Slot& slot) {
   ++live_, ++counts_[status], hash_ += hash;
   const std::size_t bytes = memory_of(entry);
   slot.service->bytes += bytes, live_bytes_ += bytes;
+  if (slot.has_crashed) slot.service->crashed_bytes += bytes;
   if (entry.record.extensions) count_extensions(slot, true);
   if (entry.presumed_dead()) ++presumed_dead_, ++slot.service->presumed_dead;
   tree_.add(slot, entry.presumed_dead() ? hash_without_presumption(entry) : hash);
@@ -165,6 +182,7 @@ void Catalog::count_out(Slot& slot) {
   --live_, --counts_[status], hash_ -= hash;
   const std::size_t bytes = memory_of(entry);
   slot.service->bytes -= bytes, live_bytes_ -= bytes;
+  if (slot.has_crashed) slot.service->crashed_bytes -= bytes;
   if (entry.record.extensions) count_extensions(slot, false);
   if (entry.presumed_dead()) --presumed_dead_, --slot.service->presumed_dead;
   tree_.subtract(slot);
@@ -203,6 +221,9 @@ void Catalog::drop_views() {
 void Catalog::index_vips(Service& service, const Entry& entry, bool add) {
   const model::Addresses view = model::addresses_in(*entry.record.registration->payload);
   const auto index = [&](std::string_view list, auto& counted) {
+    constexpr std::size_t vip_bytes = 300;  // memory_of() covers the first of a list
+    const std::size_t bytes = static_cast<std::size_t>(std::ranges::count(list, ',')) * vip_bytes;
+    for (std::size_t* sum : {&service.bytes, &live_bytes_}) *sum = add ? *sum + bytes : *sum - bytes;
     for_each_vip(list, [&](std::string_view name) {
       const auto place = counted.try_emplace(std::string(name), 0).first;
       place->second += add ? std::size_t{1} : std::size_t(-1);
@@ -220,7 +241,11 @@ void Catalog::index_vips(Service& service, const Entry& entry, bool add) {
 
 void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   const bool same_addresses = slot.live && live && have_same_addresses(*slot.entry, *entry);
+  const bool has_crashed = live && seems_crashed(slot, *entry);
+  if (!slot.live) orphan_bytes_ -= memory_of_orphan(*slot.entry);
+  if (!live) orphan_bytes_ += memory_of_orphan(*entry);
   if (slot.live) {
+    if (has_crashed && !slot.has_crashed) note_size_before_crash(*slot.service);
     count_out(slot);
     if (!same_addresses) {
       index_vips(*slot.service, *slot.entry, false);
@@ -232,6 +257,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
       tree_.erase(slot);
     }
   }
+  slot.has_crashed = has_crashed;
   const bool was_live = slot.live;
   if (slot.live || live) {
     // Views contain the record itself, so they are outdated even if the content is equal.

@@ -61,8 +61,10 @@ class Catalog {
   const ContentTree& tree() const { return tree_; }
   void track(Dialect dialect) { tree_.track(dialect); }  ///< see ContentTree::track()
   std::size_t live() const { return live_; }
-  /// The sum of memory_of() the live instances.
+  /// The sum of memory_of() the live instances, and of the index of their further VIP addresses.
   std::size_t live_bytes() const { return live_bytes_; }
+  /// The sum of memory_of_orphan() the other records.
+  std::size_t orphan_bytes() const { return orphan_bytes_; }
   /// The number of services, with or without a live instance. limits.services applies to it.
   std::size_t services() const { return services_.size(); }
   std::size_t live_services() const { return live_services_; }
@@ -145,6 +147,7 @@ class Catalog {
   std::uint64_t revision_ = 0;
   std::size_t live_ = 0;
   std::size_t live_bytes_ = 0;
+  std::size_t orphan_bytes_ = 0;
   std::size_t live_services_ = 0;
   std::size_t noted_obstacles_ = 0;
   std::size_t presumed_dead_ = 0;

@@ -10,6 +10,7 @@
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/catalog/other_hosts.hpp"
 #include "server/core/catalog/scopes.hpp"
+#include "server/core/values/record_memory.hpp"
 #include "server/core/values/view.hpp"
 
 // What a node keeps for itself about services and instances, beside the immutable entries that readers get.
@@ -29,19 +30,6 @@ struct Shortage {
   bool none_served = false;
 };
 
-/// Estimates the memory of an instance. It counts only what its client writes, so equal registrations have equal sizes.
-inline std::size_t memory_of(std::string_view id, const Record& record) {
-  constexpr std::size_t fixed_bytes = 750, override_bytes = 150;  // the slot, the entry and the indexes; a map's node
-  std::size_t bytes = fixed_bytes + id.size() + (record.registration ? record.registration->payload.size() : 0);
-  if (record.metadata_overrides)
-    for (const auto& [key, entry] : *record.metadata_overrides)
-      bytes += override_bytes + key.size() + (entry.value ? entry.value->size() : 0);
-  return bytes;
-}
-inline std::size_t memory_of(const Entry& entry) {
-  return memory_of(entry.id, entry.record);
-}
-
 /// The largest size before instances have left. See memory_budget.hpp.
 struct RecentPeak {
   std::size_t bytes = 0;
@@ -58,8 +46,10 @@ struct Service {
   StatusCounts counts{};
   std::size_t presumed_dead = 0;
   Shortage shortage;
-  std::size_t bytes = 0;            ///< memory_of() its live instances
-  std::size_t bytes_with_room = 0;  ///< `bytes` after its last write before the registry was full
+  std::size_t bytes = 0;                 ///< memory_of() its live instances
+  std::size_t bytes_with_room = 0;       ///< `bytes` after its last write before the registry was full
+  std::size_t crashed_bytes = 0;         ///< the part of `bytes` for instances that seem to have crashed
+  std::size_t bytes_before_crashes = 0;  ///< the most that the others took before one of those crashed
   RecentPeak peak;
   std::uint64_t revision = 0;
   std::uint64_t lease_states_revision = 0;
@@ -157,6 +147,7 @@ struct Slot : TimerHook {
   bool may_share_port = false;      ///< it is live, and another instance has had its address and port meanwhile
   bool lease_has_failed = false;    ///< it is live, and has a lease and a noted_failure()
   bool lease_is_succeeded = false;  ///< and that names a successor: see successors.hpp
+  bool has_crashed = false;         ///< it is live, and counts in Service::crashed_bytes
   std::uint32_t full_state = 0;     ///< the number of the last full state of a peer that contained it
   std::uint64_t change = 0;         ///< revision of the last change
   std::uint64_t key_hash = 0;       ///< the position in the content tree while the instance is live

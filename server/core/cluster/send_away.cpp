@@ -33,12 +33,17 @@ void SendAway::set(const Situation& situation) {
   active_ = isolated_ && !situation.behind && situation.silent > 1 && 2 * (situation.silent - 1) >= situation.peers;
 }
 
+void SendAway::set_bytes_max(std::size_t bytes) {
+  constexpr std::size_t client_bytes = sizeof(Known) + 40;
+  clients_max_ = std::min(clients_max, bytes / client_bytes);
+}
+
 SendAway::Known* SendAway::remember(Client client, Monotonic now) {
-  if (clients_.size() >= clients_max && now >= next_sweep_) {
+  if (clients_.size() >= clients_max_ && now >= next_sweep_) {
     next_sweep_ = now + client_sweep_period;
     std::erase_if(clients_, [now](const auto& item) { return now - item.second.seen >= client_memory; });
   }
-  if (clients_.size() >= clients_max && !clients_.contains(client)) return nullptr;
+  if (clients_.size() >= clients_max_ && !clients_.contains(client)) return nullptr;
   Known& known = clients_[client];
   known.seen = now;
   return &known;

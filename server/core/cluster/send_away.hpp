@@ -23,6 +23,8 @@ class SendAway {
  public:
   /// Further clients are served. Each takes about 100 bytes, until the isolation ends.
   static constexpr std::size_t clients_max = 200'000;
+  /// Lowers that number, so that the clients take at most this much memory.
+  void set_bytes_max(std::size_t bytes);
   /// At that limit, clients are forgotten that have not come for this long.
   static constexpr Monotonic client_memory{std::chrono::minutes(10)};
   static constexpr std::uint32_t first_stay = 4;
@@ -103,6 +105,7 @@ class SendAway {
   static bool is_urgent(Known& known, Monotonic away, Monotonic period);
   bool fails_after(Stay& stay, Known& known, Monotonic now);
 
+  std::size_t clients_max_ = clients_max;
   bool isolated_ = false;
   bool active_ = false;
   std::unordered_map<Client, Known> clients_;

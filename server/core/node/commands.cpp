@@ -4,10 +4,12 @@
 #include <chrono>
 #include <cstddef>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <variant>
 
+#include "proto/model/utf8.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/values/author.hpp"
 #include "server/core/values/gateway.hpp"
@@ -53,6 +55,15 @@ MetadataOverrides counted_overrides(const Record& record, const MetadataOverride
   return out;
 }
 
+/// What is kept of a reason, or of the note of a check, however short the memory is.
+constexpr std::size_t short_text_bytes_max = 128;
+
+/// An instance can always be taken out of service, since one short drain adds little to it.
+bool is_small_drain(const SetOverride& command, const Record& record) {
+  if (command.reason.size() + command.by.size() > short_text_bytes_max) return false;
+  return command.owner.empty() || !has_drain_ledger(record) || overrides_by_owner(record).contains(command.owner);
+}
+
 Version version_of_override(const Slot* slot) {
   return slot != nullptr && slot->entry->record.override_ ? slot->entry->record.override_->version : Version{};
 }
@@ -83,8 +94,24 @@ Outcome Commands::run(const Command& command, const Caller* caller) {
   return outcome;
 }
 
+template <class Write>
+Outcome Commands::execute_and_charge(const Write& command) {
+  const Catalog& catalog = records_.catalog();
+  const std::size_t instances = catalog.live(), bytes = catalog.live_bytes();
+  Outcome outcome = execute(command);
+  if (catalog.live() == instances) budget_.charge_change(bytes);
+  return outcome;
+}
+
 Outcome Commands::dispatch(const Command& command) {
-  return std::visit([this](const auto& each) { return execute(each); }, command);
+  if (const auto* renewal = std::get_if<Renew>(&command)) return execute(*renewal);
+  return std::visit([this](const auto& each) { return execute_and_charge(each); }, command);
+}
+
+/// Answers a request to end something that this node does not have, if there is no room to note that. It is done
+/// unless a missing peer may have it.
+Outcome Commands::answer_without_note(const Slot& slot) {
+  return is_peer_missing() ? budget_.refuse() : answer(Result::unchanged, slot);
 }
 
 /// Applies the rules of gateway.hpp to the command.
@@ -136,6 +163,11 @@ Outcome Commands::gone_or_unknown(const Slot* slot) const {
 }
 
 Result Commands::take_report(Slot& slot, const CheckReport& report) {
+  if (report.note.size() > short_text_bytes_max && !budget_.has_room_for_rollouts()) {
+    CheckReport shortened = report;
+    shortened.note = model::utf8_prefix(report.note, short_text_bytes_max);
+    return take_report(slot, shortened);
+  }
   const Result result = checks_.report(slot, report, caller_);
   if (executed(result)) successors_.heard_from(slot);
   return result;
@@ -287,7 +319,7 @@ Outcome Commands::execute(const PatchMetadata& command) {
   }
   if (!command.changes.empty()) {
     record.metadata_overrides = std::move(metadata_overrides);
-    if (budget_.is_full() && !budget_.admits(command.key, slot, record)) return refused_for_memory();
+    if (budget_.is_full() && !budget_.admits(command.key, slot, record)) return budget_.refuse();
     note_patches(record, version, command.heritable);
     write_metadata(*slot, std::move(record));
   }
@@ -299,8 +331,17 @@ Outcome Commands::execute(const UndoMetadata& command) {
   if (!slot || !slot->live) return gone_or_unknown(slot);
   Record record = slot->entry->record;
   const Version version = records_.next_version(record);
-  const bool changes = undo_metadata(record, command.keys, version);
-  if (applies(Rule::repeats_are_writes)) undo_unseen_metadata(record, command.keys, version);
+  std::set<std::string> keys = command.keys;
+  const auto is_unseen = [&](const std::string& key) {
+    return !record.metadata_overrides || !record.metadata_overrides->contains(key);
+  };
+  const auto unseen = static_cast<std::size_t>(std::ranges::count_if(keys, is_unseen));
+  if (unseen > 0 && !budget_.has_room_for_notes(*slot, unseen, is_peer_missing())) {
+    if (unseen == keys.size() || is_peer_missing()) return answer_without_note(*slot);
+    std::erase_if(keys, is_unseen);
+  }
+  const bool changes = undo_metadata(record, keys, version);
+  if (applies(Rule::repeats_are_writes)) undo_unseen_metadata(record, keys, version);
   write_metadata(*slot, std::move(record));
   return answer(changes ? Result::ok : Result::unchanged, *slot);
 }
@@ -309,6 +350,8 @@ Outcome Commands::execute(const SetOverride& command) {
   Slot* slot = records_.find(command.key);
   const bool orphaned = slot && !slot->live && override_value(slot->entry->record);
   if (!slot || (!slot->live && (!orphaned || command.kind == OverrideKind::status))) return gone_or_unknown(slot);
+  const bool has_room = slot->live ? budget_.has_room_for_small_changes() : budget_.has_room_for_orphans();
+  if (!has_room && !command.is_moved && !is_small_drain(command, slot->entry->record)) return budget_.refuse();
   auto override_ = std::make_shared<Override>();
   override_->value = command.value;
   override_->reason = command.reason;
@@ -360,6 +403,8 @@ Outcome Commands::end_drain_of_owner(Slot& slot, const ClearOverride& command) {
   if (const auto own = all.find(command.owner);
       own != all.end() && !command.reason.empty() && own->second.reason != command.reason)
     return answer(Result::unchanged, slot);
+  if (!all.contains(command.owner) && !budget_.has_room_for_notes(slot, 1, is_peer_missing()))
+    return answer_without_note(slot);
   auto cleared = std::make_shared<Override>();
   cleared->by = records_.by();
   const bool changed = overrides_.put(slot, std::move(cleared), command.owner);
@@ -368,6 +413,10 @@ Outcome Commands::end_drain_of_owner(Slot& slot, const ClearOverride& command) {
 }
 
 Outcome Commands::end_drains_by_reason(Slot& slot, const std::string& reason) {
+  const auto has_reason = [&](const auto& item) { return item.second.reason == reason; };
+  if (!budget_.has_room_for_notes(slot, 1, is_peer_missing()) &&
+      std::ranges::none_of(overrides_by_owner(slot.entry->record), has_reason))
+    return answer_without_note(slot);
   Record record = without_owned_drains(slot.entry->record);
   end_unseen_drain(record, reason, records_.next_version(record));
   bool changed = false;

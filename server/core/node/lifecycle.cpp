@@ -76,7 +76,8 @@ void Lifecycle::cancel_by_time(Slot& slot, const Cancel& command) {
 void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombstone& tombstone) {
   if (record.override_) record.override_ = unowned_override(slot.entry->record);
   const bool ends = has_status_override(record) || has_ended_override(record);
-  const bool full = overrides_.orphaned().size() >= settings_.limits.orphaned_overrides;  // existing ones are kept
+  const bool full = overrides_.orphaned().size() >= settings_.limits.orphaned_overrides ||
+                    !budget_.has_room_for_orphans();  // existing ones are kept
   if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
   if (has_drain_ledger(slot.entry->record)) {
     OwnedDrains drains(slot.entry->record);
@@ -105,7 +106,8 @@ void Lifecycle::remember_end(Slot& slot, Monotonic span) {
 }
 
 void Lifecycle::keep_end_of_override(Slot& slot) {
-  if (!slot.live && !tombstones_.has(slot)) remember_end(slot, settings_.tombstone_retention);
+  if (slot.live) return;
+  tombstones_.has(slot) ? tombstones_.count_again(slot) : remember_end(slot, settings_.tombstone_retention);
 }
 
 void Lifecycle::forget(Slot& slot) {

@@ -6,10 +6,6 @@
 
 namespace muster::core {
 
-inline Outcome refused_for_memory() {
-  return {.result = Result::limit_reached, .limit = memory_limit_name};
-}
-
 /// The outcome of a command, with the state of its instance if that is live.
 inline Outcome outcome_with_state(Result result, const Slot& slot, const Leases& leases, const RunningTime& time) {
   Outcome out;

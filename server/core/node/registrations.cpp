@@ -64,6 +64,16 @@ bool has_other_endpoint(const Register& command, const Record& before) {
   return endpoint(*command.payload) != endpoint(*before.registration->payload);
 }
 
+/// Each id of a check leaves a note in the record, even if the payload does not grow.
+bool names_new_check(const Register& command, const Record& wanted, const Record& before) {
+  if (!is_checked(wanted) || !is_checked(before)) return is_checked(wanted);
+  const auto is_new = [known = checks_of(before)](const std::string& id) {
+    return std::ranges::count(known, id, &model::Check::id) == 0;
+  };
+  return std::ranges::any_of(checks_of(wanted), is_new, &model::Check::id) ||
+         (command.check_edit && std::ranges::any_of(command.check_edit->ids, is_new));
+}
+
 void note_owners_write(const Register& command, Record& record, const Record& before) {
   if (!command.incarnation) date_registration(record);
   if (!is_checked(record)) return;
@@ -96,7 +106,7 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
   }
   if (budget_.is_full() && !has_memory_for(command, known)) [[unlikely]] {
     if (known && known->live) renew_old_registration(command, *known);
-    return refused_for_memory();
+    return budget_.refuse();
   }
   const bool has_check = model::has_check(*command.payload);
   if (has_check)
@@ -205,7 +215,7 @@ Outcome Registrations::mark_checked(const Register& command, Slot& slot) {
 Outcome Registrations::edit_checks(const Register& command, Slot* slot) {
   if (slot == nullptr || !slot->live || !is_checked(slot->entry->record)) return {.result = Result::unknown_instance};
   if (auto refused = checks_.refusal(command, slot)) return std::move(*refused);
-  if (budget_.is_full() && !has_memory_for(command, slot)) return refused_for_memory();
+  if (budget_.is_full() && !has_memory_for(command, slot)) return budget_.refuse();
   ++accepted_;
   const EntryPtr before = slot->entry;
   Record record = before->record;
@@ -264,7 +274,9 @@ bool Registrations::has_memory_for(const Register& command, const Slot* slot) {
   Record record;
   record.registration.emplace().payload = command.payload;
   if (slot == nullptr || !slot->live) return budget_.admits(command.key, slot, record);
-  record.metadata_overrides = slot->entry->record.metadata_overrides;
+  if (!budget_.has_room_for_small_changes() && names_new_check(command, record, slot->entry->record)) return false;
+  record = slot->entry->record;
+  record.registration->payload = command.payload;
   return budget_.admits(command.key, slot, record, has_other_endpoint(command, slot->entry->record));
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/failure_notes.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/metadata_undo.hpp"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/failure_notes.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/write_times.hpp"

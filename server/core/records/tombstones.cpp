@@ -12,13 +12,11 @@ namespace {
 
 constexpr Monotonic check_period{60'000'000};  ///< how often a node checks whether all peers know of a delete
 
-std::size_t memory_of_ended(const Entry& entry) {
-  constexpr std::size_t tombstone_bytes = 250, extension_bytes = 150;
-  std::size_t bytes = memory_of(entry) + tombstone_bytes + entry.id.size();
-  if (entry.record.extensions)
-    for (const auto& [name, extension] : *entry.record.extensions)
-      bytes += extension_bytes + name.size() + (extension.value ? extension.value->size() : 0);
-  return bytes;
+std::size_t memory_of_ended(const Slot& slot) {
+  constexpr std::size_t tombstone_bytes = 250;
+  const std::size_t name_bytes = slot.service->name->size();
+  const std::size_t of_service = slot.service->slots == 1 ? service_overhead_bytes + 2 * name_bytes : 0;
+  return memory_of(*slot.entry) + tombstone_bytes + slot.entry->id.size() + name_bytes + of_service;
 }
 
 /// A bare removal has lost its registration, but still names the home.
@@ -33,9 +31,15 @@ void Tombstones::keep(Slot& slot, Monotonic span) {
   slot.ended_ = time_.running();
   slots_.emplace(place_of(slot), &slot);
   by_key_.insert(&slot);
-  slot.ended_bytes_ = memory_of_ended(*slot.entry);
+  slot.ended_bytes_ = memory_of_ended(slot);
   bytes_ += slot.ended_bytes_;
   schedule(slot, span);
+}
+
+void Tombstones::count_again(Slot& slot) {
+  std::size_t& sum = slot.archived ? archive_bytes_ : bytes_;
+  sum -= std::exchange(slot.ended_bytes_, memory_of_ended(slot));
+  sum += slot.ended_bytes_;
 }
 
 void Tombstones::drop(Slot& slot) {
@@ -53,7 +57,7 @@ bool Tombstones::archive(Slot& slot) {
   if (slot.archived || !was_checked || age(slot) >= absence_max || !applies(Rule::removals_are_archived)) return false;
   slots_.erase(place_of(slot));
   slot.archived = true;
-  bytes_ -= std::exchange(slot.ended_bytes_, memory_of_ended(*slot.entry));
+  bytes_ -= std::exchange(slot.ended_bytes_, memory_of_ended(slot));
   archive_bytes_ += slot.ended_bytes_;
   if (!override_value(record)) slot.ended_ = time_.running() - age(slot);  // so a restart keeps the order
   (was_ever_registered(record) ? archived_ : archived_unknown_).emplace(place_of(slot), &slot);

@@ -31,6 +31,8 @@ class Tombstones {
   /// Call it when the record of the slot has ended, or has changed after its end. The timer of the slot fires after
   /// `span`.
   void keep(Slot& slot, Monotonic span);
+  /// Call it when a record in here has changed its size, but not its end.
+  void count_again(Slot& slot);
   /// Sets the timer again, to `span` after the end of the record.
   void schedule(Slot& slot, Monotonic span) { wheel_.set(slot, slot.ended_ + span); }
   /// Call it when the instance is live again, or when its record is forgotten.

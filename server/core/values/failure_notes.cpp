@@ -12,6 +12,7 @@
 #include <boost/container/static_vector.hpp>
 
 #include "server/core/values/checked_record.hpp"
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::core {
@@ -38,10 +39,10 @@ NotedNumbers read_numbers(const Record& record, std::string_view name) {
   return out;
 }
 
-void write_numbers(Record& record, std::string_view name, const NotedNumbers& numbers, const Version& version) {
+void write_numbers(Record& record, DeclaredExtension kind, const NotedNumbers& numbers, const Version& version) {
   std::string text;
   for (const std::uint64_t number : numbers) text.append(text.empty() ? "" : ",").append(std::to_string(number));
-  set_extension(record, name, {version, text.empty() ? std::nullopt : std::optional(std::move(text))});
+  set_extension(record, kind, {version, text.empty() ? std::nullopt : std::optional(std::move(text))});
 }
 
 /// A faulty peer may send any number, and sums of times must not overflow.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "server/core/values/extensions.hpp"
+
 namespace muster::core {
 namespace {
 

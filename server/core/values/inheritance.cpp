@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "server/core/values/checked_record.hpp"
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/registration_parts.hpp"
 #include "server/core/values/status_rules.hpp"

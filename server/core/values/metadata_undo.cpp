@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "server/core/values/extensions.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -33,14 +35,14 @@ void write_undone(Record& record, const std::vector<std::string>& keys, const Ve
   model::PayloadView payload;
   model::unpack(*record.registration->payload, payload);
   auto entries = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
-  auto marks = std::make_shared<model::Extensions>(record.extensions ? *record.extensions : model::Extensions{});
+  model::Extensions marks;
   for (const std::string& key : keys) {
     MetadataOverride& entry = (*entries)[key];
     entry = {version, std::optional<std::string>(registered_value(payload, key))};
-    (*marks)[mark_name(key)] = {version, mark_value(entry)};
+    marks[mark_name(key)] = {version, mark_value(entry)};
   }
   record.metadata_overrides = std::move(entries);
-  record.extensions = std::move(marks);
+  set_extensions(record, undone_prefix, std::move(marks));
 }
 
 constexpr std::string_view request_suffix = ".request";
@@ -133,12 +135,6 @@ std::vector<std::string> outdated_keys(const Record& record) {
   return keys;
 }
 
-void add_marks(Record& record, model::Extensions marks) {
-  if (marks.empty()) return;
-  if (record.extensions) marks.insert(record.extensions->begin(), record.extensions->end());  // the new ones stay
-  record.extensions = std::make_shared<const model::Extensions>(std::move(marks));
-}
-
 }  // namespace
 
 std::optional<std::string_view> registered_value(const model::PayloadView& payload, std::string_view key) {
@@ -183,7 +179,7 @@ bool undo_metadata(Record& record, const std::set<std::string>& keys, const Vers
 }
 
 void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, const Version& version) {
-  constexpr std::size_t extensions_max = 256;  // a request may name any keys, and its marks never leave the record
+  constexpr std::size_t extensions_max = DeclaredExtension(undone_prefix)->count_max;  // a request may name any keys
   std::vector<std::string> known;
   if (record.metadata_overrides)
     for (const auto& [key, entry] : *record.metadata_overrides)
@@ -195,7 +191,7 @@ void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, con
     if (marks.size() + (record.extensions ? record.extensions->size() : 0) < extensions_max)
       marks[request_name(key)].version = version;
   for (const std::string& key : known) marks[request_name(key)].version = version;
-  add_marks(record, std::move(marks));
+  set_extensions(record, undone_prefix, std::move(marks));
 }
 
 void note_patches(Record& record, const Version& version, bool heritable) {
@@ -205,7 +201,7 @@ void note_patches(Record& record, const Version& version, bool heritable) {
     marks[request_name(key)] = {version, request_text(entry.value)};
     if (heritable) marks[mark_name(key).append(heritable_suffix)].version = version;
   }
-  add_marks(record, std::move(marks));
+  set_extensions(record, undone_prefix, std::move(marks));
 }
 
 std::optional<MetadataOverride> inherited_patch(const Record& record, std::string_view key) {
@@ -260,7 +256,7 @@ void inherit_patches(Record& record, const Record& earlier, const std::set<std::
                                                       std::to_string(request->second) + request_text(patch->value)};
   }
   if (!entries.empty()) record.metadata_overrides = std::make_shared<const MetadataOverrides>(std::move(entries));
-  add_marks(record, std::move(marks));
+  set_extensions(record, undone_prefix, std::move(marks));
   correct_patches(record, version);
 }
 
@@ -288,7 +284,7 @@ void correct_patches(Record& record, const Version& version) {
   write_undone(record, undone, version);
   for (const std::string& key : keys)
     marks[correction_name(key)] = {version, mark_value(record.metadata_overrides->at(key))};
-  add_marks(record, std::move(marks));
+  set_extensions(record, undone_prefix, std::move(marks));
 }
 
 }  // namespace muster::core

@@ -12,6 +12,7 @@
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/values/drains/ledger.hpp"
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -24,9 +25,9 @@ constexpr std::string_view dated_cancel_extension = "owner.cancel";  ///< no val
 constexpr std::string_view rewrite_extension = "rewrite";            ///< the value is "CLOCK NODE BOOT" of the base
 constexpr std::string_view repetition_extension = "repeats";         ///< the value has the same form
 
-void note_earlier_version(Record& record, std::string_view name, const Version& earlier) {
+void note_earlier_version(Record& record, DeclaredExtension kind, const Version& earlier) {
   set_extension(
-      record, name,
+      record, kind,
       {record.registration->version, std::to_string(earlier.clock) + " " + std::to_string(earlier.origin.node) + " " +
                                          std::to_string(earlier.origin.boot)});
 }
@@ -42,12 +43,6 @@ Version earlier_version(const Record& record, std::string_view name) {
     if (at != end) ++at;
   }
   return earlier < mark->version ? earlier : Version{};
-}
-
-/// Whether the extension with this name ends something that another node may have.
-bool ends_other_writes(std::string_view name) {
-  return name == dated_cancel_extension || name == ledger_extension || name.starts_with(undone_prefix) ||
-         name.starts_with(ended_prefix);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::core {

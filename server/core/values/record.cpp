@@ -170,13 +170,6 @@ const MetadataOverride* find_extension(const Record& record, std::string_view na
   return place == record.extensions->end() ? nullptr : &place->second;
 }
 
-void set_extension(Record& record, std::string_view name, MetadataOverride entry) {
-  auto extensions = std::make_shared<model::Extensions>();
-  extensions->emplace(name, std::move(entry));
-  if (record.extensions) extensions->insert(record.extensions->begin(), record.extensions->end());  // the others
-  record.extensions = std::move(extensions);
-}
-
 Version end_of_last_life(const Record& record) {
   return record.superseded ? std::max(record.superseded->cancel.cancelled, record.superseded->eviction.evicted)
                            : Version{};

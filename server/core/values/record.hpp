@@ -69,9 +69,8 @@ bool same_writes(const Record& a, const Record& b);
 /// Whether two live copies of a record look the same to readers: everything that the content hash covers is equal.
 bool same_content(const Record& a, const Record& b);
 
-/// Returns the extension with this name, or null if the record has none.
+/// Returns the extension with this name, or null if the record has none. See extensions.hpp.
 const MetadataOverride* find_extension(const Record& record, std::string_view name);
-void set_extension(Record& record, std::string_view name, MetadataOverride entry);
 
 /// The version that last ended an earlier incarnation. Zero if there is none.
 Version end_of_last_life(const Record& record);

@@ -13,6 +13,7 @@
 #include "proto/model/sorting.hpp"
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/owner_writes.hpp"
 
 namespace muster::core {
@@ -25,8 +26,6 @@ constexpr std::string_view result_prefix = "result.";         ///< only its stat
 constexpr std::string_view late_removal_prefix = "removed.";  ///< its note is the time of the request
 constexpr std::string_view all_checks_extension = "checks";   ///< all earlier checks were replaced
 constexpr std::string_view status_extension = "status";
-/// An extension cannot leave a record. So from this number on, those of removed checks are used again.
-constexpr std::size_t noted_checks_max = 32;
 
 struct NotedCheck {
   std::string name;
@@ -52,22 +51,23 @@ auto* check_with_id(Checks& checks, std::string_view id) {
   return found == checks.end() ? nullptr : &*found;
 }
 
-std::string name_for_note(const Record& record, std::string_view prefix, const std::string& id) {
-  std::vector<NotedCheck> others = noted_checks(record, prefix);
+/// At the bound of the kind, the names of removed checks are used again.
+std::string name_for_note(const Record& record, DeclaredExtension kind, const std::string& id) {
+  std::vector<NotedCheck> others = noted_checks(record, kind->name);
   for (const NotedCheck& noted : others)
     if (noted.check.id == id) return noted.name;
   const std::uint64_t hash = XXH3_64bits(id.data(), id.size());
-  if (others.size() >= noted_checks_max) {
+  if (others.size() >= kind->count_max) {
     const std::vector<model::Check> present = checks_of(record);
     std::erase_if(others, [&](const NotedCheck& noted) { return check_with_id(present, noted.check.id) != nullptr; });
     if (!others.empty()) return others[hash % ((others.size() + 1) / 2)].name;
   }
-  return std::string(prefix) + std::to_string(hash);
+  return std::string(kind->name) + std::to_string(hash);
 }
 
-void note_check(Record& record, std::string_view prefix, const model::Check& check) {
-  set_extension(record, name_for_note(record, prefix, check.id),
-                {record.registration->version, model::stored_check(check)});
+void note_check(Record& record, DeclaredExtension kind, const model::Check& check) {
+  set_extensions(record, kind,
+                 {{name_for_note(record, kind, check.id), {record.registration->version, model::stored_check(check)}}});
 }
 
 bool has_same_definition(model::Check a, const model::Check& b) {

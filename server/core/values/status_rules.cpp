@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "server/core/values/extensions.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -20,7 +22,7 @@ bool returned_since(const Record& record, const Version& version) {
 
 /// The extension for a whole reason has its hash, a space, and the clock of the request as its value.
 constexpr std::string_view ended_reason_prefix = "ended.#";
-constexpr std::size_t ended_reasons_max = 16;
+constexpr std::size_t ended_reasons_max = DeclaredExtension(ended_reason_prefix)->count_max;
 
 std::string hash_of_reason(std::string_view reason) {
   return std::to_string(XXH3_64bits(reason.data(), reason.size()));
@@ -94,7 +96,7 @@ bool lost_override_to_void_eviction(const Record& before, const Record& after) {
 }
 
 void end_unseen_override(Record& record, std::string_view reason_prefix, const Version& version) {
-  set_extension(record, std::string(ended_prefix).append(reason_prefix), {version, std::nullopt});
+  set_extensions(record, ended_prefix, {{std::string(ended_prefix).append(reason_prefix), {version, std::nullopt}}});
 }
 
 void end_unseen_drain(Record& record, std::string_view reason, const Version& version) {
@@ -104,13 +106,13 @@ void end_unseen_drain(Record& record, std::string_view reason, const Version& ve
   auto reused = std::ranges::find_if(notes, [&](const auto& item) { return item.second.starts_with(hash + " "); });
   if (reused == notes.end() && notes.size() >= ended_reasons_max)
     reused = std::ranges::min_element(notes, {}, [](const auto& item) { return clock_of_ended_reason(item.second); });
-  set_extension(record, reused != notes.end() ? reused->first : std::string(ended_reason_prefix).append(hash),
-                {version, hash + " " + std::to_string(version.clock)});
+  const std::string name = reused != notes.end() ? reused->first : std::string(ended_reason_prefix).append(hash);
+  set_extensions(record, ended_reason_prefix, {{name, {version, hash + " " + std::to_string(version.clock)}}});
 }
 
 void keep_ends_of_drains(Record& record, const Record& before, const Version& version) {
   for (const auto& [name, note] : ended_reasons(before))
-    if (find_extension(record, name) == nullptr) set_extension(record, name, {version, note});
+    if (find_extension(record, name) == nullptr) set_extensions(record, ended_reason_prefix, {{name, {version, note}}});
 }
 
 bool is_ended_by_reason(const Record& record, const Override& override_) {

@@ -12,6 +12,7 @@
 
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/trusted_clock.hpp"
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/probe_obstacle.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -95,9 +96,7 @@ void date_parts(Record& record, const Record& before, const IsNew& is_new, WallM
   if (record.metadata_overrides)
     for (const auto& [key, entry] : *record.metadata_overrides)
       date(std::to_string(XXH3_64bits(key.data(), key.size())), entry.version);
-  if (dates.empty()) return;
-  if (record.extensions) dates.insert(record.extensions->begin(), record.extensions->end());  // new dates stay
-  record.extensions = std::make_shared<const model::Extensions>(std::move(dates));
+  set_extensions(record, written_prefix, std::move(dates));
 }
 
 }  // namespace
@@ -133,8 +132,7 @@ void date_writes(Record& record, const Record& before, std::uint64_t written_unt
     // A drain outlives its instance, whose extensions end with it.
     if (!is_new(version) && time_of_write(record, version) == version_ms(version) &&
         time_of_write(before, version) != version_ms(version)) {
-      auto [name, date] = date_of("override", version, time_of_write(before, version), last);
-      set_extension(record, name, std::move(date));
+      set_extensions(record, written_prefix, {date_of("override", version, time_of_write(before, version), last)});
     }
     if (is_new(version) && is_live(before) && override_value(before) == override_value(record) &&
         has_status_override(before) == has_status_override(record) &&

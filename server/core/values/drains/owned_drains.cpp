@@ -7,6 +7,7 @@
 
 #include "proto/model/utf8.hpp"
 #include "server/core/values/author.hpp"
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {

@@ -1,6 +1,9 @@
 // Goal: a full registry refuses growth, lets rollouts go on, and frees what has left. Method: single commands to a node
 // that has room for 100 instances.
-#include "server/core/catalog/slot.hpp"
+#include <span>
+
+#include "server/core/values/extensions.hpp"
+#include "server/core/values/record_memory.hpp"
 #include "tests/unit/core/node_world.hpp"
 
 namespace muster::core::test {
@@ -46,10 +49,46 @@ struct FullWorld : World {
     std::vector<Key>& keys = live[service];
     for (int i = 0; i < count; ++i, keys.erase(keys.begin())) REQUIRE(send(Cancel{keys.front()}).result == Result::ok);
   }
+  /// A peer reports that the oldest instances are unreachable.
+  void crash(const std::string& service, std::size_t count) {
+    const model::Origin other{2, 1};
+    node.handle(PeerUp{other}, now);
+    for (const Key& key : std::span(live[service]).first(count)) {
+      Record record = node.instance(key).entry->record;
+      auto finding = std::make_shared<Unreachable>();
+      finding->home = finding->version = record.home.version;
+      ++finding->version.clock;
+      finding->version.origin = other;
+      record.unreachable = std::move(finding);
+      node.handle(PeerMessage{other, peer::StoreRequest{.records = {{key, std::move(record)}}}}, now);
+    }
+  }
 
   std::map<std::string, std::vector<Key>> live;
   int last = 0;
 };
+
+using NamedWrite = Command (*)(const Key& key, const std::string& name);
+
+std::vector<NamedWrite> writes_with_new_names() {
+  using Name = const std::string&;
+  return {[](const Key& key, Name name) -> Command {
+            return UndoMetadata{key, {name, name + "a", name + "b", name + "c"}};
+          },
+          [](const Key& key, Name name) -> Command {
+            return PatchMetadata{key, {{name, std::string(200, 'x')}}, true};
+          },
+          [](const Key& key, Name name) -> Command {
+            return PatchMetadata{key, {{name, std::nullopt}}};
+          },
+          [](const Key& key, Name name) -> Command { return ClearOverride{.key = key, .reason = name}; },
+          [](const Key& key, Name name) -> Command {
+            return ClearOverride{.key = key, .owner = name + std::string(60, 'x')};
+          },
+          [](const Key& key, Name name) -> Command {
+            return SetOverride{.key = key, .reason = std::string(500, 'x'), .owner = name};
+          }};
+}
 
 }  // namespace
 
@@ -119,7 +158,7 @@ TEST_CASE("without any room, weights can be set until their own reserve is used 
   const auto is_disabled = [&](const Key& key) {
     return world.send(PatchMetadata{key, {{"weight", "0"}, {"enabled", "false"}}}).result == Result::ok;
   };
-  CHECK(std::ranges::count_if(world.live["orders"], is_disabled) == 3);
+  CHECK(std::ranges::count_if(world.live["orders"], is_disabled) == 2);
 }
 
 TEST_CASE("a full registry does not keep an instance UP at an address that it has left") {
@@ -151,6 +190,70 @@ TEST_CASE("patches count towards the size of the registry, and leave it with the
   CHECK(world.node.gauges().instance_bytes > bytes_of_one() + 1000);
   world.send(Cancel{key});
   CHECK(world.node.gauges().instance_bytes == 0);
+}
+
+TEST_CASE("no write with ever new names makes the records outgrow their shares") {
+  const auto write = GENERATE(from_range(writes_with_new_names()));
+  const bool is_orphaned = GENERATE(false, true);
+  Settings settings = with_room_for(10);
+  MemoryLimits& limits = settings.limits.memory;
+  limits.small_changes_bytes = limits.orphan_bytes = 10'000;
+  World world(settings);
+  constexpr int instances = 30;
+  constexpr std::size_t small_drains_bytes = std::size_t{instances} * 1000;
+  for (int number = 0; number < instances; ++number) world.send(sized("orders", number, 0));
+  for (int number = 0; number < instances; ++number) {
+    const Key key = sized("orders", number).key;
+    if (is_orphaned) world.send(drain(key.id)), world.send(Cancel{key});
+    for (int name = 0; name < 20; ++name) world.send(write(key, std::to_string(name)));
+  }
+  CHECK(world.node.gauges().instance_bytes < limits.rollout_bytes + limits.small_changes_bytes + small_drains_bytes);
+  CHECK(world.node.gauges().orphan_bytes < 2 * limits.orphan_bytes);
+  if (!is_orphaned) CHECK(executed(world.send(drain(sized("orders", instances - 1).key.id)).result));
+}
+
+TEST_CASE("each extension that a write leaves is declared, counted, and within its bound") {
+  World world;
+  const Key key = world.send(sized("orders", 0)).state.entry->key();
+  for (const auto& write : writes_with_new_names())
+    for (int name = 0; name < 70; ++name) world.send(write(key, std::to_string(name)));
+  const Record record = world.node.instance(key).entry->record;
+  std::map<const ExtensionKind*, std::size_t> counts;
+  for (const auto& [name, entry] : *record.extensions) ++counts[kind_of_extension(name)];
+  REQUIRE_FALSE(counts.contains(nullptr));
+  for (const auto& [kind, count] : counts)
+    CHECK(count <= kind->count_max + kind->per_patched_key * record.metadata_overrides->size());
+  CHECK(world.node.gauges().instance_bytes > record.extensions->size() * sizeof(model::Extensions::value_type));
+  for (const ExtensionKind& kind : extension_kinds) CHECK(kind_of_extension(kind.name) == &kind);
+}
+
+TEST_CASE("without room for its note, an undo is refused only if a missing peer may have the patch") {
+  FullWorld world;
+  const Key key = world.live["orders"][0];
+  REQUIRE(world.send(PatchMetadata{key, {{"weight", "5"}}}).result == Result::ok);
+  Settings exhausted = with_room_for(0);
+  exhausted.peers = GENERATE(0U, 2U);
+  world.node.reconfigure(exhausted);
+  CHECK(executed(world.send(UndoMetadata{key, {"unknown"}}).result) == (exhausted.peers == 0));
+  CHECK(world.send(UndoMetadata{key, {"weight"}}).result == Result::ok);
+}
+
+TEST_CASE("a crashed instance gives its room to one replacement of its service") {
+  FullWorld world;
+  const bool is_exhausted = GENERATE(false, true);
+  Settings settings = with_room_for(is_exhausted ? 0 : 100);
+  settings.limits.memory.crash_reserve_bytes = 10 * bytes_of_one();
+  world.node.reconfigure(settings);
+  for (const char* service : {"orders", "single"}) world.add(service, 100);
+  for (int round = 0; round < 3; ++round) {
+    world.crash("orders", 8);
+    CHECK(world.add("single", 1) == 0);
+    CHECK(world.add("orders", 100) == 8);
+    world.remove("orders", 8);
+    CHECK(world.add("orders", 1) == 0);
+  }
+  world.crash("orders", 20);
+  CHECK(world.add("orders", 100) == (is_exhausted ? 10 : 20));
 }
 
 TEST_CASE("tombstones and their changes are dropped early when they take too much memory") {
