@@ -10,6 +10,7 @@ target_sources(muster_api PRIVATE
   access/taken_names.cpp
   access/tokens.cpp
   common/aliases.cpp
+  common/api_memory.cpp
   common/client_kind.cpp
   common/conflict.cpp
   common/cut_off.cpp

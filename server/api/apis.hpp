@@ -73,8 +73,6 @@ class Apis {
   const WatchCounts& watches() const { return native_api_.watches(); }
   /// Those of all APIs at this node.
   peer::Watchers watchers_of(const v1::WatchersQuery& query) const;
-  /// See EurekaApi::take_has_freed().
-  bool take_has_freed() { return eureka_api_.take_has_freed(); }
   /// The number of responses of each API, by status class.
   std::vector<std::pair<std::string_view, CountedApi::Counts>> counts() const;
 

@@ -38,7 +38,6 @@ target_sources(muster_app PRIVATE
   process/background.cpp
   process/log.cpp
   process/loop_watch.cpp
-  process/memory_keeper.cpp
   process/process.cpp
   process/signals.cpp
   registry/checked_instances.cpp

@@ -112,13 +112,12 @@ void ConfigurationWatch::check_later() {
   timer_.async_wait([this](const boost::system::error_code& error) {
     if (error) return;
     check_later();
-    const auto found = std::make_shared<Faults>();
-    reader_->run([this, found, running = running_] { *found = compare(*running); },
-                 [this, found, running = running_] {
-                   if (running != running_) return;
-                   // A fault counts only if two reads in a row agree: somebody may be writing, or about to reload.
-                   if (std::exchange(last_found_, *found) == *found || found->empty()) faults_ = *found;
-                 });
+    reader_->submit([this, running = running_] { return compare(*running); },
+                    [this, running = running_](const std::optional<Faults>& found) {
+                      if (!found || running != running_) return;
+                      // A fault counts only if two reads in a row agree: somebody may be writing, or about to reload.
+                      if (std::exchange(last_found_, *found) == *found || found->empty()) faults_ = *found;
+                    });
   });
 }
 

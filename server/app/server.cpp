@@ -98,8 +98,6 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
            [this](const std::string& unusual) { log_->warn("{}", unusual); }),
       credentials_(loop_, log_, configuration_.settings, inputs_.credentials, [this] { apply_credentials(); }),
       watch_(loop_),
-      memory_(
-          loop_, [this] { return registry_.gauges(); }, [this] { return apis_.take_has_freed(); }),
       store_(loop_, log_, registry_, configuration_.settings.data_dir, saved_ && saved_->has_damaged_database) {
   if (saved_) retirements_.merge(saved_->retirements, Clock::wall_ms());
   saved_.reset();
@@ -263,10 +261,18 @@ void Server::watch_memory() {
   background_.guard_memory([this](std::size_t bytes) { return memory_watch_.has_room(bytes); },
                            [this] { memory_watch_.job_ended(); });
   const auto count_connections = [this] { return net_.stats().open; };
-  memory_watch_.start(count_connections, [this] {
-    net_.set_limits(connection_limits());
-    reconfigure_registry();
-  });
+  memory_watch_.start(count_connections, [this] { apply_memory_plan(); });
+}
+
+void Server::apply_memory_plan() {
+  const MemoryPlan& plan = memory_watch_.plan();
+  const api::MemoryShares shares = plan.api_shares(configuration_.settings.memory);
+  registry_.memory().shares = shares;
+  apis_.send_away().set_bytes_max(shares.table_bytes);
+  if (audit_) audit_->set_memory_share(plan.audit_bytes());
+  events_.set_events_max(plan.events(configuration_));
+  net_.set_limits(connection_limits());
+  reconfigure_registry();
 }
 
 std::vector<LimitUse> Server::limit_uses() const {
@@ -275,7 +281,7 @@ std::vector<LimitUse> Server::limit_uses() const {
   const MemoryPlan& memory = memory_watch_.plan();
   const bool by_files = net_.limits().is_capped_by_open_files;
   return {
-      {"memory", "its memory limit in bytes", memory_watch_.used(), memory.limit},
+      {"memory", "its memory limit in bytes", memory_watch_.used_of_usable(), memory.usable},
       {"registry_memory", "the instances' share of its memory limit in bytes", gauges.instance_bytes,
        memory.registry_bytes(settings.memory)},
       {"instances", "limits.instances", gauges.instances, settings.limits.instances},
@@ -475,24 +481,22 @@ void Server::on_reload() {
 
 /// Settings that wait for a restart are not in use, so nothing else would notice a mistake in them.
 void Server::check_next_start(const config::Settings& settings) {
-  const auto problem = std::make_shared<std::string>();
-  background_.run([problem, settings] { *problem = next_start_problem(settings); },
-                  [this, problem] {
-                    if (!problem->empty()) log_->error("the next start will fail: {}", *problem);
-                  });
+  background_.submit([settings] { return next_start_problem(settings); },
+                     [this](const std::optional<std::string>& problem) {
+                       if (!problem) return log_->warn("the next start cannot be checked: {}", job_failure_text);
+                       if (!problem->empty()) log_->error("the next start will fail: {}", *problem);
+                     });
 }
 
 void Server::apply(const config::Settings& settings) {
   log_.set_level(settings.log.level);
   signals_.set_deadline(time_to_end(settings));
-  events_.set_events_max(settings.limits.events);
   parts_.configure(settings);
+  configured_limits_ = limits_within_open_files(settings, open_files_max_, log_);
   memory_watch_.check();
-  reconfigure_registry();
+  apply_memory_plan();
   access_.reconfigure(access_settings(settings));
   apis_.reconfigure(api_settings(settings));
-  configured_limits_ = limits_within_open_files(settings, open_files_max_, log_);
-  net_.set_limits(connection_limits());
   apply_credentials();
   background_.set_jobs_max(settings.http.long_responses);
 }
@@ -504,6 +508,7 @@ void Server::reconfigure_registry() {
   core.import = parts_.import();
   core.address = own_address();
   core.limits.memory = memory_watch_.plan().core_limits(configuration_.settings.memory);
+  core.limits.changes = memory_watch_.plan().changes(configuration_);
   checked_.configure(core.checks);
   registry_.reconfigure(core);
 }

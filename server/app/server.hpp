@@ -21,7 +21,6 @@
 #include "server/app/process/background.hpp"
 #include "server/app/process/log.hpp"
 #include "server/app/process/loop_watch.hpp"
-#include "server/app/process/memory_keeper.hpp"
 #include "server/app/process/signals.hpp"
 #include "server/app/registry/checked_instances.hpp"
 #include "server/app/registry/registry_loop.hpp"
@@ -63,6 +62,7 @@ class Server {
   void detect_crashes();
   void watch_overload();
   void watch_memory();
+  void apply_memory_plan();
   std::vector<LimitUse> limit_uses() const;
   std::unique_ptr<api::TakenNames> index_taken_names();
   api::Access::Sources access_sources();
@@ -114,7 +114,6 @@ class Server {
   Credentials credentials_;
   ConfigurationWatch configuration_watch_{loop_, log_, command_line_, inputs_.exposed_by};
   LoopWatch watch_;
-  MemoryKeeper memory_;
   Retirements retirements_;
   std::optional<Snapshots> snapshots_;
   DurableStore store_;

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/api/common/api_memory.hpp"
 #include "server/core/node.hpp"
 #include "server/core/values/command.hpp"
 #include "server/core/values/view.hpp"
@@ -96,6 +97,12 @@ class Registry {
 
   /// The wall clock of this node.
   virtual core::WallMs wall_ms() const = 0;
+
+  /// All APIs of a registry share one budget.
+  ApiMemory& memory() { return memory_; }
+
+ private:
+  ApiMemory memory_;
 };
 
 }  // namespace muster::api

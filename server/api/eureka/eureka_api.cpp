@@ -159,7 +159,6 @@ class EurekaApi::Impl {
   const Settings& settings() const { return settings_; }
   bool is_batch(const Request& head);
   Batches& batches() { return batches_; }
-  bool take_has_freed() { return reads_.take_has_freed(); }
   RepairCounts repair_counts() const { return reads_.repair_counts(); }
 
  private:
@@ -306,10 +305,6 @@ void EurekaApi::adapt_refusal(const Request& request, Response& refusal) {
 
 void EurekaApi::set_java_servers(JavaServers* servers) {
   impl_->batches().set_servers(servers);
-}
-
-bool EurekaApi::take_has_freed() {
-  return impl_->take_has_freed();
 }
 
 RepairCounts EurekaApi::repair_counts() const {

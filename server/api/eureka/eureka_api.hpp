@@ -77,8 +77,6 @@ class EurekaApi final : public Handler {
   static void adapt_refusal(const Request& request, Response& refusal);
   /// Batches are accepted only while this is not null.
   void set_java_servers(JavaServers* servers);
-  /// See ListCache::take_has_freed().
-  bool take_has_freed();
   RepairCounts repair_counts() const;
 
   static std::vector<Endpoint> endpoints();

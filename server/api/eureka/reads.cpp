@@ -71,14 +71,6 @@ std::uint64_t random_delta_version(std::mt19937_64& random) {
 /// All instances may follow a delta of the same revision, so they need another version.
 constexpr std::uint64_t version_offset_of_all = 1'000'000;
 
-ListPtr encode_or_null(const Encoding& encoding) {
-  try {
-    return encoding.encode(nullptr);
-  } catch (const std::bad_alloc&) {
-    return nullptr;
-  }
-}
-
 /// Whether the cached delta is older than the list that the reader has, and so would bring back removed instances. No
 /// client polls twice in a second, and the connection of a proxy serves many: neither may force an encoding.
 bool would_undo_changes(const LiveList& delta, const ReadPlan& plan) {
@@ -147,6 +139,7 @@ void respond_instance(Responder& responder, unsigned status, const core::Instanc
 
 Reads::Reads(Registry& registry, Background& background, const Settings& settings)
     : registry_(registry),
+      background_(background),
       cache_(registry, background),
       by_id_(segment_ids,
              [](const core::Entry& entry, const std::function<void(std::string_view)>& add) { add(entry.id); }),
@@ -235,7 +228,9 @@ void Reads::registry(const ExchangePtr& exchange) {
   if (!read.plan.kind.py_eureka_client) return list->read_recent(state, prepare, list_callback(read));
   // A refusal would cost py-eureka-client its list. So if the background is busy, the loop encodes what has changed.
   list->read_recent(state, prepare, [this, read, prepare](const ListResult& result) {
-    respond_list(read, result.list ? result : ListResult{encode_or_null(prepare())});
+    ListPtr encoded;
+    const bool is_encoded = result.was_refused && background_.run_on_loop([&] { encoded = prepare().encode(nullptr); });
+    respond_list(read, is_encoded ? ListResult{encoded} : result);
   });
 }
 

@@ -31,7 +31,6 @@ class Reads {
   void vip(const ExchangePtr& exchange);
   void secure_vip(const ExchangePtr& exchange);
 
-  bool take_has_freed() { return cache_.take_has_freed(); }
   RepairCounts repair_counts() const { return readers_.repair_counts(); }
   /// Call it when the presentation has changed: cached documents and their tags are out of date.
   void encode_anew();
@@ -60,6 +59,7 @@ class Reads {
   void read_vip(const ExchangePtr& exchange, bool secure);
 
   Registry& registry_;
+  Background& background_;
   ListCache cache_;
   InstanceIndex by_id_;
   const Settings& settings_;

@@ -1,7 +1,6 @@
 #include "server/api/lists/encoding_queue.hpp"
 
 #include <ctime>
-#include <new>
 
 namespace muster::api {
 
@@ -42,28 +41,24 @@ void EncodingQueue::start_waiting() {
 void EncodingQueue::start(Job job) {
   const std::size_t places = job.priority == ListPriority::whole ? 0 : 1;
   const auto kept = std::make_shared<Job>(std::move(job));
-  const auto took = std::make_shared<std::chrono::nanoseconds>(0);
-  const auto encode = [kept, took, clock = thread_clock_] {
+  const auto encode = [kept, clock = thread_clock_] {
     const std::chrono::nanoseconds before = clock();
     std::exchange(kept->encode, nullptr)();  // frees the views on this thread
-    *took = clock() - before;
+    return clock() - before;
   };
-  const auto done = [this, kept, took, places, alive = std::weak_ptr(alive_)] {
+  const auto done = [this, kept, places, alive = std::weak_ptr(alive_)](std::optional<std::chrono::nanoseconds> took) {
     if (alive.expired()) return;
     running_ -= places;
-    kept->done(*took);
+    kept->done(took.value_or(std::chrono::nanoseconds(0)));
     start_waiting();
   };
   running_ += places;
-  if (background_.run(encode, done)) return;
+  if (background_.submit(encode, done)) return;
   running_ -= places;
   if (kept->priority != ListPriority::essential) return kept->done(std::nullopt);
-  try {
-    encode();
-  } catch (const std::bad_alloc&) {
-    return kept->done(std::nullopt);
-  }
-  kept->done(*took);
+  std::chrono::nanoseconds took{0};
+  const bool has_fitted = background_.run_on_loop([&] { took = encode(); });
+  kept->done(has_fitted ? std::optional(took) : std::nullopt);
 }
 
 }  // namespace muster::api

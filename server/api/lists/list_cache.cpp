@@ -9,7 +9,6 @@ constexpr std::chrono::seconds sweep_period{1};
 /// More would keep heartbeats waiting.
 constexpr std::size_t forgotten_at_once_max = 500;
 constexpr std::size_t cache_item_bytes = sizeof(LiveList) + 256;
-constexpr std::size_t notable_bytes = 1 << 20;
 
 }  // namespace
 
@@ -24,7 +23,9 @@ ListCache::ListCache(Registry& registry, Background& background, core::Monotonic
     : registry_(registry),
       idle_sweeps_max_(static_cast<std::uint64_t>(idle_max / sweep_period)),
       queue_(background, [&registry] { return registry.monotonic(); }),
-      timer_(registry.subscribe(*this, nullptr)) {}
+      timer_(registry.subscribe(*this, nullptr)) {
+  registry.memory().add(*this);
+}
 
 std::shared_ptr<LiveList> ListCache::at(std::string_view key) {
   if (const auto found = by_key_.find(key); found != by_key_.end()) {
@@ -40,13 +41,17 @@ std::shared_ptr<LiveList> ListCache::at(std::string_view key) {
   return items_.back().list;
 }
 
-/// The last few lists stay, whatever their size, so that instances with much metadata are not encoded for each read.
 void ListCache::make_room() {
+  if (ApiMemory& memory = registry_.memory(); !memory.are_caches_small())
+    memory.fit_caches(registry_.core().gauges().instances);
+}
+
+/// The last few lists stay, whatever their size, so that instances with much metadata are not encoded for each read.
+void ListCache::shrink_to(std::size_t bytes_max) {
   constexpr std::size_t lists_min = 4;
-  if (bytes_ <= limit_min || items_.size() <= lists_min) return;
-  const std::size_t limit = std::clamp(registry_.core().gauges().instances * bytes_per_instance, limit_min, limit_max);
+  if (items_.size() <= lists_min) return;
   auto item = items_.begin();
-  for (std::size_t left = std::min(items_.size() - lists_min, forgotten_at_once_max); left > 0 && bytes_ > limit;
+  for (std::size_t left = std::min(items_.size() - lists_min, forgotten_at_once_max); left > 0 && bytes_ > bytes_max;
        --left)
     item = forget_unless_busy(item);
 }
@@ -60,13 +65,11 @@ ListCache::Items::iterator ListCache::forget_unless_busy(Items::iterator item) {
 
 void ListCache::on_time() {
   ++sweeps_;
-  const std::size_t before = bytes_;
   auto item = items_.begin();
   for (std::size_t left = forgotten_at_once_max;
        left > 0 && item != items_.end() && sweeps_ - item->read_in_sweep > idle_sweeps_max_; --left)
     item = forget_unless_busy(item);
   make_room();
-  has_freed_ = has_freed_ || before - bytes_ >= notable_bytes;
   if (!items_.empty()) timer_->wake_at(registry_.monotonic() + sweep_period);
 }
 

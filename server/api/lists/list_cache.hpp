@@ -21,23 +21,19 @@ namespace muster::api {
 std::string list_key(std::initializer_list<std::string_view> parts);
 
 /// The lists of one API, by what their readers ask for. It forgets those that nobody has read for a while, and beyond
-/// its limit those that were read least recently. Belongs to the registry loop.
-class ListCache final : Follower {
+/// the budget of all APIs those that were read least recently. Belongs to the registry loop.
+class ListCache final : Follower, ApiMemory::Cache {
  public:
-  /// The limit grows with the registry, since each API has several lists of each instance.
-  static constexpr std::size_t bytes_per_instance = 8 << 10, limit_min = 16 << 20, limit_max = 512 << 20;
-
   /// The references must outlive this object.
   ListCache(Registry& registry, Background& background, core::Monotonic idle_max = std::chrono::minutes(1));
+  ~ListCache() { registry_.memory().remove(*this); }
   ListCache(const ListCache&) = delete;
   ListCache& operator=(const ListCache&) = delete;
 
   /// Finds or adds a list. Do not keep the result beyond the present turn of the loop.
   std::shared_ptr<LiveList> at(std::string_view key);
 
-  std::size_t bytes() const { return bytes_; }
-  /// Whether enough was freed since the last call to give memory back to the system.
-  bool take_has_freed() { return std::exchange(has_freed_, false); }
+  std::size_t bytes() const override { return bytes_; }
 
  private:
   struct Item {
@@ -52,6 +48,7 @@ class ListCache final : Follower {
   void drop_caches() override {
     for (auto item = items_.begin(); item != items_.end();) item = forget_unless_busy(item);
   }
+  void shrink_to(std::size_t bytes_max) override;
   void make_room();
   Items::iterator forget_unless_busy(Items::iterator item);
 
@@ -62,7 +59,6 @@ class ListCache final : Follower {
   Items items_;  ///< the one that was read last is at the end
   boost::unordered_flat_map<std::string_view, Items::iterator> by_key_;
   std::uint64_t sweeps_ = 0;
-  bool has_freed_ = false;
   const std::unique_ptr<Subscription> timer_;
 };
 

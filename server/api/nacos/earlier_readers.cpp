@@ -53,7 +53,9 @@ bool EarlierReaders::refuses_poll(const core::Caller& caller, ClientKind client,
   if (empty && client.nacos_go) return false;
   const bool early = !push_port.empty() && is_early(registry_.monotonic());
   const std::size_t poller = std::hash<std::string>{}(caller.address + ' ' + std::string(push_port));
-  if (early && early_pollers_.size() < pollers_max) early_pollers_.insert(poller);
+  constexpr std::size_t poller_bytes = 48;
+  if (early && early_pollers_.size() < registry_.memory().shares.table_rows(pollers_max, poller_bytes))
+    early_pollers_.insert(poller);
   if (is_refilling(registry_)) return empty || early || early_pollers_.contains(poller);
   return early && (empty || waits_without_a_sign(caller, client));
 }

@@ -14,7 +14,7 @@ namespace muster::api::nacos {
 /// instance by the id.
 class Lapsed final : Follower {
  public:
-  static constexpr std::size_t size_max = 10'000;
+  static constexpr std::size_t size_max = 10'000, key_bytes = 300;
 
   explicit Lapsed(Registry& registry) : registry_(registry), following_(registry.subscribe(*this, nullptr)) {}
   Lapsed(const Lapsed&) = delete;
@@ -38,7 +38,7 @@ class Lapsed final : Follower {
     for (const core::Change& change : changes) {
       if (change.cause != core::Cause::expired) continue;
       if (const auto [place, is_new] = keys_.insert(change.entry->key()); is_new) order_.push_back(place);
-      if (order_.size() <= size_max) continue;
+      if (order_.size() <= registry_.memory().shares.table_rows(size_max, key_bytes)) continue;
       keys_.erase(order_.front());
       order_.pop_front();
     }

@@ -18,6 +18,14 @@ wire::Failure too_many_subscriptions(std::string_view whose, std::size_t limit, 
                                       " subscriptions. An operator can raise " + std::string(setting) + "."};
 }
 
+/// The first few of a connection always fit, so one client cannot keep the others from finding their services.
+bool has_memory_for_subscription(const Naming& naming, std::size_t of_connection) {
+  constexpr std::size_t subscription_bytes = 1000, few_subscriptions_max = 16;
+  const MemoryShares& shares = naming.registry.memory().shares;
+  return of_connection < few_subscriptions_max ||
+         (!shares.is_exhausted && naming.counts.subscriptions < shares.subscription_bytes / subscription_bytes);
+}
+
 }  // namespace
 
 grpc::Message message_with_hosts(std::string_view type, std::string_view text, std::shared_ptr<const HostList> hosts) {
@@ -37,6 +45,8 @@ wire::OrFailure<std::int64_t> Subscriber::subscribe(const ListQuery& query, core
                                     "nacos.connection_subscriptions");
     if (naming_.counts.subscriptions >= settings.subscriptions_max)
       return too_many_subscriptions("A node", settings.subscriptions_max, "nacos.subscriptions");
+    if (!has_memory_for_subscription(naming_, all_.size()))
+      return too_many_subscriptions("A node", naming_.counts.subscriptions, core::memory_limit_name);
     place = all_.emplace(std::move(name), std::make_unique<ListSubscription>(schedule_, *this, query)).first;
   }
   ListSubscription& subscription = *place->second;

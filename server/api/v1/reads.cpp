@@ -104,9 +104,9 @@ void Reads::service(const ExchangePtr& exchange) {
 }
 
 void Reads::answer_later(const ExchangePtr& exchange, std::function<Response()> encode) {
-  auto response = std::make_shared<Response>(problem_response(not_encoded_problem()));
-  const bool accepted =
-      background_.run([=] { *response = encode(); }, [=] { exchange->respond(std::move(*response)); });
+  const bool accepted = background_.submit(std::move(encode), [exchange](std::optional<Response> response) {
+    exchange->respond(response ? std::move(*response) : problem_response(not_encoded_problem()));
+  });
   if (!accepted) exchange->respond(problem_response(busy_problem()));
 }
 

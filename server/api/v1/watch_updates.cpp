@@ -206,20 +206,19 @@ WatchPartPtr WatchUpdates::long_lists(WatchUpdate update) {
   long_lists_ = std::make_shared<Lists>();
   long_lists_->at = registry_.monotonic();
   shared_.lists.add(update, long_lists_->at);
-  const auto part = std::make_shared<WatchPartPtr>();
-  auto encode_all = [part, update = std::move(update)] {
+  auto encode_all = [update = std::move(update)] {
     ChangeEvents none;
-    *part = std::make_shared<const WatchPart>(update, none, /*last=*/false, std::nullopt, std::string_view{});
+    return std::make_shared<const WatchPart>(update, none, /*last=*/false, std::nullopt, std::string_view{});
   };
-  auto done = [this, &shared = shared_, part, weak = std::weak_ptr(long_lists_)] {
+  auto done = [this, &shared = shared_, weak = std::weak_ptr(long_lists_)](const std::optional<WatchPartPtr>& part) {
     --shared.jobs;
     if (weak.expired()) return;  // this object may not exist any more
-    long_lists_->part = *part;
-    if (!*part) long_lists_ = nullptr;
+    long_lists_->part = part.value_or(nullptr);
+    if (!part) long_lists_ = nullptr;
     ready_();
   };
   ++shared_.jobs;
-  if (background_.run(std::move(encode_all), std::move(done))) return nullptr;
+  if (background_.submit(std::move(encode_all), std::move(done))) return nullptr;
   --shared_.jobs;
   long_lists_ = nullptr;
   return nullptr;

@@ -17,11 +17,12 @@ void RecentPolls::note(std::string_view service, const WatchClientView& client, 
   const KeyView key = std::tuple_cat(std::tuple(service), client);
   auto place = polls_.find(key);
   if (place == polls_.end()) {
-    if (polls_.size() >= polls_max) {
+    if (polls_.size() >= polls_max || bytes_ >= shares_.table_bytes) {
       overflows_until_ = now.monotonic + memory;
       return;
     }
     place = polls_.emplace(Key(key), Poll{}).first;
+    bytes_ += bytes_of(key);
   }
   Poll& poll = place->second;
   // After a long poll that ends by its time, the next one comes a moment later.
@@ -30,11 +31,18 @@ void RecentPolls::note(std::string_view service, const WatchClientView& client, 
   poll.waits = wait.count() > 0;
 }
 
+std::size_t RecentPolls::bytes_of(const KeyView& key) {
+  constexpr std::size_t row_bytes = 250;
+  const auto& [service, identity, address, agent] = key;
+  return row_bytes + service.size() + identity.size() + address.size() + agent.size();
+}
+
 /// Checks more entries than a request can add, so old ones go without a timer, and without a long pause.
 void RecentPolls::forget_some(core::Monotonic now) {
   for (int i = 0; i < 2 && !polls_.empty(); ++i) {
     if (next_checked_ == polls_.end()) next_checked_ = polls_.begin();
     const bool is_old = next_checked_->second.until + std::chrono::seconds(1) < now;
+    if (is_old) bytes_ -= bytes_of(next_checked_->first);
     next_checked_ = is_old ? polls_.erase(next_checked_) : std::next(next_checked_);
   }
 }

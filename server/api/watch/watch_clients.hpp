@@ -7,6 +7,7 @@
 #include <string_view>
 #include <tuple>
 
+#include "server/api/common/api_memory.hpp"
 #include "server/api/http/http.hpp"
 #include "server/core/base/time.hpp"
 
@@ -31,7 +32,7 @@ using StreamsByClient = std::map<WatchClient, ClientStreams>;
 class RecentPolls {
  public:
   static constexpr core::Monotonic memory{60'000'000};
-  /// The most pairs of a client and a service.
+  /// The most pairs of a client and a service. A memory limit may allow fewer.
   static constexpr std::size_t polls_max = 50'000;
 
   struct Poll {
@@ -40,7 +41,8 @@ class RecentPolls {
     bool waits = false;        ///< the last request was a long poll
   };
 
-  RecentPolls() = default;
+  /// The shares must outlive this object.
+  explicit RecentPolls(const MemoryShares& shares) : shares_(shares) {}
   RecentPolls(const RecentPolls&) = delete;
   RecentPolls& operator=(const RecentPolls&) = delete;
 
@@ -71,9 +73,12 @@ class RecentPolls {
   };
   using Polls = std::map<Key, Poll, ByView>;
 
+  static std::size_t bytes_of(const KeyView& key);
   void forget_some(core::Monotonic now);
 
+  const MemoryShares& shares_;
   Polls polls_;
+  std::size_t bytes_ = 0;
   Polls::iterator next_checked_ = polls_.end();
   core::Monotonic overflows_until_{0};
 };

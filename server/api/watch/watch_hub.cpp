@@ -6,7 +6,14 @@ const char* WatchHub::limit_reached(const std::string& identity, const WatchName
   if (counts.streams + counts.polls >= settings_.watchers_max) return "v1.watchers";
   const std::size_t used = stream_places.used_by(identity) + poll_places.used_by(identity);
   if (!identity.empty() && used >= settings_.per_identity_max) return "v1.watchers_per_identity";
-  return schedule.topics().has_room(names, settings_.names_max, registry_.core()) ? nullptr : "v1.watched_names";
+  if (!schedule.topics().has_room(names, settings_.names_max, registry_.core())) return "v1.watched_names";
+  // A watcher of few names costs little more than its connection, and the connections have their own limit.
+  constexpr std::size_t name_bytes = 800, few_names_max = 16;
+  const MemoryShares& shares = registry_.memory().shares;
+  if (names.services.size() + names.vips.size() <= few_names_max) return nullptr;
+  const bool fits = !shares.is_exhausted &&
+                    schedule.topics().has_room(names, shares.subscription_bytes / name_bytes, registry_.core());
+  return fits ? nullptr : core::memory_limit_name;
 }
 
 const char* WatchHub::refuse_if_full(const std::string& identity, const WatchNames& names) {

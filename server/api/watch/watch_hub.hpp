@@ -52,7 +52,7 @@ class WatchHub {
 
   Registry& registry_;
   const WatchSettings& settings_;
-  RecentPolls recent_polls_;
+  RecentPolls recent_polls_{registry_.memory().shares};
 };
 
 }  // namespace muster::api

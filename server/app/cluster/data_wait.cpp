@@ -138,14 +138,14 @@ void DataWait::save() {
   if (!writer_ || writing_ || on_disk_ == start_.mark()) return;
   // After a crash, an earlier snapshot without the mark would pass for the cluster's data.
   if (!start_.mark() && snapshots_ && snapshots_->revision() < copied_revision_) return;
-  const auto problem = std::make_shared<store::Problem>();
-  const auto write = [problem, directory = settings_.data_dir, mark = start_.mark()] {
-    *problem = store::write_empty_mark(directory, mark);
+  const auto write = [directory = settings_.data_dir, mark = start_.mark()] {
+    return store::write_empty_mark(directory, mark);
   };
-  writing_ = writer_->run(write, [this, problem, mark = start_.mark()] {
+  writing_ = writer_->submit(write, [this, mark = start_.mark()](const std::optional<store::Problem>& result) {
     writing_ = false;
-    if (*problem && !write_failed_) log_->error("{}", **problem);
-    write_failed_ = problem->has_value();
+    const store::Problem problem = result.value_or(settings_.data_dir + ": cannot be written: " + job_failure_text);
+    if (problem && !write_failed_) log_->error("{}", *problem);
+    write_failed_ = problem.has_value();
     if (!write_failed_) on_disk_ = mark;
   });
 }

@@ -3,8 +3,10 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -102,7 +104,7 @@ void Audit::add(const core::Change& change) {
 }
 
 void Audit::add(const std::string& line) {
-  if (waiting_.size() < waiting_bytes_max)
+  if (waiting_.size() < std::min(waiting_bytes_max, memory_share_))
     waiting_ += line;
   else
     ++dropped_;
@@ -122,7 +124,11 @@ void Audit::write_later() {
     if (error) return;
     if (writing_.empty()) take_waiting();
     write_deadline_ = Clock::monotonic() + audit_write_max;
-    if (!writer_.run([this] { error_ = append_to_file(path_, writing_); }, [this] { on_written(); })) on_written();
+    const auto done = [this](std::optional<int> result) {
+      error_ = result.value_or(ENOMEM);
+      on_written();
+    };
+    if (!writer_.submit([this] { return append_to_file(path_, writing_); }, done)) on_written();
   });
 }
 

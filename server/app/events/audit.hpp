@@ -23,6 +23,8 @@ namespace muster::app {
 class Audit {
  public:
   static constexpr std::size_t waiting_bytes_max = 16 << 20;
+  /// Lowers that limit.
+  void set_memory_share(std::size_t bytes) { memory_share_ = bytes; }
   static constexpr unsigned refusals_per_minute = 6'000;  ///< from all addresses together
 
   /// Returns why the file cannot be written, or an empty text. Creates nothing.
@@ -76,6 +78,7 @@ class Audit {
   int failure_ = 0;                                          ///< errno of the last job that has ended
   core::Monotonic write_deadline_ = core::Monotonic::max();  ///< of the job that runs
   boost::asio::steady_timer timer_;
+  std::size_t memory_share_ = waiting_bytes_max;
   Background writer_;
 };
 

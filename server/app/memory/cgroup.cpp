@@ -4,8 +4,10 @@
 #include <cerrno>
 #include <charconv>
 #include <cstdint>
+#include <filesystem>
 #include <sstream>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 #include "config/bounded_file.hpp"
@@ -19,6 +21,11 @@ constexpr std::size_t unlimited_bytes = std::size_t{1} << 62;
 config::BoundedFile read_kernel_file(const std::string& path) {
   constexpr std::size_t bytes_max = 16 << 20;  // a host of containers has thousands of mounts
   return config::read_bounded_file(path, bytes_max);
+}
+
+CgroupReading unreadable_file(const std::string& path, int error) {
+  return {.problem =
+              path + ": " + (error != 0 ? std::generic_category().message(error) : "its content is not understood")};
 }
 
 std::size_t leading_number(std::string_view text, std::size_t otherwise) {
@@ -36,37 +43,44 @@ bool lists_memory_controller(const std::string& list) {
 }
 
 /// The limit includes those of the groups above, even if a container hides them.
-std::optional<MemoryUse> read_group_of_version_1(const std::string& folder) {
+CgroupReading read_group_of_version_1(const std::string& folder) {
   const auto [text, error] = read_kernel_file(folder + "/memory.stat");
-  if (error != 0) return std::nullopt;
   const std::size_t limit = memory_statistic(text, "hierarchical_memory_limit");
-  if (limit >= unlimited_bytes) return MemoryUse{};
-  return MemoryUse{limit, memory_statistic(text, "total_rss") + memory_statistic(text, "total_shmem"),
-                   leading_number(read_kernel_file(folder + "/memory.kmem.usage_in_bytes").text, 0)};
+  if (error != 0 || limit == 0) return unreadable_file(folder + "/memory.stat", error);
+  if (limit >= unlimited_bytes) return {};
+  return {{limit, memory_statistic(text, "total_rss") + memory_statistic(text, "total_shmem"),
+           leading_number(read_kernel_file(folder + "/memory.kmem.usage_in_bytes").text, 0)}};
 }
 
 /// Above memory.high the kernel all but stops a process, so that is a limit too.
-std::optional<MemoryUse> read_group_of_version_2(const std::string& folder) {
+CgroupReading read_group_of_version_2(const std::string& folder) {
   std::size_t limit = SIZE_MAX;
   for (const char* name : {"/memory.max", "/memory.high"}) {
     const auto [text, error] = read_kernel_file(folder + name);
-    if (error != 0 && error != ENOENT) return std::nullopt;  // a group without the controller has no such file
+    // A group without the controller has no such file, but it has others.
+    if (std::error_code missing; error == ENOENT && !std::filesystem::is_empty(folder, missing) && !missing) continue;
+    if (error != 0 || (!text.starts_with("max") && leading_number(text, SIZE_MAX) == SIZE_MAX))
+      return unreadable_file(folder + name, error);
     limit = std::min(limit, leading_number(text, SIZE_MAX));
   }
-  if (limit == SIZE_MAX) return MemoryUse{};
+  if (limit == SIZE_MAX) return {};
   const auto current = read_kernel_file(folder + "/memory.current");
   const auto statistics = read_kernel_file(folder + "/memory.stat");
-  if (current.error != 0 || statistics.error != 0) return std::nullopt;
+  if (current.error != 0) return unreadable_file(folder + "/memory.current", current.error);
+  if (statistics.error != 0) return unreadable_file(folder + "/memory.stat", statistics.error);
   std::size_t used = leading_number(current.text, 0);
   for (const char* reclaimable : {"active_file", "inactive_file", "slab_reclaimable"})
     used -= std::min(used, memory_statistic(statistics.text, reclaimable));
-  return MemoryUse{limit, used};
+  return {{limit, used}};
 }
 
 }  // namespace
 
 Cgroup::Cgroup(std::string root) : root_(std::move(root)) {
-  std::istringstream mounts(read_kernel_file(root_ + "/proc/self/mountinfo").text);
+  const std::string path = root_ + "/proc/self/mountinfo";
+  const auto [text, error] = read_kernel_file(path);
+  if (error != 0) mounts_problem_ = unreadable_file(path, error).problem;
+  std::istringstream mounts(text);
   for (std::string line; std::getline(mounts, line);) {
     std::istringstream fields(line);
     std::string other, group, point, type, options;
@@ -83,10 +97,9 @@ Cgroup::Cgroup(std::string root) : root_(std::move(root)) {
   }
 }
 
-std::optional<std::string> Cgroup::own_folder() const {
-  const auto [text, error] = read_kernel_file(root_ + "/proc/self/cgroup");
-  if (error != 0) return std::nullopt;
-  std::istringstream fields(text);
+/// `groups` is the content of /proc/self/cgroup.
+std::string Cgroup::own_folder(const std::string& groups) const {
+  std::istringstream fields(groups);
   for (std::string number, controllers, group;
        std::getline(fields, number, ':') && std::getline(fields, controllers, ':') && std::getline(fields, group);) {
     if (is_version_1_ ? !lists_memory_controller(controllers) : number != "0") continue;
@@ -96,20 +109,24 @@ std::optional<std::string> Cgroup::own_folder() const {
   return mount_point_;
 }
 
-std::optional<MemoryUse> Cgroup::read() const {
-  MemoryUse smallest;
-  if (mount_point_.empty()) return smallest;
-  std::optional<std::string> folder = own_folder();
-  if (!folder) return std::nullopt;
-  for (;; folder->resize(folder->rfind('/'))) {
-    const auto use = is_version_1_ ? read_group_of_version_1(*folder) : read_group_of_version_2(*folder);
-    if (!use) return std::nullopt;
-    // Of equal limits, the outer one is reached first.
-    if (use->limit != 0 && (smallest.limit == 0 || use->limit <= smallest.limit))
-      smallest = *use;
-    else if (is_version_1_)
-      return smallest;
-    if (folder->size() <= mount_point_.size()) return smallest;
+CgroupReading Cgroup::read() const {
+  return mounts_problem_.empty() ? read_groups() : Cgroup(root_).read_groups();
+}
+
+CgroupReading Cgroup::read_groups() const {
+  if (!mounts_problem_.empty()) return {.problem = mounts_problem_};
+  const auto [groups, error] = read_kernel_file(root_ + "/proc/self/cgroup");
+  if (mount_point_.empty()) return {.problem = groups.empty() ? "" : "/sys/fs/cgroup is not mounted"};
+  if (error != 0) return unreadable_file(root_ + "/proc/self/cgroup", error);
+  if (!is_version_1_ && groups.find(":memory:") != std::string::npos)
+    return {.problem = "/sys/fs/cgroup/memory is not mounted"};
+  CgroupReading out;
+  for (std::string folder = own_folder(groups);; folder.resize(folder.rfind('/'))) {
+    const CgroupReading group = is_version_1_ ? read_group_of_version_1(folder) : read_group_of_version_2(folder);
+    if (out.problem.empty()) out.problem = group.problem;
+    if (group.use.room() <= out.use.room()) out.use = group.use;
+    const bool has_no_limit_above = is_version_1_ && group.problem.empty() && group.use.limit == 0;
+    if (has_no_limit_above || folder.size() <= mount_point_.size()) return out;
   }
 }
 

@@ -1,7 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
-#include <optional>
+#include <cstdint>
 #include <string>
 
 namespace muster::app {
@@ -11,24 +12,33 @@ struct MemoryUse {
   std::size_t used = 0;   ///< by all processes under that limit, without what the kernel can reclaim
   /// The kernel's own memory, where it does not tell how much of that it can reclaim. It is not part of `used`.
   std::size_t of_kernel = 0;
+
+  std::size_t room() const { return limit == 0 ? SIZE_MAX : limit - std::min(limit, used); }
 };
 
-/// Reads the memory limit of the control group of this process, in version 1 or 2. If groups are nested, the smallest
-/// limit counts. Safe on any thread.
+struct CgroupReading {
+  MemoryUse use = {};        ///< of the group with the least room, among those that could be read
+  std::string problem = {};  ///< why some limit is unknown; empty if all were read
+};
+
+/// Reads the memory limit of the control group of this process, in version 1 or 2. If groups are nested, the kernel
+/// enforces all their limits, so the least room counts. Safe on any thread.
 class Cgroup {
  public:
   /// `root` is put before all paths.
   explicit Cgroup(std::string root = {});
 
-  /// Finds the group anew each time, since a process can be moved. Returns nothing if the files cannot be read now.
-  std::optional<MemoryUse> read() const;
+  /// Finds the group anew each time, since a process can be moved.
+  CgroupReading read() const;
 
  private:
-  std::optional<std::string> own_folder() const;
+  CgroupReading read_groups() const;
+  std::string own_folder(const std::string& groups) const;
 
   std::string root_;
-  std::string mount_point_;    ///< empty if the system has no memory controller
-  std::string mounted_group_;  ///< the group at the mount point, without a final slash
+  std::string mount_point_;     ///< empty if the system has no memory controller
+  std::string mounted_group_;   ///< the group at the mount point, without a final slash
+  std::string mounts_problem_;  ///< why the list of mounts could not be read
   bool is_version_1_ = false;
 };
 

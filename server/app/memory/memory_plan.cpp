@@ -4,37 +4,90 @@
 #include <string_view>
 
 namespace muster::app {
+namespace {
+
+/// A small node can grow by this much between two measurements.
+constexpr std::size_t margin_bytes_min = 16 << 20;
+/// However little its neighbours leave, a node needs buffers for usual requests.
+constexpr std::size_t usable_bytes_min = 32 << 20;
+
+std::size_t lowered_default(const config::Loaded& configuration, std::string_view key, std::size_t value,
+                            std::size_t share) {
+  const bool is_default = configuration.sources.find(key)->second.kind == config::Source::Kind::default_;
+  return is_default && share != 0 ? std::min(value, share) : value;
+}
+
+}  // namespace
+
+std::size_t MemoryMeasurement::usable() const {
+  // A node that is alone under its limit still shares it with the kernel and with health checks.
+  if (own + room >= limit - limit / 4) return limit;
+  return std::max(own + room, std::min(limit, usable_bytes_min));
+}
+
+std::size_t MemoryMeasurement::margin() const {
+  return std::max(usable() / 10, std::min(limit / 10, margin_bytes_min));
+}
 
 core::MemoryLimits MemoryPlan::core_limits(const config::Memory& settings) const {
   if (limit == 0 || !settings.refuse_growth) return {};
   const std::size_t share = registry_bytes(settings);
+  // A lack of room stops their growth. It makes the node forget no removal, since it may end in a moment.
+  const auto of_ended = [this](std::size_t divisor, std::size_t present) {
+    return std::min(limit / divisor, std::max(present + usable / 128, is_exhausted ? 0 : usable / divisor));
+  };
   return {.registry_bytes = is_exhausted ? 0 : share,
           .rollout_bytes = is_exhausted ? 0 : share + share / 2,
-          .tombstone_bytes = limit / 16,
-          .archive_bytes = limit / 8,
-          .whole_archive_bytes = limit / 128,
-          .small_changes_bytes = limit / 64};
+          .tombstone_bytes = of_ended(16, ended.tombstones),
+          .archive_bytes = of_ended(8, ended.archive),
+          .whole_archive_bytes = usable / 128,
+          .small_changes_bytes = usable / 64,
+          .crash_reserve_bytes = usable / (is_exhausted ? 64 : 16),
+          .orphan_bytes = of_ended(16, ended.orphans)};
+}
+
+api::MemoryShares MemoryPlan::api_shares(const config::Memory& settings) const {
+  if (limit == 0 || !settings.refuse_growth) return {};
+  return {.cache_bytes = usable / (is_exhausted ? 32 : 4),
+          .table_bytes = usable / (is_exhausted ? 256 : 32),
+          .subscription_bytes = usable / 4,
+          .is_exhausted = is_exhausted};
 }
 
 void MemoryPlan::fit_buffers(const config::Loaded& configuration, net::Limits& limits) const {
   if (limit == 0) return;
-  const auto fit = [&](std::string_view key, std::size_t& bytes, std::size_t share) {
-    if (configuration.sources.find(key)->second.kind == config::Source::Kind::default_) bytes = std::min(bytes, share);
-  };
-  fit("http.request_bytes", limits.request_bytes, limit / 8);
-  fit("http.unsent_bytes", limits.unsent_bytes, limit / 4);
+  limits.request_bytes = lowered_default(configuration, "http.request_bytes", limits.request_bytes, usable / 8);
+  limits.unsent_bytes = lowered_default(configuration, "http.unsent_bytes", limits.unsent_bytes, usable / 4);
   limits.is_capped_by_memory = configuration.settings.memory.refuse_growth && connections < limits.connections;
   if (limits.is_capped_by_memory) limits.connections = connections;
 }
 
-MemoryPlan MemoryPlan::after(std::size_t new_limit, std::size_t used, std::size_t open_connections) const {
-  // The gap keeps the state from changing at every measurement.
-  const std::size_t exhausted_percent = is_exhausted ? 85 : 90;
-  if (new_limit == 0 || used < new_limit / 100 * exhausted_percent) return {new_limit};
+std::size_t MemoryPlan::changes(const config::Loaded& configuration) const {
+  constexpr std::size_t change_bytes = 72;
+  return lowered_default(configuration, "limits.changes", configuration.settings.limits.changes,
+                         usable / 32 / change_bytes);
+}
+
+std::size_t MemoryPlan::events(const config::Loaded& configuration) const {
+  constexpr std::size_t long_event_bytes = 800;
+  return lowered_default(configuration, "limits.events", configuration.settings.limits.events,
+                         usable / 16 / long_event_bytes);
+}
+
+MemoryPlan MemoryPlan::after(const MemoryMeasurement& now, std::size_t open_connections,
+                             const EndedBytes& ended_now) const {
+  if (now.limit == 0) return {};
+  // The gaps keep the plan from changing at every measurement.
+  MemoryPlan next{now.limit, now.usable(), now.room <= now.margin() + (is_exhausted ? now.margin() / 2 : 0)};
+  const bool is_as_large =
+      next.limit == limit && next.usable > usable - usable / 8 && next.usable < usable + usable / 8;
+  if (is_as_large && next.is_exhausted == is_exhausted) return *this;
+  next.ended = is_exhausted && next.is_exhausted ? ended : ended_now;
   // So few connections cannot have filled the memory, and a lower cap would only lock clients out.
   constexpr std::size_t connections_min = 1000;
   const std::size_t with_headroom = open_connections + open_connections / 32;  // for probes and other short requests
-  return {new_limit, true, is_exhausted ? connections : std::max(with_headroom, connections_min)};
+  if (next.is_exhausted) next.connections = is_exhausted ? connections : std::max(with_headroom, connections_min);
+  return next;
 }
 
 }  // namespace muster::app

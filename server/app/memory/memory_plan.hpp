@@ -4,25 +4,55 @@
 #include <cstdint>
 
 #include "config/load.hpp"
+#include "server/api/common/api_memory.hpp"
 #include "server/core/base/settings.hpp"
 #include "server/net/io/limits.hpp"
 
 namespace muster::app {
 
-/// Divides the memory of a node among its parts. Without a limit, it changes nothing.
+/// The state of the limit that leaves the least room, in bytes.
+struct MemoryMeasurement {
+  std::size_t limit = 0;  ///< 0 if there is none
+  std::size_t room = 0;
+  std::size_t own = 0;  ///< what this process uses
+
+  /// The part of the limit that other processes leave to this one.
+  std::size_t usable() const;
+  /// With less room than this, the memory is exhausted. It depends on the size of the node, not of its neighbours.
+  std::size_t margin() const;
+};
+
+/// The memory of the records of instances that have ended, in bytes.
+struct EndedBytes {
+  std::size_t tombstones = 0, archive = 0, orphans = 0;
+
+  bool operator==(const EndedBytes&) const = default;
+};
+
+/// The one budget of a node: it gives a share to everything that callers can grow. README.md has the table. Without a
+/// limit, it changes nothing.
 struct MemoryPlan {
   std::size_t limit = 0;               ///< in bytes; 0 if there is none
-  bool is_exhausted = false;           ///< the node uses nearly all of it
+  std::size_t usable = limit;          ///< what is divided; it follows only large changes of the other processes
+  bool is_exhausted = false;           ///< nearly no room is left
   std::size_t connections = SIZE_MAX;  ///< while it is exhausted, a new connection must replace a quiet one
+  EndedBytes ended = {};               ///< when this plan was made
 
   /// What the instances may take while the memory is not exhausted.
-  std::size_t registry_bytes(const config::Memory& settings) const { return limit / 100 * settings.registry_percent; }
+  std::size_t registry_bytes(const config::Memory& settings) const { return usable / 100 * settings.registry_percent; }
   core::MemoryLimits core_limits(const config::Memory& settings) const;
-  /// Lowers the buffers whose settings have their default, and the number of connections.
+  api::MemoryShares api_shares(const config::Memory& settings) const;
+  std::size_t audit_bytes() const { return limit == 0 ? SIZE_MAX : usable / 32; }
+
+  // These lower only settings that have their default.
+
+  /// Also lowers the number of connections.
   void fit_buffers(const config::Loaded& configuration, net::Limits& limits) const;
+  std::size_t changes(const config::Loaded& configuration) const;
+  std::size_t events(const config::Loaded& configuration) const;
 
   /// The plan after this measurement.
-  MemoryPlan after(std::size_t new_limit, std::size_t used, std::size_t open_connections) const;
+  MemoryPlan after(const MemoryMeasurement& now, std::size_t open_connections, const EndedBytes& ended_now) const;
 
   bool operator==(const MemoryPlan&) const = default;
 };

@@ -36,6 +36,11 @@ bool Background::run(std::function<void()> job, std::function<void()> done) {
   return true;
 }
 
+bool Background::run_on_loop(const std::function<void()>& job) {
+  const AllocationGuard guard(has_room_);
+  return api::Background::run_on_loop(job);
+}
+
 void Background::guard_memory(AllocationGuard::HasRoom has_room, std::function<void()> job_ended) {
   has_room_ = std::move(has_room);
   job_ended_ = std::move(job_ended);

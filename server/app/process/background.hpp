@@ -16,15 +16,18 @@
 
 namespace muster::app {
 
+/// Follows the name of what a job was to do, in the message for a job that has thrown.
+inline constexpr const char* job_failure_text = "the node ran out of memory, or met a bug that its log names";
+
 /// A worker thread that runs jobs in order. It has a lower priority, so that encoding does not delay heartbeats on a
-/// busy machine. Call run() on the loop only. `done` is called there too.
+/// busy machine. Call submit() on the loop only. `done` is called there too.
 class Background final : public api::Background {
  public:
   /// At most `jobs_max` jobs wait or run.
   Background(boost::asio::io_context& loop, Log& log, std::size_t jobs_max);
   ~Background() override;
 
-  bool run(std::function<void()> job, std::function<void()> done) override;
+  bool run_on_loop(const std::function<void()>& job) override;
   void set_jobs_max(std::size_t jobs_max) { jobs_max_ = jobs_max; }
   /// Runs all jobs under an AllocationGuard, and calls `job_ended` on the loop after each. Call it before the first
   /// job.
@@ -42,6 +45,7 @@ class Background final : public api::Background {
     std::function<void()> done;
   };
 
+  bool run(std::function<void()> job, std::function<void()> done) override;
   void work();
   void execute(Item item);
 

@@ -83,16 +83,16 @@ void DurableStore::drop_obsolete(std::shared_ptr<const core::Snapshot> snapshot)
 
 void DurableStore::run(std::function<store::Problem()> job, Finished finished) {
   struct Result {
-    store::Problem problem = "the records could not be encoded";
+    store::Problem problem;
     bool found_damage = false;
   };
-  const auto result = std::make_shared<Result>();
   if (!background_) background_.emplace(loop_, log_, std::numeric_limits<std::size_t>::max());
-  background_->run(
-      [this, result, work = std::move(job)] {
-        *result = {work(), database_->take_damage()};
+  background_->submit(
+      [this, work = std::move(job)] {
+        return Result{work(), database_->take_damage()};
       },
-      [this, result, finish = std::move(finished)] {
+      [this, finish = std::move(finished)](const std::optional<Result>& result) {
+        if (!result) return finish(job_failure_text);
         must_rewrite_all_ = must_rewrite_all_ || result->found_damage;
         finish(result->problem);
       });

@@ -69,17 +69,19 @@ void Snapshots::write() {
   auto snapshot = std::make_shared<const core::Snapshot>(registry_.snapshot());
   // Only a write shows that a problem has ended.
   const bool changed = changed_since(*snapshot) || !problem_.empty();
-  auto result = std::make_shared<Result>();
   const std::uint64_t mark = mark_wanted();
   under_way_ = true;
-  const auto job = [this, snapshot, result, mark, changed, ports = registry_.core().known_ports(),
+  const auto job = [this, snapshot, mark, changed, ports = registry_.core().known_ports(),
                     retirements = retirements_.list(Clock::wall_ms())] {
-    if (changed) *result = write_file(*snapshot, retirements);
+    Result result = changed ? write_file(*snapshot, retirements) : Result{};
     write_ports(ports);
-    if (auto problem = mark_.set(mark); problem && !result->problem) result->problem = std::move(problem);
+    if (auto problem = mark_.set(mark); problem && !result.problem) result.problem = std::move(problem);
+    return result;
   };
-  const auto done = [this, snapshot, result, changed, content = registry_.content_root(),
-                     revision = registry_.core().revision(), retirements = retirements_.revision()] {
+  const auto done = [this, snapshot, changed, content = registry_.content_root(),
+                     revision = registry_.core().revision(),
+                     retirements = retirements_.revision()](std::optional<Result> result) {
+    if (!result) result = Result{directory_ + ": the snapshot cannot be written: " + job_failure_text};
     under_way_ = false;
     if (changed && !result->problem) {
       known_written_ = snapshot->known;
@@ -91,7 +93,7 @@ void Snapshots::write() {
     }
     if (changed || result->problem) finished(*result);
   };
-  if (!background_.run(job, done)) under_way_ = false;
+  if (!background_.submit(job, done)) under_way_ = false;
 }
 
 Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot,

@@ -105,18 +105,17 @@ void Credentials::check_later() {
   timer_.async_wait([this](const boost::system::error_code& error) {
     if (error) return;
     check_later();
-    const auto found = std::make_shared<std::optional<Found>>();
-    reader_->run(
-        [this, found] {
+    reader_->submit(
+        [this] {
           for (const std::string& path :
                {tokens_file_, tls_files_.certificate_file, tls_files_.key_file, tls_files_.client_ca_file})
             config::refresh_if_pipe(path, credential_bytes_max + 1);
-          *found = read_files();
+          return read_files();
         },
-        [this, found] {
-          if (!*found) return;
+        [this](std::optional<Found> found) {
+          if (!found) return;
           // Files count only if two reads in a row agree: somebody may be writing them.
-          const Found before = std::exchange(last_found_, std::move(**found));
+          const Found before = std::exchange(last_found_, std::move(*found));
           if (before.tokens == last_found_.tokens) apply_tokens(before.tokens);
           if (before.tls == last_found_.tls) apply_tls(before.tls);
           remind();

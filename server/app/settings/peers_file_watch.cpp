@@ -32,14 +32,13 @@ void PeersFileWatch::set_path(const std::string& path) {
 
 void PeersFileWatch::check() {
   if (path_.empty()) return;
-  const auto found = std::make_shared<Found>();
-  background_->run(
-      [found, path = path_] {
+  background_->submit(
+      [path = path_] {
         config::refresh_if_pipe(path, file_bytes_max + 1);
-        *found = read(path);
+        return read(path);
       },
-      [this, found, path = path_] {
-        if (path == path_ && apply(std::move(*found))) changed_();
+      [this, path = path_](std::optional<Found> found) {
+        if (found && path == path_ && apply(std::move(*found))) changed_();
       });
 }
 

@@ -31,21 +31,26 @@ void DamagedData::review_later() {
 }
 
 void DamagedData::review() {
-  const auto left = std::make_shared<std::vector<std::string>>(files_);
-  const auto supplied = std::make_shared<bool>(false);
-  const auto job = [this, left, supplied, peers = judge_peers()] {
+  struct Review {
+    bool is_supplied = false;
+    std::vector<std::string> left = {};
+  };
+  const auto job = [this, files = files_, peers = judge_peers()] {
+    bool is_supplied = false;
     for (const auto& [peer, has_data] : peers) {
       if (has_data)
-        *supplied = *supplied || !store::is_marked_as_lacking(left->back(), peer);
-      else if (!store::is_marked_as_lacking(left->back(), peer))
-        store::mark_as_lacking(left->back(), peer);
+        is_supplied = is_supplied || !store::is_marked_as_lacking(files.back(), peer);
+      else if (!store::is_marked_as_lacking(files.back(), peer))
+        store::mark_as_lacking(files.back(), peer);
     }
-    if (*supplied) std::ranges::for_each(*left, store::mark_recovered);
-    *left = *supplied ? std::vector<std::string>() : store::unrecovered_files(data_directory_);
+    if (!is_supplied) return Review{.left = store::unrecovered_files(data_directory_)};
+    std::ranges::for_each(files, store::mark_recovered);
+    return Review{.is_supplied = true};
   };
-  background_->run(job, [this, left, supplied] {
-    if (*supplied) log_->info("a peer has supplied the registry, so {} can be removed", files_.front());
-    files_ = *left;
+  background_->submit(job, [this](const std::optional<Review>& result) {
+    if (!result) return review_later();
+    if (result->is_supplied) log_->info("a peer has supplied the registry, so {} can be removed", files_.front());
+    files_ = result->left;
     if (!files_.empty()) review_later();
   });
 }

@@ -13,6 +13,13 @@ namespace {
 /// long.
 constexpr std::size_t services_on_loop_max = 1000;
 
+/// A node that is short of memory must still show its metrics, so it leaves out those that grow with the registry.
+std::string text_without_services(MetricsSnapshot now) {
+  now.services = std::make_shared<const core::ServicesView>();
+  now.services_max = 0;
+  return metrics_text(now);
+}
+
 }  // namespace
 
 MetricsSnapshot MetricsPage::collect() {
@@ -54,12 +61,15 @@ MetricsSnapshot MetricsPage::collect() {
 
 void MetricsPage::send(const std::function<void(std::string)>& done) {
   auto now = std::make_shared<const MetricsSnapshot>(collect());
-  if (now->services->size > services_on_loop_max) {
-    auto text = std::make_shared<std::string>();
-    const auto respond = [now, text, done] { done(text->empty() ? metrics_text(*now) : std::move(*text)); };
-    if (background_.run([now, text] { *text = metrics_text(*now); }, respond)) return;
-  }
-  done(metrics_text(*now));  // If the background is full, write them here: a busy node must still show its metrics.
+  const auto respond = [now, done](std::optional<std::string> text) {
+    done(text ? std::move(*text) : text_without_services(*now));
+  };
+  if (now->services->size > services_on_loop_max && background_.submit([now] { return metrics_text(*now); }, respond))
+    return;
+  // If the background is full, write them here: a busy node must still show its metrics.
+  std::string text;
+  const bool has_fitted = background_.run_on_loop([&] { text = metrics_text(*now); });
+  done(has_fitted ? std::move(text) : text_without_services(*now));
 }
 
 }  // namespace muster::app

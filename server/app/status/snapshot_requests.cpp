@@ -18,8 +18,7 @@ void SnapshotRequests::encode(const core::Caller& caller, const api::v1::Snapsho
     return done(problem);
   }
   const core::WallMs now_ms = registry_.wall_ms();
-  const auto bytes = std::make_shared<std::optional<std::string>>();
-  auto job = [bytes, snapshot = registry_.snapshot(), retirements = retirements_.list(now_ms),
+  auto job = [snapshot = registry_.snapshot(), retirements = retirements_.list(now_ms),
               live_bytes = registry_.gauges().instance_bytes] {
     // A buffer that grows needs up to three times its size, which a node near its memory limit does not have.
     std::size_t size = live_bytes;
@@ -27,14 +26,15 @@ void SnapshotRequests::encode(const core::Caller& caller, const api::v1::Snapsho
     store::SnapshotBytes output;
     output.reserve(size);
     write_saved_state(snapshot, output, retirements);
-    *bytes = std::move(output).finish();
+    return std::move(output).finish();
   };
-  const auto respond = [bytes, done] {
-    if (!*bytes) return done(api::v1::not_encoded_problem());
-    done(api::SharedBytes{bytes, **bytes});
+  const auto respond = [done](std::optional<std::optional<std::string>> result) {
+    if (!result || !*result) return done(api::v1::not_encoded_problem());
+    const auto bytes = std::make_shared<const std::string>(std::move(**result));
+    done(api::SharedBytes{bytes, *bytes});
   };
   if (audit_) audit_->add_node_action("save_snapshot", "unchanged", caller, now_ms);
-  if (!background_.run(std::move(job), respond)) done(api::v1::busy_problem());
+  if (!background_.submit(std::move(job), respond)) done(api::v1::busy_problem());
 }
 
 }  // namespace muster::app

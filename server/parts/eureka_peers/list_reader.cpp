@@ -24,10 +24,10 @@ constexpr std::size_t instances_per_turn = 250;
 }  // namespace
 
 struct ListReader::List {
-  /// Runs in the background.
-  void read(const std::string& body, const api::eureka::Settings& settings) {
+  /// Runs in the background. Returns whether the body is a list.
+  bool read(const std::string& body, const api::eureka::Settings& settings) {
     const auto listed = muster::eureka::read_listed_instances(body);
-    if (!listed) return;
+    if (!listed) return false;
     for (const std::string_view json : *listed) {
       auto instance = api::eureka::read_listed_instance(json, settings);
       if (auto* const command = std::get_if<core::Register>(&instance))
@@ -35,11 +35,10 @@ struct ListReader::List {
       else if (unreadable++ == 0)
         first_problem = std::get<std::string>(instance).substr(0, problem_bytes_max);
     }
-    readable = true;
+    return true;
   }
 
   static constexpr std::size_t problem_bytes_max = 400;
-  bool readable = false;
   std::vector<core::Register> instances;
   std::size_t unreadable = 0;
   std::string first_problem;
@@ -75,11 +74,12 @@ void ListReader::on_response(http::Response response) {
   if (response.status != 200) return finish(Connection::problem_of(response));
   list_ = std::make_shared<List>();
   const auto body = std::make_shared<const std::string>(std::move(response.body));
-  const bool accepted = surroundings_.background.run(
-      [list = list_, body, settings = surroundings_.apis.eureka().settings()] { list->read(*body, settings); },
-      [this, alive = std::weak_ptr(alive_)] {
+  const bool accepted = surroundings_.background.submit(
+      [list = list_, body, settings = surroundings_.apis.eureka().settings()] { return list->read(*body, settings); },
+      [this, alive = std::weak_ptr(alive_)](std::optional<bool> is_list) {
         if (alive.expired()) return;
-        list_->readable ? take_some() : finish("its response is not a list of applications in JSON");
+        if (!is_list) return finish("this node lacks the memory to read its list");
+        *is_list ? take_some() : finish("its response is not a list of applications in JSON");
       });
   if (!accepted) finish("this node is too busy to read it");
 }

@@ -38,7 +38,7 @@ class NacosPart final : public Part {
   peer::Watchers watchers_of(const std::string& service) const;
 
   const Surroundings& surroundings_;
-  api::RecentPolls polls_;
+  api::RecentPolls polls_{surroundings_.registry.memory().shares};
   api::nacos::NacosApi api_;
   std::unique_ptr<net::PortPair> ports_;
 };

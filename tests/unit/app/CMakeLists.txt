@@ -10,7 +10,6 @@ muster_test_program(app_test TEST app_test LABELS unit threads slow
     events/event_ring_test.cpp
     memory/memory_test.cpp
     process/background_test.cpp
-    process/memory_keeper_test.cpp
     process/recent_maximum_test.cpp
     process/signals_test.cpp
     registry/registry_loop_test.cpp

@@ -51,7 +51,8 @@ std::uint64_t ReaderTable::key_of(const Request& request) const {
   for (const std::string_view header : {"User-Agent", "Accept", "Accept-Encoding", "DiscoveryIdentity-Id"})
     name.append(" ").append(request.header(header));
   const std::uint64_t key = std::hash<std::string>{}(name);
-  return sources_.size() < sources_max || sources_.contains(key) ? key : 0;
+  constexpr std::size_t source_bytes = sizeof(ReaderRecord) + 128;
+  return sources_.size() < shares_.table_rows(sources_max, source_bytes) || sources_.contains(key) ? key : 0;
 }
 
 void ReaderTable::forget_idle(core::Monotonic now) {

@@ -7,6 +7,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
+#include "server/api/common/api_memory.hpp"
 #include "server/api/eureka/readers/reader_record.hpp"
 #include "server/api/eureka/readers/short_deltas.hpp"
 #include "server/api/http/http.hpp"
@@ -43,9 +44,12 @@ struct FoundReader {
 /// Finds the record of a request: in its cookie, or else by its connection, or else by its source. Lives on the loop.
 class ReaderTable {
  public:
-  /// All further sources share one record.
+  /// All further sources share one record. A memory limit may allow fewer.
   static constexpr std::size_t sources_max = 100'000;
   static constexpr std::chrono::hours idle_max{2};
+
+  /// The shares must outlive this object.
+  explicit ReaderTable(const MemoryShares& shares) : shares_(shares) {}
 
   /// `unknown` is the record for a reader of which nothing is known. Creates Connection::eureka_reader.
   FoundReader find(const Request& request, const ClientKind& kind, const ReaderRecord& unknown, core::Now now);
@@ -56,6 +60,7 @@ class ReaderTable {
   std::uint64_t key_of(const Request& request) const;
   void forget_idle(core::Monotonic now);
 
+  const MemoryShares& shares_;
   boost::unordered_flat_map<std::uint64_t, std::shared_ptr<ReaderSource>> sources_;
   core::Monotonic next_sweep_ = core::Monotonic::min();
 };

@@ -78,7 +78,7 @@ class Readers {
   const Settings& settings_;
   std::mt19937_64& random_;
   const std::uint32_t node_;
-  ReaderTable table_;
+  ReaderTable table_{registry_.memory().shares};
   RepairBudget budget_{settings_};
   ShortDeltas short_deltas_;
   std::array<std::size_t, segment_forms> bytes_per_instance_{};  ///< in the last full list of each form, or 0

@@ -35,16 +35,38 @@ TEST_CASE("the cache forgets idle lists and those beyond its limit, but none tha
   };
   read("awaited", api::EncodingCost::max());
   for (int key = 0; key < 100; ++key) read(std::to_string(key), {});
-  CHECK(cache.bytes() <= api::ListCache::limit_min + megabyte);
+  CHECK(cache.bytes() <= api::ApiMemory::cache_bytes_min + megabyte);
   registry.advance(std::chrono::seconds(59));
   CHECK(cache.at("99")->find({}));
   registry.advance(std::chrono::seconds(3));
   CHECK(cache.bytes() / megabyte == 1);
-  CHECK(cache.take_has_freed());
+  CHECK(registry.memory().cache_bytes() == cache.bytes());
   background.run_next();
   CHECK(answers == 101);
   registry.advance(std::chrono::seconds(62));
   CHECK(cache.bytes() == 0);
+}
+
+TEST_CASE("the caches of all APIs share one budget, and a flood of one leaves the others their part") {
+  constexpr std::size_t list_bytes = 100'000;
+  NodeRegistry registry;
+  HeldBackground background;
+  registry.memory().shares.cache_bytes = 60 * list_bytes;
+  api::ListCache quiet(registry, background), first(registry, background), second(registry, background);
+  const auto fill = [](api::ListCache& cache, int lists) {
+    const auto encode = [](const api::ListPtr&) {
+      return std::make_shared<const api::EncodedList>(api::EncodedList{list_bytes});
+    };
+    const auto cheap = [&] { return api::Encoding{{}, encode}; };
+    for (int key = 0; key < lists; ++key) cache.at(std::to_string(key))->read({}, cheap, [](const api::ListResult&) {});
+  };
+  fill(quiet, 10);
+  fill(first, 200);
+  CHECK(first.bytes() > 45 * list_bytes);
+  fill(second, 200);
+  CHECK(second.bytes() > 20 * list_bytes);
+  CHECK(registry.memory().cache_bytes() <= 61 * list_bytes);
+  CHECK(quiet.at("0")->find({}));
 }
 
 TEST_CASE("a full cache keeps a list until its watcher has got it, and does not encode it again without a change") {

@@ -83,7 +83,8 @@ TEST_CASE("beyond the limit, watchers are only counted, and long names of client
 
 TEST_CASE("the memory of polls has a limit, and makes room as they get old") {
   using api::RecentPolls;
-  RecentPolls polls;
+  api::MemoryShares shares;
+  RecentPolls polls(shares);
   core::Now now{1s, 1};
   for (std::size_t i = 0; i <= RecentPolls::polls_max; ++i) polls.note(std::to_string(i), {}, 0s, now);
   CHECK(polls.size() == RecentPolls::polls_max);
@@ -91,5 +92,11 @@ TEST_CASE("the memory of polls has a limit, and makes room as they get old") {
   now.monotonic += 2 * RecentPolls::memory;
   for (int i = 0; i < 10; ++i) polls.note("orders", {}, 0s, now);
   CHECK(polls.size() < RecentPolls::polls_max - 10);
+
+  shares.table_bytes = 10'000;
+  RecentPolls few(shares);
+  for (int i = 0; i < 100; ++i) few.note(std::to_string(i) + std::string(200, 'x'), {}, 0s, now);
+  CHECK(few.size() < 25);
+  CHECK(few.overflows(now.monotonic));
   CHECK_FALSE(polls.overflows(now.monotonic));
 }

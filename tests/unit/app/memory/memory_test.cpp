@@ -38,7 +38,7 @@ struct System {
                                      "total_rss " + std::to_string(used - 5) + "\ntotal_shmem 5\n");
   }
   std::pair<std::size_t, std::size_t> read() const {
-    const MemoryUse use = Cgroup(root.path).read().value_or(MemoryUse{1, 1});
+    const MemoryUse use = Cgroup(root.path).read().use;
     return {use.limit, use.used};
   }
 
@@ -46,7 +46,7 @@ struct System {
 };
 using Use = std::pair<std::size_t, std::size_t>;
 
-TEST_CASE("in cgroups of version 2, the smallest limit counts with the use of its group") {
+TEST_CASE("in cgroups of version 2, the limit with the least room counts") {
   const System system(version_2_mount, "0::/pod/node:1\n");
   system.group_2("cg/pod/node:1", "max", 100);
   CHECK(system.read() == Use{0, 0});
@@ -56,6 +56,8 @@ TEST_CASE("in cgroups of version 2, the smallest limit counts with the use of it
   CHECK(system.read() == Use{5000, 300});
   system.put("cg/pod/node:1/memory.high", "4000\n");
   CHECK(system.read() == Use{4000, 100});
+  system.group_2("cg/pod", "5000", 4500);
+  CHECK(system.read() == Use{5000, 4500});
 }
 
 TEST_CASE("the memory controller of version 1 is found beside a mount of version 2") {
@@ -68,6 +70,56 @@ TEST_CASE("the memory controller of version 1 is found beside a mount of version
   CHECK(system.read() == Use{5000, 100});
   system.group_1("v1/a", "5000", 300);
   CHECK(system.read() == Use{5000, 300});
+  system.group_1("v1/a", "8000", 300);
+  system.group_1("v1", "9000", 8500);
+  CHECK(system.read() == Use{9000, 8500});
+}
+
+TEST_CASE("a limit that cannot be read is reported, and the others still count") {
+  const System system(version_2_mount, "0::/pod/node\n");
+  const auto problem = [&] { return Cgroup(system.root.path).read().problem; };
+  CHECK_THAT(problem(), Catch::Contains("cg/pod/node/memory.max: No such file"));
+  system.group_2("cg/pod/node", "5000", 100);
+  CHECK(problem().empty());
+  system.group_2("cg/pod", "much", 100);
+  CHECK_THAT(problem(), Catch::Contains("cg/pod/memory.max: its content is not understood"));
+  CHECK(system.read() == Use{5000, 100});
+  system.put("proc/self/mountinfo", "");
+  CHECK_THAT(problem(), Catch::Contains("is not mounted"));
+}
+
+TEST_CASE("a node that is alone under its limit is exhausted from 90 % until it uses less than 85 %") {
+  MemoryPlan plan;
+  const auto is_exhausted_at = [&](std::size_t percent) {
+    plan = plan.after({1000 * mib, (100 - percent) * 10 * mib, percent * 10 * mib}, 0, {});
+    return plan.is_exhausted;
+  };
+  CHECK_FALSE(is_exhausted_at(89));
+  CHECK(is_exhausted_at(91));
+  CHECK(is_exhausted_at(86));
+  CHECK_FALSE(is_exhausted_at(84));
+}
+
+TEST_CASE("a node divides what its neighbours leave, and forgets no removal because of them") {
+  const EndedBytes ended{.archive = 40 * mib};
+  const MemoryPlan shared = MemoryPlan{}.after({2048 * mib, 150 * mib, 50 * mib}, 0, ended);
+  CHECK_FALSE(shared.is_exhausted);
+  CHECK(shared.registry_bytes({}) == 50 * mib);
+  CHECK(shared.api_shares({}).cache_bytes == 50 * mib);
+  CHECK(shared.after({2048 * mib, 140 * mib, 50 * mib}, 0, {}) == shared);
+  const MemoryPlan crowded = shared.after({2048 * mib, 10 * mib, 50 * mib}, 0, ended);
+  CHECK(crowded.is_exhausted);
+  CHECK(crowded.core_limits({}).archive_bytes / mib == 40);
+}
+
+TEST_CASE("memory is returned to the system when a quarter of a large part is gone") {
+  SizePeak peak;
+  CHECK_FALSE(peak.fell_to(100 * mib));
+  CHECK_FALSE(peak.fell_to(80 * mib));
+  CHECK(peak.fell_to(70 * mib));
+  CHECK_FALSE(peak.fell_to(60 * mib));
+  CHECK(peak.fell_to(mib / 2));
+  CHECK_FALSE(peak.fell_to(0));
 }
 
 TEST_CASE("a container that sees only its own cgroup finds its limit") {
@@ -95,7 +147,7 @@ TEST_CASE("the watch follows the limit and the use, and keeps its plan while it 
   int plans = 0;
   std::size_t connections = 2000;
   watch.start([&] { return connections; }, [&] { ++plans; });
-  CHECK(watch.plan() == MemoryPlan{limit, false});
+  CHECK(watch.plan() == MemoryPlan{limit});
   CHECK(watch.used() == 10 * gib);
   CHECK(watch.has_room(84 * gib));
   CHECK_FALSE(watch.has_room(86 * gib));
@@ -105,20 +157,21 @@ TEST_CASE("the watch follows the limit and the use, and keeps its plan while it 
     watch.check();
     return !watch.faults().empty();
   };
-  CHECK_FALSE(is_full_at(89));
-  CHECK(is_full_at(91));
+  CHECK_FALSE(is_full_at(99));  // of other processes, which leave a gibibyte
+  CHECK(is_full_at(101));
   connections = 1500;
-  CHECK(is_full_at(86));
+  CHECK(is_full_at(101));
   CHECK(watch.plan().connections == 2062);
-  CHECK_FALSE(is_full_at(84));
+  CHECK_FALSE(is_full_at(10));
   CHECK(watch.plan().connections == SIZE_MAX);
-  CHECK(plans == 3);
+  CHECK(plans >= 4);
 
   settings.refuse_growth = false;
-  CHECK_FALSE(is_full_at(99));
+  CHECK_FALSE(is_full_at(101));
   CHECK(watch.has_room(limit));
   CHECK(watch.plan().core_limits(settings) == core::MemoryLimits{});
 
+  is_full_at(10);
   std::filesystem::remove(system.root / "cg/memory.stat");
   watch.check();
   CHECK(watch.plan().limit == limit);
