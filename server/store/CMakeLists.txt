@@ -5,12 +5,14 @@ add_library(muster_store STATIC
   database.cpp
   empty_mark.cpp
   file.cpp
+  read_errors.cpp
   restore.cpp
   snapshot_bytes.cpp
   snapshot_directory.cpp
   snapshot_format.cpp
   snapshot_read.cpp
   snapshot_write.cpp
+  sqlite_errors.cpp
 )
 target_link_libraries(muster_store PUBLIC muster_core PRIVATE PkgConfig::sqlite PkgConfig::xxhash)
 muster_batches(muster_store)

@@ -11,6 +11,7 @@
 
 #include "proto/model/version.hpp"
 #include "server/store/damaged_files.hpp"
+#include "server/store/read_errors.hpp"
 #include "server/store/snapshot_format.hpp"
 
 namespace muster::store {
@@ -44,28 +45,21 @@ ClockMark::ClockMark(const std::string& directory) : directory_(directory), path
 ClockMark::Reading ClockMark::read() {
   was_read_ = true;
   Reading reading;
-  const FileDescriptor file(::open(path_.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-  if (!file.is_open()) {
-    if (errno != ENOENT) reading.problem = failure(path_, "read", errno);
+  const FileContent file =
+      read_patiently(path_, 2 * digits + 3);  // one byte more than a mark, to detect appended bytes
+  if (file.error != 0) {
+    if (file.error != ENOENT) reading.problem = failure(path_, "read", file.error);
     return reading;
   }
-  std::string text(2 * digits + 3, '\0');  // one byte more than a mark, to detect appended bytes
-  const std::ptrdiff_t size = read_up_to(file, text.data(), text.size());
-  if (size < 0) {
-    reading.problem = failure(path_, "read", errno);
-    return reading;
-  }
-  text.resize(static_cast<std::size_t>(size));
-  reading.value = decode(text);
+  reading.value = decode(file.text);
   if (reading.value && *reading.value >= model::clock_max) {
     reading.value.reset();
     reading.problem =
         path_ + ": is beyond all possible clocks, probably because the clock of a peer was wrong; it will be replaced";
   } else if (reading.value) {
     durable_ = reading.value;
-    struct stat status = {};
-    if (::fstat(file.get(), &status) == 0)
-      reading.written_wall_ms = std::int64_t{status.st_mtim.tv_sec} * 1000 + status.st_mtim.tv_nsec / 1'000'000;
+    const struct stat& status = file.status;
+    reading.written_wall_ms = std::int64_t{status.st_mtim.tv_sec} * 1000 + status.st_mtim.tv_nsec / 1'000'000;
   } else {
     reading.problem = path_ + ": is damaged; it will be replaced";
     ::rename(path_.c_str(), unused_damaged_path(path_).c_str());

@@ -3,9 +3,11 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 
 #include "server/store/file.hpp"
+#include "server/store/read_errors.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::store {
@@ -18,7 +20,8 @@ std::string recovery_mark_of(const std::filesystem::path& path) {
 
 bool is_name_taken(const std::string& path) {
   struct stat status {};
-  return ::lstat(path.c_str(), &status) == 0;
+  try_patiently([&] { return ::lstat(path.c_str(), &status) == 0 || !is_read_error(errno); });
+  return status.st_mode != 0;
 }
 
 std::string numbered_damaged_path(const std::string& path, std::size_t earlier) {
@@ -46,6 +49,7 @@ std::vector<std::string> unrecovered_files(const std::string& data_directory) {
     for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
          entry.increment(error)) {
       const std::string name = entry->path().filename();
+      if (name == "durable.db-commits.unreadable") continue;  // the database itself was sound
       const bool has_records = name.starts_with("snapshot-") || name.starts_with("durable.db");
       const bool is_set_aside = name.find(".damaged") != std::string::npos || name.ends_with(".unreadable");
       if (has_records && is_set_aside && !is_name_taken(recovery_mark_of(entry->path()))) out.push_back(entry->path());

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cerrno>
 #include <charconv>
 #include <cstdio>
@@ -21,6 +20,7 @@
 
 #include "server/store/damaged_files.hpp"
 #include "server/store/database.hpp"
+#include "server/store/read_errors.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::store {
@@ -35,27 +35,14 @@ constexpr std::uint64_t boot_max = std::uint64_t{1} << 62;
 }
 
 [[noreturn]] void refuse_with_errno(const std::string& path, const char* action, int error) {
-  refuse_directory(
-      path, std::string("cannot be ") + action + ": " + std::strerror(error) +
-                "; free space there, check the rights of the user that musterd runs as, or give another directory");
+  throw std::runtime_error("data_dir: " + failure(path, action, error) + ", or give another directory");
 }
 
-struct SmallFile {
-  bool exists = false;
-  std::string text;
-  std::string problem;  ///< why it could not be read
-};
-
-SmallFile read_small(const std::string& path) {
-  // With O_NONBLOCK, the start does not block if the file is a FIFO.
-  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-  if (file.get() < 0 && errno == ENOENT) return {};
-  char buffer[64];
-  const ssize_t size = file.get() < 0 ? -1 : ::read(file.get(), buffer, sizeof buffer);
-  if (size < 0) return {.exists = true, .text = {}, .problem = std::strerror(errno)};
-  std::string text(buffer, static_cast<std::size_t>(size));
-  while (!text.empty() && text.back() == '\n') text.pop_back();
-  return {.exists = true, .text = std::move(text), .problem = {}};
+FileContent read_small(const std::string& path) {
+  constexpr std::size_t bytes_max = 64;
+  FileContent file = read_patiently(path, bytes_max);
+  while (file.text.ends_with('\n')) file.text.pop_back();
+  return file;
 }
 
 /// After a crash at any moment, the file has either the old or the new content.
@@ -114,17 +101,6 @@ std::vector<std::string> needed_paths(const std::string& path) {
   return needed;
 }
 
-/// For a command that an operator may paste.
-std::string as_shell_word(const std::string& path) {
-  const auto is_plain = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '/' || c == '.' || c == '_' || c == '-';
-  };
-  if (std::ranges::all_of(path, is_plain)) return path;
-  std::string word = "'";
-  for (const char c : path) word += c == '\'' ? std::string(R"('"'"')") : std::string(1, c);
-  return word + "'";
-}
-
 /// A running node checks this too. It must not open its database, since closing any descriptor of a file ends all POSIX
 /// locks that the process has on it, also SQLite's.
 int read_error(const std::string& path, const std::string& data_directory) {
@@ -160,6 +136,13 @@ model::Origin passing_identity(core::WallMs wall_ms) {
 std::string DataDirectory::problem_of(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code ignored;
+  int unread = 0;
+  const bool is_reachable = try_patiently([&] {
+    struct stat status {};
+    unread = ::stat(path.c_str(), &status) == 0 ? 0 : errno;
+    return unread == EACCES || unread == ENAMETOOLONG || !is_read_error(unread);
+  });
+  if (!is_reachable) return "data_dir: " + failure(path, "read", unread);
   fs::path existing = fs::absolute(path, ignored);
   const bool is_new = !fs::is_directory(existing, ignored);
   while (existing.has_relative_path() && !fs::exists(fs::symlink_status(existing, ignored)))
@@ -182,13 +165,22 @@ std::string DataDirectory::problem_of(const std::string& path) {
 }
 
 DataDirectory::DataDirectory(std::string path) : path_(std::move(path)), lock_(open_lock()) {
-  if (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0)
-    refuse_directory(path_, "another musterd uses it; give each node its own directory");
+  int lock_error = 0;
+  try_patiently([&] {
+    lock_error = ::flock(lock_.get(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
+    return lock_error == 0 || lock_error == EWOULDBLOCK;
+  });
+  if (lock_error == EWOULDBLOCK) refuse_directory(path_, "another musterd uses it; give each node its own directory");
+  if (lock_error != 0) refuse_with_errno(path_ + "/lock", "locked", lock_error);
   drop_unfinished();
   std::error_code error;
   // A rename replaces this file later, and would fail if it were a directory.
   if (std::filesystem::is_directory(path_ + "/clock", error)) set_aside("clock", "it is a directory");
-  if (const SmallFile clock = read_small(path_ + "/clock"); !clock.problem.empty()) set_aside("clock", clock.problem);
+  // The mark matters only if the wall clock has gone back, so the node starts without it.
+  if (const std::string clock = path_ + "/clock"; const int unread = read_small(clock).error) {
+    if (is_read_error(unread) && ::rename(clock.c_str(), (clock + ".unreadable").c_str()) == 0)
+      warnings_.push_back("data_dir: " + failure(clock, "read", unread) + "; it is kept as " + clock + ".unreadable");
+  }
 }
 
 /// Creates the directory if necessary, and opens its lock file.
@@ -198,7 +190,11 @@ FileDescriptor DataDirectory::open_lock() {
   if (error) refuse_directory(path_, "cannot be created: " + error.message());
   const std::string path = path_ + "/lock";
   if (std::filesystem::is_directory(path, error)) set_aside("lock", "it is a directory");
-  int descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  int descriptor = -1;
+  try_patiently([&] {
+    descriptor = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+    return descriptor >= 0 || errno == EACCES || !is_read_error(errno);
+  });
   // The file belongs to another user, whose musterd may still run here. Read access is enough to lock the file.
   if (descriptor < 0 && errno == EACCES) {
     descriptor = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
@@ -224,11 +220,14 @@ void DataDirectory::set_aside(const std::string& name, const std::string& reason
 
 /// Returns 0 if the file does not exist or is damaged.
 std::uint64_t DataDirectory::read_number(const std::string& name, std::size_t length, int base) {
-  const SmallFile file = read_small(path_ + "/" + name);
-  if (!file.exists) return 0;
+  const FileContent file = read_small(path_ + "/" + name);
+  if (file.error == ENOENT) return 0;
+  if (is_read_error(file.error))
+    throw std::runtime_error("data_dir: " + unreadable_text(path_ + "/" + name, file.error,
+                                                            "the node then gets a new id, and keeps its instances"));
   const auto number = length == 0 || file.text.size() == length ? parse_number(file.text, base) : std::nullopt;
   if (number.value_or(0) != 0) return *number;
-  std::string reason = file.problem;
+  std::string reason = file.error != 0 ? std::generic_category().message(file.error) : "";
   if (reason.empty()) reason = file.text.empty() ? "it is empty" : "it does not contain a valid number";
   set_aside(name, reason);
   return 0;

@@ -16,11 +16,11 @@ namespace muster::store {
 ///
 /// A file that is damaged, for example by a power failure, is renamed to `NAME.damaged`. If the id or the boot number
 /// is lost, the node starts with a new id. With the old id it might reuse a boot number, and other nodes would confuse
-/// old and new writes.
+/// old and new writes. If one of those two files cannot be read, the start is refused.
 class DataDirectory {
  public:
   /// Returns why a node cannot use the directory, or an empty text. Writes nothing, and ignores the lock, so it can run
-  /// beside the node. Call it before the constructor, which takes a file that it may not read for a damaged one.
+  /// beside the node. Call it before the constructor, since it has better advice about rights.
   static std::string problem_of(const std::string& path);
 
   /// Creates the directory if necessary. Throws std::runtime_error with a sentence that explains what to do.

@@ -6,14 +6,16 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <charconv>
 #include <cstdint>
 #include <filesystem>
-#include <fstream>
 #include <optional>
+#include <stdexcept>
 #include <vector>
 
 #include "proto/model/hex.hpp"
 #include "server/store/damaged_files.hpp"
+#include "server/store/read_errors.hpp"
 #include "server/store/snapshot_directory.hpp"
 #include "server/store/snapshot_format.hpp"
 #include "server/store/sqlite.hpp"
@@ -53,21 +55,30 @@ std::int64_t number_from(const sqlite::Connection& connection, const char* sql) 
   return query.next() ? query.number(0) : 0;
 }
 
-std::uintmax_t size_of_file(const std::string& path) {
-  std::error_code missing;
-  const std::uintmax_t size = std::filesystem::file_size(path, missing);
-  return missing ? 0 : size;
+/// Ends one attempt to read. Its text is that of DatabaseReading::inaccessible.
+struct Inaccessible : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+[[noreturn]] void fail_to_read(const std::string& path, int error) {
+  throw Inaccessible(
+      unreadable_text(path, error, "the writes since the last snapshot are then lost, unless a peer has them"));
 }
 
-/// The file is created and synced after the tables, and before the first commit. -1 if it is missing or unreadable.
-std::int64_t counted_commits(const std::string& path) {
-  std::int64_t count = 0;
-  return std::ifstream(path) >> count ? count : -1;
+bool has_content(const std::string& path) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0 && is_read_error(errno)) fail_to_read(path, errno);
+  return S_ISREG(status.st_mode) && status.st_size > 0;
 }
 
 bool write_count(const FileDescriptor& file, std::int64_t commits) {
   const std::string count = std::to_string(commits) + '\n';
   return ::pwrite(file.get(), count.data(), count.size(), 0) == std::ssize(count);
+}
+
+bool is_error_of_system(const sqlite::Error& error) {
+  return error.code == SQLITE_IOERR || error.code == SQLITE_BUSY || error.code == SQLITE_NOMEM ||
+         error.code == SQLITE_CANTOPEN || error.code == SQLITE_PERM || error.code == SQLITE_PROTOCOL;
 }
 
 /// A damaged page ends a pass over the table. A second pass from the other end finds the rows behind it.
@@ -83,6 +94,7 @@ void read_rows(const sqlite::Connection& connection, const RowSink& take, Databa
       }
       return;
     } catch (const sqlite::Error& error) {
+      if (is_error_of_system(error)) throw;
       out.damage = error.what();
     }
   }
@@ -116,23 +128,75 @@ int checkpoint_if_due(void* /*context*/, sqlite3* connection, const char* name, 
   return wal_pages < checkpoint_pages ? SQLITE_OK : sqlite3_wal_checkpoint(connection, name);
 }
 
+/// 0 if the file is missing, or if the system does not tell.
 ino_t inode_of(const std::string& path) {
   struct stat status {};
-  return ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+  try_patiently([&] { return ::stat(path.c_str(), &status) == 0 || !is_read_error(errno); });
+  return status.st_ino;
+}
+
+/// Returns what read_content() does. Throws Inaccessible if the system has failed, whatever SQLite has made of that.
+std::int64_t read_files(const std::string& path, const RowSink& take, DatabaseReading& out) {
+  sqlite::take_file_error();
+  std::int64_t commits = -1;
+  std::optional<sqlite::Error> failed;
+  try {
+    commits = read_content(open_for_reading(path, has_content(path + "-wal")), take, out);
+  } catch (const sqlite::Error& error) {
+    failed = error;
+  }
+  const sqlite::FileError noted = sqlite::take_file_error();
+  if (noted.is_of_lock) throw Inaccessible(failure(path, "locked", noted.error));
+  if (noted.error != 0) fail_to_read(noted.is_of_wal ? path + "-wal" : path, noted.error);
+  if (!failed) return commits;
+  if (failed->code == SQLITE_BUSY) throw Inaccessible(path + ": another program has it open; end that program");
+  if (failed->code == SQLITE_NOMEM) fail_to_read(path, ENOMEM);
+  if (is_error_of_system(*failed)) fail_to_read(path, failed->system_error != 0 ? failed->system_error : EIO);
+  out.damage = failed->what();
+  return commits;
 }
 
 /// The sound rows of a file that was set aside count until its successor has them.
 void add_rows_of_damaged(const std::string& path, const RowSink& take) {
   std::string newest;
   for (const std::string& file : damaged_paths(path))
-    if (size_of_file(file) > 0) newest = file;
-  if (newest.empty()) return;
-  DatabaseReading damaged;
-  try {
-    read_rows(open_for_reading(newest, size_of_file(newest + "-wal") > 0), take, damaged);
-  } catch (const sqlite::Error&) {
-    return;  // its damage was reported when it was found
+    if (has_content(file)) newest = file;
+  DatabaseReading damaged;  // that was reported when it was found
+  if (!newest.empty()) read_files(newest, take, damaged);
+}
+
+/// The file of the count is created and synced after the tables, and before the first commit.
+void compare_with_count(const std::string& counter, std::int64_t commits, DatabaseReading& out) {
+  constexpr std::size_t count_bytes_max = 32;
+  const FileContent file = read_patiently(counter, count_bytes_max);
+  if (is_read_error(file.error) && commits >= 0) {
+    out.warning = failure(counter, "read", file.error) + ". It has no records, so it is written anew";
+    ::rename(counter.c_str(), (counter + ".unreadable").c_str());
+    write_count(create_file(counter), commits);
+    return;
   }
+  std::int64_t counted = -1;
+  std::from_chars(file.text.data(), file.text.data() + file.text.size(), counted);
+  if (commits < counted || (commits < 0 && inode_of(counter) != 0))
+    out.damage = "some of its writes are missing";
+  else if (commits > 0 && counted < 0)
+    out.damage = "the count of its writes is lost, so some may be missing";
+}
+
+DatabaseReading read_database_once(const DatabaseFiles& files, const RowSink& take) {
+  DatabaseReading out;
+  try {
+    const bool exists = has_content(files.database);
+    const std::int64_t commits = exists ? read_files(files.database, take, out) : -1;
+    if (!exists && has_content(files.wal)) out.damage = "some of its writes are missing";
+    if (!out.damage) compare_with_count(files.commits, commits, out);
+    if (!out.damage && commits <= 0) add_rows_of_damaged(files.database, take);
+  } catch (const Inaccessible& error) {
+    out.damage.reset();
+    out.inaccessible = error.what();
+  }
+  if (out.damage) out.damage = files.database + ": is damaged: " + *out.damage;
+  return out;
 }
 
 }  // namespace
@@ -144,26 +208,11 @@ DatabaseFiles database_files(const std::string& data_directory) {
 }
 
 DatabaseReading read_database(const std::string& data_directory, const RowSink& take) {
-  const auto [path, wal, counter] = database_files(data_directory);
   DatabaseReading out;
-  try {
-    const bool has_wal = size_of_file(wal) > 0, exists = size_of_file(path) > 0;
-    const std::int64_t commits = exists ? read_content(open_for_reading(path, has_wal), take, out) : -1;
-    const std::int64_t counted = counted_commits(counter);
-    const bool lacks_tables = commits < 0 && (inode_of(counter) != 0 || (has_wal && !exists));
-    if (!out.damage && (commits < counted || lacks_tables)) out.damage = "some of its writes are missing";
-    if (!out.damage && commits > 0 && counted < 0)
-      out.damage = "the count of its writes is lost, so some may be missing";
-    if (!out.damage && commits <= 0) add_rows_of_damaged(path, take);
-  } catch (const sqlite::Error& error) {
-    if (error.code == SQLITE_BUSY)
-      out.inaccessible = path + ": another program has it open; end that program";
-    else if (error.code == SQLITE_NOMEM || error.code == SQLITE_CANTOPEN)
-      out.inaccessible = path + ": cannot be read: " + error.what();
-    else
-      out.damage = error.what();
-  }
-  if (out.damage) out.damage = path + ": is damaged: " + *out.damage;
+  try_patiently([&] {
+    out = read_database_once(database_files(data_directory), take);
+    return !out.inaccessible;
+  });
   return out;
 }
 
@@ -193,7 +242,7 @@ Problem Database::put(std::size_t count, const std::function<Row(std::size_t)>& 
 }
 
 Problem Database::erase_if(const std::function<bool(const model::Key&, std::string_view)>& is_obsolete) {
-  if (size_of_file(files_.database) == 0) return std::nullopt;
+  if (std::error_code error; std::filesystem::is_empty(files_.database, error) || error) return std::nullopt;
   return transact([&] {
     std::vector<std::int64_t> obsolete;
     for (sqlite::Statement query(open_->connection, "SELECT service, id, record, rowid FROM records"); query.next();)
@@ -266,7 +315,15 @@ Problem Database::transact(const std::function<void()>& write) {
     open_->connection.execute("COMMIT");
   } catch (const sqlite::Error& error) {
     open_.reset();
-    if (error.code == SQLITE_CORRUPT || error.code == SQLITE_NOTADB) is_damaged_ = found_damage_ = true;
+    // A page that stays unreadable would stop all writes. The node has the records in memory, so a new file is better.
+    constexpr int failed_reads_max = 5;
+    const sqlite::FileError noted = sqlite::take_file_error();
+    if (noted.is_of_lock) return failure(files_.database, "locked", noted.error);
+    if (error.code == SQLITE_CORRUPT || error.code == SQLITE_NOTADB) {
+      if (noted.error == 0 || ++failed_reads_ >= failed_reads_max) is_damaged_ = found_damage_ = true;
+      if (noted.error != 0) return failure(files_.database, "read", noted.error);
+    }
+    if (noted.error != 0) return failure(noted.is_of_wal ? files_.wal : files_.database, "written", noted.error);
     if (error.code == SQLITE_FULL) return failure(files_.database, "written", ENOSPC);
     if (error.code == SQLITE_IOERR && error.system_error != 0)
       return failure(files_.database, "written", error.system_error);
@@ -275,6 +332,7 @@ Problem Database::transact(const std::function<void()>& write) {
     open_.reset();  // ends the transaction
     throw;
   }
+  failed_reads_ = 0;
   synced_commits_ = open_->commits;
   write_count(open_->counter, synced_commits_);
   return std::nullopt;

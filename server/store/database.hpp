@@ -34,12 +34,14 @@ DatabaseFiles database_files(const std::string& data_directory);
 struct DatabaseReading {
   Problem damage;
   Problem inaccessible;  ///< the files may be sound, but this process cannot use them
+  Problem warning;       ///< no record is affected
 };
 
 using RowSink = std::function<void(const Row&)>;
 
 /// Passes on one row at a time, since all together may not fit into memory. After damage, these are the rows that can
-/// still be read. Changes no content, and works on a full disk. It is normal if there is no database.
+/// still be read. After an error of the system it starts over, so a row may come twice. Changes no record, and works on
+/// a full disk. It is normal if there is no database.
 DatabaseReading read_database(const std::string& data_directory, const RowSink& take);
 
 /// Opens or creates the database at the first write, and again after each failure. Use it on one thread at a time.
@@ -68,6 +70,7 @@ class Database {
   const DatabaseFiles files_;
   bool is_damaged_;
   bool found_damage_ = false;
+  int failed_reads_ = 0;             ///< transactions in a row
   std::int64_t synced_commits_ = 0;  ///< the files must have these when they are opened again
   std::unique_ptr<Open> open_;
 };

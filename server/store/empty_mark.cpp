@@ -1,11 +1,11 @@
 #include "server/store/empty_mark.hpp"
 
 #include <cerrno>
-#include <filesystem>
-#include <fstream>
-#include <system_error>
+#include <cstdint>
+#include <sstream>
 
 #include "proto/model/version.hpp"
+#include "server/store/read_errors.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::store {
@@ -22,9 +22,9 @@ std::string empty_mark_path(const std::string& data_directory) {
 }  // namespace
 
 std::optional<EmptyMark> read_empty_mark(const std::string& data_directory) {
-  const std::string path = empty_mark_path(data_directory);
-  if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) return std::nullopt;
-  std::ifstream file(path);
+  const FileContent content = read_patiently(empty_mark_path(data_directory), SIZE_MAX);
+  if (!is_read_error(content.error) && !S_ISREG(content.status.st_mode)) return std::nullopt;
+  std::istringstream file(content.text);
   std::string first;
   file >> first;
   EmptyMark mark{.has_evidence = first != without_evidence};

@@ -18,7 +18,7 @@ struct EmptyMark {
   bool operator==(const EmptyMark&) const = default;
 };
 
-/// Returns none if there is no mark. One that cannot be understood has evidence, so that damage ends no wait.
+/// Returns none if there is no mark. One that cannot be read or understood has evidence, so that damage ends no wait.
 std::optional<EmptyMark> read_empty_mark(const std::string& data_directory);
 
 /// Replaces the mark durably, or removes it.

@@ -20,13 +20,24 @@ const char* advice(int error) {
       return "free some space there or raise the limit";
     case EACCES:
     case EPERM:
-    case EROFS:
       return "let the user that runs musterd read and write there";
     case ENOENT:
     case ENOTDIR:
       return "make the directory again";
     case EIO:
       return "check the disk";
+    case EROFS:
+      return "mount the volume for writing";
+    case ESTALE:
+    case ENOTCONN:
+    case ETIMEDOUT:
+      return "check the server of the volume, and mount it again";
+    case ENOLCK:
+    case ENOSYS:
+    case EOPNOTSUPP:
+      return "use a volume that supports this; for locks, NFS needs its lock service";
+    case ENOMEM:
+      return "give the node more memory";
     case EMFILE:
     case ENFILE:
       return "raise the limit of open files";

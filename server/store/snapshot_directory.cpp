@@ -12,6 +12,8 @@
 #include <string_view>
 #include <system_error>
 
+#include "server/store/read_errors.hpp"
+
 namespace muster::store {
 namespace {
 
@@ -45,12 +47,14 @@ SnapshotListing list_snapshots(const std::string& directory) {
   std::error_code error;
   std::filesystem::directory_iterator entry(directory, error);
   while (!error && entry != std::filesystem::directory_iterator()) {
-    std::error_code gone;
-    if (entry->symlink_status(gone).type() == std::filesystem::file_type::regular)
-      add_name(listing, entry->path().filename().string());
+    const std::string name = entry->path().filename();
+    if (name.starts_with(prefix) && entry->symlink_status(error).type() == std::filesystem::file_type::regular)
+      add_name(listing, name);
+    if (is_read_error(error.value())) break;
     entry.increment(error);
   }
   if (error && error.value() != ENOENT) listing.problem = failure(directory, "read", error.value());
+  listing.is_incomplete = is_read_error(error.value());
   std::sort(listing.generations.begin(), listing.generations.end(), std::greater<>());
   std::sort(listing.damaged.begin(), listing.damaged.end(), std::greater<>());
   return listing;

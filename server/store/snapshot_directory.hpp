@@ -7,8 +7,8 @@
 #include "server/store/file.hpp"
 
 /// The names of snapshot files in a directory: `snapshot-000000000042` is generation 42,
-/// `snapshot-000000000042.damaged` was refused or had unusable records, `snapshot-000000000042.unreadable` met an
-/// error of the disk, and `snapshot.new` is being written. Other files are ignored.
+/// `snapshot-000000000042.damaged` was refused or had unusable records, `snapshot-000000000042.unreadable` was set
+/// aside after an error of the disk, and `snapshot.new` is being written. Other files are ignored.
 namespace muster::store {
 
 inline constexpr std::uint64_t generation_max = 999'999'999'999;
@@ -19,6 +19,7 @@ struct SnapshotListing {
   std::vector<std::uint64_t> damaged;      // newest first
   std::vector<std::uint64_t> unreadable;   // in any order
   Problem problem;                         // set if the directory cannot be read; a missing one counts as empty
+  bool is_incomplete = false;              // the problem may hide snapshots
 };
 
 SnapshotListing list_snapshots(const std::string& directory);

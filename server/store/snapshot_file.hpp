@@ -86,15 +86,15 @@ struct SnapshotReading {
   std::vector<std::string> refused;
   /// Set if the directory cannot be read.
   Problem problem;
-  /// A generation was skipped because the process lacks a right or a resource. The file itself may be sound.
+  /// The directory or a generation cannot be read, although it may be sound. No older one is delivered then.
   Problem inaccessible;
-  std::vector<std::string> unreadable;  ///< the files that an earlier start has set aside after an error of the disk
+  std::vector<std::string> unreadable;  ///< the files that were set aside after an error of the disk
 };
 
 /// Delivers the newest generation that is complete and that the sink accepts. A file is verified completely before its
 /// first chunk is delivered, and again during delivery. Memory is limited by chunk_bytes_max, whatever the file
-/// contains. A refused file is renamed to `*.damaged`, and never removed. A file that may not be opened
-/// is not renamed. One that fails to be read for another reason is kept for good, as `*.unreadable`. It is normal if
+/// contains. A refused file is renamed to `*.damaged`, and never removed. A file that cannot be read is
+/// tried again, and keeps its name. It is normal if
 /// there is no snapshot or no directory.
 SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink);
 

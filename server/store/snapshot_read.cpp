@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "server/store/damaged_files.hpp"
+#include "server/store/read_errors.hpp"
 #include "server/store/snapshot_directory.hpp"
 #include "server/store/snapshot_file.hpp"
 #include "server/store/snapshot_format.hpp"
@@ -28,8 +29,8 @@ class Pass {
   /// Verifies the file and delivers its chunks to `sink`. If `sink` is null, only verifies.
   Problem run(SnapshotSink* sink);
   std::uint64_t chunks() const { return count_; }
-  /// Whether the problem is an error of the system, which says nothing about the content.
-  bool read_failed() const { return read_failed_; }
+  /// The errno if the problem is an error of the system, which says nothing about the content. Otherwise 0.
+  int read_error() const { return read_error_; }
 
  private:
   Problem read(std::size_t size);
@@ -43,13 +44,13 @@ class Pass {
   std::string bytes_;  // the result of the last read()
   RunningChecksum checksum_;
   std::uint64_t count_ = 0;
-  bool read_failed_ = false;
+  int read_error_ = 0;
 };
 
 Problem Pass::run(SnapshotSink* sink) {
   if (left_ < snapshot_header_size + snapshot_trailer_size) return "is cut off";
-  read_failed_ = ::lseek(file_.get(), 0, SEEK_SET) != 0;
-  if (read_failed_) return "cannot be read: " + std::generic_category().message(errno);
+  read_error_ = ::lseek(file_.get(), 0, SEEK_SET) != 0 ? errno : 0;
+  if (read_error_ != 0) return "cannot be read: " + std::generic_category().message(errno);
   if (Problem problem = read(snapshot_header_size)) return problem;
   if (Problem problem = header_problem(bytes_)) return problem;
   checksum_.add(bytes_);
@@ -84,8 +85,8 @@ Problem Pass::read(std::size_t size) {
     bytes_.append(ahead_, 0, ahead_used_);
     missing -= ahead_used_;
   }
-  read_failed_ = count < 0;
-  if (read_failed_) return "cannot be read: " + std::generic_category().message(errno) + "; check the disk";
+  read_error_ = count < 0 ? errno : 0;
+  if (read_error_ != 0) return "cannot be read: " + std::generic_category().message(errno) + "; check the disk";
   if (missing > 0) return "became shorter while it was read";
   left_ -= size;
   return std::nullopt;
@@ -126,12 +127,10 @@ std::string put_aside(const std::string& directory, std::uint64_t generation) {
   return "it is kept as " + aside;
 }
 
-/// Gives a file a name under which it is never removed. Returns what became of it.
-std::string keep_unreadable(const std::string& directory, std::uint64_t generation) {
-  const std::string path = generation_path(directory, generation);
-  const std::string aside = unreadable_path(directory, generation);
-  if (::rename(path.c_str(), aside.c_str()) != 0) return failure("it", "renamed", errno);
-  return "it is kept as " + aside;
+/// The one before it would bring back removed instances. And after a restore, only the snapshot has the durable data.
+std::string unreadable_snapshot_text(const std::string& path, int error) {
+  return unreadable_text(path, error,
+                         "the node then uses the snapshot before it, if any, and what its database and its peers have");
 }
 
 /// Returns true if this generation was delivered. If it was refused, returns false and adds the reason to `reading`.
@@ -141,12 +140,7 @@ bool try_generation(const std::string& directory, std::uint64_t generation, Snap
   const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   struct stat status {};
   if (!file.is_open() || ::fstat(file.get(), &status) != 0) {
-    const int error = errno;
-    reading.refused.push_back(failure(path, "read", error));
-    if (error == EACCES || error == EPERM || error == EMFILE || error == ENFILE || error == ENOMEM)
-      reading.inaccessible = reading.refused.back();
-    else
-      reading.refused.back() += "; " + keep_unreadable(directory, generation);
+    reading.inaccessible = unreadable_snapshot_text(path, errno);
     return false;
   }
   const auto size = static_cast<std::uint64_t>(status.st_size);
@@ -154,10 +148,12 @@ bool try_generation(const std::string& directory, std::uint64_t generation, Snap
   Problem problem = check.run(nullptr);
   Pass delivery(file, size);
   if (!problem) problem = delivery.run(&sink);
+  if (const int error = std::max(check.read_error(), delivery.read_error()); error != 0) {
+    reading.inaccessible = unreadable_snapshot_text(path, error);
+    return false;
+  }
   if (problem) {
-    const bool unread = check.read_failed() || delivery.read_failed();
-    const std::string fate = unread ? keep_unreadable(directory, generation) : put_aside(directory, generation);
-    reading.refused.push_back(path + ": " + *problem + "; " + fate);
+    reading.refused.push_back(path + ": " + *problem + "; " + put_aside(directory, generation));
     return false;
   }
   reading.generation = generation;
@@ -168,16 +164,29 @@ bool try_generation(const std::string& directory, std::uint64_t generation, Snap
   return true;
 }
 
+void read_newest(const std::string& directory, SnapshotSink& sink, SnapshotReading& reading) {
+  const SnapshotListing listing = list_snapshots(directory);
+  reading.problem = listing.problem;
+  reading.inaccessible.reset();
+  if (listing.is_incomplete)
+    reading.inaccessible =
+        listing.problem.value_or("") +
+        ". If it stays unreadable, give the node an empty data_dir, and let a peer or a backup fill it";
+  reading.unreadable.clear();
+  for (const std::uint64_t generation : listing.unreadable)
+    reading.unreadable.push_back(unreadable_path(directory, generation));
+  for (const std::uint64_t generation : listing.generations)
+    if (reading.inaccessible || try_generation(directory, generation, sink, reading)) break;
+}
+
 }  // namespace
 
 SnapshotReading read_snapshot(const std::string& directory, SnapshotSink& sink) {
   SnapshotReading reading;
-  const SnapshotListing listing = list_snapshots(directory);
-  reading.problem = listing.problem;
-  for (const std::uint64_t generation : listing.unreadable)
-    reading.unreadable.push_back(unreadable_path(directory, generation));
-  for (const std::uint64_t generation : listing.generations)
-    if (try_generation(directory, generation, sink, reading)) break;
+  try_patiently([&] {
+    read_newest(directory, sink, reading);
+    return !reading.inaccessible;
+  });
   return reading;
 }
 

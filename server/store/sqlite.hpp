@@ -9,6 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "server/store/sqlite_errors.hpp"
+
 // Owners of SQLite's handles. Their errors are exceptions, which never leave this folder.
 namespace muster::store::sqlite {
 
@@ -25,7 +27,7 @@ class Connection {
  public:
   Connection(const std::string& path, int flags) {
     sqlite3* opened = nullptr;
-    const int code = sqlite3_open_v2(path.c_str(), &opened, flags | SQLITE_OPEN_NOMUTEX, nullptr);
+    const int code = sqlite3_open_v2(path.c_str(), &opened, flags | SQLITE_OPEN_NOMUTEX, noting_file_system());
     handle_.reset(opened);
     if (code != SQLITE_OK) throw Error(opened);
   }

@@ -3,9 +3,11 @@
 #include <array>
 #include <bit>
 #include <cerrno>
-#include <fstream>
+#include <sstream>
 
 #include <boost/endian/arithmetic.hpp>
+
+#include "server/store/read_errors.hpp"
 
 namespace muster::app {
 namespace {
@@ -21,7 +23,7 @@ std::string known_ports_path(const std::string& data_directory) {
 
 std::vector<core::KnownPort> read_known_ports(const std::string& data_directory) {
   std::vector<core::KnownPort> out;
-  std::ifstream file(known_ports_path(data_directory), std::ios::binary);
+  std::istringstream file(store::read_patiently(known_ports_path(data_directory), SIZE_MAX).text);
   for (StoredPortBytes bytes{}; file.read(bytes.data(), bytes.size());) {
     const auto stored = std::bit_cast<StoredPort>(bytes);
     out.push_back({stored[0], stored[1]});

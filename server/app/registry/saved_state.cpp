@@ -19,8 +19,8 @@ namespace muster::app {
 namespace {
 
 void report_problems(const store::SnapshotReading& read, Log& log) {
-  if (read.inaccessible) throw parts::StartRefused("data_dir: " + *read.inaccessible);
   for (const std::string& refused : read.refused) log->warn("{}", refused);
+  if (read.inaccessible) throw parts::StartRefused("data_dir: " + *read.inaccessible);
   for (const std::string& file : read.unreadable)
     log->warn("{} is not used, because an earlier start could not read it; remove it if no data is missing", file);
   if (read.problem) log->warn("{}", *read.problem);
@@ -216,6 +216,7 @@ void add_database(const std::string& directory, core::WallMs now_ms, SavedState&
     }
   });
   if (read.inaccessible) throw parts::StartRefused("data_dir: " + *read.inaccessible);
+  if (read.warning) log->warn("{}", *read.warning);
   const std::string file = store::database_files(directory).database;
   if (has_unusable_row) read.damage = file + ": has a record that this release cannot use";
   saved.has_damaged_database = read.damage.has_value();
@@ -254,7 +255,8 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
                peer::to_string(unusable), store::keep_as_damaged(directory, *read.generation));
   }
   saved.later_writes = read_checked(directory, saved.known, log);
-  saved.served_before = !saved.found && (mark.value || mark.problem || !read.refused.empty());
+  saved.served_before =
+      !saved.found && (mark.value || mark.problem || !read.refused.empty() || !read.unreadable.empty());
   if (saved.found) {
     const core::WallMs ran_ms = std::max<core::WallMs>(read.written_wall_ms, mark.written_wall_ms);
     saved.away = std::chrono::milliseconds(std::max<core::WallMs>(now_ms - ran_ms, 0));

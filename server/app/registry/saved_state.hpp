@@ -33,7 +33,7 @@ struct SavedState {
 bool has_durable_instances(const SavedState& saved);
 
 /// Reads the newest valid snapshot, and logs which ones are damaged, and which records cannot be used. Blocks. Throws
-/// parts::StartRefused if the process lacks the right or the resources to open one.
+/// parts::StartRefused if a snapshot or the database cannot be read.
 SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, Log& log);
 
 /// Reads one snapshot file, such as a backup. A record that cannot be used is a problem too. Blocks.

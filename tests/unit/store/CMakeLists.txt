@@ -5,6 +5,7 @@ muster_test_program(unit_store TEST unit_store LABELS unit
     data_directory_test.cpp
     database_test.cpp
     faults.cpp
+    read_errors_test.cpp
     snapshot_damage_test.cpp
     snapshot_failure_test.cpp
     snapshot_file_test.cpp

@@ -133,7 +133,7 @@ TEST_CASE("a file that cannot be read is reported, and not taken for a missing o
   ClockMark::Reading reading;
   {
     Faults faults;
-    faults.fail(call, 1, EIO);
+    faults.fail_from(call, 1, EIO);
     reading = ClockMark(directory.path).read();
   }
   CHECK(reading.value == std::nullopt);

@@ -114,8 +114,7 @@ TEST_CASE("a node does not start if its directory cannot be synced, unless the f
     return {};
   };
   CHECK(problem_with(EIO) == "data_dir: " + temporary.path +
-                                 ": cannot be written: Input/output error; free space there, check the rights of the "
-                                 "user that musterd runs as, or give another directory");
+                                 ": cannot be written: Input/output error; check the disk, or give another directory");
   CHECK(problem_with(EINVAL).empty());
 }
 

@@ -2,6 +2,8 @@
 
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,6 +11,7 @@
 #include <cstdarg>
 #include <cstdint>
 #include <cstdio>
+#include <ctime>
 
 namespace {
 
@@ -36,6 +39,11 @@ bool fails(const char* call) {
   return true;
 }
 
+/// For calls that change no file, and so count only in a test of their own failure.
+bool fails_if_named(const char* call) {
+  return plan != nullptr && plan->call == call && fails(call);
+}
+
 template <typename Function>
 Function* next(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
@@ -55,6 +63,24 @@ int open(const char* path, int flags, ...) {
 
 ssize_t read(int file, void* into, std::size_t size) {
   return fails("read") ? -1 : next<ssize_t(int, void*, std::size_t)>("read")(file, into, size);
+}
+
+ssize_t pread64(int file, void* into, std::size_t size, off64_t offset) {
+  return fails_if_named("pread64")
+             ? -1
+             : next<ssize_t(int, void*, std::size_t, off64_t)>("pread64")(file, into, size, offset);
+}
+
+int stat(const char* path, struct stat* status) noexcept {
+  return fails_if_named("stat") ? -1 : ::fstatat(AT_FDCWD, path, status, 0);
+}
+
+int flock(int file, int operation) noexcept {
+  return fails_if_named("flock") ? -1 : next<int(int, int)>("flock")(file, operation);
+}
+
+int nanosleep(const timespec* time, timespec* left) {
+  return plan != nullptr ? 0 : next<int(const timespec*, timespec*)>("nanosleep")(time, left);
 }
 
 ssize_t write(int file, const void* from, std::size_t size) {
@@ -106,6 +132,11 @@ Faults& Faults::fail(const std::string& call, int nth, int error) {
   plan->nth = nth;
   plan->error = error;
   return *this;
+}
+
+Faults& Faults::fail_from(const std::string& call, int nth, int error) {
+  plan->onwards = true;
+  return fail(call, nth, error);
 }
 
 Faults& Faults::fail_writes_from(int nth, int error) {

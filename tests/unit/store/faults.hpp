@@ -4,12 +4,12 @@
 #include <string>
 #include <vector>
 
-/// Makes system calls fail in tests. faults.cpp defines open, read, write, fsync, fdatasync, close, rename and unlink;
-/// the linker prefers these definitions to those of the C library. The code under test needs no change. For one thread
-/// only.
+/// Makes system calls fail in tests. faults.cpp defines open, read, pread64, stat, flock, write, fsync, fdatasync,
+/// close, rename and unlink; the linker prefers these definitions to those of the C library. The code under test needs
+/// no change. For one thread only.
 namespace muster::store::testing {
 
-/// Active from construction to destruction. Only one object may exist at a time.
+/// Active from construction to destruction. Meanwhile, sleeping takes no time. Only one object may exist at a time.
 class Faults {
  public:
   Faults();
@@ -19,6 +19,8 @@ class Faults {
 
   /// Makes the nth next `call` fail with this errno; the first is 1. The file is closed even if close() fails.
   Faults& fail(const std::string& call, int nth, int error);
+  /// The same for this call and all later ones.
+  Faults& fail_from(const std::string& call, int nth, int error);
   /// Makes every write from the nth on fail with this errno, like a full disk.
   Faults& fail_writes_from(int nth, int error);
   /// The same for fdatasync, with which SQLite syncs.

@@ -175,57 +175,30 @@ TEST_CASE("if both generations are damaged, none is used, and both are reported 
         Names{"snapshot-000000000001.damaged", "snapshot-000000000002.damaged", "snapshot-000000000003"});
 }
 
-TEST_CASE("a file that cannot be opened is skipped and stays; a file that cannot be read is renamed") {
+TEST_CASE("a file that cannot be read stays, and no older one takes its place") {
   const TwoGenerations two;
+  const std::string call = GENERATE("open", "read");
+  const int error = GENERATE(EACCES, EMFILE, ENFILE, ENOMEM, EIO, ESTALE);
   Collected sink;
   SnapshotReading reading;
-  SECTION("opened") {
-    {
-      Faults faults;
-      faults.fail("open", 1, EACCES);
-      reading = read_snapshot(two.directory.path, sink);
-    }
-    CHECK_THAT(reading.refused.at(0), Contains("cannot be read: Permission denied; let the user that runs musterd"));
-    CHECK(two.directory.names() == Names{"snapshot-000000000001", "snapshot-000000000002"});
-    CHECK(chunks_in(two.directory.path) == new_chunks);
-  }
-  SECTION("read, while it is verified") {
-    {
-      Faults faults;
-      faults.fail("read", 1, EIO);
-      reading = read_snapshot(two.directory.path, sink);
-    }
-    CHECK(sink.begun == 1);
-    CHECK_THAT(reading.refused.at(0), Contains("cannot be read: Input/output error; check the disk; it is kept as"));
-    CHECK(two.directory.names() == Names{"snapshot-000000000001", "snapshot-000000000002.unreadable"});
-  }
-  CHECK(reading.generation == 1);
-}
-
-TEST_CASE("a lack of resources is reported, and the next start finds the snapshot") {
-  const TwoGenerations two;
-  const int error = GENERATE(EMFILE, ENFILE, ENOMEM);
   {
-    Collected sink;
     Faults faults;
-    faults.fail("open", 1, error);
-    CHECK(read_snapshot(two.directory.path, sink).inaccessible);
+    faults.fail_from(call, 1, error);
+    reading = read_snapshot(two.directory.path, sink);
   }
+  CHECK_FALSE(reading.generation);
+  CHECK_THAT(reading.inaccessible.value_or(""), Contains(failure(two.newest, "read", error)) && Contains("`mv "));
+  CHECK(two.directory.names() == Names{"snapshot-000000000001", "snapshot-000000000002"});
   CHECK(chunks_in(two.directory.path) == new_chunks);
 }
 
-TEST_CASE("a snapshot that met an error of the disk outlasts all later ones") {
+TEST_CASE("a snapshot that was set aside as unreadable outlasts all later ones") {
   const TwoGenerations two;
-  const std::string call = GENERATE("open", "read");
-  for (int start = 0; start < 2; ++start) {
-    Collected sink;
-    Faults faults;
-    faults.fail(call, 1, EIO);
-    read_snapshot(two.directory.path, sink);
-  }
+  std::filesystem::rename(two.newest, two.newest + ".unreadable");
+  CHECK(chunks_in(two.directory.path) == old_chunks);
   for (int count = 0; count < 3; ++count) REQUIRE_FALSE(SnapshotWriter(two.directory.path).commit());
-  CHECK(two.directory.names() == Names{"snapshot-000000000001.unreadable", "snapshot-000000000002.unreadable",
-                                       "snapshot-000000000004", "snapshot-000000000005"});
+  CHECK(two.directory.names() ==
+        Names{"snapshot-000000000002.unreadable", "snapshot-000000000004", "snapshot-000000000005"});
 }
 
 TEST_CASE("if the disk fails while chunks are delivered, the sink starts over") {
@@ -247,8 +220,8 @@ TEST_CASE("if the disk fails while chunks are delivered, the sink starts over") 
     reading = read_snapshot(directory.path, sink);
   }
   CHECK(sink.begun == 2);
-  CHECK(sink.chunks == old_chunks);
-  CHECK(reading.generation == 1);
+  CHECK(sink.chunks == chunks_in(directory.path));
+  CHECK(reading.generation == 2);
 }
 
 TEST_CASE("a damaged file that cannot be renamed is reported and skipped") {

@@ -67,7 +67,7 @@ TEST_CASE("each system call that fails is reported, changes nothing and does not
                              Kind{"write", EIO, "Input/output error; check the disk"},
                              Kind{"fsync", EIO, "Input/output error; check the disk"},
                              Kind{"close", ENOSPC, "No space left on device; free some space"},
-                             Kind{"rename", EROFS, "Read-only file system; let the user"});
+                             Kind{"rename", EROFS, "Read-only file system; mount the volume"});
   int calls = 1;
   for (int nth = 1; nth <= calls; ++nth) {
     INFO(kind.call << " " << nth << " of " << calls);
