@@ -1,6 +1,7 @@
 #include "config/load.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <cstring>
 #include <sstream>
 
@@ -36,6 +37,16 @@ Value list_without_passwords(Value given) {
   if (auto* const texts = std::get_if<Texts>(&given))
     for (std::string& entry : *texts) entry = without_password(entry);
   return given;
+}
+
+/// Whether the value is a path with `~`, `$NAME`, `${NAME}` or `$(NAME)`.
+bool is_path_for_shell(const Key& key, const Value& value) {
+  const auto* path = std::get_if<std::string>(&value);
+  if (path == nullptr || !(key.name.ends_with("file") || key.name.ends_with("_dir"))) return false;
+  const auto begins_variable = [](char first, unsigned char next) {
+    return first == '$' && (std::isalpha(next) != 0 || next == '_' || next == '{' || next == '(');
+  };
+  return path->starts_with('~') || std::ranges::adjacent_find(*path, begins_variable) != path->end();
 }
 
 /// Reads all inputs once, in the order of their priority, so that later ones replace earlier ones.
@@ -86,6 +97,7 @@ class Loader {
       problems_.push_back(file.path + ": is in UTF-16; save it as UTF-8");
       return;
     }
+    if (model::without_blanks(file.text).empty()) loaded_.empty_file = file.path;
     const auto read = read_toml(model::with_plain_lines(file.text));
     if (const auto* error = std::get_if<FileError>(&read)) {
       problems_.push_back(file.path + ":" + std::to_string(error->line) + ": is not TOML: " + error->message);
@@ -152,6 +164,10 @@ class Loader {
     if (const auto* text = std::get_if<std::string>(&value); text && is_padded(*text))
       loaded_.warnings.push_back(setting + " = " + to_toml(config::shown(key, value)) +
                                  " has spaces or quotes around it; they count as a part of it");
+    if (is_path_for_shell(key, value))
+      loaded_.warnings.push_back(
+          setting + " = " + to_toml(value) +
+          " is taken literally: only a shell expands ~ and variables such as $HOME. Write the full path");
     key.write(loaded_.settings, value);
     Accepted& accepted = accepted_.at(key.name);
     accepted.value = value;

@@ -57,6 +57,7 @@ struct Loaded {
   std::map<std::string, Source, std::less<>> sources;  ///< every key has one
   std::vector<std::string> warnings = {};              ///< about deprecated keys and doubtful values
   Keys keys = general_keys();                          ///< those of Inputs
+  std::string empty_file = {};                         ///< the path of the file, if that has nothing but white space
 };
 
 /// One sentence for each problem. It names the place, the key, the value and what is allowed. The list is never empty.

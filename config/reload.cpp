@@ -1,5 +1,7 @@
 #include "config/reload.hpp"
 
+#include <algorithm>
+
 namespace muster::config {
 
 Reloaded reload(const Loaded& running, const Loaded& read) {
@@ -19,6 +21,15 @@ Reloaded reload(const Loaded& running, const Loaded& read) {
     out.needs_restart.push_back(change);
   }
   return out;
+}
+
+std::variant<Loaded, Problems> unless_emptied(const Loaded& running, std::variant<Loaded, Problems> read) {
+  const Loaded* const loaded = std::get_if<Loaded>(&read);
+  const auto is_from_file = [](const auto& item) { return item.second.kind == Source::Kind::file; };
+  if (loaded == nullptr || loaded->empty_file.empty() || std::ranges::none_of(running.sources, is_from_file))
+    return read;
+  return Problems{loaded->empty_file +
+                  ": is empty, as after a failed copy. To use the defaults, leave a comment in it"};
 }
 
 }  // namespace muster::config

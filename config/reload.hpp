@@ -23,4 +23,8 @@ struct Reloaded {
 
 Reloaded reload(const Loaded& running, const Loaded& read);
 
+/// A full disk or a failed copy leaves an empty file. Returns a problem in place of `read` if its file is empty, and
+/// the running settings come from one that was not.
+std::variant<Loaded, Problems> unless_emptied(const Loaded& running, std::variant<Loaded, Problems> read);
+
 }  // namespace muster::config

@@ -132,7 +132,7 @@ ConfigurationWatch::Faults ConfigurationWatch::compare(const Running& running) c
 }
 
 void ConfigurationWatch::compare_settings(const Running& running, Faults& out) const {
-  const auto read = load_configuration(command_line_, ::environ);
+  const auto read = config::unless_emptied(running.configuration, load_configuration(command_line_, ::environ));
   if (const auto* problems = std::get_if<config::Problems>(&read))
     return out.push_back(not_applied(is_refused, some_names(*problems, 1)));
   const auto& wanted = std::get<config::Loaded>(read);

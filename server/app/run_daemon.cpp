@@ -51,11 +51,14 @@ ExitCode serve(CommandLine command_line, config::Loaded loaded) {
   Signals signals;
   Log log(loaded.settings.log.level);
   std::optional<Server> server;
+  const std::vector<std::string> warnings = loaded.warnings;
   ExitCode code = exit_refused;
   try {
     server.emplace(std::move(command_line), std::move(loaded), log, signals);
     code = server->run();
   } catch (const StartRefused& refused) {
+    if (!server)  // it has not logged them, and they may name the cause
+      for (const std::string& warning : warnings) log->warn("{}", warning);
     log->error("not started: {}", refused.what());
   } catch (const std::exception& error) {
     if (server) {

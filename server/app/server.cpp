@@ -452,7 +452,7 @@ void Server::on_reload() {
   if (std::error_code ignored; std::filesystem::is_fifo(command_line_.config_path, ignored))
     log_->warn("--config {} is a pipe, so it is not read again; to change it, restart the node",
                config::quoted(command_line_.config_path));
-  auto read = load_configuration(command_line_, ::environ);
+  auto read = config::unless_emptied(configuration_, load_configuration(command_line_, ::environ));
   if (const auto* problems = std::get_if<config::Problems>(&read)) {
     for (const std::string& problem : *problems) log_->error("reload refused, no setting changed: {}", problem);
     return;

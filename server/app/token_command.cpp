@@ -85,6 +85,8 @@ ExitCode make_token(const NewToken& wanted) {
         stderr);
     std::printf("%s\n%s", token.c_str(), line.c_str());
   }
+  if (const std::string& doubt = std::get<api::Tokens>(parsed).doubt(); !doubt.empty())
+    std::fprintf(stderr, "Warning: %s.\n", doubt.c_str());
   warn_of_earlier_releases(std::get<api::Tokens>(parsed));
   return std::fflush(stdout) == 0 ? exit_good : exit_failed;
 }

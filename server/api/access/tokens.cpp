@@ -79,6 +79,18 @@ std::vector<std::string> plain_words_in(std::string_view line) {
   return {std::istream_iterator<std::string>(words), std::istream_iterator<std::string>()};
 }
 
+/// The name of a service may have these characters, so they are no error. Returns an empty text if the role has none.
+std::string doubt_about_role(const std::string& token_name, const std::string& role) {
+  const auto has = [&](std::string_view text) { return role.find(text) != std::string::npos; };
+  constexpr std::array curly_quotes{"\u2018", "\u2019", "\u201a", "\u201c", "\u201d", "\u201e", "\u00ab", "\u00bb"};
+  const char* flaw = nullptr;
+  if (std::ranges::any_of(curly_quotes, has))
+    flaw = "curly quotes, which count as a part of its pattern; remove them";
+  else if (has(";") || has("\uff1b"))
+    flaw = "a semicolon, which counts as a part of its pattern; separate roles with spaces";
+  return flaw != nullptr ? "the role " + role + " of " + token_name + " has " + flaw : "";
+}
+
 }  // namespace
 
 std::variant<Tokens, std::string> Tokens::parse(std::string_view text) {
@@ -122,6 +134,7 @@ std::string Tokens::add(const std::vector<std::string>& words, std::vector<std::
     if (!identity.roles.add(words[i]))
       return "word " + std::to_string(i + 1) + " is no role: each must be " + std::string(role_forms) +
              (is_certificate ? ". Put a name with blanks in quotes: cert:\"NAME\"" : "");
+  for (std::size_t i = 2; i < words.size() && doubt_.empty(); ++i) doubt_ = doubt_about_role(identity.name, words[i]);
   patterns.insert(patterns.end(), identity.roles.patterns().begin(), identity.roles.patterns().end());
   roles_by_name_[identity.name].push_back(identity.roles);
 

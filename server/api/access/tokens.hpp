@@ -46,6 +46,8 @@ class Tokens {
   /// The fingerprint as release 0.2.0 makes it. It leaves out `replicate` and the order of certificate names.
   std::string partial_fingerprint() const;
   std::size_t size() const { return by_hash_.size() + by_certificate_.size(); }
+  /// A warning about the first role that is valid, but hardly what its author has meant. Empty if there is none.
+  const std::string& doubt() const { return doubt_; }
 
  private:
   struct Hashed {
@@ -62,6 +64,7 @@ class Tokens {
   std::map<std::string, Identity> by_certificate_;
   std::map<std::string, std::string> spellings_;  ///< the keys of `by_certificate_`, by their lower case
   std::map<std::string, std::vector<Roles>, std::less<>> roles_by_name_;
+  std::string doubt_;
   PatternIndex claimed_;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/input_file.hpp"
+#include "proto/model/text_file.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/app/process/file_reports.hpp"
 
@@ -127,7 +128,8 @@ void Credentials::apply_tokens(const FileTexts& files) {
   if (files == state_.tokens.files) return;
   auto made = tokens_of(files);
   // A full disk or a failed copy leaves an empty file.
-  if (files.problem.empty() && !files.texts.empty() && files.texts.front().empty() && state_.tokens.value->size() > 0)
+  if (files.problem.empty() && !files.texts.empty() && model::without_blanks(files.texts.front()).empty() &&
+      state_.tokens.value->size() > 0)
     made = "access.tokens_file " + tokens_file_ + " is empty. To revoke all tokens, leave a comment in it";
   if (!update_from(state_.tokens, files, std::move(made))) return;
   changed_();
@@ -177,6 +179,7 @@ std::vector<std::string> Credentials::State::warnings() const {
                   ". Clients that use them cannot connect. This warning ends with the next certificate or a restart");
   if (tokens.value && tokens.value->size() == 0)
     out.push_back("access.tokens_file has no tokens. Add one with `musterd token new`");
+  if (tokens.value && !tokens.value->doubt().empty()) out.push_back("access.tokens_file, " + tokens.value->doubt());
   if (tls.value)
     for (std::string& flaw : tls.value->flaws(wall_seconds())) out.push_back(std::move(flaw));
   if (tls.value && wall_seconds() < tls.value->not_before()) out.push_back(not_yet_valid(*tls.value));

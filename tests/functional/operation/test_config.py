@@ -211,6 +211,28 @@ class ExitCodes(unittest.TestCase):
             self.assertIn(line, output)
 
 
+class DoubtfulText(unittest.TestCase):
+    def warnings(self, tokens=None, **variables):
+        with tempfile.TemporaryDirectory() as folder:
+            if tokens:
+                with open(f"{folder}/tokens", "w", encoding="utf-8") as file:
+                    file.write(f"shop sha256:{'0' * 64} {tokens}\n")
+                variables["MUSTER_ACCESS_TOKENS_FILE"] = "tokens"
+            return subprocess.run([os.path.abspath(musterd.binary()), "--check-config"], cwd=folder, env=variables,
+                                  capture_output=True, encoding="utf-8", check=False).stderr
+
+    def test_a_path_that_only_a_shell_would_expand(self):
+        for path in ("~/data", "~muster", "$HOME/data", "/srv/${USER}/data"):
+            for name in ("MUSTER_DATA_DIR", "MUSTER_AUDIT_FILE", "MUSTER_CLUSTER_SECRET_FILE"):
+                self.assertIn(f'"{path}" is taken literally', self.warnings(**{name: path}))
+        self.assertEqual(self.warnings(MUSTER_DATA_DIR="c$/data~"), "")
+
+    def test_a_pattern_with_curly_quotes_or_a_semicolon(self):
+        self.assertIn("of shop has curly quotes", self.warnings("read register:\u201cshop-*\u201d"))
+        self.assertIn("read:shop-*;operate of shop has a semicolon", self.warnings("read:shop-*;operate"))
+        self.assertEqual(self.warnings('register:"shop-*" # \u201cshop\u201d; since May'), "")
+
+
 class Reload(unittest.TestCase):
     def test_sighup_applies_the_settings_that_can_change(self):
         with musterd.Daemon(config="[lease]\nduration_s = 40\ninterval_s = 10\n") as daemon:
@@ -229,6 +251,18 @@ class Reload(unittest.TestCase):
             daemon.signal(signal.SIGHUP)
             daemon.wait_for_log("duraton_s")
             self.assertEqual(effective(daemon)["lease.duration_s"][0], 70)
+
+    def test_an_empty_file_is_a_failed_copy_but_a_comment_is_not(self):
+        for empty in ("", "\ufeff \r\n"):
+            with musterd.Daemon(config="[lease]\nduration_s = 70\n") as daemon:
+                daemon.write_config(empty)
+                daemon.signal(signal.SIGHUP)
+                daemon.wait_for_log("reload refused, no setting changed: .* is empty")
+                self.assertEqual(effective(daemon)["lease.duration_s"][0], 70)
+                musterd.eventually(30, lambda node=daemon: self.assertIn("is empty", node.get("/v1/alerts").text))
+                daemon.write_config("# the defaults\n")
+                daemon.signal(signal.SIGHUP)
+                daemon.wait_for_log("reloaded key=lease.duration_s before=70 after=90")
 
     def test_a_change_that_needs_a_restart_is_reported(self):
         with musterd.Daemon(listen=None, config='listen = "127.0.0.1:0"\n') as daemon:

@@ -289,7 +289,7 @@ class Refusals(unittest.TestCase):
                 muster.Client(nodes=[f"http://127.0.0.1:{node.port}"], cache_dir=node.folder) as client:
             client.register("orders", "o1", port=1, wait=False)
             eventually(SECONDS, lambda: self.assertGreater(metric(node, REFUSED_WRITES), 0))
-            node.write_config("")
+            node.write_config("# the defaults")
             node.signal(signal.SIGHUP)
             eventually(SECONDS, lambda: self.assertEqual(node.get(path("orders", "o1")).status, 200))
 

@@ -178,7 +178,7 @@ class Outgoing(BridgeTest):
         self.soon(
             lambda: (java.status("n"), eureka.ids(daemon, "A"), listed_lease()), ("OUT_OF_SERVICE", ["theirs"], 90)
         )
-        daemon.write_config("")
+        daemon.write_config("# the defaults")
         daemon.signal(signal.SIGHUP)
         self.soon(lambda: "eureka_peers" in daemon.get("/v1/peers").json(), False)
         self.assertNotIn("muster_eureka_", daemon.get("/metrics").text)
