@@ -102,6 +102,10 @@ class Admin {
   Admin& operator=(Admin&& other) noexcept;
   ~Admin();
 
+  /// Never tries the nodes that the cluster names, nor do its watches. That is for a cluster in another network, whose
+  /// names may lead elsewhere here. Call it before the first request.
+  void use_only_configured_nodes();
+
   /// Any request of the native API. The functions below call this one.
   Result<Response> request(const Request& request);
   /// Returns `/v1/services/SERVICE/instances/ID`, percent-encoded.

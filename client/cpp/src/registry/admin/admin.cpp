@@ -63,6 +63,10 @@ Admin::Admin(Admin&& other) noexcept = default;
 Admin& Admin::operator=(Admin&& other) noexcept = default;
 Admin::~Admin() = default;
 
+void Admin::use_only_configured_nodes() {
+  channel_->learns_nodes = false;
+}
+
 Result<Admin::Response> Admin::request(const Request& request) {
   if (const auto valid = check_request(request); !valid) return valid.error();
   return channel_->send(request);

@@ -127,7 +127,7 @@ boost::asio::awaitable<Result<Admin::Response>> AdminChannel::ask(const Admin::R
 }
 
 boost::asio::awaitable<void> AdminChannel::learn_nodes(std::string node, Stop& stop) {
-  if (environment.now() < learn_at_) co_return;
+  if (!learns_nodes || environment.now() < learn_at_) co_return;
   learn_at_ = environment.now() + settings.peers;
   Question question;
   question.path = "/v1/peers";

@@ -45,6 +45,7 @@ class AdminChannel {
   bool use_learned_nodes() { return nodes.discover(learned_, ""); }
   const std::vector<std::string>& learned() const { return learned_; }
 
+  bool learns_nodes = true;
   const Settings settings;
   const Environment environment;
   boost::asio::io_context loop{1};

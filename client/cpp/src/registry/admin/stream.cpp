@@ -24,6 +24,7 @@ bool says_isolated(const StreamEvent& synced) {
 
 AdminStream::AdminStream(const AdminChannel& origin, const std::vector<std::string>& services)
     : channel_(origin.settings, origin.learned()), pause_(channel_.loop) {
+  channel_.learns_nodes = origin.learns_nodes;
   Admin::Query query{{"alive_ms", std::to_string(alive_time(channel_.settings).count())}};
   for (const std::string& service : services) query.emplace_back("service", service);
   path_ = target_of("/v1/watch", query);
