@@ -97,13 +97,19 @@ Result<std::optional<Entry>> read_provider(const std::string& name, bool short_n
   return std::optional(std::move(entry));
 }
 
+/// Dubbo's URLs have no escapes of their own. It also trims each parameter, and some versions end the URL at a `#`. So
+/// other metadata could add or hide a parameter such as `group`, which says whose provider this is.
+bool fits_url(const std::string& key, const std::string& value) {
+  return !key.empty() && static_cast<unsigned char>(key.front()) > ' ' &&
+         key.find_first_of("&=#") == std::string::npos && value.find_first_of("&#") == std::string::npos;
+}
+
 std::string url_of(const Entry& copy) {
   auto url = parameter(copy, "protocol") + "://" + address_of(copy) + "/" + parameter(copy, "path");
   char separator = '?';
   for (const auto& [key, value] : copy.metadata) {
     if (key == "protocol" || key == "path" || key == "category" || key.starts_with("nacos-")) continue;
-    // Dubbo's URLs have no escapes of their own, so this would become other parameters.
-    if (key.find_first_of("&=") != std::string::npos || value.find('&') != std::string::npos) continue;
+    if (!fits_url(key, value)) continue;
     url.append(1, separator).append(key).append("=").append(value);
     separator = '&';
   }
@@ -171,6 +177,8 @@ class Dubbo final : public Layout {
         if (!is_same_name(short_service_of(copy), copy.service) || parameter(copy, "release") >= "3") return records;
         marked.metadata[short_name_key] = "true";
       }
+      if ((parameter(copy, "protocol") + parameter(copy, "path")).find_first_of("?#") != std::string::npos)
+        return Error(ErrorKind::invalid, "its protocol or path has a ? or #, which would change the URL's parameters");
       const auto name = interface_of(copy);
       if (const auto checked = check_node_name(name); !checked) return checked.error();
       const auto folder = interfaces_ + "/" + registry::escaped(name) + "/providers/";

@@ -163,6 +163,20 @@ TEST_CASE("dubbo gives a provider the form that it has in Nacos, and writes it b
   CHECK(!read_from(*layout, records[1].key, records[1].value));
 }
 
+TEST_CASE("the metadata of a provider adds no parameter to its URL, and hides none") {
+  const auto layout = *make_dubbo("");
+  const auto provider = read_from(*layout, provider_key, "").value();
+  for (const char* key : {"protocol", "path"}) {
+    Entry entry = provider;
+    entry.metadata["interface"] = "a.Greeter";
+    entry.metadata[key] += "?group=pay&";
+    CHECK(!layout->write(entry));
+  }
+  Entry entry = provider;
+  entry.metadata.insert({{" group", "pay"}, {"a", "#"}, {"b#", ""}});
+  CHECK(records_of(*layout, entry) == records_of(*layout, provider));
+}
+
 TEST_CASE("dubbo reports a name that is no URL, and does not follow consumers or configuration") {
   for (const std::string root : {"/dubbo", "/group"}) {
     const auto layout = *make_dubbo(root);
