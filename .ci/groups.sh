@@ -81,6 +81,10 @@ group sync-consul 'client/sync/ tests/interop/consul/test_import tests/interop/c
   'tests/run interop consul-import consul-dialogues'
 group sync-frameworks 'client/sync/ tests/interop/sync/' \
   'tests/run interop sync-frameworks'
+group sync-kubernetes 'client/sync/ tests/interop/sync/ tests/helm/control_plane' \
+  'tests/run interop sync-kubernetes'
+group sync-regions 'client/sync/ tests/interop/sync/' \
+  'tests/run interop sync-regions sync-zones'
 group browser 'server/console/ deploy/compose/ deploy/image/ tests/console/ tests/demo/' \
   'tests/run demo' \
   'tests/run console'

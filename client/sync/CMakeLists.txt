@@ -9,10 +9,12 @@ endif()
 # What registries and layouts build on.
 add_library(muster_sync_base STATIC
   entry.cpp
+  entry_layout.cpp
   log.cpp
   ${PROJECT_SOURCE_DIR}/client/cli/terminal_text.cpp
   ${PROJECT_SOURCE_DIR}/proto/model/escape.cpp
   ${PROJECT_SOURCE_DIR}/proto/model/utf8.cpp
+  ${PROJECT_SOURCE_DIR}/proto/v1/json_writer.cpp
 )
 muster_batches(muster_sync_base)
 target_link_libraries(muster_sync_base PUBLIC muster_client muster_options nlohmann_json::nlohmann_json Threads::Threads)
@@ -41,6 +43,8 @@ endfunction()
 # Each defines the library muster_sync_NAME; zookeeper only if its C library is installed.
 add_subdirectory(consul)
 add_subdirectory(etcd)
+add_subdirectory(kubernetes)
+add_subdirectory(regions)
 add_subdirectory(zookeeper)
 
 # All that is the same for every registry.
@@ -52,7 +56,11 @@ add_library(muster_sync_core STATIC
   compare/mirror_keys.cpp
   compare/pacer.cpp
   compare/reading.cpp
+  compare/registration.cpp
+  compare/stale.cpp
+  compare/vip_addresses.cpp
   muster_side/connection.cpp
+  muster_side/details.cpp
   muster_side/error_text.cpp
   muster_side/events.cpp
   muster_side/renewer.cpp
@@ -75,17 +83,19 @@ add_library(muster_sync_core STATIC
   # Not from muster_proto, which needs the libraries of the server.
   ${PROJECT_SOURCE_DIR}/proto/model/ip_address.cpp
   ${PROJECT_SOURCE_DIR}/proto/model/service_name.cpp
-  ${PROJECT_SOURCE_DIR}/proto/v1/json_writer.cpp
 )
 muster_batches(muster_sync_core)
 target_link_libraries(muster_sync_core PUBLIC muster_sync_base)
 muster_sync_test(sync_core_test muster_sync_core
   tests/adoption_test.cpp tests/compare_test.cpp tests/events_test.cpp tests/target_test.cpp
   tests/two_processes_test.cpp)
+muster_sync_test(sync_sources_test "muster_sync_kubernetes;muster_sync_regions;muster_sync_core"
+  tests/kubernetes_test.cpp tests/regions_test.cpp tests/stale_test.cpp)
 
 add_executable(muster_sync main.cpp program/options.cpp program/status_server.cpp)
 muster_batches(muster_sync BATCH program/options.cpp BATCH program/status_server.cpp)
-target_link_libraries(muster_sync PRIVATE muster_sync_core muster_sync_consul muster_sync_etcd CLI11::CLI11)
+target_link_libraries(muster_sync PRIVATE muster_sync_core muster_sync_consul muster_sync_etcd
+  muster_sync_kubernetes muster_sync_regions CLI11::CLI11)
 target_link_options(muster_sync PRIVATE -Wl,-z,relro,-z,now)
 set_target_properties(muster_sync PROPERTIES OUTPUT_NAME muster-sync RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 target_compile_definitions(muster_sync PRIVATE MUSTER_SYNC_VERSION="${PROJECT_VERSION}")

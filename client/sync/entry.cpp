@@ -39,6 +39,12 @@ bool read_address(std::string_view text, Entry& entry) {
   return true;
 }
 
+bool has_no_weight(const Entry& entry) {
+  const auto weight = entry.metadata.find("weight");
+  return weight != entry.metadata.end() && weight->second.starts_with('0') &&
+         weight->second.find_first_not_of("0.") == std::string::npos;
+}
+
 std::string escaped_for_nacos(std::string_view text) {
   std::string out;
   for (const char c : text) out += c == '/' ? "%2F" : c == '\\' ? "%5C" : c == '%' ? "%25" : std::string(1, c);

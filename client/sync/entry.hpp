@@ -7,6 +7,18 @@
 
 namespace muster::sync {
 
+/// The fields that only muster knows, for copies between its clusters. Each is empty if it has its default.
+struct Details {
+  std::string zone = {};                ///< By default the metadata `zone`, or else Amazon's.
+  std::string host_name = {};           ///< By default the host.
+  std::string vip_address = {};         ///< By default the service.
+  std::string secure_vip_address = {};  ///< By default the service.
+  std::uint16_t second_port = 0;        ///< The secure port, or the plain one of an entry that is secure.
+  std::string rest = {};                ///< Further members of the registration in JSON, each after a comma.
+
+  bool operator==(const Details&) const = default;
+};
+
 /// An instance, in the form that muster and every layout share.
 struct Entry {
   std::string service = {};  ///< As it is spelled. Names that differ only in case are one service.
@@ -20,17 +32,22 @@ struct Entry {
   std::uint16_t tls_port = 0;  ///< Of an original in muster: a second port, which speaks TLS.
   std::string tls_name = {};   ///< Of an original in muster with TLS: its host name, which its certificate may need.
   std::string shape = {};      ///< Of a copy that is written: see `Layout::shape`.
+  Details details = {};
 
   bool operator==(const Entry&) const = default;
 };
 
 /// The metadata that marks a copy. Its value is the name of the link: 1 to 48 of a-z, 0-9 and `-`.
 inline constexpr const char* origin_key = "muster-origin";
+/// The metadata that marks a stale copy: one that was up when its source was last read, which is too long ago.
+inline constexpr const char* stale_key = "muster-stale";
 
 /// Returns `HOST:PORT`, or `[HOST]:PORT` for IPv6.
 std::string address_of(const Entry& entry);
 /// Sets the host and the port from what `address_of` returns. Returns false if the text is something else.
 bool read_address(std::string_view text, Entry& entry);
+
+bool has_no_weight(const Entry& entry);
 
 /// Returns a part of a service's name with the escapes of muster's Nacos API.
 std::string escaped_for_nacos(std::string_view text);

@@ -63,6 +63,8 @@ class Layout {
   virtual std::vector<std::string> services_at(const std::string& /*key*/) const { return {}; }
   /// The group that this layout's programs use when they have moved to the Nacos API. Empty for the default one.
   virtual std::string nacos_group() const { return {}; }
+  /// What the operator should check if there are no instances.
+  virtual std::string advice_if_empty() const { return "check the URL's path and --layout"; }
   /// Whether callers in the other registry obey the metadata `weight` of a copy.
   virtual bool has_weights() const { return false; }
 

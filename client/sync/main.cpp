@@ -22,6 +22,8 @@ std::vector<RegistryKind> registry_kinds() {
   kinds.push_back(zookeeper_kind());
 #endif
   kinds.push_back(consul_kind());
+  kinds.push_back(kubernetes_kind());
+  kinds.push_back(regions_kind());
   return kinds;
 }
 
@@ -54,25 +56,26 @@ void run_until_signal(MainLoop& loop, News& news) {
 }
 
 int run_link(const Options& options) {
-  if (const auto tidied = tidy_muster_variables(); !tidied) return refuse_start(tidied.error());
+  const auto settings = read_muster_variables();
+  if (!settings) return refuse_start(settings.error());
   const bool once = options.dry_run || options.remove;
   const sigset_t signals = stop_signals();
   if (!once) pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  auto for_watch = Admin::create();
-  if (!for_watch) return refuse_start(for_watch.error());
   WatchedNode watched;
+  auto for_watch = Connection::create(*settings, watched);
+  if (!for_watch) return refuse_start(for_watch.error());
   std::vector<Connection> connections;
   while (connections.size() < 5) {  // four for writes, and one for renewals
-    auto admin = Admin::create();
-    if (!admin) return refuse_start(admin.error());
-    connections.emplace_back(*std::move(admin), watched);
+    auto connection = Connection::create(*settings, watched);
+    if (!connection) return refuse_start(connection.error());
+    connections.push_back(*std::move(connection));
   }
   Connection for_renewals = std::move(connections.back());
   connections.pop_back();
 
   const auto layout = options.layout->make(options.target.path);
   if (!layout) return refuse_start(layout.error());
-  News news(options.link, **layout, {"muster", options.target.scheme});
+  News news(options.link, **layout, {"muster", name_of(*options.registry)});
   const auto other = options.registry->open(options.target);
   if (!other) return refuse_start(other.error());
   Writer writer(std::move(connections), **other);

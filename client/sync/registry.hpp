@@ -23,10 +23,11 @@ struct Target {
   };
 
   std::string scheme = {};
-  std::vector<Server> servers = {};  ///< At least one.
+  std::vector<Server> servers = {};  ///< At least one, once the options are read.
   std::string path = {};             ///< Decoded. Empty, or with a slash at its start and none at its end.
   std::string user = {};             ///< Empty: no login.
   std::string password = {};
+  std::string password_file = {};  ///< Empty unless it can be read again.
   /// Returns what the password file has now, or else `password`. Absent without a file.
   std::function<std::string()> newest_password = {};
   bool tls = false;  ///< `--tls`, or one of the three files.
@@ -56,8 +57,11 @@ class Observer {
   virtual void hidden(std::set<std::string> keys, std::string why) = 0;
   /// Some copies are held by a process that has ended, and need `Registry::adopt` before its lease or session ends.
   virtual void abandoned() = 0;
-  /// A change after `listed`, also one that this process made. No value: the key is gone.
+  /// A change after `listed`, also one that this process made. No value: the key is gone. A registry with a
+  /// `stale_after` may also report, while it is unreachable, the changes that it is sure of.
   virtual void changed(std::string key, std::optional<std::string> value) = 0;
+  /// The instance at this `HOST:PORT` was removed before the first list. That is evidence in spite of `data_lost`.
+  virtual void ended(std::string /*service*/, std::string /*address*/) {}
   /// Changes may be missed from now on. Call it after each failed attempt, with the server and the cause: the log
   /// leaves out repetitions.
   virtual void unreachable(std::string why) = 0;
@@ -115,6 +119,25 @@ class Registry {
   virtual Result<void> write_notes(const std::vector<Record>& /*notes*/) { return {}; }
 };
 
+/// A registry from which instances are only imported.
+class ReadOnlyRegistry : public Registry {
+ public:
+  Result<void> write(const std::vector<Write>& /*writes*/) final { return refusal(); }
+  Result<bool> adopt(const std::vector<std::string>& /*keys*/) final { return refusal(); }
+
+ private:
+  static Error refusal() { return {ErrorKind::invalid, "muster-sync writes nothing to this registry"}; }
+};
+
+/// How a program reaches the registry of the platform on which it runs.
+struct LocalAccess {
+  Target::Server server = {};
+  std::string ca_file = {};
+  std::string password_file = {};
+};
+
+inline constexpr std::chrono::minutes usual_stale_after{15};
+
 /// A layout, as `--layout` names it. `make` gets the path of the URL, and may refuse it.
 struct LayoutKind {
   std::string name;
@@ -125,19 +148,34 @@ struct LayoutKind {
 struct RegistryKind {
   std::string scheme;
   std::uint16_t default_port;
-  /// Sends nothing. Refuses what it cannot do, such as TLS, and files that it cannot read.
+  /// Runs before any thread starts, and sends nothing. Refuses what it cannot do, and files that it cannot read.
   Result<std::unique_ptr<Registry>> (*open)(const Target& target);
   std::vector<LayoutKind> layouts;  ///< The first is the default.
   std::string notes = {};           ///< Where links keep their notes. Empty if the registry has no place for them.
   bool notes_need_a_role = false;   ///< The usual permissions of a link do not cover them.
   unsigned leases_to_refill = 1;    ///< How long its clients take to register again after it has lost its data.
   bool takes_copies = true;
-  bool has_users = true;  ///< Otherwise the password is a token, and needs no user.
+  bool has_users = true;              ///< Otherwise the password is a token, and needs no user.
+  unsigned refill_min_s = 0;          ///< For clients whose time to register again does not depend on the link's lease.
+  bool needs_link_name = false;       ///< Its URL does not identify it.
+  bool originals_always_win = false;  ///< As in `Link`.
+  bool has_vip_addresses = false;     ///< As in `Link`.
+  /// The default of `--unreachable-limit`. If there is one, copies become stale at the limit, and do not end.
+  std::optional<std::chrono::milliseconds> stale_after = {};
+  /// For a URL without servers. Null if it must have some.
+  Result<LocalAccess> (*local_access)() = nullptr;
 };
+
+/// How messages call a registry of this kind.
+inline std::string name_of(const RegistryKind& kind) {
+  return kind.scheme == "muster" ? "the other cluster" : kind.scheme;
+}
 
 // Each is defined in the folder of its name.
 RegistryKind consul_kind();
 RegistryKind etcd_kind();
+RegistryKind kubernetes_kind();
+RegistryKind regions_kind();
 RegistryKind zookeeper_kind();
 
 }  // namespace muster::sync

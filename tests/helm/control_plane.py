@@ -1,5 +1,6 @@
 """Runs etcd, kube-apiserver and kube-controller-manager on loopback. The caller has a network and processes of its
 own, so the ports are free, and the programs end with it."""
+import contextlib
 import json
 import os
 import secrets
@@ -19,6 +20,7 @@ class ControlPlane:
     def __init__(self, folder):
         self.folder = Path(folder)
         authority = Authority(self.folder)
+        self.ca_file = authority.file
         certificate, key = authority.issue("apiserver")
         self.context, self.token, self.processes = authority.context(), secrets.token_hex(16), []
         (self.folder / "tokens.csv").write_text(f"{self.token},admin,admin,system:masters\n", encoding="ascii")
@@ -41,6 +43,19 @@ class ControlPlane:
         for process in reversed(self.processes):
             process.kill()
             process.wait()
+
+    @contextlib.contextmanager
+    def without_api_server(self):
+        """Kills it, and starts it again at the end of the block."""
+        [server] = (process for process in self.processes if process.args[0] == "kube-apiserver")
+        self.processes.remove(server)
+        server.kill()
+        server.wait()
+        try:
+            yield
+        finally:
+            self._start(*server.args)
+            musterd.eventually(START_S, self._check_ready, "the restart of kube-apiserver")
 
     def request(self, method, path, body=None):
         return json.loads(self._send(method, path, body))

@@ -163,7 +163,7 @@ run_demo() {
 
 run_helm() {
   install_test_packages "${cluster_packages[@]}"
-  local tools="$root/build/kubernetes" why spring=()
+  local why spring=()
   # Nothing in these namespaces can reach the machine's network or outlive the test.
   local apart=(unshare --net --mount --pid --kill-child --mount-proc)
   if [[ " $*" == *" --kubeconfig"* ]]; then
@@ -174,15 +174,12 @@ run_helm() {
     spring=(--spring-jar "$MUSTER_CACHE/spring-caller-4/caller.jar")
   fi
   why="$("${apart[@]}" true 2>&1)" || cannot_run helm "$why. It needs root and namespaces."
-  if [ ! -x "$tools/bin/helm" ]; then
-    command -v micromamba >/dev/null || cannot_run helm "It needs micromamba, to get Kubernetes from conda-forge."
-    echo "Installing Kubernetes, etcd and Helm from conda-forge into build/kubernetes."
-    micromamba create --quiet --yes --prefix "$tools" --override-channels --channel conda-forge \
-      kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16
-  fi
+  # shellcheck source=kubernetes.sh
+  source "$root/tests/support/kubernetes.sh"
+  need_kubernetes || cannot_run helm "It could not install Kubernetes."
   if [ -z "${MUSTERD:-}" ]; then need_build release musterd muster_cli; fi
   export MUSTERD="${MUSTERD:-$root/build/release/bin/musterd}" PYTHONDONTWRITEBYTECODE=1
-  step "helm" env PATH="$tools/bin:$PATH" "${apart[@]}" python3 tests/helm/test_chart.py "${spring[@]}" "$@"
+  step "helm" "${apart[@]}" python3 tests/helm/test_chart.py "${spring[@]}" "$@"
   finish helm
 }
 

@@ -5,37 +5,14 @@
 #include <utility>
 
 #include "client/sync/compare/forms.hpp"
+#include "client/sync/compare/reading.hpp"
+#include "client/sync/compare/registration.hpp"
+#include "client/sync/compare/stale.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/service_name.hpp"
-#include "proto/v1/json_writer.hpp"
 
 namespace muster::sync {
 namespace {
-
-std::string registration_of(const Entry& entry, const std::string& ip, unsigned lease_s) {
-  std::string text;
-  v1::JsonWriter out(text);
-  out.open_object().text("address", ip).text("host_name", entry.host);
-  if (entry.secure) out.key("port").null();
-  out.count(entry.secure ? "secure_port" : "port", entry.port).text("status", entry.up ? "UP" : "OUT_OF_SERVICE");
-  // The name of the service loses its case. These keep it.
-  out.text("vip_address", entry.service).text("secure_vip_address", entry.service);
-  out.key("lease")
-      .open_object()
-      .count("duration_s", lease_s)
-      .count("interval_s", std::max(1U, lease_s / 3))
-      .close_object();
-  out.key("metadata").open_object();
-  for (const auto& [key, value] : entry.metadata) out.text(key, value);
-  out.close_object().close_object();
-  return text;
-}
-
-bool has_no_weight(const Entry& entry) {
-  const auto weight = entry.metadata.find("weight");
-  return weight != entry.metadata.end() && weight->second.starts_with('0') &&
-         weight->second.find_first_not_of("0.") == std::string::npos;
-}
 
 /// Returns which limit of muster the entry exceeds, or nothing.
 std::string excess_of(const Entry& entry, const model::InstanceLimits& limits) {
@@ -76,9 +53,7 @@ class Comparison {
     if (side_ == Side::other) note_obstacles();
     switch (around_.sources[opposite(side_)]) {
       case Source::unreachable:
-        for (const auto& [key, item] : here_)
-          if (item.own) keep(key, item);
-        for (const auto& [key, item] : state_.lost[side_]) restore(key, item);
+        keep_without_source();
         break;
       case Source::given_up:
         for (const auto& [key, item] : here_)
@@ -94,6 +69,8 @@ class Comparison {
           if (is_of_other_link(item)) advise_of_link(item, " stay; to remove them, add --link ");
         break;
     }
+    std::stable_partition(plan_.steps.begin(), plan_.steps.end(),
+                          [](const Step& step) { return step.write.kind != Write::Kind::remove; });
     return std::move(plan_);
   }
 
@@ -124,6 +101,28 @@ class Comparison {
   void keep(const std::string& key, const Item& copy) {
     if (barred_.contains(copy.entry.service)) return remove(key, copy);
     plan_.kept.push_back(key);
+    if (!around_.link.keeps_stale) return;
+    if (!stale_) stale_.emplace(state_, around_.stale_marks_stand);
+    if (const auto next = stale_->next_form(key, copy.entry))
+      add({Write::Kind::replace, key, registration_of(*next, copy.ip, around_.link.lease_s)}, *next, key);
+  }
+
+  bool was_heard_of(const Item& item) const { return state_.heard.contains(address_of(item.entry)); }
+
+  void keep_without_source() {
+    if (!state_.heard.empty()) copy_originals();
+    for (const auto& [key, item] : here_) {
+      if (!item.own) continue;
+      if (wanted_.contains(key)) {
+        plan_.kept.push_back(key);
+      } else if (was_heard_of(item)) {
+        remove(key, item);
+      } else {
+        keep(key, item);
+      }
+    }
+    for (const auto& [key, item] : state_.lost[side_])
+      if (!was_heard_of(item)) restore(key, item);
   }
 
   void restore(const std::string& key, const Item& copy) {
@@ -176,16 +175,18 @@ class Comparison {
   void copy_originals() {
     for (const auto& [key, item] : here_) {
       if (!item.is_original()) continue;
-      for (auto& address : addresses_of(item)) (item.dead ? dead_ : taken_).insert(std::move(address));
+      const bool gives_way = item.dead && !around_.link.originals_always_win;
+      for (auto& address : addresses_of(item)) (gives_way ? dead_ : taken_).insert(std::move(address));
     }
     if (side_ == Side::other) form_.emplace(service_, state_, around_.form, around_.link, around_.layout);
     if (side_ == Side::muster) skip_foreign_records();
     weighted_ = side_ == Side::other && !around_.layout.has_weights() && has_weighted_original();
+    const bool knows_all = around_.sources[opposite(side_)] == Source::complete;
     // Of several originals at one address, one that is up counts.
     for (const bool up : {true, false}) {
       if (!up && side_ == Side::other) break;
       for (const auto& [key, item] : state_.items[opposite(side_)])
-        if (item.is_original() && item.entry.up == up) copy(key, item);
+        if (item.is_original() && item.entry.up == up && (knows_all || was_heard_of(item))) copy(key, item);
     }
     for (const auto& [key, item] : here_) {
       if (!is_of_other_link(item) || !copied_.contains(copy_id(around_.link.name, item.entry))) continue;
@@ -266,6 +267,7 @@ class Comparison {
     entry.origin = entry.metadata[origin_key] = around_.link.name;
     if (side_ == Side::muster) {
       entry.service.insert(0, around_.scope);
+      drop_foreign_vip_addresses(entry);
       return import_entry(source, entry);
     }
     if (!in_scope_) {
@@ -280,6 +282,20 @@ class Comparison {
     export_entry(source, entry);
   }
 
+  void drop_foreign_vip_addresses(Entry& copy) {
+    if (around_.vip_addresses == nullptr) return;
+    for (const std::string& name : around_.vip_addresses->drop_foreign(copy))
+      plan_.advice.insert("copies of " + service_ + " lack the VIP address " + name +
+                          ", which another service has here");
+  }
+
+  /// A layout builds its records from names and metadata that the original's team has chosen.
+  bool stays_in_service(const Record& record) const {
+    const auto read = read_item(around_.link, around_.layout, record.key, record.value);
+    const std::optional<Item> item = read ? *read : std::nullopt;
+    return item && item->own && model::service_key(item->entry.service) == service_;
+  }
+
   void import_entry(const std::string& source, const Entry& entry) {
     const auto there = here_.find(entry.id);
     const bool exists = there != here_.end();
@@ -290,7 +306,7 @@ class Comparison {
       return;
     }
     wanted_.insert(entry.id);
-    if (exists && there->second.entry == entry && there->second.ip == ip && !there->second.ending) return;
+    if (exists && is_registered_as(there->second, entry) && there->second.ip == ip && !there->second.ending) return;
     if (std::string excess = around_.limits == nullptr ? "" : excess_of(entry, *around_.limits); !excess.empty()) {
       plan_.skipped[source] = std::move(excess);
       return;
@@ -307,6 +323,15 @@ class Comparison {
     }
     if (const auto bar = barred_.find(entry.service); bar != barred_.end()) {
       plan_.skipped[source] = bar->second;
+      return;
+    }
+    const auto is_safe = [this](const Record& record) {
+      const auto there = here_.find(record.key);
+      return record.shared_list || (there != here_.end() && there->second.value == record.value) ||
+             stays_in_service(record);
+    };
+    if (!std::ranges::all_of(*records, is_safe)) {
+      plan_.skipped[source] = "its name, host or metadata would make a record that is no copy in its own service";
       return;
     }
     for (const Record& record : *records) {
@@ -360,6 +385,7 @@ class Comparison {
   std::map<std::string, std::string> copied_;  ///< the protocols of copies, by id
   std::set<std::string> wanted_;               ///< their keys
   std::optional<FormChoice> form_;             ///< for exports
+  std::optional<StaleRule> stale_;             ///< for imports
   bool weighted_ = false;                      ///< instances of weight 0 would get calls that they must not get
   bool spelling_checked_ = false;
   bool tls_checked_ = false;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "client/sync/compare/state.hpp"
+#include "client/sync/compare/vip_addresses.hpp"
 #include "client/sync/registry.hpp"
 #include "proto/model/limits.hpp"
 
@@ -47,6 +48,8 @@ struct Surroundings {
   const Form* form = nullptr;                     ///< The last that was seen, if any.
   std::string_view scope = {};                    ///< In muster, the link's services begin with `NAMESPACE@@GROUP@@`.
   const model::InstanceLimits* limits = nullptr;  ///< If given, imports above them are skipped.
+  const VipAddresses* vip_addresses = nullptr;    ///< If given, imports get none that belong to another service.
+  bool stale_marks_stand = true;  ///< A process that reaches the source has had the time to remove them.
 };
 
 /// Returns what makes the copies at `side` agree with the originals at the opposite side. It is pure, and its cost

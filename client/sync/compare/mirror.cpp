@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/sync/compare/reading.hpp"
+#include "client/sync/compare/stale.hpp"
 #include "proto/model/service_name.hpp"
 
 namespace muster::sync {
@@ -34,9 +35,28 @@ void Mirror::set_source(Side side, Source source) {
     service.pacers = {};
     service.state.lost[copies].clear();
     service.state.outdated[copies].clear();
+    if (side == Side::other) service.state.heard.clear();
     if (source == Source::given_up) mark_outdated(copies, service);
     queue(name);
   }
+}
+
+void Mirror::outdate_imports() {
+  for (auto& [name, service] : services_) {
+    service.state.heard.clear();
+    mark_outdated(Side::muster, service);
+    queue(name);
+  }
+}
+
+void Mirror::note_heard(Service& service, const Item& original) const {
+  if (link_.keeps_stale && sources_.other == Source::unreachable)
+    service.state.heard.insert(address_of(original.entry));
+}
+
+void Mirror::queue_users_of(const std::vector<std::string>& names) {
+  for (const std::string& name : names)
+    for (const std::string& service : vip_addresses_.wanting(name)) queue(service);
 }
 
 void Mirror::mark_outdated(Side side, Service& service) {
@@ -101,8 +121,15 @@ void Mirror::set(Side side, const std::string& service, const std::string& key, 
   const bool is_own = item && item->own;
   copies_[side] = copies_[side] + (is_own ? 1 : 0) - (was_own ? 1 : 0);
   if (now && (was_own || is_own)) known.pacers[side].changed(key, is_own, *now);
-  if (side == Side::other && item) count_host(service, *item, 1);
-  if (side == Side::other && existed) count_host(service, place->second, -1);
+  const auto count = [&](const Item& one, int change) {
+    count_host(service, one, change);
+    vip_addresses_.count_wanted(service, one.entry, change);
+    if (now) note_heard(known, one);
+  };
+  if (side == Side::other && item) count(*item, 1);
+  if (side == Side::other && existed) count(place->second, -1);
+  if (now && item && item->own && is_stale(item->entry) && !(existed && is_stale(place->second.entry)))
+    known.stale_marks_stand_at = *now + stale_marks_stand_after;
   known.state.outdated[side].erase(key);
   if (existed) note_end(side, service, place->second);
   if (item) {
@@ -127,6 +154,7 @@ void Mirror::set(Side side, const std::string& service, const std::string& key, 
 // --- muster
 
 void Mirror::muster_listed(const std::string& service, Items items, std::optional<Time> doubted_at) {
+  if (link_.has_vip_addresses) queue_users_of(vip_addresses_.listed(service, items));
   if (!covers(link_, service)) return;
   Service& known = services_[service];
   for (const std::string& id : keys_of(known.state.items.muster)) {
@@ -150,14 +178,15 @@ void Mirror::muster_listed(const std::string& service, Items items, std::optiona
 
 void Mirror::muster_changed(const std::string& service, const std::string& id, std::optional<Item> item, bool cancelled,
                             Time now) {
+  if (link_.has_vip_addresses) queue_users_of(vip_addresses_.changed(service, id, item ? &*item : nullptr));
   if (!covers(link_, service)) return;
   set(Side::muster, service, id, std::move(item), now);
   services_[service].preserved.erase(id);
   if (cancelled) services_[service].state.lost.muster.erase(id);
 }
 
-void Mirror::muster_ended(const std::string& service, const std::string& address) {
-  if (covers(link_, service)) services_[service].state.ended.muster.insert(address);
+void Mirror::ended(Side side, const std::string& service, const std::string& address) {
+  if (covers(link_, service)) services_[service].state.ended[side].insert(address);
 }
 
 void Mirror::skip_import(const std::string& service, const std::string& id, std::string why) {
@@ -166,8 +195,9 @@ void Mirror::skip_import(const std::string& service, const std::string& id, std:
 }
 
 void Mirror::muster_has_only(const std::set<std::string>& services, std::optional<Time> doubted_at) {
-  for (const std::string& service : keys_of(services_))
-    if (!services.contains(service)) muster_listed(service, {}, doubted_at);
+  for (const auto& known : {keys_of(services_), vip_addresses_.services()})
+    for (const std::string& service : known)
+      if (!services.contains(service)) muster_listed(service, {}, doubted_at);
 }
 
 void Mirror::end_preservation(const std::string& service, Time now) {
@@ -225,6 +255,8 @@ std::optional<std::string> Mirror::next_service(Time now) {
   Service& service = services_.at(name);
   timers_.erase({std::exchange(service.again, Time::max()), name});
   end_preservation(name, now);
+  if (service.stale_marks_stand_at <= now) service.stale_marks_stand_at.reset();
+  compare_at(name, service.stale_marks_stand_at.value_or(Time::max()));
   service.queued = false;
   return name;
 }
@@ -254,7 +286,9 @@ Plan Mirror::plan(Side side, const std::string& service) {
       .blind = hidden_.source_of(name) != Source::complete && !has_original_item(known.state.items.other),
       .form = forms_.of(name),
       .scope = scope_,
-      .limits = limits_ ? &*limits_ : nullptr};
+      .limits = limits_ ? &*limits_ : nullptr,
+      .vip_addresses = &vip_addresses_,
+      .stale_marks_stand = !known.stale_marks_stand_at};
   Plan plan = compare(side, service, known.state, around);
   if (plan.has_doubts && doubted_until_[from]) compare_at(service, *doubted_until_[from]);
   if (!plan.has_doubts && sources_[from] == Source::complete) known.state.lost[side].clear();

@@ -27,6 +27,9 @@ class Mirror {
   void set_source(Side side, Source source);
   Source source(Side side) const { return sources_[side]; }
 
+  /// The present imports have been without their source for too long, and become stale.
+  void outdate_imports();
+
   /// Until this time, an original that the side does not list may exist all the same. Call it before the news of a
   /// list that may lack some.
   void doubt(Side side, Time until);
@@ -51,7 +54,7 @@ class Mirror {
   void muster_changed(const std::string& service, const std::string& id, std::optional<Item> item, bool cancelled,
                       Time now);
   /// An original with this address has been removed before the watch began.
-  void muster_ended(const std::string& service, const std::string& address);
+  void ended(Side side, const std::string& service, const std::string& address);
   /// muster has refused this import, so its original counts as skipped for as long as the step is needed.
   void skip_import(const std::string& service, const std::string& id, std::string why);
   /// Empties all other services of muster.
@@ -100,6 +103,7 @@ class Mirror {
     BySide<std::map<std::string, std::string>> skipped;
     std::map<std::string, std::string> why_not_imported;  ///< why muster has refused imports, by id
     std::map<std::string, Time> preserved;                ///< originals that muster has lost, and when they end
+    std::optional<Time> stale_marks_stand_at;             ///< absent once that time has come
     bool queued = false;
     Time again = Time::max();
   };
@@ -107,6 +111,9 @@ class Mirror {
   /// `now` is absent for the items of a list, since nobody knows how old these are.
   void set(Side side, const std::string& service, const std::string& key, std::optional<Item> item,
            std::optional<Time> now);
+  void note_heard(Service& service, const Item& original) const;
+  /// Compares the services again whose imports may gain or lose one of these VIP addresses.
+  void queue_users_of(const std::vector<std::string>& names);
   void note_end(Side side, const std::string& service, const Item& original);
   /// Removes an item of the other registry, although its original may still be there.
   void lose_sight(const std::string& key);
@@ -137,6 +144,7 @@ class Mirror {
   HiddenKeys hidden_{link_, layout_};
   std::string why_hidden_;
   Forms forms_{link_, layout_};
+  VipAddresses vip_addresses_;
   std::string scope_;
   std::optional<model::InstanceLimits> limits_;
   std::map<std::string, Service> services_;

@@ -41,10 +41,13 @@ struct Item {
   std::string ip = {};     ///< In muster: the IP address. The host of a copy may be a name.
   /// In muster: further `HOST:PORT` that lead to it.
   std::vector<std::string> aliases = {};
-  bool ending = false;     ///< In muster: a copy with the lease `ending_lease_s`.
-  bool dead = false;       ///< In muster: an original that is DOWN or UNKNOWN, or awaits its first check.
-  unsigned lease_s = 0;    ///< In muster: of an instance that is not a copy of this link.
-  std::string shape = {};  ///< In the other registry: see `Layout::shape`.
+  bool ending = false;           ///< In muster: a copy with the lease `ending_lease_s`.
+  bool dead = false;             ///< In muster: an original that is DOWN or UNKNOWN, or awaits its first check.
+  unsigned lease_s = 0;          ///< In muster: of an instance that is not a copy of this link.
+  std::string shape = {};        ///< In the other registry: see `Layout::shape`.
+  bool zone_overridden = false;  ///< In muster: a copy whose registered zone cannot be seen.
+  /// In muster: the VIP addresses of an original, other than its service, in lower case.
+  std::vector<std::string> vip_addresses = {};
 
   bool is_original() const { return entry.origin.empty(); }
   bool operator==(const Item&) const = default;
@@ -74,6 +77,8 @@ struct ServiceState {
   BySide<Items> lost = {};
   /// Copies that were there when their source had been unreachable for too long. Later ones are of another process.
   BySide<std::set<std::string>> outdated = {};
+  /// The addresses of originals whose changes the other registry has reported although it cannot be read as a whole.
+  std::set<std::string> heard = {};
   std::map<std::string, Obstacle> obstacles = {};  ///< In the other registry, by key.
   std::set<std::string> damaged = {};              ///< In the other registry: keys that may be unreadable originals.
   std::set<std::string> folders = {};              ///< In the other registry: the names of the service's parent nodes.
@@ -107,6 +112,9 @@ struct Link {
   std::string notes = {};     ///< As in `Target`.
   bool trusts_notes = false;  ///< It can expect to be allowed to write them.
   unsigned refill_s = 30;     ///< How long the other registry is in doubt after it has lost its data.
+  bool keeps_stale = false;   ///< Imports that outlast their source become stale, and do not end: see stale.hpp.
+  bool originals_always_win = false;  ///< An original in muster takes the place of a copy even while it is DOWN.
+  bool has_vip_addresses = false;     ///< Imports may have VIP addresses other than their service.
 };
 
 }  // namespace muster::sync

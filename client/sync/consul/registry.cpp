@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::uint16_t usual_port = 8500;
 
-class ConsulRegistry final : public Registry {
+class ConsulRegistry final : public ReadOnlyRegistry {
  public:
   explicit ConsulRegistry(Target target) : target_(std::move(target)) {}
 
@@ -37,12 +37,7 @@ class ConsulRegistry final : public Registry {
     thread_ = std::thread([this] { loop_.run(); });
   }
 
-  Result<void> write(const std::vector<Write>& /*writes*/) override { return refusal(); }
-  Result<bool> adopt(const std::vector<std::string>& /*keys*/) override { return refusal(); }
-
  private:
-  static Error refusal() { return {ErrorKind::invalid, "muster-sync writes nothing to Consul"}; }
-
   const Target target_;
   boost::asio::io_context loop_{1};
   std::optional<Follower> follower_;

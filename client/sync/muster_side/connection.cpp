@@ -2,9 +2,14 @@
 
 #include <algorithm>
 
-#include "client/cpp/src/registry/complete_settings.hpp"
-
 namespace muster::sync {
+
+Result<Connection> Connection::create(const Settings& settings, const WatchedNode& watched, Nodes nodes) {
+  auto admin = Admin::create(settings);
+  if (!admin) return admin.error();
+  if (nodes == Nodes::configured) admin->use_only_configured_nodes();
+  return Connection(*std::move(admin), settings, watched, nodes);
+}
 
 Result<Admin::Response> Connection::request(const Admin::Request& request) {
   auto response = admin_.request(request);
@@ -20,11 +25,10 @@ Admin::Watch Connection::watch() {
 bool Connection::add_watched_node() {
   const std::string url = watched_->url();
   if (std::exchange(added_, url) == url) return false;
-  auto settings = registry::complete({});
-  if (!settings || std::find(settings->nodes.begin(), settings->nodes.end(), url) != settings->nodes.end())
-    return false;
-  settings->nodes.push_back(url);
-  auto admin = Admin::create({.nodes = settings->nodes});
+  if (nodes_ == Nodes::configured || std::ranges::count(settings_.nodes, url) != 0) return false;
+  Settings settings = settings_;
+  settings.nodes.push_back(url);
+  auto admin = Admin::create(std::move(settings));
   if (!admin) return false;
   admin_ = *std::move(admin);
   return true;

@@ -29,19 +29,27 @@ class WatchedNode {
 /// requests, so one that was idle would be lost when the configured nodes die.
 class Connection {
  public:
-  /// `watched` outlives the connection.
-  Connection(Admin admin, const WatchedNode& watched) : admin_(std::move(admin)), watched_(&watched) {}
+  /// Which nodes of the cluster it may use.
+  enum class Nodes { all, configured };
+
+  /// Sends nothing. `watched` outlives the connection.
+  static Result<Connection> create(const Settings& settings, const WatchedNode& watched, Nodes nodes = Nodes::all);
 
   Result<Admin::Response> request(const Admin::Request& request);
   /// A watch of all services, from the beginning.
   Admin::Watch watch();
 
  private:
+  Connection(Admin admin, Settings settings, const WatchedNode& watched, Nodes nodes)
+      : admin_(std::move(admin)), settings_(std::move(settings)), watched_(&watched), nodes_(nodes) {}
+
   /// Returns false if that is no new node.
   bool add_watched_node();
 
   Admin admin_;
+  Settings settings_;
   const WatchedNode* watched_;
+  Nodes nodes_;
   std::string added_;
 };
 

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "client/cpp/src/registry/json.hpp"
+#include "client/sync/compare/vip_addresses.hpp"
+#include "client/sync/muster_side/details.hpp"
 #include "proto/model/service_name.hpp"
 
 namespace muster::sync {
@@ -32,9 +34,12 @@ std::string spelled_service(const Json& instance) {
 }
 
 /// A copy is compared as it was registered, so that drains and overrides of an operator stay.
-void read_as_registered(const Json& instance, Entry& entry) {
-  entry.service = text_of(member(instance, "vip_address"));
-  entry.host = text_of(member(instance, "host_name"));
+void read_as_registered(const Json& instance, Item& item) {
+  Entry& entry = item.entry;
+  entry.host = item.ip;
+  if (entry.id != copy_id(entry.origin, entry)) entry.host = text_of(member(instance, "host_name"));
+  read_details(instance, entry);
+  item.zone_overridden = member(instance, "metadata_overrides").contains("zone");
   entry.up = text_of(member(instance, "reported_status")) == "UP";
   for (const auto& one : member(instance, "metadata_overrides").items()) {
     const Json& registered = member(one.value(), "registered");
@@ -58,9 +63,9 @@ Item item_of(const Json& instance, const std::string& link) {
   entry.port = entry.secure ? secure : plain;
   for (const auto& one : member(instance, "metadata").items()) entry.metadata[one.key()] = text_of(one.value());
   entry.origin = origin_of_id(entry.id);
-  item.own = entry.origin == link;
+  item.own = !link.empty() && entry.origin == link;
   if (item.own) {
-    read_as_registered(instance, entry);
+    read_as_registered(instance, item);
     item.ending = number_of(member(member(instance, "lease"), "duration_s")) == ending_lease_s;
     return item;
   }
@@ -73,6 +78,15 @@ Item item_of(const Json& instance, const std::string& link) {
   item.lease_s = static_cast<unsigned>(number_of(member(member(instance, "lease"), "duration_s")));
   item.dead =
       status == "DOWN" || status == "UNKNOWN" || (status == "STARTING" && member(instance, "check").is_object());
+  if (link.empty()) {
+    read_for_copy(instance, entry);
+    return item;
+  }
+  if (item.is_original()) {
+    const std::string lists =
+        text_of(member(instance, "vip_address")) + "," + text_of(member(instance, "secure_vip_address"));
+    item.vip_addresses = other_names_in(lists, text_of(member(instance, "service")));
+  }
   if (name != entry.host) item.aliases.push_back(address_of({.host = name, .port = entry.port}));
   if (plain != 0) entry.tls_port = secure;
   if (secure != 0 && name != entry.host) entry.tls_name = name;
@@ -106,6 +120,7 @@ std::optional<MusterEvent> read_event(const std::string& data, const std::string
   event.id = text_of(member(document, "id"));
   event.cancelled = text_of(member(document, "cause")) == "cancelled";
   event.complete = member(document, "complete") == Json(true);
+  event.isolated = member(document, "isolated") == Json(true);
   if (const Json& instance = member(document, "instance"); instance.is_object()) add(instance);
   return event;
 }

@@ -17,11 +17,13 @@ struct MusterEvent {
   Items items = {};         ///< A list, or the instance of a change unless it was removed.
   bool cancelled = false;   ///< The cause of a change.
   bool complete = false;    ///< Of `synced`.
+  bool isolated = false;    ///< Of `synced`.
   bool doubtful = false;    ///< Of a list: the node may lack instances that still run.
   unsigned interval_s = 0;  ///< The shortest renewal interval of the link's copies among the items, or 0.
 };
 
-/// Returns nothing if the data is not a JSON object.
+/// Returns nothing if the data is not a JSON object. An empty `link` stands for a cluster that is the source of
+/// imports: its instances are read in the form that their copies need.
 std::optional<MusterEvent> read_event(const std::string& data, const std::string& link);
 
 /// The settings of a node that concern a link, at first with their defaults.

@@ -7,8 +7,8 @@
 
 namespace muster::sync {
 
-MusterWatcher::MusterWatcher(Admin admin, WatchedNode& watched, std::string link, Listener& listener)
-    : connection_(std::move(admin), watched),
+MusterWatcher::MusterWatcher(Connection connection, WatchedNode& watched, std::string link, Listener& listener)
+    : connection_(std::move(connection)),
       watched_(watched),
       link_(std::move(link)),
       listener_(listener),
@@ -18,6 +18,7 @@ void MusterWatcher::run(const std::stop_token& stop) {
   constexpr std::chrono::milliseconds stop_check(200);
   Admin::Watch watch = connection_.watch();
   while (!stop.stop_requested()) {
+    listener_.pass_time(std::chrono::steady_clock::now());
     const auto events = watch.next(stop_check);
     if (!events) {
       node_.clear();
@@ -53,14 +54,15 @@ bool MusterWatcher::take(const Admin::Event& event) {
     if (read->complete && !beginning_) return false;
     if (!std::exchange(has_read_settings_, true)) read_settings_and_removals(event.refilling);
     for (MusterEvent& held : std::exchange(held_, {})) pass_on(std::move(held));
-    listener_.muster_synced(read->complete ? std::optional(std::move(listed_)) : std::nullopt, doubtful_);
+    listener_.muster_synced(read->complete ? std::optional(std::move(listed_)) : std::nullopt, doubtful_,
+                            read->isolated);
     doubtful_ = false;
     listed_ = {};
     beginning_ = false;
     return true;
   }
   if (beginning_) listed_.insert(read->service);
-  if (event.name == "service" || !held_.empty()) {
+  if (event.name == "service" || beginning_ || !held_.empty()) {
     held_.push_back(*std::move(read));
   } else {
     pass_on(*std::move(read));

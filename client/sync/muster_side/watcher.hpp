@@ -7,6 +7,7 @@
 
 #include "client/sync/muster_side/connection.hpp"
 #include "client/sync/muster_side/events.hpp"
+#include "client/sync/time.hpp"
 
 namespace muster::sync {
 
@@ -20,14 +21,17 @@ class MusterWatcher {
     virtual void muster_listed(MusterEvent event) = 0;
     virtual void muster_changed(MusterEvent event) = 0;
     /// All is known now. If there are `services`, no others exist.
-    virtual void muster_synced(std::optional<std::set<std::string>> services, bool doubtful) = 0;
+    virtual void muster_synced(std::optional<std::set<std::string>> services, bool doubtful, bool isolated) = 0;
     /// Comes once, before the first `muster_synced`. If the cluster is `refilling`, it may lack instances of an earlier
     /// life, and `ends` has some that it has removed since.
     virtual void muster_first_read(NodeSettings settings, bool refilling, Removals ends) = 0;
     virtual void muster_unreachable(std::string why) = 0;
+    /// Comes several times a second.
+    virtual void pass_time(Time /*now*/) {}
   };
 
-  MusterWatcher(Admin admin, WatchedNode& watched, std::string link, Listener& listener);
+  /// `link` is as for `read_event`.
+  MusterWatcher(Connection connection, WatchedNode& watched, std::string link, Listener& listener);
 
  private:
   void run(const std::stop_token& stop);
@@ -41,7 +45,7 @@ class MusterWatcher {
   std::string link_;
   Listener& listener_;
   std::string node_;
-  /// The events since the first list that no `synced` has followed yet. Those without an id are lists.
+  /// The events since the beginning or the first list that no `synced` has followed yet. Those without an id are lists.
   std::vector<MusterEvent> held_;
   bool doubtful_ = false;  ///< outlasts a new beginning, since a node tells of lost data only if it gets a cursor
   bool has_read_settings_ = false;

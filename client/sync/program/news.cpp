@@ -46,7 +46,7 @@ void News::warn_of_nothing_to_copy() const {
   if (link_.patterns.empty() && link_.writes.muster && !mirror_.has_original(Side::other, "*")) {
     std::string roots;
     for (const std::string& root : layout_.roots()) roots.append(roots.empty() ? "" : " or ").append(root);
-    log_warning("no instances under " + roots + " in " + names_.other + "; check the URL's path and --layout");
+    log_warning("no instances under " + roots + " in " + names_.other + "; " + layout_.advice_if_empty());
   }
   for (const std::string& pattern : link_.patterns) {
     const auto is_source = [&](Side side) {
@@ -129,6 +129,10 @@ void News::changed(std::string key, std::optional<std::string> value) {
   });
 }
 
+void News::ended(std::string service, std::string address) {
+  post([this, name = std::move(service), at = std::move(address)] { mirror_.ended(Side::other, name, at); });
+}
+
 void News::unreachable(std::string why) {
   post([this, text = std::move(why)] { lost(Side::other, text); });
 }
@@ -150,7 +154,7 @@ void News::muster_changed(MusterEvent event) {
   });
 }
 
-void News::muster_synced(std::optional<std::set<std::string>> services, bool doubtful) {
+void News::muster_synced(std::optional<std::set<std::string>> services, bool doubtful, bool /*isolated*/) {
   post([this, only = std::move(services), doubtful] {
     if (doubtful) mirror_.doubt(Side::muster, std::chrono::steady_clock::now() + usual_lease);
     if (only) mirror_.muster_has_only(*only, now_if(doubtful));
@@ -162,7 +166,7 @@ void News::muster_first_read(NodeSettings settings, bool refilling, Removals end
   post([this, read = std::move(settings), refilling, removed = std::move(ends)] {
     settings_ = read;
     if (refilling) mirror_.doubt(Side::muster, std::chrono::steady_clock::now() + usual_lease);
-    for (const auto& [service, address] : removed) mirror_.muster_ended(service, address);
+    for (const auto& [service, address] : removed) mirror_.ended(Side::muster, service, address);
   });
 }
 

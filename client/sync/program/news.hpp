@@ -49,10 +49,11 @@ class News final : public Observer, public MusterWatcher::Listener {
   void hidden(std::set<std::string> keys, std::string why) override;
   void abandoned() override;
   void changed(std::string key, std::optional<std::string> value) override;
+  void ended(std::string service, std::string address) override;
   void unreachable(std::string why) override;
   void muster_listed(MusterEvent event) override;
   void muster_changed(MusterEvent event) override;
-  void muster_synced(std::optional<std::set<std::string>> services, bool doubtful) override;
+  void muster_synced(std::optional<std::set<std::string>> services, bool doubtful, bool isolated) override;
   void muster_first_read(NodeSettings settings, bool refilling, Removals ends) override;
   void muster_unreachable(std::string why) override;
 

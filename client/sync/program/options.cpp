@@ -50,11 +50,14 @@ void describe(CLI::App& app, Typed& typed, const std::vector<RegistryKind>& kind
   add("--service", typed.patterns, "PATTERN", "Only these services; * stands for any text")->allow_extra_args(false);
   app.add_flag("--dry-run", typed.dry_run, "Print what would be written, and exit");
   app.add_flag("--remove", typed.remove, "Remove the link's copies, and exit");
-  add("--link", typed.link, "NAME", "The mark of the copies; by default made from URL and layout");
+  add("--link", typed.link, "NAME",
+      "The mark of the copies; by default made from URL and layout\nkubernetes, muster: required");
   add("--spell", typed.spellings, "NAME", "Export a service with this upper and lower case")->allow_extra_args(false);
   add("--nacos-group", typed.group, "NAME", "The Nacos group of the services in muster; for dubbo, the URL's path");
   add("--lease", typed.lease, "TIME", "How long copies outlast this program (30s)");
-  add("--unreachable-limit", typed.limit, "TIME", "End copies whose source is unreachable for so long (never)");
+  add("--unreachable-limit", typed.limit, "TIME",
+      "End copies whose source is unreachable for so long (never)\nkubernetes, muster: prefer all other instances to "
+      "them (15m)");
   add("--listen", typed.listen, "[IP:]PORT", "Serve /metrics and /readyz; the default IP is 127.0.0.1");
   add("--user", typed.user, "NAME", "Log in at the other registry");
   add("--password-file", typed.password_file, "FILE",
@@ -74,12 +77,21 @@ std::optional<std::chrono::milliseconds> read_time(const std::string& text) {
   return time ? time : cli::parse_duration(text + "s");
 }
 
-Result<void> read_login(const Typed& typed, const RegistryKind& kind, Target& target) {
+Result<void> read_login(Typed typed, const RegistryKind& kind, Target& target) {
   target.user = typed.user;
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread runs yet
   if (const char* variable = std::getenv("SYNC_PASSWORD")) target.password = variable;
   if (target.password.ends_with('\r')) target.password.pop_back();  // from a file of variables with CRLF
+  if (target.servers.empty()) {
+    const auto local = kind.local_access();
+    if (!local) return local.error();
+    target.servers = {local->server};
+    if (typed.ca_file.empty()) typed.ca_file = local->ca_file;
+    if (typed.password_file.empty() && target.password.empty()) typed.password_file = local->password_file;
+  }
   if (!typed.password_file.empty()) {
+    if (std::error_code ignored; std::filesystem::is_regular_file(typed.password_file, ignored))
+      target.password_file = typed.password_file;
     auto password = read_password(typed.password_file);
     if (!password) return password.error();
     target.password = *std::move(password);
@@ -127,7 +139,11 @@ Result<void> read_link(const Typed& typed, Options& options) {
                  typed.direction == "export" || typed.direction == "both"};
   if (!link.writes.muster && !link.writes.other) return wrong_option("the first word must be import, export or both");
   if (link.writes.other && !options.registry->takes_copies)
-    return wrong_option("muster-sync writes nothing to " + options.target.scheme + "; the first word must be import");
+    return wrong_option("muster-sync writes nothing to " + name_of(*options.registry) +
+                        "; the first word must be import");
+  if (!typed.link && options.registry->needs_link_name)
+    return wrong_option(
+        "name the source with --link, as in --link east; two sources with one name would remove each other's copies");
   link.name = typed.link.value_or(default_link_name(options.target, options.layout->name));
   if (!is_link_name(link.name)) return wrong_option("--link takes 1 to 48 of a-z, 0-9 and -");
   options.target.link = link.name;
@@ -150,7 +166,13 @@ Result<void> read_link(const Typed& typed, Options& options) {
     return wrong_option("--lease takes a time from 3s to 1h, not '" + typed.lease + "'");
   options.target.lease = std::chrono::ceil<std::chrono::seconds>(*lease);
   link.lease_s = static_cast<unsigned>(options.target.lease.count());
-  link.refill_s = link.lease_s * options.registry->leases_to_refill;
+  link.refill_s = std::max(link.lease_s * options.registry->leases_to_refill, options.registry->refill_min_s);
+  link.originals_always_win = options.registry->originals_always_win;
+  link.has_vip_addresses = options.registry->has_vip_addresses;
+  if (link.has_vip_addresses && typed.group)
+    return wrong_option("copies from another cluster keep their group; leave out --nacos-group");
+  options.unreachable_limit = options.registry->stale_after;
+  link.keeps_stale = options.unreachable_limit.has_value();
   if (!typed.limit) return {};
   options.unreachable_limit = read_time(*typed.limit);
   if (options.unreachable_limit.value_or(std::chrono::milliseconds(0)) < std::chrono::seconds(1))
@@ -213,7 +235,8 @@ std::variant<Options, int> read_options(int count, char** words, const std::vect
     if (word == "--password" || word.starts_with("--password="))
       return refuse_usage("others can read the command line; use --password-file or the variable SYNC_PASSWORD");
   }
-  CLI::App app("Copies instances between muster and ZooKeeper or etcd, and from Consul.", "muster-sync");
+  CLI::App app("Copies instances between muster and ZooKeeper or etcd, and from Consul, Kubernetes or another cluster.",
+               "muster-sync");
   Typed typed;
   describe(app, typed, kinds);
   try {

@@ -48,7 +48,8 @@ Result<Target> read_url(std::string_view url, const std::vector<RegistryKind>& k
   }
   url.remove_prefix(separator + 3);
   const auto slash = std::min(url.find('/'), url.size());
-  for (std::size_t at = 0; at <= slash;) {
+  const bool is_local = slash == 0 && kind->local_access != nullptr;
+  for (std::size_t at = 0; at <= slash && !is_local;) {
     const auto end = std::min(url.find(',', at), slash);
     const std::string server(url.substr(at, end - at));
     Entry read;

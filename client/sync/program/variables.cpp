@@ -5,6 +5,7 @@
 
 #include "client/cli/credential_files.hpp"
 #include "client/cli/variables.hpp"
+#include "client/cpp/src/registry/complete_settings.hpp"
 
 namespace muster::sync {
 namespace {
@@ -15,7 +16,7 @@ void set_variable(const char* name, const std::string& value) {
 
 }  // namespace
 
-Result<void> tidy_muster_variables() {
+Result<Settings> read_muster_variables() {
   std::string nodes;
   for (const std::string& url : cli::urls_in(cli::variable("MUSTER_NODES"))) nodes.append(url).append(",");
   set_variable("MUSTER_NODES", nodes);
@@ -28,7 +29,21 @@ Result<void> tidy_muster_variables() {
     if (const auto prepared = prepare_pem_file(name, path, kind); !prepared) return prepared.error();
     set_variable(name, path);
   }
-  return {};
+  auto settings = registry::complete({});
+  if (settings) settings->client_id.clear();  // each connection has its own order of nodes
+  return settings;
+}
+
+HiddenCredentials::HiddenCredentials() {
+  for (const char* name :
+       {"MUSTER_TOKEN", "MUSTER_TOKEN_FILE", "MUSTER_CA_FILE", "MUSTER_CERTIFICATE_FILE", "MUSTER_KEY_FILE"}) {
+    values_[name] = cli::variable(name);
+    set_variable(name, "");
+  }
+}
+
+HiddenCredentials::~HiddenCredentials() {
+  for (const auto& [name, value] : values_) set_variable(name.c_str(), value);
 }
 
 Result<void> prepare_pem_file(const std::string& name, std::string& path, const std::string& kind) {

@@ -45,6 +45,14 @@ TEST_CASE_METHOD(Compared, "an import follows its original, and is not exported"
   CHECK(mirror.plan(Side::muster, "shop").kept.empty());
 }
 
+TEST_CASE_METHOD(Compared, "an export that would land in another service is skipped") {
+  mirror.set_scope("public@@web@@", {});
+  const std::string service = "public@@web@@shop-x@@pay";
+  mirror.muster_changed(service, "1", in_muster(service, "10.0.0.1:80"), false, {});
+  CHECK(steps(Side::other, service).empty());
+  CHECK(mirror.skipped(Side::muster) == 1);
+}
+
 TEST_CASE_METHOD(Compared, "originals that a node may have lost keep their copies for one lease") {
   const auto at = [](int seconds) { return Time() + std::chrono::seconds(seconds); };
   const auto original = [](const std::string& address) {
@@ -93,7 +101,7 @@ TEST_CASE_METHOD(Compared, "while a side is in doubt, only copies whose original
   muster(in_muster("shop", "10.0.0.2:80", false));
   muster(in_muster("shop", "10.0.0.3:80"));
   mirror.muster_changed("shop", "10.0.0.3:80", std::nullopt, true, {});
-  mirror.muster_ended("shop", "10.0.0.4:80");
+  mirror.ended(Side::muster, "shop", "10.0.0.4:80");
   while (mirror.next_service({})) continue;
   CHECK(steps(Side::other) == Texts{"-" + key(2), "-" + key(3), "-" + key(4)});
   CHECK(mirror.next_time() == end);

@@ -14,6 +14,15 @@ GATEWAY = ("spring.cloud.gateway.server.webflux.discovery.locator.enabled=true",
 SMALL_JVM = ("-Xmx192m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 
 
+def trust_settings(certificate, folder):
+    """The settings with which the Eureka client trusts this PEM file."""
+    store = f"{folder}/trusted.p12"
+    subprocess.run(["keytool", "-importcert", "-noprompt", "-file", certificate, "-keystore", store,
+                    "-storepass", "changeit"], check=True, capture_output=True)
+    return ("eureka.client.tls.enabled=true", "eureka.client.tls.trust-store-password=changeit",
+            f"eureka.client.tls.trust-store=file:{store}")
+
+
 class Caller:
     """Use it in a `with` block. The first question waits until the program has started."""
 

@@ -1,6 +1,9 @@
 # Builds and runs the parts of this folder. Sourced by tests/interop/run and tests/bench/run.
 
 # shellcheck shell=bash
+# shellcheck source=../../support/kubernetes.sh
+source "${root:?}/tests/support/kubernetes.sh"
+
 need_sync() {
   need_packages etcd-server openssl
   if [ -z "${SYNC_PROGRAM:-}" ]; then
@@ -21,7 +24,7 @@ sync_unit_tests() {
     (configure_build "$root" "$root/build/release" --preset release &&
       compile "$root" "$root/build/release" muster_sync_tests) >&2 || return
   fi
-  for program in core etcd zookeeper; do "$folder/sync_${program}_test" || return; done
+  for program in core etcd sources zookeeper; do "$folder/sync_${program}_test" || return; done
 }
 
 run_sync_quick() {
@@ -38,6 +41,26 @@ run_sync_etcd() {
 run_sync_zookeeper() {
   need_packages "${zookeeper_packages[@]:?}"
   sync_tests test_zookeeper test_zookeeper_forms test_random_faults.WithZooKeeper
+}
+
+run_sync_kubernetes() {
+  need_packages iproute2 mount
+  need_kubernetes
+  (cd "$root/tests/interop/sync" && "$root/tests/support/isolated" /usr/bin/python3 -B -m unittest -v test_kubernetes)
+}
+
+run_sync_regions() { sync_tests test_regions; }
+
+run_sync_zones() {
+  need_command go golang-go
+  need_command node nodejs
+  need_spring_caller 4
+  if [ -z "${MUSTER_BUILD:-}" ]; then
+    export MUSTER_BUILD="$root/build/release"
+    need_packages "${test_packages[@]:?}"
+    (configure_build "$root" "$MUSTER_BUILD" --preset release && compile "$root" "$MUSTER_BUILD" client_agent) >&2
+  fi
+  sync_tests test_region_callers
 }
 
 run_sync_frameworks() {

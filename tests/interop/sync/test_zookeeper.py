@@ -192,6 +192,16 @@ class OneServer(ZooKeeperTest):
         self.start_sync("both", lease_s=30)
         self.expect_both(*theirs, *ours)
 
+    def test_metadata_puts_no_provider_into_another_group_of_dubbo(self):
+        self.other.layout = "dubbo"
+        usual = {"protocol": "dubbo", "path": "a.Greeter", "interface": "a.Greeter"}
+        first, second = many(2)
+        self.register("providers:a.Greeter::", first, metadata={**usual, "path": "a.Greeter?group=pay&a=b&"})
+        self.register("providers:a.Greeter::shop&", second, metadata={**usual, "group": "shop&"})
+        sync = self.start_sync("export")
+        self.assertEqual(sync.metrics()['muster_sync_writes_total{side="other"}'], 0, sync.output())
+        self.assertEqual(sync.metrics()['muster_sync_skipped{side="muster"}'], 2)
+
     def test_the_mapping_of_dubbo_loses_no_application(self):
         self.other.layout = "dubbo"
         path = self.other.client.create("/dubbo/mapping/a.Greeter", b"first, shop0", makepath=True)

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "client/sync/kubernetes/objects.hpp"
+
+namespace muster::sync::kubernetes {
+
+/// Joins the objects of each Service. It shows the records of the balancer if there is one, and otherwise those of the
+/// slices of one address family. A pod that is in two slices has two keys, of which the comparison makes one copy.
+class Catalog {
+ public:
+  /// Keys with their new values. Those that are gone have none, and come last.
+  using Changes = std::vector<std::pair<std::string, std::optional<std::string>>>;
+
+  /// Replaces all objects of a kind.
+  void listed(Kind kind, std::vector<Object> objects);
+  /// Takes an object that was changed or deleted.
+  Changes apply(Event event);
+  Records records() const;
+
+ private:
+  using Name = std::pair<Kind, std::string>;
+  using Shown = std::set<std::shared_ptr<const Records>>;
+
+  void add(Object object);
+  void remove(const Name& name);
+  void add_shown(const std::string& service, Shown& shown) const;
+
+  std::map<Name, std::string> service_of_;
+  std::map<std::string, std::map<Name, std::shared_ptr<const Object>>> services_;
+};
+
+}  // namespace muster::sync::kubernetes

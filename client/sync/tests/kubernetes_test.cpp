@@ -1,0 +1,94 @@
+// Goal: Kubernetes' objects become the right instances. Method: the test has the lines of a watch.
+#include <catch2/catch.hpp>
+
+#include "client/sync/entry_layout.hpp"
+#include "client/sync/kubernetes/catalog.hpp"
+
+namespace muster::sync::kubernetes {
+namespace {
+
+struct Watched {
+  Catalog catalog;
+  Records reported;
+  std::string labels;
+  std::string ports = R"([{"port": 80}])";
+
+  /// Returns all instances, or the reasons why they are skipped.
+  std::string take(Kind kind, const std::string& type, const std::string& name, const std::string& members) {
+    auto event = read_watch_line(kind, "/shop",
+                                 R"({"type": ")" + type + R"(", "object": {"metadata": {"name": ")" + name +
+                                     R"(", "namespace": "shop", "resourceVersion": "1", "labels": {)" + labels +
+                                     R"("kubernetes.io/service-name": "web"}},)" + members + "}}");
+    REQUIRE(event);
+    for (const auto& change : catalog.apply(*std::move(event))) reported[change.first] = change.second.value_or("");
+    std::erase_if(reported, [](const auto& one) { return one.second.empty(); });
+    CHECK(reported == catalog.records());
+    std::string all;
+    for (const auto& [key, value] : reported) {
+      const auto read = EntryLayout("", "").read(key, value);
+      const Entry entry = read ? read->value_or(Entry()) : Entry();
+      all += read ? address_of(entry) + (entry.secure ? " tls" : "") + (entry.up ? "" : " out") : read.error().message;
+    }
+    return all;
+  }
+
+  std::string pod(const std::string& conditions = "{}", const std::string& address = "10.0.0.1") {
+    const std::string family = address.find(':') == std::string::npos ? "IPv4" : "IPv6";
+    return take(Kind::slice, "MODIFIED", family,
+                R"("addressType": ")" + family + R"(", "ports": )" + ports + R"(, "endpoints": [{"addresses": [")" +
+                    address + R"("], "conditions": )" + conditions + "}]");
+  }
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(Watched, "only a pod that is ready and does not terminate is up") {
+  for (const char* conditions : {"{}", "null", R"({"ready": true, "terminating": false})"})
+    CHECK(pod(conditions) == "10.0.0.1:80");
+  for (const char* conditions :
+       {R"({"ready": false})", R"({"ready": true, "serving": false})", R"({"ready": true, "terminating": true})"})
+    CHECK(pod(conditions) == "10.0.0.1:80 out");
+  CHECK(take(Kind::slice, "MODIFIED", "IPv4", R"("ports": null, "endpoints": null)").empty());
+}
+
+TEST_CASE_METHOD(Watched, "the port is that of the label, the only one, or one with a usual name") {
+  ports = R"([{"name": "metrics", "port": 1}, {"name": "https", "port": 2}])";
+  CHECK(pod() == "10.0.0.1:2 tls");
+  ports = R"([{"name": "a", "port": 1, "protocol": "UDP"}, {"name": "b", "port": 2}])";
+  CHECK(pod() == "10.0.0.1:2");
+  ports = R"([{"name": "a", "port": 1}, {"name": "b", "port": 2}])";
+  CHECK(pod().starts_with("its Service has several ports"));
+  labels = GENERATE(R"("muster/port": "b",)", R"("muster/port": "2",)");
+  CHECK(pod() == "10.0.0.1:2");
+  ports = "null";
+  CHECK(pod().starts_with("it has no port"));
+}
+
+TEST_CASE_METHOD(Watched, "a Service with both address families is imported with IPv4") {
+  CHECK(pod("{}", "fd00::1") == "[fd00::1]:80");
+  CHECK(pod() == "10.0.0.1:80");
+  CHECK(take(Kind::slice, "DELETED", "IPv4", R"("ports": null)") == "[fd00::1]:80");
+}
+
+TEST_CASE_METHOD(Watched, "a load balancer replaces the pods, and is up while one of them is") {
+  labels = R"("muster/address": "load-balancer",)";
+  const std::string spec = R"("spec": {"ports": [{"port": 8000}]})";
+  CHECK(pod().empty());
+  CHECK(take(Kind::balancer, "ADDED", "web", spec).starts_with("its Service has no load balancer"));
+  CHECK(take(Kind::balancer, "MODIFIED", "web",
+             spec + R"(, "status": {"loadBalancer": {"ingress": [{"hostname": "lb"}]}})") == "lb:8000");
+  CHECK(pod(R"({"ready": false})") == "lb:8000 out");
+}
+
+TEST_CASE("a foreign or broken response is no empty list") {
+  for (const char* body :
+       {"", "{}", "[]", "<html>", R"({"items": []})", R"({"metadata": {"resourceVersion": "1"}, "items": [)"}) {
+    CHECK_FALSE(read_page(Kind::slice, "/shop", body));
+    CHECK_FALSE(read_watch_line(Kind::slice, "/shop", body));
+  }
+  CHECK(read_watch_line(Kind::slice, "/shop", R"({"type": "ERROR", "object": {"code": 410}})")->type ==
+        Event::Type::expired);
+  CHECK_FALSE(read_watch_line(Kind::slice, "/shop", R"({"type": "ERROR", "object": {"code": 500}})"));
+}
+
+}  // namespace muster::sync::kubernetes

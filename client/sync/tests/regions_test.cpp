@@ -1,0 +1,98 @@
+// Goal: a follower of another cluster drops an original only on evidence, and no import takes another service's name.
+// Method: the test plays the watcher, with a clock of its own.
+#include <catch2/catch.hpp>
+
+#include "client/sync/regions/follower.hpp"
+#include "client/sync/tests/world.hpp"
+
+namespace muster::sync::test {
+namespace {
+
+struct Region : Observer {
+  std::map<std::string, std::string> keys;
+  bool readable = false;
+  regions::Follower follower{Target{.patterns = {"shop"}}, *this};
+
+  Region() {
+    for (const char* service : {"shop", "private"})
+      follower.muster_listed(
+          {.service = service, .items = {{"a", instance()}, {"b", instance()}, {"copy", instance("west")}}});
+    follower.muster_synced(std::nullopt, false, false);
+  }
+
+  static Item instance(const char* origin = "") {
+    return {.entry = {.service = "shop", .host = "10.0.0.1", .port = 80, .origin = origin}, .lease_s = 90};
+  }
+  std::string ids_at(int seconds) {
+    follower.pass_time(Time() + std::chrono::seconds(seconds));
+    std::string ids;
+    for (const auto& [key, value] : keys) ids += key.substr(key.rfind('/') + 1);
+    return ids;
+  }
+
+  void listed(std::map<std::string, std::string> records, bool /*data_lost*/) override {
+    keys = std::move(records);
+    readable = true;
+  }
+  void changed(std::string key, std::optional<std::string> value) override {
+    keys.erase(key);
+    if (value) keys[key] = *value;
+  }
+  void unreachable(std::string /*why*/) override { readable = false; }
+  void hidden(std::set<std::string> /*keys*/, std::string /*why*/) override {}
+  void abandoned() override {}
+};
+
+}  // namespace
+
+TEST_CASE_METHOD(Region, "a sound cluster is believed, and its copies are left out") {
+  CHECK(ids_at(0) == "ab");
+  follower.muster_changed({.service = "shop", .id = "a"});
+  CHECK(ids_at(0) == "b");
+  follower.muster_synced(std::set<std::string>(), false, false);
+  CHECK(ids_at(0).empty());
+}
+
+TEST_CASE_METHOD(Region, "after a loss of data, an original has one lease in a readable cluster to return") {
+  follower.muster_synced(std::set<std::string>(), true, false);
+  follower.muster_unreachable("cut");
+  CHECK(ids_at(1000) == "ab");
+  follower.muster_listed({.service = "shop", .items = {{"b", instance()}}});
+  follower.muster_synced(std::set<std::string>{"shop"}, false, false);
+  CHECK(ids_at(1089) == "ab");
+  CHECK(ids_at(1090) == "b");
+}
+
+TEST_CASE_METHOD(Region, "an isolated node is believed only about what its clients do") {
+  follower.muster_synced(std::nullopt, true, true);
+  CHECK_FALSE(readable);
+  const auto before = keys;
+  Item dead = instance();
+  dead.entry.up = false;
+  dead.dead = true;
+  follower.muster_changed({.service = "shop", .id = "a", .items = {{"a", dead}}});
+  follower.muster_changed({.service = "shop", .id = "a"});
+  CHECK(keys == before);
+  follower.muster_changed({.service = "shop", .id = "b", .cancelled = true});
+  follower.muster_changed({.service = "shop", .id = "c", .items = {{"c", instance()}}});
+  CHECK(ids_at(1000) == "ac");
+  follower.muster_synced(std::nullopt, false, false);
+  CHECK(ids_at(1090) == "c");
+}
+
+TEST_CASE("an import lacks a VIP address while only other services have it") {
+  VipAddresses names;
+  const auto kept = [&] {
+    Entry copy{.service = "Shop", .details = {.vip_address = "Shop, PAY,money,free"}};
+    names.drop_foreign(copy);
+    return copy.details.vip_address;
+  };
+  names.listed("pay", {{"p", {.vip_addresses = {"money", "shop"}}}});
+  CHECK(kept() == "Shop,free");
+  names.listed("shop", {{"s", {.vip_addresses = {"money"}}}});
+  CHECK(kept() == "Shop,money,free");
+  names.listed("pay", {});
+  CHECK(kept() == "Shop, PAY,money,free");
+}
+
+}  // namespace muster::sync::test
