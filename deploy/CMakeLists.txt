@@ -83,10 +83,11 @@ package has the library for C++, and what is needed to compile with that for C."
 
 set(CPACK_DEBIAN_MUSTER-SYNC_PACKAGE_NAME muster-sync)
 set(CPACK_DEBIAN_MUSTER-SYNC_PACKAGE_SECTION net)
-set(CPACK_DEBIAN_MUSTER-SYNC_DESCRIPTION "bridge between the service registry muster and ZooKeeper or etcd
-Copies instances in both directions, so that services and their callers can
-move one by one. It knows the layouts of Spring Cloud Zookeeper, Dubbo, go-zero
-and etcd's resolver for gRPC.")
+set(CPACK_DEBIAN_MUSTER-SYNC_DESCRIPTION "bridge between the service registry muster and other registries
+Imports instances from Kubernetes, Consul and other clusters of muster. With
+ZooKeeper and etcd it copies in both directions, so that services can move one
+by one. It knows the layouts of Spring Cloud Zookeeper, Dubbo, go-zero and
+etcd's resolver for gRPC.")
 set(sync ${CMAKE_CURRENT_SOURCE_DIR}/sync)
 set(CPACK_DEBIAN_MUSTER-SYNC_PACKAGE_CONTROL_EXTRA ${sync}/postinst ${sync}/prerm ${sync}/postrm)
 include(CPack)

@@ -58,3 +58,15 @@ priorityClassName: ""
 nodeSelector: {}
 tolerations: []
 affinity: {}
+
+# Runs two pods of muster-sync, which import the Services that have the label muster/import=true. They need the key
+# `sync.token` in credentialsSecret, and `ca.crt` in tls.secret. See docs/guides/importing-pods.md.
+sync:
+  enabled: false
+  # The only namespace that they may read. Without one they read all, and a service is named SERVICE.NAMESPACE.
+  namespace: ""
+  link: kubernetes  # must differ between Kubernetes clusters that share a registry
+  extraArgs: []  # such as [--service=shop-*]
+  podAnnotations: {}
+  resources:
+    requests: {cpu: 50m, memory: 64Mi}

@@ -1,15 +1,17 @@
-# The image with musterd and muster. From the top of the checkout: docker build -f deploy/image/Dockerfile -t muster .
+# The image with musterd, muster and muster-sync. From the top of the checkout:
+# docker build -f deploy/image/Dockerfile -t muster .
 #
-# It installs the Debian package, so scanners see every library. The compiler keeps its cache between builds.
+# It installs the Debian packages, so scanners see every library. The compiler keeps its cache between builds.
 ARG BASE=debian:12-slim
 
 FROM ${BASE} AS build-musterd
 WORKDIR /opt/muster
 COPY deploy/packages.sh deploy/
-RUN bash -c 'source deploy/packages.sh; install_packages "${build_packages[@]}" "${package_packages[@]}"'
+RUN bash -c 'source deploy/packages.sh; install_packages "${build_packages[@]}" "${package_packages[@]}" "${sync_packages[@]}"'
 COPY CMakeLists.txt CMakePresets.json LICENSE ./
 COPY client/cpp client/cpp
 COPY client/cli client/cli
+COPY client/sync client/sync
 COPY proto proto
 COPY config config
 COPY server server
@@ -17,7 +19,8 @@ COPY docs docs
 COPY deploy/CMakeLists.txt deploy/build.sh deploy/install_by_prefix.cmake deploy/musterd.8 deploy/musterd.service.in deploy/package deploy/release.sh deploy/
 COPY deploy/debian deploy/debian
 COPY deploy/monitoring deploy/monitoring
-RUN --mount=type=cache,target=/root/.cache/ccache deploy/package
+COPY deploy/sync deploy/sync
+RUN --mount=type=cache,target=/root/.cache/ccache deploy/package && deploy/package --sync
 
 FROM ${BASE} AS musterd
 LABEL org.opencontainers.image.title=muster org.opencontainers.image.licenses=Apache-2.0
@@ -25,7 +28,7 @@ LABEL org.opencontainers.image.title=muster org.opencontainers.image.licenses=Ap
 # must not contain.
 RUN --mount=from=build-musterd,source=/opt/muster/build/package,target=/mnt \
     apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /mnt/musterd_*.deb ca-certificates curl \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /mnt/musterd_*.deb /mnt/muster-sync_*.deb ca-certificates curl \
  && groupmod --gid 10001 muster \
  && usermod --uid 10001 muster \
  && install -d -m 0750 -o muster -g muster /var/lib/muster /var/log/muster \

@@ -264,3 +264,15 @@ groups:
           summary: "The Eureka server {{ $labels.peer }} gets the changes of {{ $labels.instance }} late, or not at all."
           description: "`muster nodes` has the reason. If that server is switched off, remove it from eureka.peers."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-does-a-java-server-get-no-changes'
+
+  # For the processes of muster-sync, which need a job of their own. The nodes do not know this alert.
+  - name: muster-sync
+    rules:
+      # It fires ten minutes before copies from Kubernetes or from another cluster give way to other instances.
+      - alert: MusterSyncCopiesStale
+        expr: muster_sync_unreachable_seconds > 300
+        labels: {severity: warning}
+        annotations:
+          summary: "muster-sync at {{ $labels.instance }} cannot read one side ({{ $labels.side }}), so its copies are getting old."
+          description: "Its log has the reason. Check the network, its token and its rights."
+          runbook_url: '{{ with query "muster:runbook:info" }}{{ first . | label "url" }}{{ end }}#why-are-copies-stale'

@@ -203,9 +203,9 @@ class Images(unittest.TestCase):
 
     def test_the_dockerfile_uses_only_scripts_that_are_tested(self):
         """`tests/run package` runs deploy/package, and the walk runs deploy/compose/build. The others install packages, or make users and folders."""
-        allowed = (r"deploy/package|deploy/compose/build (prices|tools-for prices|runtime-of (health|secret|orders|shop|cache|prometheus))"
+        allowed = (r"deploy/package( --sync)?|deploy/compose/build (prices|tools-for prices|runtime-of (health|secret|orders|shop|cache|prometheus))"
                    r"|bash -c 'source deploy/packages\.sh; install_packages [^;]*'|apt-get (update|clean)"
-                   r"|DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /mnt/musterd_\*\.deb ca-certificates curl")
+                   r"|DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /mnt/musterd_\*\.deb /mnt/muster-sync_\*\.deb ca-certificates curl")
         small = r"rm -rf /var/lib/apt/lists/\*( /etc/muster/\*)?|(groupmod|usermod|useradd) --(system|[gu]id 10001) .*|install -d -m 07(00|50|55) .*|chmod -R a\+rX \."
         for stage in self.stages.values():
             for command in stage.commands():

@@ -128,6 +128,23 @@ class Values(InNamespace):
         self.assertRegex(notes, "(?s)no volume has /etc/audit.log.*no volume has /ca.pem"
                                 ".*no Service leads to MUSTER_NACOS_LISTEN")
 
+    def test_one_value_runs_two_importers_with_the_least_rights(self):
+        for values, kind in (("", "ClusterRole"), (f",sync.namespace={self.namespace},ipv6=true", "Role")):
+            release = ["a" * 53, CHART, "--set", f"{SECRETS},sync.enabled=true{values}"]
+            made = json.loads(run("kubectl", "apply", "--dry-run=server", "--validate=strict", "--output=json",
+                                  "--filename=-", text=run("helm", "template", *release)))["items"]
+            made = {one["kind"]: one for one in made}
+            self.assertCountEqual([name for name in made if "Role" in name], [kind, f"{kind}Binding"])
+            self.assertEqual([rule["resources"] + rule["verbs"] for rule in made[kind]["rules"]],
+                             [["endpointslices", "list", "watch"], ["services", "list", "watch"]])
+            importers = made["Deployment"]["spec"]
+            self.assertEqual(importers["replicas"], 2)
+            self.assertEqual(importers["template"]["metadata"]["labels"]["app.kubernetes.io/name"], "muster-sync")
+            volumes = importers["template"]["spec"]["volumes"]
+            self.assertEqual([key["key"] for one in volumes for key in one["secret"]["items"]],
+                             ["sync.token", "ca.crt"])
+            self.assertIn("has the key sync.token", run("helm", "install", *release, "--dry-run=server"))
+
     def test_a_missing_secret_gets_a_warning(self):
         notes = run("helm", "install", "muster", CHART, "--set", f"{SECRETS},replicas=0")
         self.assertIn("no pod can start until these keys of Secrets exist: secret in muster-credentials", notes)

@@ -170,6 +170,7 @@ class WithNodes(unittest.TestCase):
             (healthy().set("muster_access_throttled_total", lambda step: step), "ClientsThrottled"),
             (healthy().set("muster_eureka_peer_up", 0), "JavaPeerBehind"),
             (healthy().set("muster_eureka_peer_backlog_seconds", 20), "JavaPeerBehind"),
+            (healthy().add("muster_sync_unreachable_seconds", 'instance="s",side="other"', 301), "SyncCopiesStale"),
         ]
         self.assertEqual({alert for _, *alerts in faults for alert in alerts},
                          set(re.findall(r"alert: Muster(\w+)", RULES)))
@@ -196,6 +197,7 @@ class WithNodes(unittest.TestCase):
             Series(self.nodes).retire_n2().case("a retired node is still a target"),
             Series(self.nodes).retire_n2().set('up.*"n2"', "stale").case("a retired node"),
             Series(self.nodes).preserve_all(0).case("a service renews only at other nodes"),
+            Series(self.nodes).add("muster_sync_unreachable_seconds", 'instance="s"', 120).case("a source restarts"),
             other_program.case("another program of the same job is down"),
             Series(self.nodes).set("muster_peer_equal", 0).case("steady writes"),
             Series(self.nodes).set("muster_peer_differing_records", 3).case("repaired differences"),

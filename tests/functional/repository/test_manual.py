@@ -106,6 +106,7 @@ class Metrics(unittest.TestCase):
         used = set(re.findall(r"\bmuster_\w+", read("docs/guides/monitoring.md")
                               + read("deploy/monitoring/alerts.yml") + read("deploy/monitoring/dashboard.json")))
         self.assertIn("muster_ready", used)
+        used -= set(re.findall(r"\bmuster_sync_\w+", read("docs/reference/muster-sync.md")))
         self.assertEqual(used - {name for _, name, _ in documented_metrics()}, set())
 
 
