@@ -57,7 +57,7 @@ podLabels: {}
 priorityClassName: ""
 nodeSelector: {}
 tolerations: []
-affinity: {}
+affinity: {}  # the chart adds a preference for different machines and zones
 
 # Runs two pods of muster-sync, which import the Services that have the label muster/import=true. They need the key
 # `sync.token` in credentialsSecret, and `ca.crt` in tls.secret. See docs/guides/importing-pods.md.

@@ -39,6 +39,10 @@ class ControlPlane:
         self._start("kube-controller-manager", f"--kubeconfig={config}", f"--controllers={CONTROLLERS}",
                     "--leader-elect=false", "--secure-port=0")
 
+    def start_scheduler(self):
+        self._start("kube-scheduler", f"--kubeconfig={self.folder}/kubeconfig", "--leader-elect=false",
+                    "--secure-port=0")
+
     def stop(self):
         for process in reversed(self.processes):
             process.kill()

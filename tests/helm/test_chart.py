@@ -98,6 +98,12 @@ class Values(InNamespace):
         self.assertEqual(pod["securityContext"]["sysctls"][0]["name"], "net.ipv4.ip_unprivileged_port_start")
         self.assertIn("/var/log/m", [one["mountPath"] for one in pod["containers"][0]["volumeMounts"]])
 
+    def test_a_mesh_is_told_whether_the_grpc_port_has_tls(self):
+        for has_tls in True, False:
+            values = f"{SECRETS},settings.nacos.listen=0.0.0.0:8848,tls.enabled={has_tls}"
+            ports = re.findall(r"name: grpc-nacos, port.*", run("helm", "template", "muster", CHART, "--set", values))
+            self.assertEqual(["appProtocol: tls" in port for port in ports], [has_tls] * 2)
+
     def test_a_client_side_upgrade_gets_both_ports_of_dns(self):
         release = ["client", CHART, "--server-side=false", "--set", f"{SECRETS},replicas=0"]
         run("helm", "install", *release)

@@ -180,6 +180,7 @@ run_helm() {
   if [ -z "${MUSTERD:-}" ]; then need_build release musterd muster_cli; fi
   export MUSTERD="${MUSTERD:-$root/build/release/bin/musterd}" PYTHONDONTWRITEBYTECODE=1
   step "helm" "${apart[@]}" python3 tests/helm/test_chart.py "${spring[@]}" "$@"
+  [ $# != 0 ] || step "helm placement" "${apart[@]}" python3 tests/helm/test_placement.py
   finish helm
 }
 

@@ -15,6 +15,19 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
+{{/* The user's affinity, and a preference for machines and zones that have fewer of these pods, as JSON. */}}
+{{- define "muster.affinity" -}}
+{{- $affinity := deepCopy (.Values.affinity | default dict) }}
+{{- $apart := get $affinity "podAntiAffinity" | default dict }}
+{{- $key := "preferredDuringSchedulingIgnoredDuringExecution" }}
+{{- $pods := dict "matchLabels" (include "muster.selector" . | fromYaml) }}
+{{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+{{- $term := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" . "labelSelector" $pods) }}
+{{- $_ := set $apart $key (append (get $apart $key | default list) $term) }}
+{{- end }}
+{{- set $affinity "podAntiAffinity" $apart | toJson }}
+{{- end }}
+
 {{- define "muster.scheme" -}}
 {{ .Values.tls.enabled | ternary "https" "http" }}
 {{- end }}
@@ -78,13 +91,13 @@ docs/guides/kubernetes.md says what Secrets of your own must contain.
 {{- regexFind "[0-9]+" $text | atoi | mul $unit }}
 {{- end }}
 
-{{/* All ports, as a list. */}}
+{{/* All ports, as a list. Without an appProtocol, Istio takes a port named grpc-… for plain text. */}}
 {{- define "muster.ports" -}}
 {{- $given := include "muster.settingVariables" . | fromYaml }}
 - {name: {{ include "muster.scheme" . }}, port: 8761, protocol: TCP}
 {{- with include "muster.portOf" (get $given "MUSTER_NACOS_LISTEN") }}
 - {name: nacos, port: {{ . }}, protocol: TCP}
-- {name: grpc-nacos, port: {{ add . 1000 }}, protocol: TCP}
+- {name: grpc-nacos, port: {{ add . 1000 }}, protocol: TCP{{ if $.Values.tls.enabled }}, appProtocol: tls{{ end }}}
 {{- end }}
 {{- with include "muster.portOf" (get $given "MUSTER_CONSUL_LISTEN") }}
 - {name: consul, port: {{ . }}, protocol: TCP}

@@ -43,19 +43,19 @@ spec:
       # preStop, the wait for open requests, and the 17 s that musterd takes at most after it.
       terminationGracePeriodSeconds: {{ add 28 (div (add $drain 999) 1000) }}
       securityContext: {{- toYaml $security | nindent 8 }}
-      {{- range $key := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
+      {{- range $key := list "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" }}
       {{- with get $.Values $key }}
       {{ $key }}: {{ toJson . }}
       {{- end }}
       {{- end }}
+      affinity: {{ include "muster.affinity" . }}
+      # The scheduler ignores a machine for all constraints if it lacks the label of one. So the affinity has the zones.
       topologySpreadConstraints:
-        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-        - topologyKey: {{ . }}
+        - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {{- include "muster.selector" $ | nindent 14 }}
-        {{- end }}
+            matchLabels: {{- include "muster.selector" . | nindent 14 }}
       containers:
         - name: musterd
           image: {{ print .Values.image.repository ":" (.Values.image.tag | default .Chart.AppVersion) | quote }}
