@@ -115,9 +115,15 @@ ParentNames::ParentNames(Registry& registry)
       }) {}
 
 bool ParentNames::has_children(const Name& name) const {
-  const std::string prefix = path_of(name.scope, name.label).append(".");
-  const DerivedNames::Row* const found = paths_.lower_bound(prefix);
-  return found != nullptr && found->first.starts_with(prefix);
+  const auto is_parent = [&](std::string_view label) {
+    const std::string prefix = path_of(name.scope, label).append(".");
+    const DerivedNames::Row* const found = paths_.lower_bound(prefix);
+    return found != nullptr && found->first.starts_with(prefix);
+  };
+  // `b._TAG` is the parent of `_a.b._TAG`.
+  std::string_view before_tag = name.label;
+  return is_parent(name.label) ||
+         (!name.tag.empty() && take_last_label(before_tag).starts_with('_') && is_parent(before_tag));
 }
 
 }  // namespace muster::api::dns

@@ -12,8 +12,10 @@ namespace {
 
 using wire::Type;
 
+/// A name with a CNAME has no other records (RFC 2181, section 10.1): a resolver that has cached it follows it for
+/// every type. The names with underscores are never a CNAME, so they keep their SRV records.
 bool is_answer_to(Type asked, Type type) {
-  return asked == type || asked == Type::any || (type == Type::cname && (asked == Type::a || asked == Type::aaaa));
+  return asked == type || asked == Type::any || type == Type::cname;
 }
 
 using TargetParts = SegmentParts<std::vector<Target>>;
@@ -40,7 +42,7 @@ struct ServiceRecords : Records {
 
 Records::Records(std::span<const Target> targets, const WantedRecords& wanted) : has_targets(!targets.empty()) {
   // ANY gets the first of these that has records, as RFC 8482 allows.
-  for (const Type type : {Type::a, Type::aaaa, Type::srv, Type::cname}) {
+  for (const Type type : {Type::cname, Type::a, Type::aaaa, Type::srv}) {
     if (!is_answer_to(wanted.type, type) || (wanted.only_srv && type != Type::srv)) continue;
     RecordSet made(targets, type, wanted.zone, wanted.ttl_s);
     if (made.empty()) continue;

@@ -230,6 +230,61 @@ class HaproxySizes(unittest.TestCase):
                         ("orders 100", "orders 700"))
 
 
+class ConsulNode(Node):
+    def command(self) -> list[str]:
+        return [*super().command(), "--consul-listen", f"{self.address}:8500"]
+
+
+class Resolver(Program):
+    def ask(self, name: str, kind: str) -> list[str]:
+        """Returns the types of the records in the answer."""
+        done = subprocess.run(["dig", "@127.0.0.1", "-p", str(self.port), "+noall", "+answer", name, kind],
+                              capture_output=True, text=True, check=False)
+        return re.findall(r"\sIN\s+(\w+)", done.stdout)
+
+    def ready(self) -> bool:
+        return self.ask("muster", "SOA") == ["SOA"]
+
+
+class Resolvers(unittest.TestCase):
+    """BIND and Unbound cache what they forward, and so have rules of their own."""
+
+    def setUp(self) -> None:
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        for address in NODES:
+            node = ConsulNode(self.folder, address)
+            node.launch()
+            self.addCleanup(node.stop)
+        eventually(SOON_S, lambda: self.register("db", "0a000101.addr.muster"))  # a name that resolves in this network
+        for number in range(300):
+            self.register("orders", f"10.0.{1 + number // 200}.{1 + number % 200}")
+
+    def register(self, service: str, address: str) -> None:
+        with contextlib.closing(http.client.HTTPConnection(NODES[0], 8500, timeout=SOON_S)) as connection:
+            connection.request("PUT", "/v1/agent/service/register",
+                               f'{{"Name": "{service}", "Address": "{address}", "Port": 80}}')
+            self.assertLess(connection.getresponse().status, 300)
+
+    def expect_all_records(self, resolver: Resolver) -> None:
+        self.enterContext(resolver)
+        eventually(SOON_S, lambda: self.assertEqual(
+            [len(resolver.ask("orders.service.muster", kind)) for kind in ("A", "SRV")], [300, 300]))
+        for kind, types in ("SRV", ["CNAME"]), ("A", ["CNAME", "A"]), ("SRV", ["CNAME"]):
+            self.assertEqual(resolver.ask("db.service.muster", kind), types)
+            self.assertEqual(resolver.ask("_db._tcp.service.muster", "SRV"), ["SRV"])
+
+    def test_bind(self) -> None:
+        frame = 'controls { }; zone "." { type forward; forward only; forwarders { 10.0.0.1 port 8600; }; }; %s'
+        bind = Resolver(self.folder, "named", 5300, ["-g", "-n", "1", "-p", "5300", "-c", "{file}"], frame)
+        bind.text = bind.text.replace(
+            "options {", f'options {{ directory "{self.folder}"; pid-file none; session-keyfile none;')
+        self.expect_all_records(bind)
+
+    def test_unbound(self) -> None:
+        frame = 'server:\nport: 5300\nusername: ""\nchroot: ""\npidfile: ""\nuse-syslog: no\n%s'
+        self.expect_all_records(Resolver(self.folder, "unbound", 5300, ["-d", "-c", "{file}"], frame))
+
+
 def main():
     if "10.0.0.0/16" not in subprocess.run(["ip", "route", "show", "table", "local"], capture_output=True, text=True,
                                            check=True).stdout:

@@ -42,6 +42,26 @@ TEST_CASE("the label service is optional in the names of SRV, and their parents 
     CHECK(node.data(name + ".consul", Type::srv) == Texts{"NXDOMAIN"});
 }
 
+TEST_CASE("all parents of a tagged name exist if the service has dots") {
+  ConsulZone node;
+  node.add("a._b.c", "10.0.0.1", 80, {{"consul-tags", "blue"}});
+  for (const std::string rest : {"._blue.service.consul", "._blue.consul", "._blue.dc1.consul", "._tcp.consul"}) {
+    CHECK(node.data("_a._b.c" + rest, Type::srv) == Texts{"1 25600 80 0a000001.addr.consul."});
+    for (const char* parent : {"_b.c", "c"}) CHECK(node.data(parent + rest) == Texts{"NODATA"});
+    CHECK(node.data("d" + rest) == Texts{"NXDOMAIN"});
+  }
+}
+
+TEST_CASE("a tag or a host that is a CNAME is one for every type") {
+  ConsulZone node;
+  node.add("db", "10.0.0.1");
+  node.add("db", "db.example.com", 5432, {{"consul-tags", "primary"}, {"consul-node", "managed"}});
+  for (const char* name : {"primary.db.service.consul", "managed.node.consul"})
+    for (const Type type : {Type::a, Type::srv}) CHECK(node.data(name, type) == Texts{"db.example.com."});
+  CHECK(node.data("_db._primary.service.consul", Type::srv) == Texts{"1 25600 5432 db.example.com."});
+  CHECK(node.data("db.service.consul", Type::srv).size() == 2);
+}
+
 TEST_CASE("the service consul is this node, unless an instance of that name is UP") {
   ConsulZone node;
   CHECK(node.data("consul.service.consul") == Texts{"10.0.0.100"});
