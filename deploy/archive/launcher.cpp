@@ -17,9 +17,10 @@ constexpr int cannot_start = 127;  // as in a shell
 
 // Debian's OpenSSL looks for the public CAs in /usr/lib/ssl. Other systems keep them in one of these files.
 constexpr std::array ca_bundles{
-    "/etc/ssl/certs/ca-certificates.crt",  // Alpine, Arch
-    "/etc/pki/tls/certs/ca-bundle.crt",    // Fedora, RHEL, Amazon Linux
-    "/etc/ssl/ca-bundle.pem",              // SUSE
+    "/etc/ssl/certs/ca-certificates.crt",                 // Alpine, Arch
+    "/etc/pki/tls/certs/ca-bundle.crt",                   // RHEL, Amazon Linux, older Fedora
+    "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Fedora
+    "/etc/ssl/ca-bundle.pem",                             // SUSE
     "/etc/ssl/cert.pem",
 };
 

@@ -165,7 +165,12 @@ class Debian13(InRoot, unittest.TestCase):
 
 class EmptyRoot(InRoot, unittest.TestCase):
     def ca_path(self):
-        return "/etc/pki/tls/certs/ca-bundle.crt"  # as on Fedora
+        return "/etc/pki/tls/certs/ca-bundle.crt"  # as on RHEL
+
+    def test_the_cli_trusts_the_cas_of_fedora(self):
+        bundle = "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"
+        self.addCleanup(self.root.write(bundle, Path(self.credentials.authority.file).read_text()).unlink)
+        self.assertIn("admin", output_of(*self.program("muster"), "whoami", **self.access))
 
     def test_the_cas_that_the_user_names_replace_those_of_the_system(self):
         self.addCleanup(self.root.write(self.ca_path(), Path(self.credentials.authority.file).read_text()).unlink)
