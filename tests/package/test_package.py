@@ -326,6 +326,23 @@ class WithSystemd(Installed):
         self.assertEqual(self.shown("LimitNOFILE"), "1048576")
         self.assertRegex(self.system.read(f"/proc/{process}/limits"), r"Max open files\s+(\d+)\s+\1\s")
 
+    def test_a_service_beside_the_node_gets_the_address_of_the_default_route(self):
+        for name, address in ("bridge", "172.17.0.1/16"), ("cable", "192.0.2.5/24"):
+            self.system.run("sh", "-ec", f"ip link add {name}0 type veth peer name {name}1; ip link set {name}1 up; "
+                                         f"ip address add {address} dev {name}0; ip link set {name}0 up")
+        self.system.run("ip", "route", "add", "default", "via", "192.0.2.1")
+        self.edit("\n[consul]\n", '\n[consul]\nlisten = "0.0.0.0:8500"\n')
+        self.systemctl("restart", "musterd")
+        self.system.await_ready()
+        self.assertEqual(self.system.request("PUT", "/v1/agent/service/register", {"Name": "web"}, 8500)[0], 200)
+        self.assertIn('"address":"192.0.2.5"', self.system.request("GET", "/v1/services/web")[1])
+        self.assertNotIn("AF_NETLINK", self.journal())
+
+        self.system.write(UNIT, self.system.read(UNIT).replace(" AF_NETLINK", ""))  # as in a copy of an older unit
+        self.systemctl("daemon-reload")
+        self.systemctl("restart", "musterd")
+        eventually(STOP_SECONDS, lambda: self.assertIn("allow AF_NETLINK", self.journal()))
+
     def test_a_stop_saves_the_registry_and_the_next_start_restores_it(self):
         self.system.await_ready()
         self.assert_registered()

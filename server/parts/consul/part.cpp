@@ -61,7 +61,12 @@ class ConsulPart final : public Part {
     const auto& own = settings.parts.get<Settings>();
     if (!port_) {
       const auto given = model::parse_ip_address(own.advertise_address);
-      host_address_ = given ? model::to_string(*given) : host_address(settings, place.host);
+      const auto found = given ? std::optional(model::to_string(*given)) : host_address(settings, place.host);
+      if (!found)
+        surroundings_.warn(
+            "cannot find an address of this host, so Consul's API names 127.0.0.1, which other hosts cannot call; set "
+            "consul.advertise_address, or allow AF_NETLINK if the node runs in a sandbox");
+      host_address_ = found.value_or("127.0.0.1");
       listen(place);
     }
     std::vector<model::IpNetwork> allow;

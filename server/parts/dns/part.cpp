@@ -55,7 +55,8 @@ api::dns::Settings api_settings(const config::Settings& settings, const Surround
     read_lower_case_setting(settings, "consul.datacenter", out.datacenter);
     out.consul_port = place.port;
     const auto bound = model::parse_ip_address(place.host);
-    std::string host = bound && !model::is_unspecified(*bound) ? place.host : host_address(settings, place.host);
+    std::string host =
+        bound && !model::is_unspecified(*bound) ? place.host : host_address(settings, place.host).value_or("127.0.0.1");
     if (host != place.host) read_lower_case_setting(settings, "consul.advertise_address", host);
     out.consul_address = model::parse_ip_address(host);
   }

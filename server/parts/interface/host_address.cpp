@@ -24,7 +24,7 @@ bool names_localhost(const std::string& host) {
 }
 
 std::string interface_of_default_route() {
-  std::ifstream routes("/proc/net/route");
+  std::ifstream routes("/proc/self/net/route");  // systemd's ProcSubset=pid hides /proc/net
   for (std::string name, destination, rest; routes >> name >> destination && std::getline(routes, rest);)
     if (destination == "00000000") return name;
   return {};
@@ -43,8 +43,8 @@ std::optional<model::IpAddress> usable_address_of(const ifaddrs& interface) {
   return address && !model::is_loopback(*address) && !model::is_link_local_v6(*address) ? address : std::nullopt;
 }
 
-std::string best_interface_address(const config::Cluster& cluster) {
-  std::string out = "127.0.0.1";
+std::optional<std::string> best_interface_address(const config::Cluster& cluster) {
+  std::optional<std::string> out;
   ifaddrs* first = nullptr;
   if (getifaddrs(&first) != 0) return out;
   const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owner(first, freeifaddrs);
@@ -69,14 +69,14 @@ std::string best_interface_address(const config::Cluster& cluster) {
 
 }  // namespace
 
-std::string host_address(const config::Settings& settings, const std::string& listen_host) {
+std::optional<std::string> host_address(const config::Settings& settings, const std::string& listen_host) {
   const std::string main_host = config::parse_endpoint(settings.listen).value_or(config::Endpoint{}).host;
   for (const std::string& host : {listen_host, main_host})
     if (const auto address = model::parse_ip_address(host);
         address && !model::is_unspecified(*address) && !names_localhost(host))
       return model::to_string(*address);
-  return names_localhost(listen_host) && names_localhost(main_host) ? listen_host
-                                                                    : best_interface_address(settings.cluster);
+  if (names_localhost(listen_host) && names_localhost(main_host)) return listen_host;
+  return best_interface_address(settings.cluster);
 }
 
 }  // namespace muster::parts

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "config/settings.hpp"
@@ -10,7 +11,8 @@ namespace muster::parts {
 ///
 /// It is `listen_host`, or else that of `listen`, unless these are localhost or stand for every address. Then it is the
 /// address of an interface: one that `cluster.advertise_url` or `cluster.peers` has, or else that of the default route,
-/// or else the first. It is localhost if the node listens only there, or if the host has no other address.
-std::string host_address(const config::Settings& settings, const std::string& listen_host);
+/// or else the first. It is localhost if the node listens only there. Returns nothing if the host has no other
+/// address, or a sandbox hides them.
+std::optional<std::string> host_address(const config::Settings& settings, const std::string& listen_host);
 
 }  // namespace muster::parts
