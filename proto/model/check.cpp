@@ -218,6 +218,8 @@ std::string_view to_string(CheckOutcome outcome) {
 
 std::string describe(const CheckResult& result) {
   if (result.passed() && result.warned != 0) return "passed with a warning: HTTP status 429";
+  if (result.outcome == CheckOutcome::name_not_allowed && result.status == CheckResult::unresolved_name)
+    return "the host name cannot be resolved";
   const std::string text(outcome_words[static_cast<std::size_t>(result.outcome)].text);
   const bool has_status = result.outcome == CheckOutcome::http_status || result.outcome == CheckOutcome::grpc_status;
   return has_status ? text + " " + std::to_string(result.status) : text;

@@ -137,6 +137,9 @@ enum class CheckOutcome : std::uint8_t {
 };
 
 struct CheckResult {
+  /// The status of `name_not_allowed` if the name has no address at all. Nodes of 0.4.0 would refuse a new outcome.
+  static constexpr std::uint16_t unresolved_name = 1;
+
   CheckOutcome outcome = CheckOutcome::untried;
   std::uint16_t status = 0;  ///< of `http_status` and `grpc_status`
   std::string address = {};  ///< the address that the host name has now; empty if it has not changed

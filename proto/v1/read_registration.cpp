@@ -176,11 +176,21 @@ constexpr auto names = [] {
   return out;
 }();
 
+/// An instance shows its host name as its address until that is resolved, and clients may send such a document back.
+bool has_unresolved_name_as_address(Element root) {
+  std::string_view address, host_name;
+  bool resolves = false;
+  return root["check"]["resolve"].get(resolves) == simdjson::SUCCESS && resolves &&
+         root["address"].get(address) == simdjson::SUCCESS && root["host_name"].get(host_name) == simdjson::SUCCESS &&
+         address == host_name && !model::parse_ip_address(address);
+}
+
 Read<Registration> Reader::read(Element root) {
   const bool read = read_object(root, "", names, faults_, [&](std::size_t index, Element value) {
     const Field& field = fields[index];
     // Null usually means that a field is not given. For a port it means no port, even if the id ends in one.
     if (field.name == "port" || (field.name == "disabled_port" && !value.is_null())) port_given_ = true;
+    if (field.name == "address" && has_unresolved_name_as_address(root)) return true;
     return value.is_null() || (this->*field.read)(value, field.name);
   });
   if (!read) return faults_.take();

@@ -25,4 +25,11 @@ inline std::string check_refusal_text(const core::Outcome& outcome) {
          "names the cause, such as a full disk in data_dir. Repeat the request, even if it seems to have worked";
 }
 
+/// The warning for core::Outcome::unresolved_name.
+inline std::string unresolved_name_warning(const core::Outcome& outcome) {
+  return "The node cannot resolve " + outcome.unresolved_name +
+         " at the moment. The instance is registered, but a check can connect only once that name has an address in "
+         "checks.allow.";
+}
+
 }  // namespace muster::api

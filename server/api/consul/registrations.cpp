@@ -4,6 +4,7 @@
 
 #include "proto/consul/mapping.hpp"
 #include "proto/consul/scalars.hpp"
+#include "server/api/common/check_refusal.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/consul/writes.hpp"
 #include "server/core/values/drains/owned_drains.hpp"
@@ -232,6 +233,11 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
   const auto done = [this, exchange, key = command.key, drain, is_new = !known, has_owners,
                      clock = registry_.core().clock(), replaced, passing](core::Outcome outcome) {
     if (!core::executed(outcome.result)) return responding(exchange)(std::move(outcome));
+    if (!outcome.unresolved_name.empty()) {
+      const std::string warning = unresolved_name_warning(outcome);
+      access_.warn(*exchange->request.caller, "host name not resolved", warning);
+      exchange->warnings.append(exchange->warnings.empty() ? "" : " ").append(warning);
+    }
     const core::EntryPtr entry = registry_.core().instance(key).entry;
     if (entry && has_owners)
       move_owned_drains(registry_, passing, key, is_new && !drain && core::has_status_override(entry->record));

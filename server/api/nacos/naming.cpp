@@ -143,6 +143,8 @@ void Naming::register_instance(const core::CallerPtr& caller, core::Register com
   auto then = [this, caller, finish = std::move(done)](core::Outcome outcome) {
     if (outcome.result == core::Result::check_refused)
       access.warn(*caller, "persistent Nacos instance refused", check_refusal_text(outcome));
+    if (!outcome.unresolved_name.empty())
+      access.warn(*caller, "host name not resolved", unresolved_name_warning(outcome));
     finish(std::move(outcome));
   };
   registry.execute(caller, std::move(command), /*confirm=*/true, std::move(then));

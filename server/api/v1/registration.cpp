@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <random>
 
+#include "server/api/common/check_refusal.hpp"
 #include "server/api/common/conflict.hpp"
 
 namespace muster::api::v1 {
@@ -48,6 +49,7 @@ std::vector<std::string> warnings_of(const core::Key& key, const Requested& requ
   if (key.service.starts_with(' ') || key.service.ends_with(' '))
     warnings.emplace_back("The name of the service has blanks around it, so callers do not find it without them.");
   if (!outcome.other_host.empty()) warnings.push_back(conflict_text(outcome, may_read));
+  if (!outcome.unresolved_name.empty()) warnings.push_back(unresolved_name_warning(outcome));
   if (outcome.only_in_memory)
     warnings.emplace_back("This node has no data_dir. If all nodes restart, the instance is lost.");
   if (requested.got_proxy_address)

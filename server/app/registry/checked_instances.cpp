@@ -1,8 +1,11 @@
 #include "server/app/registry/checked_instances.hpp"
 
 #include <algorithm>
+#include <memory>
+#include <set>
 #include <utility>
 
+#include "proto/model/ascii.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::app {
@@ -11,6 +14,26 @@ namespace {
 constexpr std::string_view only_in_memory =
     "this node has checked instances, but no data_dir; if all nodes restart, they are lost, since nobody registers "
     "them again";
+
+/// The host name that the instance follows, and those to which its checks connect.
+std::set<std::string> names_to_resolve(const core::CheckTarget& target) {
+  std::set<std::string> out{target.check.host};
+  for (const core::CheckTarget& next : target.further) out.insert(next.check.host);
+  std::erase_if(out, [](const std::string& host) { return host.empty() || model::parse_ip_address(host); });
+  if (target.check.resolve) out.insert(target.host_name);
+  return out;
+}
+
+/// If not, only the instance's callers need its host name.
+bool checks_need_own_name(const core::CheckTarget& target) {
+  return target.check.resolve && !target.stands_in && target.needs_address();
+}
+
+/// Finds mistakes that no name service will ever repair, such as HOST:PORT, a URL or a placeholder.
+bool can_never_resolve(const std::string& name) {
+  if (!model::is_request_text(name)) return true;
+  return name.find_first_of(":/,@${}[]") != std::string::npos && !model::parse_ip_address(name);
+}
 
 }  // namespace
 
@@ -42,42 +65,65 @@ void CheckedInstances::execute(CheckedWrite write) {
   const core::CheckTarget target = core::check_target_of(*std::get<core::Register>(write.command).payload);
   if (target.check.resolve && allow_->empty() && !target.stands_in)
     return write.done(core::refused_check(core::CheckRefusal::not_allowed, target.host_name));
+  if (checks_need_own_name(target) && can_never_resolve(target.host_name))
+    return write.done(core::refused_check(core::CheckRefusal::unknown_name, target.host_name));
   held_.try_emplace(key);
-  if (!target.check.resolve) return await_room(std::move(write));
-  checker().resolve(target.host_name, [this, waiting = std::move(write)](const std::vector<model::IpAddress>& found) {
-    register_at_one_of(waiting, found);
-  });
+  const std::set<std::string> names = names_to_resolve(target);
+  if (names.empty()) return await_room(std::move(write));
+  const auto found = std::make_shared<AddressesByName>();
+  for (const std::string& name : names)
+    checker().resolve(name, [this, write, found, name, count = names.size()](std::vector<model::IpAddress> addresses) {
+      found->emplace(name, std::move(addresses));
+      if (found->size() == count) register_with(write, *found);
+    });
 }
 
-/// An instance keeps its address while the name has it, or cannot be resolved.
-void CheckedInstances::register_at_one_of(CheckedWrite write, const std::vector<model::IpAddress>& addresses) {
+/// A name without an address is no reason to refuse: that of a pod may exist only once the pod has registered.
+void CheckedInstances::register_with(CheckedWrite write, const AddressesByName& found) {
   auto& registration = std::get<core::Register>(write.command);
   const core::CheckTarget target = core::check_target_of(*registration.payload);
-  const std::string& name = target.host_name;
-  std::optional<model::IpAddress> chosen;
-  if (const core::EntryPtr known = registry_.core().instance(registration.key).entry) {
-    const core::CheckTarget earlier = core::check_target_of(*known->record.registration->payload);
-    if (earlier.check.resolve && earlier.host_name == name) chosen = model::parse_ip_address(earlier.address);
+  std::string unresolved;
+  for (const auto& [name, addresses] : found)
+    if (addresses.empty() && name != target.host_name) unresolved = name;
+  if (target.check.resolve) {
+    const auto chosen = choose_address(registration.key, target.host_name, found.at(target.host_name));
+    registration.payload =
+        model::with_address(*registration.payload, chosen ? model::to_string(*chosen) : target.host_name);
+    if (!chosen && checks_need_own_name(target)) unresolved = target.host_name;
   }
-  if (!addresses.empty() && std::ranges::count(addresses, chosen) == 0) {
-    const auto allowed =
-        std::ranges::find_if(addresses, [this](const auto& one) { return model::may_check(one, *allow_); });
-    chosen = allowed != addresses.end() ? *allowed : addresses.front();
-  }
-  if (!chosen && !target.stands_in && target.needs_address())  // otherwise only its callers need the name
-    return release(std::move(write), core::refused_check(core::CheckRefusal::unknown_name, name));
-  if (chosen) registration.payload = model::with_address(*registration.payload, model::to_string(*chosen));
+  registration.has_unresolved_name = !unresolved.empty();
+  write.done = [unresolved, done = std::move(write.done)](core::Outcome outcome) {
+    if (core::executed(outcome.result)) outcome.unresolved_name = unresolved;
+    done(std::move(outcome));
+  };
   await_room(std::move(write));
+}
+
+/// An instance keeps its address while the name has it, or cannot be resolved. The core refuses one that is not
+/// allowed.
+std::optional<model::IpAddress> CheckedInstances::choose_address(const core::Key& key, const std::string& name,
+                                                                 const std::vector<model::IpAddress>& addresses) const {
+  std::optional<model::IpAddress> kept;
+  if (const core::EntryPtr known = registry_.core().instance(key).entry; known && core::is_checked(known->record)) {
+    const core::CheckTarget earlier = core::check_target_of(*known->record.registration->payload);
+    if (model::equal_ignoring_case(earlier.host_name, name)) kept = model::parse_ip_address(earlier.address);
+  }
+  if (addresses.empty()) return kept;
+  const auto is_allowed = [this](const model::IpAddress& one) { return model::may_check(one, *allow_); };
+  const auto allowed = std::ranges::find_if(addresses, is_allowed);
+  if (kept && std::ranges::count(addresses, *kept) > 0 && (is_allowed(*kept) || allowed == addresses.end()))
+    return kept;
+  return allowed != addresses.end() ? *allowed : addresses.front();
 }
 
 void CheckedInstances::await_room(CheckedWrite write) {
   store_.check_room([this, waiting = std::move(write)] { release(waiting); });
 }
 
-/// Executes or refuses a registration that was held, and then the commands behind it.
-void CheckedInstances::release(CheckedWrite write, std::optional<core::Outcome> refusal) {
+/// Executes a registration that was held, and then the commands behind it.
+void CheckedInstances::release(CheckedWrite write) {
   const auto behind = held_.extract(core::key_of_command(write.command));
-  refusal ? write.done(std::move(*refusal)) : pass_on(std::move(write));
+  pass_on(std::move(write));
   for (const auto& next : behind.mapped()) after_earlier_writes(behind.key(), next);
 }
 

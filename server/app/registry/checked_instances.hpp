@@ -30,13 +30,17 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   std::vector<std::string> warnings() const override;
 
  private:
+  using AddressesByName = std::map<std::string, std::vector<model::IpAddress>>;
+
   void run(std::vector<core::CheckRun> runs) override { checker().run(std::move(runs), allow_); }
   void execute(CheckedWrite write) override;
   bool holds(const core::Key& key) const override { return held_.contains(key); }
   void after_earlier_writes(const core::Key& key, const std::function<void()>& write) override;
-  void register_at_one_of(CheckedWrite write, const std::vector<model::IpAddress>& addresses);
+  void register_with(CheckedWrite write, const AddressesByName& found);
+  std::optional<model::IpAddress> choose_address(const core::Key& key, const std::string& name,
+                                                 const std::vector<model::IpAddress>& addresses) const;
   void await_room(CheckedWrite write);
-  void release(CheckedWrite write, std::optional<core::Outcome> refusal = {});
+  void release(CheckedWrite write);
   void pass_on(CheckedWrite write);
   net::Checker& checker();
 

@@ -29,7 +29,8 @@ void CheckRounds::witness(const model::Origin& peer, const Key& key, const peer:
 
 void CheckRounds::run(Run run, const CheckTarget& target) {
   const auto address = model::parse_ip_address(target.address);
-  if (target.needs_address() && (!address || !model::may_check(*address, settings_.checks.allow)))
+  const bool finds_address = target.awaits_address() && !target.stands_in;  // only within `checks.allow`
+  if (target.needs_address() && !finds_address && (!address || !model::may_check(*address, settings_.checks.allow)))
     return finish(run, {model::CheckOutcome::not_allowed});
   begun_.push_back({++total_, target});
   begun_.back().target.skipped = run.skipped;

@@ -22,7 +22,8 @@ std::optional<Outcome> Checks::refusal(const Register& command, const Slot* slot
   if (can_be_run(target) && !target.stands_in) all.push_back(target);
   for (const CheckTarget& each : all) {
     const auto address = model::parse_ip_address(each.address), other = model::parse_ip_address(each.check.host);
-    if (each.check.host.empty() && (!address || !model::may_check(*address, settings_.checks.allow)))
+    if (each.check.host.empty() && !target.awaits_address() &&
+        (!address || !model::may_check(*address, settings_.checks.allow)))
       return refused_check(CheckRefusal::not_allowed, each.address);
     if (other && !model::may_check(*other, settings_.checks.allow))
       return refused_check(CheckRefusal::not_allowed, each.check.host);

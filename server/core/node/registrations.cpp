@@ -220,7 +220,7 @@ Outcome Registrations::edit_checks(const Register& command, Slot* slot) {
   const EntryPtr before = slot->entry;
   Record record = before->record;
   edit_named_checks(record, command, records_.next_version(record));
-  begin_check(record, &before->record);
+  begin_check(record, &before->record, command.has_unresolved_name);
   records_.write(*slot, std::move(record), Cause::changed);
   lifecycle_.follow_write(*slot, &before->record);
   for (const std::string& id : command.check_edit->ids) checks_.restart_ttl(*slot, id);
@@ -362,7 +362,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
       slot, same_incarnation ? std::max(slot.incarnation, registration.incarnation) : registration.incarnation,
       registration.dirty_ms);
   record.registration = std::move(registration);
-  if (is_checked(record)) begin_check(record, was_live ? &before : nullptr);
+  if (is_checked(record)) begin_check(record, was_live ? &before : nullptr, command.has_unresolved_name);
   if (is_checked(record) || (was_live && is_checked(before))) note_owners_write(command, record, before);
   if (was_live && record.metadata_overrides) correct_patches(record, record.registration->version);
   if (was_live && command.rules.replaces_patches && record.metadata_overrides)

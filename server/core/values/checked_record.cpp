@@ -72,7 +72,7 @@ std::uint64_t hash_of(const CheckTarget& target) {
   return XXH3_64bits_withSeed(text.data(), text.size(), target.port);
 }
 
-void begin_check(Record& record, const Record* before) {
+void begin_check(Record& record, const Record* before, bool has_unresolved_name) {
   const Version version = record.registration->version;
   const CheckTarget target = check_target_of(*record.registration->payload);
   set_check_passed(record, version);
@@ -89,7 +89,7 @@ void begin_check(Record& record, const Record* before) {
     }
   }
   const auto waits = [](const model::Check& check) { return check.is_run() && !check.starts_passed; };
-  if (std::ranges::any_of(checks_of(record), waits))
+  if (has_unresolved_name || std::ranges::any_of(checks_of(record), waits))
     set_check_failed(record, version, "its check has had no result yet");
 }
 

@@ -32,8 +32,8 @@ void set_checks(Record& record, const std::vector<model::Check>& checks);
 std::uint64_t hash_of(const CheckTarget& target);
 
 /// Sets what is known of an instance that has just registered with a check. It keeps its status if `before`, its live
-/// record until now, has the same address and port. `before` may be null.
-void begin_check(Record& record, const Record* before);
+/// record until now, has the same address and port. `before` may be null. See Register::has_unresolved_name.
+void begin_check(Record& record, const Record* before, bool has_unresolved_name);
 
 /// Ends a failure, or the wait for the first result.
 void set_check_passed(Record& record, const Version& version);

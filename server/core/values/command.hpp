@@ -87,7 +87,8 @@ struct Register {
   /// Gives the instance an incarnation above all known ones, even if nothing else has changed. Renewals and cancels
   /// that name an earlier one are then ignored. No effect if `incarnation` is set.
   bool new_incarnation = false;
-  std::shared_ptr<const CheckEdit> check_edit = {};     ///< null if it replaces all checks
+  bool has_unresolved_name = false;                  ///< a check needs it, so a new instance does not start as passed
+  std::shared_ptr<const CheckEdit> check_edit = {};  ///< null if it replaces all checks
   std::shared_ptr<const Inheritance> inheritance = {};  ///< ignored if the instance is live
 };
 
@@ -213,7 +214,7 @@ enum class Result : std::uint8_t {
 enum class CheckRefusal : std::uint8_t {
   not_allowed,      ///< the address, which is not in `checks.allow`
   earlier_release,  ///< the node that runs one
-  unknown_name,     ///< the host name; not a result of the core
+  unknown_name,     ///< a text that cannot be a host name; not a result of the core
   not_saved,        ///< empty; no disk has taken the registration, or the cancel
 };
 
@@ -225,15 +226,16 @@ inline bool executed(Result result) {
 struct Outcome {
   Result result = Result::ok;
   CheckRefusal check_refusal = CheckRefusal::not_allowed;
-  InstanceState state = {};        ///< the state after the command; the entry is null if there is no live record
-  std::string limit = {};          ///< the setting that was reached
-  std::string other_host = {};     ///< address and port of another host that uses the same id
-  bool only_in_memory = false;     ///< the instance is checked, and the node has no disk; not a result of the core
-  bool not_stored = false;         ///< the write has taken effect, but no disk has confirmed it
-  bool lease_raised = false;       ///< the requested duration was shorter than two intervals, and was raised to that
-  std::vector<Result> items = {};  ///< the result for each key of RenewMany
-  unsigned nodes = 1;              ///< how many nodes are known to have the write: 2 after a peer confirmed it
-  bool asked_a_peer = false;       ///< whether a peer was asked to confirm the write
+  InstanceState state = {};          ///< the state after the command; the entry is null if there is no live record
+  std::string limit = {};            ///< the setting that was reached
+  std::string other_host = {};       ///< address and port of another host that uses the same id
+  std::string unresolved_name = {};  ///< a host name that a check needs; not a result of the core
+  bool only_in_memory = false;       ///< the instance is checked, and the node has no disk; not a result of the core
+  bool not_stored = false;           ///< the write has taken effect, but no disk has confirmed it
+  bool lease_raised = false;         ///< the requested duration was shorter than two intervals, and was raised to that
+  std::vector<Result> items = {};    ///< the result for each key of RenewMany
+  unsigned nodes = 1;                ///< how many nodes are known to have the write: 2 after a peer confirmed it
+  bool asked_a_peer = false;         ///< whether a peer was asked to confirm the write
   std::vector<std::string> unanswered =
       {};  ///< ReleasePreservation: addresses of nodes that preserve the scope and did not confirm the release
 };

@@ -16,10 +16,10 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 
-#include "proto/http/resolver.hpp"
+#include "server/net/checks/dial.hpp"
 #include "server/net/checks/dialogue.hpp"
+#include "server/net/checks/host_names.hpp"
 #include "server/net/checks/redirect.hpp"
-#include "server/net/io/descriptors.hpp"
 
 namespace muster::net {
 namespace {
@@ -37,11 +37,46 @@ constexpr std::size_t response_bytes_max = std::size_t{64} * 1024;
 constexpr std::chrono::milliseconds rest_of_response{250};
 /// Results are passed to the loop together.
 constexpr std::chrono::milliseconds results_pause{10};
-/// Each look-up has a thread. Beyond the limit, a check uses the address that the instance has, and a registration
-/// waits for its turn.
-constexpr std::chrono::milliseconds look_up_pause{20};
-constexpr std::size_t check_look_ups_max = 16, registration_look_ups_max = 64;
-constexpr std::chrono::seconds check_look_up_limit{1}, registration_look_up_limit{5};
+/// A check that has an address to fall back on waits this long for its name. Any other waits for its whole timeout.
+constexpr std::chrono::milliseconds check_look_up_patience{500};
+/// Some clients give up on a registration after 3 s.
+constexpr std::chrono::milliseconds registration_look_up_patience{1500};
+/// An answer that came too late for one check counts for the next, even if that is delayed by this time. An older one
+/// does not count, since another node may have moved the instance meanwhile.
+constexpr std::chrono::seconds late_answer_slack{10};
+
+/// A check verifies no certificate, so refusing the protocols, ciphers and keys of old servers would protect nothing.
+asio::ssl::context tls_context_of_checks() {
+  asio::ssl::context out(asio::ssl::context::tls_client);
+  SSL_CTX* const context = out.native_handle();
+  SSL_CTX_set_security_level(context, 0);
+  SSL_CTX_ctrl(context, SSL_CTRL_SET_MIN_PROTO_VERSION, TLS1_VERSION, nullptr);
+  SSL_CTX_set_cipher_list(context, "ALL:!aNULL");
+  SSL_CTX_set_options(context, SSL_OP_ALL | SSL_OP_LEGACY_SERVER_CONNECT);
+  return out;
+}
+
+/// Where a check may connect, in the order to try.
+struct Destinations {
+  Destinations() = default;
+  /// `was_asked` is the result of HostNames::refresh().
+  Destinations(const HostNames::Addresses& found, const Checker::Networks& allow, bool was_asked) {
+    for (const model::IpAddress& one : found)
+      if (model::may_check(one, *allow)) addresses.push_back(model::to_string(one));
+    is_unresolved = found.empty();
+    if (was_asked || !is_unresolved) failure.outcome = CheckOutcome::name_not_allowed;
+    if (was_asked && is_unresolved) failure.status = CheckResult::unresolved_name;
+  }
+
+  void prefer(const std::string& address) {
+    if (const auto found = std::ranges::find(addresses, address); found != addresses.end())
+      std::rotate(addresses.begin(), found, found + 1);
+  }
+
+  std::vector<std::string> addresses;
+  bool is_unresolved = false;
+  CheckResult failure;  ///< the result of a check if there are no addresses
+};
 
 /// The connection of one check. Its operations fail once the time is up.
 class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
@@ -59,16 +94,16 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
     });
   }
 
-  awaitable<CheckOutcome> connect(tcp::endpoint to) {
-    error_code error;
-    socket_.open(to.protocol(), error);
-    if (error || is_among_last_descriptors(socket_.native_handle())) co_return CheckOutcome::untried;
-    std::tie(error) = co_await socket_.async_connect(to, with_error);
-    if (timed_out_) co_return CheckOutcome::timed_out;
-    if (is_lack_of_this_host(error)) co_return CheckOutcome::untried;
-    if (error) co_return error == asio::error::connection_refused ? CheckOutcome::refused : CheckOutcome::no_route;
-    // If nobody listens on a port of this host, the kernel may pick that port, and connect the socket to itself.
-    co_return socket_.local_endpoint(error) == to ? CheckOutcome::refused : CheckOutcome::passed;
+  /// Sets the address of `target` to the one that has given the outcome.
+  awaitable<CheckOutcome> connect(const std::vector<std::string>& addresses, core::CheckTarget& target,
+                                  std::chrono::steady_clock::time_point deadline) {
+    std::vector<tcp::endpoint> endpoints;
+    endpoints.reserve(addresses.size());
+    for (const std::string& address : addresses) endpoints.emplace_back(asio::ip::make_address(address), target.port);
+    const Dialed dialed = co_await dial_any(socket_, std::move(endpoints), deadline);
+    target.address = addresses[dialed.endpoint];
+    close_after(deadline - std::chrono::steady_clock::now());
+    co_return dialed.outcome;
   }
 
   awaitable<bool> shake_hands(asio::ssl::context& context, const core::CheckTarget& target) {
@@ -140,59 +175,69 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
   }
 
   awaitable<void> resolve(std::string name, std::function<void(std::vector<model::IpAddress>)> done) {
-    asio::steady_timer pause(own_loop_);
-    for (auto waited = look_up_pause; registration_look_ups_ >= registration_look_ups_max; waited += look_up_pause) {
-      if (waited > registration_look_up_limit) break;  // the name service hangs
-      pause.expires_after(look_up_pause);
-      co_await pause.async_wait(with_error);
-    }
-    std::vector<model::IpAddress> found;
-    if (registration_look_ups_ < registration_look_ups_max)
-      found = co_await look_up(name, registration_look_up_limit, registration_look_ups_);
+    const auto began = HostNames::Clock::now();
+    co_await names_.refresh(name, registration_look_up_patience, /*is_urgent=*/true);
+    const HostNames::Addresses found = names_.addresses(name, began);
     on_loop([found, callback = std::move(done)] { callback(found); });
   }
 
  private:
   awaitable<void> run(core::CheckRun run, Networks allow) {
-    const std::vector<std::string> addresses = co_await addresses_to_try(run.target, allow);
-    const std::string registered = run.target.address;
-    CheckResult result{CheckOutcome::name_not_allowed};
-    for (const std::string& address : addresses) {
-      run.target.address = address;
-      CheckResult one = co_await run_at_address(run.target, allow);
-      if (address != registered) one.address = address;
-      if (address == addresses.front() || one.passed()) result = one;
-      if (one.outcome != CheckOutcome::refused) break;  // many servers listen only for one IP version
+    CheckResult result;
+    try {
+      Destinations own = co_await destinations_of_instance(run.target, allow);
+      result = co_await run_checks(run.target, own, allow);
+      if (!own.addresses.empty() &&
+          model::parse_ip_address(own.addresses.front()) != model::parse_ip_address(run.target.address))
+        result.address = own.addresses.front();
+    } catch (const std::exception&) {  // it lacks memory, and stays `untried`
     }
     report(run.id, std::move(result));
   }
 
-  /// The allowed addresses that the host name has now; that of the instance first.
-  awaitable<std::vector<std::string>> addresses_to_try(core::CheckTarget target, Networks allow) {
-    std::vector<model::IpAddress> found;
-    if (target.check.resolve && check_look_ups_ < check_look_ups_max)
-      found = co_await look_up(target.host_name, check_look_up_limit, check_look_ups_);
-    std::vector<std::string> out;
-    if (found.empty()) out.push_back(target.address);
-    for (const model::IpAddress& one : found) {
-      if (one == model::parse_ip_address(target.address))
-        out.insert(out.begin(), target.address);
-      else if (model::may_check(one, *allow))
-        out.push_back(model::to_string(one));
+  /// The addresses that the host name has now, with that of the instance first. Without an answer, it is the only one.
+  awaitable<Destinations> destinations_of_instance(const core::CheckTarget& target, Networks allow) {
+    const std::optional<model::IpAddress> known = model::parse_ip_address(target.address);
+    HostNames::Addresses found;
+    bool was_asked = true;
+    if (target.check.resolve) {
+      const auto since = HostNames::Clock::now() - target.check.interval() - late_answer_slack;
+      const bool can_go_on = known || !target.needs_address() || !names_.addresses(target.host_name, since).empty();
+      const auto patience = can_go_on ? check_look_up_patience : target.check.timeout();
+      was_asked = co_await names_.refresh(target.host_name, patience);
+      found = names_.addresses(target.host_name, since);
     }
-    if (out.empty() && !target.needs_address()) out.push_back(target.address);
+    if (found.empty() && known) found.push_back(*known);
+    Destinations out(found, allow, was_asked);
+    if (known) out.prefer(model::to_string(*known));
     co_return out;
   }
 
-  awaitable<CheckResult> run_at_address(core::CheckTarget target, Networks allow) {
+  /// For a check that names another host than the instance.
+  awaitable<Destinations> destinations_of_host(const model::Check& check, Networks allow) {
+    if (const auto address = model::parse_ip_address(check.host))
+      co_return Destinations(HostNames::Addresses(1, *address), allow, /*was_asked=*/true);
+    const auto patience = names_.addresses(check.host).empty() ? check.timeout() : check_look_up_patience;
+    const bool was_asked = co_await names_.refresh(check.host, patience);
+    co_return Destinations(names_.addresses(check.host), allow, was_asked);
+  }
+
+  /// Afterwards, the first of `own` is the address at which the instance has accepted a connection.
+  awaitable<CheckResult> run_checks(core::CheckTarget target, Destinations& own, Networks allow) {
+    if (!target.check.is_run() && own.addresses.empty() && !own.is_unresolved) co_return own.failure;
     std::vector<core::CheckTarget> all = std::exchange(target.further, {});
     if (target.check.is_run()) all.insert(all.begin(), target);
     CheckResult result{CheckOutcome::passed};
     unsigned failed = 0, warned = 0;
     for (std::size_t i = 0; i < all.size(); ++i) {
       if ((unsigned{target.skipped} >> i & 1U) != 0) continue;
-      all[i].address = target.address;
-      const CheckResult one = co_await run_one(all[i], allow);
+      Destinations other;
+      if (!all[i].check.host.empty()) {
+        all[i].host_name = all[i].check.host;
+        other = co_await destinations_of_host(all[i].check, allow);
+      }
+      Destinations& destinations = all[i].check.host.empty() ? own : other;
+      const CheckResult one = co_await follow_redirects(all[i], destinations);
       if (one.warned != 0) warned |= 1U << i;
       if (one.passed()) continue;
       if (result.passed() || one.outcome < result.outcome) result = one;  // the best evidence of a failure
@@ -203,35 +248,18 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
     co_return result;
   }
 
-  awaitable<CheckResult> run_one(core::CheckTarget target, Networks allow) {
-    if (!target.check.host.empty()) {
-      target.host_name = target.check.host;
-      std::vector<model::IpAddress> found;
-      if (const auto address = model::parse_ip_address(target.host_name))
-        found.push_back(*address);
-      else if (check_look_ups_ < check_look_ups_max)
-        found = co_await look_up(target.host_name, check_look_up_limit, check_look_ups_);
-      else
-        co_return CheckResult{CheckOutcome::untried};
-      const auto allowed = std::ranges::find_if(found, [&](const auto& one) { return model::may_check(one, *allow); });
-      if (allowed == found.end()) co_return CheckResult{CheckOutcome::name_not_allowed};
-      target.address = model::to_string(*allowed);
-    }
-    CheckResult result;
-    try {
-      result = co_await follow_redirects(target);
-    } catch (const std::exception&) {  // it lacks memory, and stays `untried`
-    }
-    co_return result;
-  }
-
-  /// The time limit is for all requests together.
-  awaitable<CheckResult> follow_redirects(core::CheckTarget target) {
+  /// The time limit is for all requests together. A redirect stays at the address that has sent it.
+  awaitable<CheckResult> follow_redirects(core::CheckTarget target, Destinations& destinations) {
+    std::vector<std::string> addresses = destinations.addresses;
+    if (addresses.empty()) co_return destinations.failure;
     const auto deadline = std::chrono::steady_clock::now() + target.check.timeout();
     const bool is_http = target.check.kind == model::CheckKind::http || target.check.kind == model::CheckKind::https;
     for (unsigned redirects = 0;; ++redirects) {
       const auto connection = std::make_shared<CheckConnection>(own_loop_);
-      connection->close_after(deadline - std::chrono::steady_clock::now());
+      const CheckOutcome connected = co_await connection->connect(addresses, target, deadline);
+      if (connected != CheckOutcome::passed) co_return CheckResult{connected};
+      destinations.prefer(target.address);
+      addresses.assign(1, target.address);
       std::string location;
       CheckResult result = co_await attempt(*connection, target, location);
       if (is_http && (result.passed() || result.is_answer())) spawn(read_rest(connection));
@@ -247,9 +275,6 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
   }
 
   awaitable<CheckResult> attempt(CheckConnection& connection, const core::CheckTarget& target, std::string& location) {
-    const tcp::endpoint to(asio::ip::make_address(target.address), target.port);
-    const CheckOutcome connected = co_await connection.connect(to);
-    if (connected != CheckOutcome::passed) co_return CheckResult{connected};
     if (target.tls) {
       const bool secured = co_await connection.shake_hands(tls_, target);
       if (!secured) co_return connection.failure();
@@ -259,18 +284,6 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
     CheckResult result = co_await connection.talk(*dialogue);
     location = dialogue->location();
     co_return result;
-  }
-
-  awaitable<std::vector<model::IpAddress>> look_up(const std::string& name, std::chrono::seconds limit,
-                                                   std::size_t& running) {
-    http::Stop never;
-    ++running;
-    const auto addresses = co_await resolver_.resolve(name, limit, never);
-    --running;
-    std::vector<model::IpAddress> out;
-    for (const asio::ip::address& each : addresses)
-      if (const auto address = model::parse_ip_address(each.to_string())) out.push_back(*address);
-    co_return out;
   }
 
   void report(std::uint64_t id, CheckResult result) {
@@ -292,12 +305,11 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
 
   asio::io_context& loop_;
   const std::function<void(core::Checked)> done_;
-  asio::ssl::context tls_{asio::ssl::context::tls_client};
+  asio::ssl::context tls_ = tls_context_of_checks();
   asio::io_context own_loop_{1};
-  http::Resolver resolver_{own_loop_};
+  HostNames names_{own_loop_};
   asio::steady_timer results_timer_{own_loop_};
   std::vector<core::Checked> results_;
-  std::size_t check_look_ups_ = 0, registration_look_ups_ = 0;
   asio::executor_work_guard<asio::io_context::executor_type> work_{own_loop_.get_executor()};
   std::thread thread_{[this] { own_loop_.run(); }};
 };

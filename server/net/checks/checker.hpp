@@ -25,7 +25,7 @@ class Checker {
   Checker(const Checker&) = delete;
   Checker& operator=(const Checker&) = delete;
 
-  /// If the check follows a name, it connects to a new address only within `allow`.
+  /// A check tries all addresses of its name that are within `allow`, and the first that accepts decides.
   void run(std::vector<core::CheckRun> runs, Networks allow);
   /// The result is empty if the name is unknown, or the name service does not respond in time.
   void resolve(std::string name, std::function<void(std::vector<model::IpAddress>)> done);

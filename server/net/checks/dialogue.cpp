@@ -34,6 +34,8 @@ std::string_view value_of_header(std::string_view line) {
 }
 
 std::string authority_of(const core::CheckTarget& target) {
+  if (target.check.kind == model::CheckKind::grpc && target.tls)
+    if (std::string given = sendable_name(target.check.options.server_name); !given.empty()) return given;
   const std::string name = sendable_name(target.host_name);
   std::string out = name.empty() ? model::host_in_url(target.address) : name;
   const bool is_usual = target.check.kind != model::CheckKind::grpc && target.port == (target.tls ? 443 : 80);

@@ -32,7 +32,8 @@ std::string tls_name_of(const core::CheckTarget& target);
 bool is_header(std::string_view line, std::string_view name);
 /// Without the white space around it.
 std::string_view value_of_header(std::string_view line);
-/// HOST:PORT for the request. A named HTTP check leaves out the usual port.
+/// HOST:PORT for the request. A named HTTP check leaves out the usual port. As in gRPC's own clients, a server name
+/// for TLS replaces both.
 std::string authority_of(const core::CheckTarget& target);
 
 inline constexpr std::string_view check_user_agent = "musterd-check";

@@ -6,6 +6,7 @@ import socket
 import ssl
 import sys
 import tempfile
+import warnings
 from pathlib import Path
 from typing import Any
 
@@ -37,6 +38,16 @@ class Site(Target):
             status = path[1:] if path[1:].isdigit() else "200"
             head = f"307 X\r\nA: b\r\nlocation: {self.moved[path]}" if path in self.moved else status
             connection.sendall(f"HTTP/1.1 {head}\r\n\r\n".encode())
+
+
+class OldBalancer(Target):
+    """Sends a ServerHello of TLS 1.2 without the extension of RFC 5746, which OpenSSL cannot do, and then nothing more.
+    `requests` has the client's alert, or no bytes if the client has waited for the certificate."""
+
+    def answer(self, connection: socket.socket) -> None:
+        connection.recv(65536)
+        connection.sendall(bytes.fromhex("160303002a 02000026 0303") + bytes(32) + bytes.fromhex("00 c02f 00"))
+        self.requests.append(connection.recv(65536))
 
 
 class Definitions(musterd.DaemonTest):
@@ -135,6 +146,24 @@ class Definitions(musterd.DaemonTest):
         self.consul.register("rpc", Port=grpc.port, Tags=["secure=true"],
                              Check={"GRPC": f":{grpc.port}", "Interval": "1h"})
         soon(lambda: self.consul.addresses("rpc"), ["127.0.0.1"])
+
+    def test_the_server_name_is_the_authority_of_a_grpc_check(self) -> None:
+        grpc = self.enterContext(GrpcTarget({"": 1}, self.secure_site().tls))
+        self.assertEqual(self.result(GRPC=f":{grpc.port}", GRPCUseTLS=True, TLSServerName="db.invalid"), "passed")
+        self.assertEqual(grpc.requests[0][b":authority"], b"db.invalid")
+
+    def test_a_server_with_old_tls_passes(self) -> None:
+        warnings.filterwarnings("ignore", "ssl.TLSVersion", DeprecationWarning)
+        for version in ssl.TLSVersion.TLSv1, ssl.TLSVersion.TLSv1_1:
+            old = self.secure_site()
+            old.tls.set_ciphers("SHA1:!aNULL:@SECLEVEL=0")
+            old.tls.minimum_version = old.tls.maximum_version = version
+            self.assertEqual(self.result(HTTP=old.url), "passed")
+
+    def test_a_server_without_secure_renegotiation_is_not_turned_down(self) -> None:
+        server = self.enterContext(OldBalancer())
+        self.result(TCP=f":{server.port}", TCPUseTLS=True, Timeout="1s")
+        soon(lambda: server.requests[:1], [b""])
 
     def test_readers_get_back_what_was_given(self) -> None:
         fields = {"Address": "https://192.0.2.1", "Port": 443, "Tags": ["t" * 400] * 50, "EnableTagOverride": True,
