@@ -9,6 +9,7 @@
 #include "server/core/values/extensions.hpp"
 #include "server/core/values/failure_notes.hpp"
 #include "server/core/values/gateway.hpp"
+#include "server/core/values/inheritance.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
@@ -75,6 +76,12 @@ void Replica::restore(const KeyedRecord& item) {
   records_.clock().own(newest(item.record).clock);
   if (item.record.extensions) records_.clock().observe(resumed_version(item.record, time_.wall_ms()));
   replication_.note_transferred(item.record);
+  // An old snapshot may have a life that this node had forgotten when it stored the heir, which must not inherit it
+  // now.
+  if (Slot* old = is_heir(item.record) ? records_.find(item.key) : nullptr;
+      old != nullptr && !old->live && !override_value(old->entry->record) &&
+      newest(old->entry->record) < end_of_last_life(item.record))
+    lifecycle_.forget(*old);
   Slot& slot = records_.slot(item.key);
   install(slot, slot.entry->record, item.record);  // a snapshot may have a record in two parts
   if (slot.live && is_checked(slot.entry->record)) checks_.restored(slot);

@@ -29,6 +29,25 @@ TEST_CASE("a weight ends with its instance, also if that returns at a node that 
   }
 }
 
+TEST_CASE("an offline state that the nodes had forgotten does not return from an old snapshot") {
+  const Instance instance{Api::nacos};
+  ClusterOptions options = quick_cluster(3);
+  options.snapshot_period = 1h;
+  Scene scene(options);
+  scene.add(0, instance);
+  scene.set(0, instance, Part::nacos_offline);
+  scene.remove(0, instance);
+  scene.site.cluster().machine(0).save();
+  scene.run_for(70s);
+  scene.add(0, instance);
+  scene.remove(0, instance);
+  scene.add(0, instance);
+  REQUIRE(scene.healed(instance) == "UP 100");
+  scene.site.kill(0);
+  scene.site.start(0);
+  CHECK(scene.healed(instance) == "UP 100");
+}
+
 TEST_CASE("a status ends with its instance, also if the node that deregistered it did not know the status") {
   const Instance instance{Api::eureka};
   Scene scene;
