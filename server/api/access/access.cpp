@@ -199,6 +199,13 @@ bool Access::author_may_change(std::string_view author, std::string_view service
           std::ranges::all_of(tokens_->roles_named(core::name_of_author(author)), may_change));
 }
 
+std::vector<std::string> Access::authors_of(std::string_view service) const {
+  std::vector<std::string> out = tokens_ ? tokens_->names() : std::vector<std::string>();
+  out.emplace_back();
+  std::erase_if(out, [&](const std::string& name) { return !author_may_change(name, service); });
+  return out;
+}
+
 bool Access::is_known_author(std::string_view author) const {
   return tokens_ && !tokens_->roles_named(core::name_of_author(author)).empty();
 }

@@ -116,6 +116,8 @@ class Access {
   /// Whether the author of a stored write may change this service, by today's tokens. A record has only the author's
   /// name, so every token of that name must allow it.
   bool author_may_change(std::string_view author, std::string_view service) const;
+  /// All identities that may change this service. The empty one stands for clients without a token.
+  std::vector<std::string> authors_of(std::string_view service) const;
   /// Whether this author has the name of a token.
   bool is_known_author(std::string_view author) const;
   bool has_tokens() const { return tokens_ != nullptr; }

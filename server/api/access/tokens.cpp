@@ -160,6 +160,13 @@ std::span<const Roles> Tokens::roles_named(std::string_view name) const {
   return found == roles_by_name_.end() ? std::span<const Roles>() : found->second;
 }
 
+std::vector<std::string> Tokens::names() const {
+  std::vector<std::string> out;
+  out.reserve(roles_by_name_.size());
+  for (const auto& [name, roles] : roles_by_name_) out.push_back(name);
+  return out;
+}
+
 const Identity* Tokens::find_token(std::string_view token) const {
   if (token.empty()) return nullptr;
   const std::string hash = token_hash(token);

@@ -37,6 +37,7 @@ class Tokens {
   const Identity* find_certificate(std::span<const CertificateName> names) const;
   /// The roles of each line that has this name.
   std::span<const Roles> roles_named(std::string_view name) const;
+  std::vector<std::string> names() const;
   /// All lines, by their second word: `sha256:HASH` or `cert:NAME`.
   std::map<std::string, Identity> by_proof() const;
   /// Whether any line has a `register` pattern other than `*` that matches this name.

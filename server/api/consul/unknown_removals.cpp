@@ -22,8 +22,8 @@ bool has_id_of_its_host(const core::Entry& entry) {
           service.agent == model::addresses_in(*entry.record.registration->payload).address);
 }
 
-UnknownRemovals::UnknownRemovals(Registry& registry, const Agents& agents)
-    : registry_(registry), agents_(agents), subscription_(registry.subscribe(*this, nullptr)) {
+UnknownRemovals::UnknownRemovals(Registry& registry, const Access& access, const Agents& agents)
+    : registry_(registry), access_(access), agents_(agents), subscription_(registry.subscribe(*this, nullptr)) {
   const core::RegistryViewPtr restored = registry.registry();
   for (const core::SegmentPtr& segment : restored->segments)
     for (const core::EntryPtr& entry : segment->entries)
@@ -36,6 +36,23 @@ core::Key UnknownRemovals::key_of(Agents::By by, const std::string& id, const st
   const std::string text = agent + " " + id;
   return {consul_notes_service,
           (by == Agents::By::check_id ? "check-" : "service-") + std::to_string(XXH3_64bits(text.data(), text.size()))};
+}
+
+std::array<core::Key, 2> UnknownRemovals::keys_of_team(Agents::By by, const std::string& id, const std::string& agent,
+                                                       const std::string& identity) {
+  const core::Key key = key_of(by, id, agent);
+  return {core::Key{key.service, key.id + "-team"}, core::Key{key.service, key.id + "-by-" + identity}};
+}
+
+/// The time of the last request for this id by a caller that may change the service, or 0.
+core::Incarnation UnknownRemovals::asked_ms(Agents::By by, const std::string& id, const std::string& agent,
+                                            const std::string& service) const {
+  const core::Node& node = registry_.core();
+  core::Incarnation out = node.removed_ms(key_of(by, id, agent));
+  if (access_.has_tokens() && node.removed_ms(keys_of_team(by, id, agent, {})[0]) > out)
+    for (const std::string& identity : access_.authors_of(service))
+      out = std::max(out, node.removed_ms(keys_of_team(by, id, agent, identity)[1]));
+  return out;
 }
 
 void UnknownRemovals::on_changes(const std::vector<core::Change>& changes) {
@@ -55,10 +72,9 @@ void UnknownRemovals::on_time() {
 void UnknownRemovals::apply_to(const core::Entry& entry) {
   const wire::Service service = registered_service(entry);
   if (service.agent.empty()) return;
-  const core::Node& node = registry_.core();
   const auto removed_ms = [&](Agents::By by, const std::string& id) {
-    const core::Incarnation by_own_host = node.removed_ms(key_of(by, id, service.agent)),
-                            by_any = node.removed_ms(key_of(by, id, ""));
+    const core::Incarnation by_own_host = asked_ms(by, id, service.agent, *entry.service),
+                            by_any = asked_ms(by, id, "", *entry.service);
     const bool means_it =
         by_any > by_own_host && (id == entry.id || !has_id_of_its_host(entry)) && agents_.keys(by, id).size() == 1;
     return means_it ? by_any : by_own_host;

@@ -140,7 +140,7 @@ void Writes::finish(const Search& search, const Agents::Match& match) {
   exchange.fail(404, (search.by == By::check_id ? "Unknown check ID " : "Unknown service ID ") + in_quotes(search.id));
 }
 
-/// See UnknownRemovals. Only a caller that may change every service can leave a request for an unknown one.
+/// See UnknownRemovals.
 void Writes::remove_unknown(const Search& search) {
   const Request& request = search.exchange->request;
   std::set<core::Key> own;
@@ -157,12 +157,17 @@ void Writes::remove_unknown(const Search& search) {
     if (search.by == By::service_id && registry_.core().ended(key) &&
         access_.has_role(request, search.role, key.service))
       remove(key);
-  if (access_.has_role(request, search.role, "*")) {
-    if (agents_.keys(search.by, search.id).empty()) remove(UnknownRemovals::key_of(search.by, search.id, ""));
-    remove(UnknownRemovals::key_of(search.by, search.id, search.exchange->host));
-  } else if (commands.empty() && !registry_.core().hears_all_peers()) {
+  const bool may_change_all = access_.has_role(request, search.role, "*");
+  if (!may_change_all && commands.empty() && !registry_.core().hears_all_peers())
     return search.exchange->fail(404,
                                  "Unknown ID " + in_quotes(search.id) + ". A node that cannot be reached may know it.");
+  for (const std::string& agent : {std::string(), search.exchange->host}) {
+    if (agent.empty() && !agents_.keys(search.by, search.id).empty()) continue;
+    if (may_change_all)
+      remove(UnknownRemovals::key_of(search.by, search.id, agent));
+    else if (!registry_.core().refill().single)
+      std::ranges::for_each(UnknownRemovals::keys_of_team(search.by, search.id, agent, request.caller->identity),
+                            remove);
   }
   execute_all(search.exchange, std::move(commands));
 }

@@ -105,7 +105,7 @@ class Writes {
   const Agents& agents_;
   const Settings& settings_;
   const TryPort try_port_;
-  UnknownRemovals unknown_removals_{registry_, agents_};
+  UnknownRemovals unknown_removals_{registry_, access_, agents_};
   MaintenanceKeeper maintenance_{registry_, access_, agents_};
   std::list<Delayed> delayed_;  ///< at most one for each connection
 };

@@ -97,6 +97,15 @@ TEST_CASE_METHOD(TwoTeams, "a team's end of a maintenance reaches services that 
   CHECK_FALSE(is_drained(search));
 }
 
+TEST_CASE_METHOD(TwoTeams, "a team's deregistration of an unknown id removes only its own instance when that arrives") {
+  cut_off(2);
+  add(0, cart);
+  Instance asked = cart;
+  asked.team = GENERATE("shop", "pay");
+  remove(2, asked);
+  CHECK(healed(cart).starts_with("DOWN") == (asked.team == "pay"));
+}
+
 TEST_CASE_METHOD(TwoTeams, "an external service gets no drain or weight from another team's instance with its id") {
   cart.name = api.name;
   cart.host = "node db";
