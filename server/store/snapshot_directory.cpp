@@ -47,10 +47,10 @@ SnapshotListing list_snapshots(const std::string& directory) {
   std::error_code error;
   std::filesystem::directory_iterator entry(directory, error);
   while (!error && entry != std::filesystem::directory_iterator()) {
-    const std::string name = entry->path().filename();
-    if (name.starts_with(prefix) && entry->symlink_status(error).type() == std::filesystem::file_type::regular)
-      add_name(listing, name);
-    if (is_read_error(error.value())) break;
+    // If the type is unknown, the attempt to read the file names the error.
+    std::error_code unknown;
+    if (entry->symlink_status(unknown).type() == std::filesystem::file_type::regular || is_read_error(unknown.value()))
+      add_name(listing, entry->path().filename().string());
     entry.increment(error);
   }
   if (error && error.value() != ENOENT) listing.problem = failure(directory, "read", error.value());
