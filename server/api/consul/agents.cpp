@@ -26,6 +26,7 @@ void Agents::on_changes(const std::vector<core::Change>& changes) {
       add(entry);
     } else if (!names_.empty() && names_.contains(entry.key())) {
       ended_.push_back(entry.key());
+      ++newly_ended_;
     }
   }
   if (!ended_.empty()) subscription_->wake_at(registry_.monotonic());
@@ -33,12 +34,16 @@ void Agents::on_changes(const std::vector<core::Change>& changes) {
 
 void Agents::on_time() {
   const core::Node& core = registry_.core();
-  for (; !ended_.empty() && !core.ended(ended_.front()); ended_.pop_front())
-    if (!core.instance(ended_.front()).entry) remove(ended_.front());
-  // A record that waits for an absent peer must not hold up the others.
-  if (!ended_.empty()) {
-    ended_.push_back(ended_.front());
-    ended_.pop_front();
+  // It looks past more records than have ended, so that forgotten ones cannot pile up behind those that the core keeps.
+  constexpr std::size_t passed_per_ended = 3;
+  std::size_t to_pass = std::min(1 + passed_per_ended * std::exchange(newly_ended_, 0), ended_.size());
+  for (; !ended_.empty() && to_pass > 0; ended_.pop_front()) {
+    if (core.ended(ended_.front())) {
+      ended_.push_back(ended_.front());
+      --to_pass;
+    } else if (!core.instance(ended_.front()).entry) {
+      remove(ended_.front());
+    }
   }
 }
 

@@ -60,7 +60,8 @@ class Agents final : Follower {
   Registry& registry_;
   std::map<Name, std::set<core::Key>> keys_;
   std::map<core::Key, std::set<Name>> names_;
-  std::deque<core::Key> ended_;  ///< the oldest first
+  std::deque<core::Key> ended_;  ///< on_time() visits them in turn
+  std::size_t newly_ended_ = 0;
   const std::unique_ptr<Subscription> subscription_;
 };
 
