@@ -98,6 +98,8 @@ group upgrade 'proto/peer/ proto/model/ server/store/ server/net/peers/ tests/co
   'tests/run upgrade --latest'
 
 # These take long, so they have only the paths whose faults no other group would show.
+group memory 'server/app/memory/ server/core/node/memory server/core/values/extensions tests/functional/operation/endless' \
+  'env ROUNDS=3000 tests/run functional endless_writes'
 group upgrade-all 'server/store/ tests/compatibility/upgrade/' 'tests/run upgrade'
 group replacement 'server/parts/eureka_peers/ tests/interop/migration/' 'tests/run interop replacement'
 group nacos-restarts 'server/parts/nacos/ tests/interop/nacos/restarts' 'tests/run interop nacos-restarts'

@@ -98,8 +98,10 @@ muster_functional_test(deprecated_names SCRIPT ../compatibility/interface/test_d
 muster_functional_test(operation/operation SLOW LABELS functional threads)
 muster_functional_test(operation/stuck_log)
 muster_functional_test(operation/limits)
-if(NOT MUSTER_SANITIZE)  # the sanitizers need more memory than the limits of this suite
+if(NOT MUSTER_SANITIZE)  # the sanitizers need more memory than the limits of these suites
   muster_functional_test(operation/memory SLOW)
+  muster_functional_test(operation/endless_writes SLOW)
+  set_tests_properties(functional.endless_writes PROPERTIES TIMEOUT 1800)  # for its long run
 endif()
 muster_functional_test(health/fence LABELS functional threads)
 muster_functional_test(security/callers)

@@ -352,7 +352,8 @@ class WithSystemd(Installed):
         self.systemctl("start", "musterd")
         self.system.await_ready()
         self.assertIn('"o1"', self.system.request("GET", "/v1/services/orders")[1])
-        self.assertNotRegex(self.journal(), r" (warning|error|critical) ")
+        # On a host with control groups of version 1, this system has no memory controller, and the node says so.
+        self.assertNotRegex(self.journal(), r" (warning|error|critical) (?!.*/sys/fs/cgroup/memory is not mounted)")
 
     def test_after_a_crash_the_service_is_started_again(self):
         self.system.await_ready()

@@ -4,11 +4,12 @@
 #include <unistd.h>
 #include <cerrno>
 #include <cstdlib>
+#include <new>
 #include <string>
 
 namespace {
 
-constexpr char none = 0, failing = 'f', hanging = 'h';
+constexpr char none = 0, failing = 'f', hanging = 'h', throwing = 't';
 constexpr useconds_t poll_period_us = 5000;
 
 const char* fault_link() {
@@ -39,6 +40,7 @@ int sync_with(long call, int file) {
 }  // namespace
 
 extern "C" int fsync(int fd) {
+  if (fault() == throwing) throw std::bad_alloc();
   return sync_with(SYS_fsync, fd);
 }
 

@@ -13,6 +13,7 @@ FULL = "full"
 FAILING = "failing"    # writes and syncs end with EIO
 UNSYNCED = "unsynced"  # writes succeed, but syncs end with EIO
 HANGING = "hanging"    # syncs return only after the repair; the first one creates LINK.reached
+THROWING = "throwing"  # fsync throws, as a job does that runs out of memory
 
 
 def use_own_mounts():

@@ -239,6 +239,25 @@ class OneNodeUnderRealLimit(unittest.TestCase):
         self.assertEqual(self.node.restart().ids("job"), [])
 
 
+class FailedJobs(unittest.TestCase):
+    def test_a_snapshot_that_throws_does_not_count_as_written(self):
+        node = musterd.Daemon(config="[snapshot]\nperiod_ms = 1000\n")
+        fault = Path(node.folder, "fault")
+        node.environment = faulty_disk.environment(fault)
+        with node:
+            eventually(SECONDS, lambda: self.assertGreater(metric(node, "muster_snapshots_total"), 0))
+            fault.symlink_to(faulty_disk.THROWING)
+            node.wait_for_log("the snapshot cannot be written: the node ran out of memory")
+            written, failed = (metric(node, f"muster_{name}_total") for name in ("snapshots", "snapshot_failures"))
+            self.assertEqual(node.put(path("a", "a"), {}).status, 201)
+            eventually(SECONDS, lambda: self.assertGreater(metric(node, "muster_snapshot_failures_total"), failed + 1))
+            self.assertEqual(metric(node, "muster_snapshots_total"), written)
+            fault.unlink()
+            node.stop()
+            node.process.stderr.close()
+            self.assertEqual(node.start().get(path("a", "a")).status, 200)
+
+
 class Refusals(unittest.TestCase):
     def test_nacos_drains_while_the_memory_is_exhausted(self):
         with musterd.Daemon(config=OTHER_APIS) as node:

@@ -53,7 +53,7 @@ class Pipes(SecuredTest):
         node = self.started(musterd.Daemon("--config", str(path)))
         path.unlink()
         self.assert_reload_keeps_the_peer(node)
-        path.write_text("", encoding="ascii")
+        path.write_text("# the defaults", encoding="ascii")
         node.signal(signal.SIGHUP)
         node.wait_for_log("reloaded key=cluster.peers")
 

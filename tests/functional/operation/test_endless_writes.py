@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Goal: no route lets a caller grow a node beyond its memory limit. Method: for each route that can write, a new node
+in a control group of 24 MiB gets requests with ever new names. So few rounds cannot fill it through every route, so the
+test also fails if the node grows by much more than it counts. ROUNDS=3000 makes a long run, and ROUTE=TEXT selects
+the paths with that text."""
+import collections
+import contextlib
+import os
+import re
+import sys
+import unittest
+from pathlib import Path
+
+TESTS = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(TESTS / folder) for folder in ("functional", "support")]
+
+import cluster
+import musterd
+from endless_writes import INSTANCES, WRITES, WRITES_OF_UNKNOWN, Request, Round, known_instances
+from http_exchange import Connection
+from java_server import JavaServer
+from memory_limit import MemoryLimit
+from nacos_grpc import NacosConnection
+
+MIB = 1 << 20
+LIMIT = 24 * MIB
+ROUNDS = int(os.environ.get("ROUNDS", "200"))
+ROUTES = [line.split() for line in (TESTS / "functional/security/routes.txt").read_text("ascii").splitlines()[1:]]
+ONLY_READING = {"open", "read_any", "filtered", "read", "read_all", "backup"}
+CONFIG = """nacos.listen = "127.0.0.1:0"
+consul.listen = "127.0.0.1:0"
+crash_detection.enabled = false
+checks.allow = ["127.0.0.0/24"]
+rate_limits = {writes_per_second = 0, reads_per_second = 0, full_reads_per_second = 0}
+"""
+
+
+def name_of(method: str, path: str) -> str:
+    return f"{method} {path.partition('?')[0]}"
+
+
+class LimitedNode:
+    def __init__(self, stack: contextlib.ExitStack, config: str) -> None:
+        self.limit = stack.enter_context(MemoryLimit(LIMIT))
+        self.node = stack.enter_context(cluster.Node(cluster.free_port(), config=config, wrapper=self.limit.wrapper))
+        consul, nacos, grpc = (int(self.node.wait_for_log(rf"{word}=(\d+)")[1])
+                               for word in ("consul .*port", "nacos .* http_port", "grpc_port"))
+        ports = {"main": self.node.port, "consul": consul, "nacos": nacos}
+        self.connections = {name: stack.enter_context(Connection(port)) for name, port in ports.items()}
+        self.grpc = stack.enter_context(NacosConnection(grpc)).set_up()
+
+    def send(self, request: Request, agent: str = "test") -> int:
+        if request.port == "grpc":
+            return int(self.grpc.call(request.target[1:], request.body)[1].get("errorCode") or 200)
+        connection = self.connections[request.port]
+        return int(connection.exchange(request.method, request.target, {"User-Agent": agent}, request.body).status)
+
+    def used_bytes(self) -> int:
+        status = Path(f"/proc/{self.node.process.pid}/status").read_text("ascii")
+        return int(re.findall(r"RssAnon:\s+(\d+)", status)[0]) << 10
+
+    def counted_bytes(self) -> float:
+        text = self.node.get("/metrics").text
+        return sum(map(float, re.findall(r"^muster_memory_(?:registry|removed|cache)_bytes (\S+)", text, re.MULTILINE)))
+
+
+class EndlessWrites(unittest.TestCase):
+    def test_no_route_is_missing(self) -> None:
+        """security/test_roles.py compares routes.txt with the server's tables."""
+        tested = set(WRITES | WRITES_OF_UNKNOWN)
+        writing = {name_of(method, path) for _, role, method, path in ROUTES if role not in ONLY_READING}
+        self.assertEqual(writing - tested, set(), "add these to endless_writes.py")
+        self.assertEqual(tested - {name_of(method, path) for _, _, method, path in ROUTES}, set())
+
+    def flood(self, node: LimitedNode, port: str, method: str, path: str) -> None:
+        name = name_of(method, path)
+        for request in (known_instances("main", 0), *(known_instances(port, one) for one in range(INSTANCES))):
+            self.assertLess(node.send(request), 300)
+        before, writes = node.used_bytes(), (WRITES | WRITES_OF_UNKNOWN)[name]
+        statuses: collections.Counter[int] = collections.Counter()
+        for at in (Round(port, method, path, number) for number in range(ROUNDS)):
+            statuses.update([node.send(request, at.new) for request in writes(at)][-1:])
+        growth, counted = node.used_bytes() - before, node.counted_bytes()
+        print(f"{growth / MIB:4.1f} MiB, {counted / MIB:4.1f} counted: {name} {dict(statuses)}", flush=True)
+        self.assertTrue(name in WRITES_OF_UNKNOWN or min(statuses) < 300, "no request was accepted")
+        self.assertLess(growth, 4 * counted + 5 * MIB)  # the indexes of the APIs repeat long names several times
+        self.assertEqual(node.node.put("/v1/services/web/instances/i0/renew").status, 204)
+        self.assertEqual(node.limit.kills(), 0)
+
+    def test_each_route_keeps_to_the_limit(self) -> None:
+        for port, role, method, path in ROUTES:
+            if name_of(method, path) not in WRITES | WRITES_OF_UNKNOWN or os.environ.get("ROUTE", "") not in path:
+                continue
+            with self.subTest(name_of(method, path)), contextlib.ExitStack() as stack:
+                peers = f'eureka.peers = ["{stack.enter_context(JavaServer()).url()}"]' if role == "replicate" else ""
+                self.flood(LimitedNode(stack, CONFIG + peers), port, method, path)
+
+
+if __name__ == "__main__":
+    musterd.main()
