@@ -71,6 +71,7 @@ add_library(muster_core STATIC
   values/record.cpp
   values/record_memory.cpp
   values/registration_parts.cpp
+  values/replacement.cpp
   values/status_rules.cpp
   values/view.cpp
   values/write_times.cpp

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,8 @@ struct Problem {
   std::string field;    ///< the wrong field, as a path ("lease.interval_s"); empty if it is not a single field
   std::string_view in;  ///< where the field is: "body", "query", "path" or "header"; of static lifetime
   std::string limit;    ///< the configuration key of the limit that was reached
+  std::string_view replacement = {};   ///< what has become of the process that took the id; of static lifetime
+  std::uint64_t next_incarnation = 0;  ///< with which the replaced process may return, or 0
 };
 
 /// The value of WWW-Authenticate in each 401. It makes a browser ask for the token, as a password.

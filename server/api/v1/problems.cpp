@@ -30,6 +30,30 @@ Problem check_problem(const core::Outcome& outcome) {
               (outcome.not_stored ? "It is not confirmed: " : "It is refused: ") + detail + ".");
 }
 
+std::string_view replacement_text(core::Replacement replacement) {
+  switch (replacement) {
+    case core::Replacement::not_asked:
+      break;
+    case core::Replacement::registered:
+      return "registered";
+    case core::Replacement::left:
+      return "left";
+    case core::Replacement::evicted:
+      return "evicted";
+    case core::Replacement::cancelled:
+      return "cancelled";
+    case core::Replacement::unknown:
+      return "unknown";
+  }
+  return {};
+}
+
+Problem with_replacement(const core::Outcome& outcome, Problem problem) {
+  problem.replacement = replacement_text(outcome.replacement);
+  problem.next_incarnation = outcome.next_incarnation;
+  return problem;
+}
+
 }  // namespace
 
 Problem field_problem(const model::FieldError& error, std::string_view in) {
@@ -193,16 +217,18 @@ std::optional<Problem> outcome_problem(const core::Outcome& outcome) {
     case Result::client_is_older:
       return std::nullopt;
     case Result::unknown_instance:
-      return unknown_instance();
+      return with_replacement(outcome, unknown_instance());
     case Result::ignored_as_late:
-      return make(
-          409, "stale-incarnation", "A newer incarnation is registered",
-          "The registered instance has a greater incarnation. To replace it, register again without incarnation.");
+      return with_replacement(
+          outcome,
+          make(
+              409, "stale-incarnation", "A newer incarnation is registered",
+              "The registered instance has a greater incarnation. To replace it, register again without incarnation."));
     case Result::cancelled:
-      return make(
-          410, "cancelled", "This incarnation was cancelled",
-          "Writes of this incarnation are not accepted any more. Register again with a greater incarnation, or without "
-          "one.");
+      return with_replacement(outcome, make(410, "cancelled", "This incarnation was cancelled",
+                                            "Writes of this incarnation are not accepted any more. Register again with "
+                                            "a greater incarnation, or without "
+                                            "one."));
     case Result::unknown_preservation:
       return unknown_preservation("this scope", {});
     case Result::not_ready:

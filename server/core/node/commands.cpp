@@ -16,6 +16,7 @@
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/registration_parts.hpp"
+#include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
@@ -78,6 +79,21 @@ bool is_late_copy(const Register& command, const Slot& slot) {
   const std::int64_t cancelled_ms = record.registration ? std::max(slot.dirty_ms, record.registration->dirty_ms)
                                                         : static_cast<std::int64_t>(fenced(record));
   return command.dirty_ms.value_or(0) <= cancelled_ms;
+}
+
+bool misses_its_instance(Result result) {
+  return result == Result::unknown_instance || result == Result::ignored_as_late || result == Result::cancelled;
+}
+
+/// Adds to the outcome of a refused write what has become of the process that took the id. `slot` may be null.
+Outcome with_replacement(Outcome out, const Slot* slot, std::optional<Incarnation> incarnation) {
+  if (!incarnation || !misses_its_instance(out.result)) return out;
+  out.replacement = Replacement::unknown;
+  if (slot == nullptr) return out;
+  out.replacement = replacement_of(slot->entry->record, *incarnation);
+  if (out.replacement == Replacement::left || out.replacement == Replacement::evicted)
+    out.next_incarnation = incarnation_for_return(slot->entry->record, *incarnation);
+  return out;
 }
 
 }  // namespace
@@ -152,13 +168,12 @@ Result Commands::unknown() const {
 
 Outcome Commands::gone_or_unknown(const Slot* slot) const {
   Outcome out;
-  // "Cancelled" is final for a client, so it is answered only while all peers are linked. A missing peer may have
-  // accepted a newer incarnation.
+  out.result = unknown();
+  // A missing peer may have accepted a newer registration. But "unknown" would make the client undo the cancel.
   if (slot && !slot->live && !slot->archived && is_cancelled(slot->entry->record) &&
-      membership_.linked() >= settings_.peers && !is_cancelled_by_gateway(slot->entry->record))
+      (out.result != Result::not_ready || membership_.linked() >= settings_.peers) &&
+      !is_cancelled_by_gateway(slot->entry->record))
     out.result = Result::cancelled;
-  else
-    out.result = unknown();
   return out;
 }
 
@@ -213,14 +228,21 @@ Result Commands::renew(const Renew& command) {
 }
 
 Outcome Commands::execute(const Register& command) {
-  return registrations_.execute(command, caller_);
+  Outcome out = registrations_.execute(command, caller_);
+  if (misses_its_instance(out.result)) [[unlikely]]
+    out = with_replacement(std::move(out), records_.find(command.key), command.incarnation);
+  return out;
 }
 
 Outcome Commands::execute(const Renew& command) {
   Outcome out;
   out.result = renew(command);
+  if (out.result == Result::unchanged) [[likely]]
+    return out;
   if (out.result == Result::client_is_older || out.result == Result::client_is_newer || out.result == Result::replaced)
-    return answer(out.result, *records_.find(command.key));
+    out = answer(out.result, *records_.find(command.key));
+  else if (command.incarnation)
+    out = with_replacement(std::move(out), records_.find(command.key), command.incarnation);
   return out;
 }
 
@@ -248,7 +270,7 @@ Outcome Commands::execute(const Cancel& command) {
     return out;
   }
   tombstone.cancelled = records_.next_version(slot->entry->record);
-  lifecycle_.remove(*slot, tombstone, is_gateway(caller_));
+  lifecycle_.remove(*slot, tombstone, is_gateway(caller_), /*bars=*/command.incarnation != slot->incarnation);
   return out;
 }
 
@@ -260,8 +282,9 @@ Outcome Commands::cancel_unknown(const Cancel& command, Slot* slot) {
 
 Outcome Commands::execute(const SetStatus& command) {
   Slot* slot = records_.find(command.key);
-  if (!slot || !slot->live) return gone_or_unknown(slot);
-  if (command.incarnation && *command.incarnation < slot->incarnation) return answer(Result::ignored_as_late, *slot);
+  if (!slot || !slot->live) return with_replacement(gone_or_unknown(slot), slot, command.incarnation);
+  if (command.incarnation && *command.incarnation < slot->incarnation)
+    return with_replacement(answer(Result::ignored_as_late, *slot), slot, command.incarnation);
   const bool same = slot->entry->record.registration->reported == command.status;
   if (is_checked(slot->entry->record)) {
     set_status_of_checked(*slot, command.status);

@@ -5,6 +5,7 @@
 
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/owner_writes.hpp"
+#include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
@@ -39,10 +40,10 @@ void Lifecycle::evict(Slot& slot, Cause cause) {
   tombstone.evicted = records_.next_version(slot.entry->record);
   tombstone.why = cause;
   tombstone.evicted_home = slot.entry->record.home.version;
-  remove(slot, tombstone, /*via_gateway=*/false);
+  remove(slot, tombstone, /*via_gateway=*/false, /*bars=*/false);
 }
 
-void Lifecycle::remove(Slot& slot, const Tombstone& tombstone, bool via_gateway) {
+void Lifecycle::remove(Slot& slot, const Tombstone& tombstone, bool via_gateway, bool bars) {
   Record record = slot.entry->record;
   const Cause cause = tombstone.cause();
   Tombstone named = tombstone;
@@ -50,6 +51,7 @@ void Lifecycle::remove(Slot& slot, const Tombstone& tombstone, bool via_gateway)
   Record ended;
   ended.tombstone = std::make_shared<const Tombstone>(std::move(named));
   record = merge(record, ended);
+  if (!bars && !is_checked(record)) note_end_without_bar(record, slot.entry->record);
   if (via_gateway) mark_gateway_cancel(record, tombstone.cancelled);
   if (tombstone.cancelled && tombstone.fenced == removed_ms(slot.entry->record))
     date_cancel(record, tombstone.cancelled);

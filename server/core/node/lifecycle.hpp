@@ -46,7 +46,8 @@ class Lifecycle {
   void note_incarnation(Slot& slot, Incarnation incarnation, std::int64_t dirty_ms);
   void raise_dirty(Slot& slot, std::optional<std::int64_t> dirty_ms);
   void evict(Slot& slot, Cause cause);
-  void remove(Slot& slot, const Tombstone& tombstone, bool via_gateway);
+  /// Unless it `bars` them, processes that the instance had replaced may return: see replacement.hpp.
+  void remove(Slot& slot, const Tombstone& tombstone, bool via_gateway, bool bars);
   /// Cancels all that was registered until now, or until Cancel::as_of_ms, at any node. The instance need not be live.
   void cancel_by_time(Slot& slot, const Cancel& command);
   /// Ends a live instance. Precondition: `record` is not live.

@@ -223,6 +223,9 @@ inline bool executed(Result result) {
   return result == Result::ok || result == Result::created || result == Result::unchanged;
 }
 
+/// What has become of the process that took the id of an incarnation. See replacement.hpp.
+enum class Replacement : std::uint8_t { not_asked, registered, left, evicted, cancelled, unknown };
+
 struct Outcome {
   Result result = Result::ok;
   CheckRefusal check_refusal = CheckRefusal::not_allowed;
@@ -238,6 +241,8 @@ struct Outcome {
   bool asked_a_peer = false;         ///< whether a peer was asked to confirm the write
   std::vector<std::string> unanswered =
       {};  ///< ReleasePreservation: addresses of nodes that preserve the scope and did not confirm the release
+  Replacement replacement = Replacement::not_asked;  ///< set if the incarnation of a write is not the registered one
+  Incarnation next_incarnation = 0;                  ///< set if the replacement has left or was evicted
 };
 
 inline Outcome refused_check(CheckRefusal refusal, std::string subject) {

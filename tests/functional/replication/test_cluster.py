@@ -187,6 +187,20 @@ class Together(unittest.TestCase):
             connection.read()
 
 
+class Cancels(unittest.TestCase):
+    def test_the_other_nodes_tell_who_has_cancelled_while_one_is_down(self):
+        path = "/v1/services/shop/instances/"
+        with cluster.Cluster(config=NO_PRESERVATION) as nodes:
+            for name, query in (("left", "?incarnation=2"), ("cancelled", "")):
+                nodes[0].put(path + name, {"incarnation": 2})
+                nodes[0].delete(path + name + query)
+                told = lambda name=name: nodes[1].put(f"{path}{name}/renew?incarnation=1").json()["replacement"]
+                eventually(30, lambda name=name, told=told: self.assertEqual(told(), name))
+            nodes[0].crash()
+            eventually(30, lambda: self.assertIn(False, [one["linked"] for one in nodes[1].get("/v1/peers").json()["peers"]]))
+            self.assertEqual(nodes[1].put(path + "cancelled/renew").status, 410)
+
+
 class Preservation(unittest.TestCase):
     def test_if_forty_of_a_hundred_instances_fail_together_all_nodes_keep_them(self):
         names = [f"i{number:02}" for number in range(100)]

@@ -161,3 +161,55 @@ TEST_CASE("patched metadata has a limit") {
   CHECK(answer.status == 507);
   CHECK(json_of(answer)["limit"] == "limits.metadata_override_entries");
 }
+
+TEST_CASE("a replaced incarnation learns what has become of its replacement") {
+  Fixture fixture;
+  const auto start = [&](const std::string& incarnation) {
+    fixture.put(path, "{\"incarnation\": " + incarnation + "}");
+  };
+  const auto leave = [&](const std::string& incarnation) {
+    fixture.call("DELETE", path + "?incarnation=" + incarnation);
+  };
+  const auto told = [&](const std::string& incarnation) {
+    return json_of(fixture.put(path + "/renew?incarnation=" + incarnation));
+  };
+  CHECK(told("5")["replacement"] == "unknown");
+  start("5");
+  start("6");
+  CHECK(told("5")["replacement"] == "registered");
+  CHECK_FALSE(told("5").contains("next_incarnation"));
+
+  SECTION("it has left") {
+    leave("6");
+    CHECK(told("5")["replacement"] == "left");
+    CHECK(json_of(fixture.put(path, R"({"incarnation": 5})"))["replacement"] == "left");
+    CHECK(json_of(fixture.put(path + "/status", R"({"status": "UP", "incarnation": 5})"))["replacement"] == "left");
+    CHECK(told("6")["replacement"] == "cancelled");
+    CHECK(told("5")["next_incarnation"] != told("4")["next_incarnation"]);
+    start(told("5")["next_incarnation"].dump());
+    CHECK(told("4")["replacement"] == "registered");
+  }
+  SECTION("several have left or were evicted") {
+    leave("6");
+    start("7");
+    fixture.registry.advance(std::chrono::seconds(91));
+    CHECK(told("5")["replacement"] == "evicted");
+    start("8");
+    leave("8");
+    CHECK(told("5")["replacement"] == "left");
+  }
+  SECTION("an operator's cancel outlasts later starts") {
+    fixture.call("DELETE", path);
+    CHECK(told("5")["replacement"] == "cancelled");
+    start("7");
+    start("8");
+    CHECK(told("5")["replacement"] == "cancelled");
+    leave("8");
+    CHECK(told("6")["replacement"] == "cancelled");
+    CHECK(told("7")["replacement"] == "left");
+    start("9");
+    fixture.registry.advance(std::chrono::seconds(91));
+    CHECK(told("5")["replacement"] == "cancelled");
+    CHECK(told("7")["replacement"] == "evicted");
+  }
+}
