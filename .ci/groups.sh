@@ -55,9 +55,9 @@ group eureka-faults "$eureka server/parts/ server/core/health/crash tests/intero
   'tests/run interop cluster crash java-peer'
 group eureka-programs 'tests/interop/programs' \
   'tests/run interop programs'
-group native 'proto/v1/ server/api/v1/ client/python/ client/node/ client/go/ tests/interop/install
+group native 'proto/v1/ server/api/v1/ client/python/ client/node/ client/go/ tests/interop/install tests/interop/node_hosts/
     tests/interop/proxies tests/interop/python_frameworks/ tests/interop/requests tests/interop/schemathesis/' \
-  'tests/run interop schemathesis requests python-frameworks proxies install java'
+  'tests/run interop schemathesis requests python-frameworks node-hosts proxies install java'
 group dns 'proto/dns/ server/api/dns/ server/net/dns/ server/parts/dns/ tests/interop/dns/ docs/guides/finding-by-dns.md' \
   'tests/run interop dns'
 group starter 'client/spring/ tests/interop/spring/' \

@@ -52,3 +52,31 @@ func route(ctx context.Context, node string, timeout time.Duration) string {
 	}
 	return ""
 }
+
+// openPort returns where one of the instance's ports accepts a connection, and false if it has ports and none does. An
+// address of another host may forward to this one, as that of a container's host does, so loopback counts then.
+func openPort(ctx context.Context, address string, ports []int64, timeout time.Duration) (string, bool) {
+	hosts, hasPorts := []string{"127.0.0.1", "::1", address}, false
+	if local, err := net.ListenPacket("udp", net.JoinHostPort(address, "0")); err == nil {
+		local.Close()
+		hosts = []string{address}
+	}
+	for _, host := range hosts {
+		for _, port := range ports {
+			hasPorts = hasPorts || port != 0
+			if place := net.JoinHostPort(host, strconv.FormatInt(port, 10)); port != 0 && connectError(ctx, place, timeout) == nil {
+				return place, true
+			}
+		}
+	}
+	return "", !hasPorts
+}
+
+// connectError connects and closes again.
+func connectError(ctx context.Context, place string, timeout time.Duration) error {
+	connection, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", place)
+	if err == nil {
+		connection.Close()
+	}
+	return err
+}

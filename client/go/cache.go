@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"sort"
+	"strings"
 	"sync"
 	"time"
 	"unicode/utf8"
@@ -31,6 +33,7 @@ const (
 
 var (
 	unfinished = regexp.MustCompile(`^\.(service-[a-z0-9._-]*-[0-9a-f]{16}|nodes)\.jsonl\.[0-9]+\.[0-9a-f]{8}$`)
+	ofCluster  = regexp.MustCompile(`-[0-9a-f]{16}\.jsonl$`)
 	ofService  = regexp.MustCompile(`^service-[a-z0-9._-]*-[0-9a-f]{16}\.jsonl$`)
 )
 
@@ -60,6 +63,7 @@ func (p *writeSchedule) next() time.Duration {
 // nothing. Its methods return no errors; they count and log them. Only one goroutine uses each file.
 type cache struct {
 	folder string
+	nodes  []string // the configured ones
 	logf   func(string, ...any)
 
 	mu                      sync.Mutex // guards the fields below
@@ -87,6 +91,38 @@ func cacheName(service string) string {
 	}
 	sum := sha256.Sum256([]byte(service))
 	return fmt.Sprintf("service-%s-%s.jsonl", slug, hex.EncodeToString(sum[:8]))
+}
+
+// ownName adds the cluster to the name of a file.
+func (c *cache) ownName(name string) string {
+	nodes := append([]string(nil), c.nodes...)
+	sort.Strings(nodes)
+	sum, extension := sha256.Sum256([]byte(strings.Join(nodes, " "))), filepath.Ext(name)
+	return fmt.Sprintf("%s-%x%s", strings.TrimSuffix(name, extension), sum[:8], extension)
+}
+
+// newest returns the newest valid document of this cluster, or nil. Here and in write, the name is without the cluster.
+func (c *cache) newest(name, kind string) []byte {
+	entries, _ := os.ReadDir(c.folder) // there may be no folder, or not yet
+	var found []fs.FileInfo
+	for _, entry := range entries {
+		if entry.Name() != name && ofCluster.ReplaceAllString(entry.Name(), ".jsonl") != name {
+			continue
+		}
+		if info, err := entry.Info(); err == nil {
+			found = append(found, info)
+		}
+	}
+	sort.Slice(found, func(a, b int) bool { return found[a].ModTime().After(found[b].ModTime()) })
+	for _, file := range found {
+		document := c.read(file.Name(), kind)
+		for _, node := range textsOf(objectOf(document)["nodes"]) {
+			if indexOf(c.nodes, node) >= 0 {
+				return document
+			}
+		}
+	}
+	return nil
 }
 
 // read returns the document of a file, or nil if there is no valid file.
@@ -166,7 +202,7 @@ func (c *cache) replace(name, kind string, document []byte) error {
 	if err := writeNew(unfinishedFile, content); err != nil {
 		return err
 	}
-	if err := os.Rename(unfinishedFile, filepath.Join(c.folder, name)); err != nil {
+	if err := os.Rename(unfinishedFile, filepath.Join(c.folder, c.ownName(name))); err != nil {
 		return err
 	}
 	folder, err := os.Open(c.folder)

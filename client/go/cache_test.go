@@ -73,11 +73,11 @@ func TestAFolderThatCannotBeWritten(t *testing.T) {
 	if err := os.Remove(place); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.MkdirAll(filepath.Join(place, "x", "y"), 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Join(place, files.ownName("x"), "y"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	equal(t, "written", files.write("x", kindOfNodes, []byte("{}")), false)
-	if err := os.RemoveAll(filepath.Join(place, "x")); err != nil {
+	if err := os.RemoveAll(filepath.Join(place, files.ownName("x"))); err != nil {
 		t.Fatal(err)
 	}
 	equal(t, "written", files.write("x", kindOfNodes, []byte("{}")), true)
@@ -90,8 +90,8 @@ func TestAFolderThatCannotBeWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	equal(t, "mode", info.Mode(), os.FileMode(0o600))
-	equal(t, "read", string(files.read("x", kindOfNodes)), "{}")
-	equal(t, "ignored", files.read("x", kindOfService) == nil && files.ignored == 1, true)
+	equal(t, "read", string(files.read(files.ownName("x"), kindOfNodes)), "{}")
+	equal(t, "ignored", files.read(files.ownName("x"), kindOfService) == nil && files.ignored == 1, true)
 	equal(t, "a missing file is not an error", files.read("z", kindOfService) == nil && files.ignored == 1, true)
 	if err := syscall.Mkfifo(filepath.Join(place, "pipe"), 0o600); err != nil {
 		t.Fatal(err)

@@ -16,9 +16,11 @@ import (
 const (
 	attemptsMax   = 3
 	problemPrefix = "urn:muster:problem:"
-	detailMax     = 1000 // an error message repeats at most this many bytes of a node's text
+	discoveryPath = "/v1/peers" // it tells nothing of an outage: a proxy may block it, and a starting node serves it
+	detailMax     = 1000        // an error message repeats at most this many bytes of a node's text
 
-	logPause = time.Minute // the log gets one denied request and one failure of TLS in this time
+	logPause   = time.Minute // the log gets one denied request and one failure of TLS in this time
+	outagesMax = 3           // and so many outages
 )
 
 // errDenied means that one node responded with 401 or 403.
@@ -68,15 +70,19 @@ type caller struct {
 
 	responded     chan struct{} // closed after the first response
 	respondedOnce sync.Once
-	warnOnce      sync.Once
-	mu            sync.Mutex // guards the fields below
+	oldestList    func() time.Duration // negative if there is none
+	mu            sync.Mutex           // guards the fields below
 	stats         Stats
 	logDenialAt   time.Duration
 	logTLSAt      time.Duration
+	responses     int64
+	failing       []string        // the methods that have failed in this outage
+	inOutage      bool            // whether the log says that no node responds
+	outages       []time.Duration // when the last ones were logged
 }
 
 func newCaller(config *Config, nodes *nodeSet, clock clock) *caller {
-	return &caller{config: config, nodes: nodes, clock: clock, responded: make(chan struct{})}
+	return &caller{config: config, nodes: nodes, clock: clock, responded: make(chan struct{}), oldestList: func() time.Duration { return never }}
 }
 
 func (c *caller) count(what func(*Stats)) {
@@ -93,6 +99,9 @@ func (c *caller) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
 	reason := "there was no time left, or every node sent Retry-After"
 	var isolated *apiResponse // the first response of an isolated node; used only if no other node responds
 	var lastDenial error
+	c.mu.Lock()
+	responses := c.responses
+	c.mu.Unlock()
 	for attempt := 1; attempt <= attemptsMax; attempt++ {
 		bound := c.bound(q, tried, attempt)
 		if bound <= 0 || (attempt > 1 && q.giveUp != nil && q.giveUp()) {
@@ -132,12 +141,52 @@ func (c *caller) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
 	}
 	err := faultf(ErrUnavailable, "no node responded to %s %s (%s); check that one of %s runs and can be reached",
 		q.method, q.path, reason, strings.Join(known, ", "))
-	select {
-	case <-c.responded:
-	default:
-		c.warnOnce.Do(func() { c.config.Logf("muster: %v. The client continues to try", err) })
+	needed := q.only == "" && q.path != discoveryPath
+	if len(tried) > 0 && needed && (q.giveUp == nil || !q.giveUp()) {
+		c.beginOutage(q.method, err, responses)
 	}
 	return nil, err
+}
+
+// beginOutage logs that no node responds, unless one has since the failed request began.
+func (c *caller) beginOutage(method string, err error, responsesBefore int64) {
+	c.mu.Lock()
+	now := c.clock.now()
+	if len(c.outages) == outagesMax && now >= c.outages[0]+logPause {
+		c.outages = c.outages[1:]
+	}
+	if indexOf(c.failing, method) < 0 {
+		c.failing = append(c.failing, method)
+	}
+	begins := !c.inOutage && c.responses == responsesBefore && len(c.outages) < outagesMax
+	if begins {
+		c.inOutage, c.outages = true, append(c.outages, now)
+	}
+	c.mu.Unlock()
+	if begins {
+		c.config.Logf("muster: %v. The client continues to try%s", err, c.ageOfLists())
+	}
+}
+
+func (c *caller) endOutage(method, node string) {
+	c.mu.Lock()
+	ends, outages := false, c.outages
+	if indexOf(c.failing, method) >= 0 {
+		ends, c.inOutage, c.failing = c.inOutage, false, nil
+	}
+	c.responses++
+	c.mu.Unlock()
+	if ends {
+		length := c.clock.now() - outages[len(outages)-1]
+		c.config.Logf("muster: %s responds, after %d s without a response of any node%s", node, length/time.Second, c.ageOfLists())
+	}
+}
+
+func (c *caller) ageOfLists() string {
+	if age := c.oldestList(); age >= 0 {
+		return fmt.Sprintf("; the oldest list is %d s old", age/time.Second)
+	}
+	return ""
 }
 
 // bound returns the time limit of an attempt: RequestTimeout, or less if the request has a deadline. The time until the
@@ -189,6 +238,9 @@ func (c *caller) askOne(ctx context.Context, node string, q apiRequest, bound ti
 		return nil, c.failed(node, sent, retryAfter, err)
 	}
 	c.succeeded(node, got.isolated)
+	if q.path != discoveryPath {
+		c.endOutage(q.method, node)
+	}
 	if got.status == http.StatusForbidden && got.refusal(q.kinds) != nil { // no quarantine: the token may allow other requests
 		return nil, c.denied(fmt.Errorf("%s: %w", node, got.denial()))
 	}

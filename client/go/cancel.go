@@ -11,7 +11,7 @@ import (
 func (h *Handle) leave(drain time.Duration) {
 	h.mu.Lock()
 	now, drain := h.clock.now(), greatest(drain, 0)
-	if end := now + drain + h.config.StopTimeout; !h.current.final() && (h.giveUpAt == never || end < h.giveUpAt) {
+	if end := now + drain + h.config.StopTimeout; !h.over() && (h.giveUpAt == never || end < h.giveUpAt) {
 		if h.giveUpAt == never {
 			h.failures = 0
 		}
@@ -86,7 +86,7 @@ func (h *Handle) cancel(ctx context.Context) (time.Duration, bool) {
 	}
 	h.mu.Unlock()
 	_, err := h.caller.ask(ctx, apiRequest{
-		method: http.MethodDelete, path: h.path + h.fence(), kinds: []string{"unknown-instance", "stale-incarnation", "cancelled"},
+		method: http.MethodDelete, path: h.path + h.fence(), kinds: notRegistered,
 		until: func() time.Duration { return giveUpAt },
 	})
 	var refused *RefusedError

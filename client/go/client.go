@@ -45,9 +45,10 @@ func newClient(config Config, clock clock, rng *rng) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{config: config, clock: clock, rng: rng, handles: map[key]*Handle{}, finders: map[string]*finder{}}
-	c.files = &cache{folder: config.CacheDir, logf: config.Logf}
+	c.files = &cache{folder: config.CacheDir, nodes: config.Nodes, logf: config.Logf}
 	c.nodes = newNodeSet(&c.config, clock, rng)
 	c.caller = newCaller(&c.config, c.nodes, clock)
+	c.caller.oldestList = c.oldestList
 	c.discovery = &discovery{config: &c.config, caller: c.caller, files: c.files, clock: clock, rng: rng, wanted: make(chan struct{}, 1)}
 	if !config.NoWatch {
 		c.watcher = newWatcher(c)
@@ -118,6 +119,9 @@ func (c *Client) newHandleOf(service string, registration Registration) (*Handle
 	}
 	if before == nil && len(c.handles) >= registrationsMax {
 		for one, handle := range c.handles {
+			if handle.State() == Replaced {
+				handle.leave(0)
+			}
 			if handle.State().final() {
 				delete(c.handles, one)
 			}
@@ -133,6 +137,9 @@ func (c *Client) newHandleOf(service string, registration Registration) (*Handle
 	handle, err := newHandle(c, service, registration, incarnation)
 	if err != nil {
 		return nil, err
+	}
+	if before != nil && before.State() == Replaced {
+		before.leave(0)
 	}
 	c.incarnation = incarnation
 	c.handles[of] = handle
@@ -192,6 +199,15 @@ func (c *Client) allFinders() map[string]*finder {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return copyOf(c.finders)
+}
+
+// oldestList returns the greatest age of a list. It is negative if none is known.
+func (c *Client) oldestList() time.Duration {
+	age := time.Duration(never)
+	for _, one := range c.allFinders() {
+		age = greatest(age, one.list().Age)
+	}
+	return age
 }
 
 // makeRoom drops the unused service that was used least recently. It returns false if all services are in use. c.mu is

@@ -28,8 +28,8 @@ type discovery struct {
 // open reads the nodes from disk. It ignores the nodes of another cluster.
 func (n *discovery) open() {
 	n.files.sweep()
-	document := n.files.read(nodesFile, kindOfNodes)
-	if nodes := textsOf(objectOf(document)["nodes"]); n.config.names(nodes) {
+	document := n.files.newest(nodesFile, kindOfNodes)
+	if nodes := textsOf(objectOf(document)["nodes"]); document != nil {
 		n.caller.nodes.discover(nodes, "")
 		n.kept = strings.Join(nodes, " ")
 	}
@@ -57,7 +57,7 @@ func (n *discovery) step(ctx context.Context) time.Duration {
 	if now := n.clock.now(); n.due <= now {
 		period := n.config.Peers
 		// A token without the role `read` discovers no nodes.
-		got, err := n.caller.ask(ctx, apiRequest{method: http.MethodGet, path: "/v1/peers", kinds: []string{"forbidden"}})
+		got, err := n.caller.ask(ctx, apiRequest{method: http.MethodGet, path: discoveryPath, kinds: []string{"forbidden"}})
 		if err != nil {
 			period = least(n.config.Poll, period) // ask again soon
 		} else {

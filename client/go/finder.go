@@ -50,7 +50,7 @@ func newFinder(c *Client, service string) *finder {
 func (f *finder) open() {
 	f.opening.Do(func() {
 		// F.mu is not locked, as the disk may be slow.
-		document := f.files.read(cacheName(f.view.service), kindOfService)
+		document := f.files.newest(cacheName(f.view.service), kindOfService)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if f.view.source == FromNowhere { // if not, a stream has sent a list meanwhile

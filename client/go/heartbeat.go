@@ -6,12 +6,16 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"syscall"
 	"time"
 )
 
 // forgotten are the problems after which the client registers the instance again, with the same incarnation. Only the
 // response to that request shows whether the registration has ended.
 var forgotten = []string{"unknown-instance", "cancelled"}
+
+// notRegistered are the problems that say that this incarnation is not the registered one.
+var notRegistered = []string{"unknown-instance", "stale-incarnation", "cancelled"}
 
 var errNoLease = errors.New("the response to a registration has no lease.interval_s; check that this is a muster node")
 
@@ -41,15 +45,21 @@ func (h *Handle) settle() { h.settledOnce.Do(func() { close(h.settled) }) }
 func (h *Handle) step(ctx context.Context) (time.Duration, bool) {
 	h.mu.Lock()
 	state, unsent := h.current, h.wanted != h.acknowledged
+	waits, leaves := h.waits, h.giveUpAt != never
 	h.mu.Unlock()
 	var err error
 	switch {
+	case waits && leaves:
+		h.finish(Cancelled, nil)
+		return 0, false
+	case waits:
+		err = h.askForID()
 	case state.final():
 		return 0, false
 	case h.cancelDue():
 		return h.cancel(ctx)
 	case state != Registered:
-		err = h.register()
+		err = h.register(0)
 	case unsent || h.clock.now() >= h.nextHeartbeat:
 		err = h.renew()
 	}
@@ -63,8 +73,7 @@ func (h *Handle) step(ctx context.Context) (time.Duration, bool) {
 	case h.requests.Err() != nil:
 		return 0, true // the request was stopped, because the cancel is due
 	case errors.As(err, &refused):
-		h.finish(map[int]State{http.StatusConflict: Replaced, http.StatusGone: Cancelled}[refused.Status], err)
-		return 0, false
+		return 0, h.outlasts(refused, waits)
 	}
 	return h.backOff(err), true
 }
@@ -73,6 +82,9 @@ func (h *Handle) step(ctx context.Context) (time.Duration, bool) {
 func (h *Handle) delay() time.Duration {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	if h.waits {
+		return h.rng.spread(h.interval, 0.7, 1)
+	}
 	if h.current != Registered || h.wanted != h.acknowledged {
 		return 0
 	}
@@ -98,8 +110,16 @@ func (h *Handle) backOff(err error) time.Duration {
 
 // ask sends a request that is not the cancel.
 func (h *Handle) ask(q apiRequest) (*apiResponse, error) {
-	q.method, q.path, q.giveUp, q.until = http.MethodPut, h.path+q.path, h.cancelDue, h.deadline()
-	return h.caller.ask(h.requests, q)
+	if q.method == "" {
+		q.method = http.MethodPut
+	}
+	q.path, q.giveUp, q.until = h.path+q.path, h.cancelDue, h.deadline()
+	got, err := h.caller.ask(h.requests, q)
+	h.replacement = ""
+	if got != nil && got.status >= 400 {
+		h.replacement = textOf(objectOf(got.body)["replacement"])
+	}
+	return got, err
 }
 
 // finish ends the registration with this state, or with Refused if the state is empty.
@@ -108,7 +128,7 @@ func (h *Handle) finish(state State, err error) {
 		state = Refused
 	}
 	h.mu.Lock()
-	h.current = state
+	h.current, h.waits = state, false
 	if err != nil {
 		h.err = err
 	}
@@ -126,8 +146,12 @@ func withStatus(fields map[string]any, info Info) ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-func (h *Handle) register() error {
-	info, fields := h.Info(), copyOf(h.fields)
+// register sends the registration. returnsAs is the incarnation with which a replaced one returns, or 0.
+func (h *Handle) register(returnsAs int64) error {
+	info, fields, q := h.Info(), copyOf(h.fields), apiRequest{check: hasLease}
+	if returnsAs != 0 {
+		info.Incarnation, q.tag, q.kinds = returnsAs, "*", append([]string{"precondition-failed"}, notRegistered...)
+	}
 	if address := chooseAddress(h.requests, h.given, h.caller.nodes.home(), h.config.ConnectTimeout); address.IP != "" {
 		fields["address"] = address.IP
 	}
@@ -135,7 +159,8 @@ func (h *Handle) register() error {
 	if err != nil {
 		return &RefusedError{Detail: err.Error()}
 	}
-	got, err := h.ask(apiRequest{body: body, check: hasLease})
+	q.body = body
+	got, err := h.ask(q)
 	var refused *RefusedError
 	if errors.As(err, &refused) && (refused.Status == http.StatusConflict || refused.Status == http.StatusGone) &&
 		!h.accepted && info.Incarnation != 0 {
@@ -144,10 +169,14 @@ func (h *Handle) register() error {
 		h.mu.Unlock()
 		return nil
 	}
-	if err != nil {
+	if err != nil || got.status >= 400 { // without an error, another process was quicker
 		return err
 	}
+	if returnsAs != 0 {
+		h.config.Logf("muster: %s of %s is registered again", h.id, h.service)
+	}
 	accepted := objectOf(got.body)
+	h.ports = []int64{numberOf(accepted["port"]), numberOf(accepted["secure_port"])}
 	h.caller.count(func(s *Stats) { s.Registrations++ })
 	h.accepted, h.interval = true, seconds(intervalOf(got.body))
 	if duration := numberOf(objectOf(accepted["lease"])["duration_s"]); duration > 0 {
@@ -155,9 +184,9 @@ func (h *Handle) register() error {
 	}
 	h.plan()
 	h.mu.Lock()
-	h.current, h.address = Registered, textOf(accepted["address"])
+	h.current, h.waits, h.address = Registered, false, textOf(accepted["address"])
 	h.acknowledge(info.Status)
-	if h.incarnation == 0 {
+	if h.incarnation == 0 || returnsAs != 0 {
 		h.incarnation = numberOf(accepted["incarnation"])
 	}
 	h.mu.Unlock()
@@ -190,6 +219,9 @@ func (h *Handle) fence() string {
 // renew sends the status if no node has accepted it, else a heartbeat.
 func (h *Handle) renew() error {
 	info, q := h.Info(), apiRequest{path: "/renew" + h.fence(), kinds: forgotten}
+	if h.openAt != "" && info.Status == Up && errors.Is(connectError(h.requests, h.openAt, h.config.ConnectTimeout), syscall.ECONNREFUSED) {
+		return h.withdraw()
+	}
 	if info.Status != info.Acknowledged {
 		q.path = "/status"
 		q.body, _ = withStatus(map[string]any{}, info) // a text and a number can always be encoded
@@ -210,5 +242,75 @@ func (h *Handle) renew() error {
 	h.renewals++
 	h.mu.Unlock()
 	h.caller.count(func(s *Stats) { s.Renewals++ })
+	return nil
+}
+
+// outlasts reports whether the registration may return after this refusal. Otherwise it ends it.
+func (h *Handle) outlasts(refused *RefusedError, waited bool) bool {
+	switch {
+	case h.accepted && mayReturn(h.replacement):
+		h.beginToWait(refused, "a later process has registered the same id")
+		return true
+	case h.replacement == "cancelled":
+		h.finish(Cancelled, refused)
+	case waited:
+		h.finish(Replaced, refused)
+	default:
+		h.finish(map[int]State{http.StatusConflict: Replaced, http.StatusGone: Cancelled}[refused.Status], refused)
+	}
+	return false
+}
+
+func mayReturn(replacement string) bool {
+	return replacement == "registered" || replacement == "left" || replacement == "evicted"
+}
+
+func (h *Handle) beginToWait(err error, why string) {
+	h.mu.Lock()
+	h.current, h.waits, h.freeSince, h.err = Replaced, true, never, err
+	h.mu.Unlock()
+	h.config.Logf("muster: %s of %s is replaced: %s. It registers again once the id is free and its port is open", h.id, h.service, why)
+}
+
+// askForID asks what has become of the replacement, and returns to the registry if the contract allows that.
+func (h *Handle) askForID() error {
+	got, err := h.ask(apiRequest{path: "/renew" + h.fence()})
+	info, now := h.Info(), h.clock.now()
+	switch {
+	case err == nil: // the node has this incarnation after all
+		h.mu.Lock()
+		h.current, h.waits = Registering, false
+		h.mu.Unlock()
+		return nil
+	case !mayReturn(h.replacement) && h.replacement != "unknown":
+		return err
+	case h.replacement == "registered":
+		h.freeSince = never
+		return nil
+	case h.freeSince == never:
+		h.freeSince = now
+	}
+	if letsOthersFirst := h.replacement == "unknown" || info.Status == Starting; letsOthersFirst && now-h.freeSince-h.interval < h.renewal {
+		return nil
+	}
+	var open bool
+	if h.openAt, open = openPort(h.requests, info.Address, h.ports, h.config.ConnectTimeout); !open || h.State() == Cancelled {
+		return nil
+	}
+	if next := numberOf(objectOf(got.body)["next_incarnation"]); next != 0 {
+		return h.register(next)
+	}
+	return h.register(info.Incarnation)
+}
+
+// withdraw gives the id up again. The port that let the instance return may have been another process's.
+func (h *Handle) withdraw() error {
+	if _, err := h.ask(apiRequest{method: http.MethodDelete, path: h.fence(), kinds: notRegistered}); err != nil {
+		return err
+	}
+	h.mu.Lock()
+	h.incarnation-- // the nodes then tell of this one as of a replacement
+	h.mu.Unlock()
+	h.beginToWait(syscall.ECONNREFUSED, "its port has closed")
 	return nil
 }

@@ -30,12 +30,12 @@ type Registration struct {
 // State is the state of a registration.
 type State string
 
-// The states of a registration. The last two and Cancelled are final.
+// The states of a registration. Refused and Cancelled are final.
 const (
 	Registering State = "registering"
 	Registered  State = "registered"
 	Refused     State = "refused"  // a node refused the request as wrong: see the error
-	Replaced    State = "replaced" // another process registered this id later
+	Replaced    State = "replaced" // another process registered this id later; this one may return when that one leaves
 )
 
 // Cancelled is the State of a registration that this client or someone else cancelled. It is also the Outcome of a call
@@ -78,12 +78,17 @@ type Handle struct {
 	interval      time.Duration // between heartbeats
 	renewal       time.Duration // how long a request may take at all nodes together, so that the lease holds
 	nextHeartbeat time.Duration // when the next one is due
+	replacement   string        // what has become of the process that took the id, by the last response
+	freeSince     time.Duration // since when the nodes have said that nobody has the id, or `never`
+	ports         []int64       // those that the node recorded, or 0
+	openAt        string        // the address and port whose being open let it return, or empty
 
 	requests     context.Context // the context of all requests except the cancel; it ends at latest()
 	stopRequests context.CancelFunc
 
 	mu           sync.Mutex // guards the fields below
 	current      State
+	waits        bool // whether it is replaced, and may return
 	wanted       Status
 	acknowledged Status
 	incarnation  int64
@@ -161,13 +166,16 @@ func (h *Handle) state() State {
 	return h.current
 }
 
+// over reports whether the registration has ended. h.mu is locked.
+func (h *Handle) over() bool { return h.current.final() && !h.waits }
+
 // State returns the state of the registration.
 func (h *Handle) State() State { return h.Info().State }
 
 // Err returns the last error, or nil if there was none. The error stays after a success, so check State first.
 func (h *Handle) Err() error { return h.Info().Err }
 
-// Done returns a channel that is closed when the registration has ended.
+// Done returns a channel that is closed when the registration has ended. A replaced one that may return has not.
 func (h *Handle) Done() <-chan struct{} { return h.ended }
 
 // SetStatus sets the status of the instance. It returns at once; the client sends the status until a node accepts it.
@@ -177,7 +185,7 @@ func (h *Handle) SetStatus(status Status) error {
 		return err
 	}
 	h.mu.Lock()
-	if !h.state().final() {
+	if h.giveUpAt == never && !h.over() {
 		h.wanted = status
 	}
 	h.mu.Unlock()

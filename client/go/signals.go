@@ -35,6 +35,9 @@ func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
 			return
 		}
 		signal.Stop(signals)
+		if c.config.Drain > 0 { // Go does not tell whether the signal has other receivers
+			c.config.Logf("muster: SIGTERM: draining for %v. If the program ends earlier, it has its own receiver of the signal; use NotifyContext there", c.config.Drain)
+		}
 		c.leave()
 		if then != nil {
 			then()

@@ -162,6 +162,7 @@ func (w *watcher) synced(isolated bool) {
 	}
 	s.synced, s.isolated = true, isolated
 	w.caller.succeeded(s.node, isolated)
+	w.caller.endOutage("GET", s.node)
 }
 
 // open replaces the stream by a new one. If no node is given, it selects the node.

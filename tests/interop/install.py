@@ -80,6 +80,7 @@ def install_with_npm(folder, source):
     assert (installed / package["types"]).is_file(), "the types are missing"
     version = run(folder, "node", "-e", "import('muster').then(({ version }) => console.log(version))")
     assert version.strip() == package["version"], f"package.json has another version than {version}"
+    run(folder, "node", "-e", "new (require(process.argv[1]).Client)().close()", installed / package["main"])
     return "node", "example.mjs"
 
 

@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "client/cpp/src/registry/names.hpp"
-#include "muster/admin.hpp"
 
 namespace muster::cli {
 
@@ -31,17 +30,6 @@ bool Claim::take(const RegisterOptions& options) {
 
 void Claim::release() {
   if (socket_ >= 0) ::close(std::exchange(socket_, -1));
-}
-
-bool is_id_free_again(const RegisterOptions& options, std::int64_t incarnation) {
-  auto admin = Admin::create(options.settings);
-  if (!admin) return false;
-  Admin::Request renewal;
-  renewal.method = "PUT";
-  renewal.path = Admin::instance_path(options.instance.service, options.instance.id) + "/renew";
-  renewal.query = {{"incarnation", std::to_string(incarnation)}};
-  const auto response = admin->request(renewal);
-  return !response && (response.error().problem == "unknown-instance" || response.error().problem == "cancelled");
 }
 
 }  // namespace muster::cli

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <cstdint>
-
 #include "client/cli/register/options.hpp"
 
 namespace muster::cli {
@@ -22,9 +20,5 @@ class Claim {
  private:
   int socket_ = -1;
 };
-
-/// Asks a node whether the id, which a newer process took from this incarnation, is no longer registered. It needs no
-/// role to read, and changes nothing. It waits for the response.
-bool is_id_free_again(const RegisterOptions& options, std::int64_t incarnation);
 
 }  // namespace muster::cli

@@ -1,7 +1,6 @@
 #include "client/cli/register/presence.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <thread>
 #include <utility>
 
@@ -53,6 +52,7 @@ std::chrono::milliseconds Presence::update() {
     follow_loss(info);
     return pause_while_steady;
   }
+  replaced_ = false;
   announce(info);
   if (leaving()) return pause_while_changing;
   // The address may depend on the route to the node, so it is known only once a node has responded.
@@ -90,20 +90,19 @@ void Presence::register_at(const std::string& address) {
 }
 
 void Presence::follow_loss(const RegistrationInfo& info) {
-  const bool may_return = info.state == RegistrationState::replaced && !options_.program.empty();
-  if (!std::exchange(lost_, true)) {  // the client has said why
+  const bool may_return =
+      info.state == RegistrationState::replaced && info.error && info.error->kind != ErrorKind::refused;
+  if (!std::exchange(may_return ? replaced_ : lost_, true)) {  // the client has said why
     report_event(options_, to_text(info.state),
                  info.id + " of " + info.service + " is not registered by this command " +
                      (may_return ? "until the id is free again" : "any more") +
                      (options_.program.empty() ? "" : "; the application keeps running"));
   }
   if (!may_return || leaving() || Clock::now() < register_after_) return;
-  if (!id_is_free_.valid()) {
-    id_is_free_ = std::async(std::launch::async, is_id_free_again, std::cref(options_), info.incarnation);
-  } else if (id_is_free_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
-    register_after_ = Clock::now() + pause_between_questions;
-    if (id_is_free_.get()) register_at(options_.instance.address);
-  }
+  announced_.reset();
+  register_after_ = Clock::now() + pause_between_questions;
+  if (const auto address = normal_address(info.address)) follow_port(*address);
+  registration_->set_status(registration_->info().status);  // so that the client asks for the id now
 }
 
 bool Presence::port_has_opened() const {
@@ -145,7 +144,8 @@ bool Presence::port_is_open(const std::string& address) {
 /// The program listens, but not at the registered address. Moves the registration, unless the user has chosen the
 /// address, or the new one would be useless to callers on other hosts.
 void Presence::try_other_address(const std::string& address, const std::vector<std::string>& listening) {
-  const bool may_move = options_.instance.address.empty() && registration_->info().status == Status::starting;
+  const bool may_move =
+      !replaced_ && options_.instance.address.empty() && registration_->info().status == Status::starting;
   doubt_after_ = Clock::time_point::max();
   std::string names;
   for (const std::string& one : listening) {
@@ -180,6 +180,7 @@ void Presence::announce(const RegistrationInfo& info) {
 void Presence::leave() {
   claim_.release();  // a successor that shares the port may take over now
   drain_end_ = Clock::now();
+  if (replaced_) cancel();  // it must not return while the program stops
   if (!registration_ || lost_ || !registration_->info().acknowledged || options_.settings.drain.count() == 0) return;
   registration_->set_status(Status::out_of_service);
   drain_end_ = Clock::now() + options_.settings.drain + wait_for_out_of_service;
@@ -215,6 +216,12 @@ void Presence::register_failed_start() {
 }
 
 bool Presence::cancel(const std::string& failure) {
+  if (replaced_) {
+    replaced_ = false;
+    const bool cancelled = static_cast<bool>(registration_->cancel(std::chrono::milliseconds(0)));
+    registration_.reset();
+    return cancelled;
+  }
   if (!failure.empty() && !lost_ && !leaving()) register_failed_start();
   if (!registration_ || lost_) return true;
   if (!failure.empty()) cancel_with_reason(failure);

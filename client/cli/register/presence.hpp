@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <future>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,8 +28,7 @@ class Presence {
   bool leaving() const { return drain_end_.has_value(); }
   bool drained() const { return drain_end_ && Clock::now() >= *drain_end_; }
 
-  /// Whether the registry has ended the registration. After a replacement, `update` registers again once the id is
-  /// free.
+  /// Whether the registry has ended the registration. That is final.
   bool lost() const { return lost_; }
 
   /// Whether the port is open, although it was not before the program started.
@@ -62,7 +60,7 @@ class Presence {
   std::optional<Clock::time_point> drain_end_;
   bool lost_ = false;
   bool was_open_ = false;
-  std::future<bool> id_is_free_;
+  bool replaced_ = false;  ///< Another process has the id, and the client may get it back.
   Clock::time_point doubt_after_ = Clock::time_point::max();  ///< When to say that the port is still closed.
   std::string last_warning_;
 };

@@ -1,5 +1,7 @@
 /** The address that an instance registers with. */
 import dgram from 'node:dgram';
+import { once } from 'node:events';
+import net from 'node:net';
 import { addressesOf } from './lookup.js';
 
 /**
@@ -16,7 +18,8 @@ export async function choose(given, node, timeoutMs) {
     if (process.env[name]) return { address: process.env[name], why: name };
   }
   const address = await route(node, timeoutMs).catch(() => null);
-  return address ? { address, why: 'route' } : { address: null, why: 'caller' };
+  const isKnown = address && address !== '0.0.0.0' && address !== '::'; // Deno does not tell
+  return isKnown ? { address, why: 'route' } : { address: null, why: 'caller' };
 }
 
 /** The local address from which this host sends to the node. Connects a UDP socket, which sends no packet. */
@@ -29,4 +32,28 @@ async function route(node, timeoutMs) {
     socket.once('error', reject);
     socket.connect(port, address, (error) => (error ? reject(error) : resolve(socket.address().address.split('%')[0])));
   }).finally(() => socket.close());
+}
+
+/**
+ * Resolves to where one of the instance's ports accepts a connection, or to null. An address of another host may
+ * forward to this one, as that of a container's host does, so loopback counts then.
+ */
+export async function openPort(address, ports, timeoutMs) {
+  const hosts = address && (await isLocal(address)) ? [address] : ['127.0.0.1', '::1', address].filter(Boolean);
+  for (const place of hosts.flatMap((host) => ports.map((port) => ({ host, port })))) {
+    if (!(await connectError(place, timeoutMs))) return place;
+  }
+  return null;
+}
+
+/** Connects and closes again. Resolves to the error, or to null. */
+export function connectError(place, timeoutMs) {
+  const socket = net.connect(place);
+  const connected = once(socket, 'connect', { signal: AbortSignal.timeout(Math.ceil(timeoutMs)) });
+  return connected.then(() => null, (error) => error).finally(() => socket.destroy());
+}
+
+function isLocal(host) {
+  const server = net.createServer().listen({ host, port: 0, exclusive: true });
+  return once(server, 'listening').then(() => true, () => false).finally(() => server.close());
 }

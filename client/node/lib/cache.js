@@ -72,9 +72,22 @@ export class Cache {
     this.#warn = warn;
   }
 
-  /** The document of a file. Null if there is no valid file, or if it belongs to another cluster. */
+  /** The newest valid document of this cluster, or null. Here and in `write`, `name` is without the cluster. */
   async read(name, kind) {
     if (!this.#folder) return null;
+    const found = [];
+    for (const one of await readdir(this.#folder).catch(() => [])) {
+      if (one !== name && one.replace(/-[0-9a-f]{16}(?=\.jsonl$)/, '') !== name) continue;
+      found.push({ one, at: (await lstat(join(this.#folder, one)).catch(() => null))?.mtimeMs ?? 0 });
+    }
+    for (const { one } of found.sort((a, b) => b.at - a.at)) {
+      const document = await this.#readFile(one, kind);
+      if (document) return document;
+    }
+    return null;
+  }
+
+  async #readFile(name, kind) {
     try {
       const document = unpack(await contentOf(join(this.#folder, name)), kind);
       return this.#nodes.hasConfigured(document.nodes) ? document : null;
@@ -109,7 +122,8 @@ export class Cache {
       const content = pack(kind, { nodes: this.#nodes.order, ...document });
       await makeFolder(this.#folder);
       await withFile(unfinished, 'wx', (file) => file.writeFile(content).then(() => file.sync()));
-      await rename(unfinished, join(this.#folder, name));
+      const cluster = sha256(this.#nodes.configured.sort().join(' ')).slice(0, 16);
+      await rename(unfinished, join(this.#folder, name.replace(/\.jsonl$/, `-${cluster}.jsonl`)));
       await withFile(this.#folder, 'r', (folder) => folder.sync());
     } catch (error) {
       await unlink(unfinished).catch(() => {});

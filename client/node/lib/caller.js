@@ -4,8 +4,10 @@ import { RefusedError, UnavailableError } from './errors.js';
 
 const ATTEMPTS_MAX = 3;
 const PROBLEM = 'urn:muster:problem:';
+const DISCOVERY_PATH = '/v1/peers'; // it tells nothing of an outage: a proxy may block it, and a starting node serves it
 const NODES_SHOWN = 3;
 const WARNINGS_APART_MS = 60_000; // one denied request and one failed handshake cause a warning in this time
+const OUTAGES_MAX = 3; // and so many outages
 
 /**
  * A response of a muster node: a success, or a problem document.
@@ -30,20 +32,25 @@ const WARNINGS_APART_MS = 60_000; // one denied request and one failed handshake
  */
 
 /**
- * Counts requests and responses. Calls `onResponse` after each response of a node. Calls `onWarning` if no node
- * responds to the first request, if a node denies access, or if a TLS handshake fails.
+ * Counts requests and responses. Calls `onResponse` after each response of a node. Calls `onWarning` if a node
+ * denies access or a TLS handshake fails, and `onOutage` with a text when an outage begins or ends.
  */
 export class Caller {
   counts = { requests: 0, failures: 0, notModified: 0, polls: 0, streams: 0, changes: 0, renewals: 0, registrations: 0 };
   lastError = null;
   onResponse = () => {};
   onWarning = () => {};
+  onOutage = () => {};
+  listAges = () => [];
   #settings;
   #transport;
   #clock;
   #token;
   #warnAt = { denial: -Infinity, handshake: -Infinity };
-  #isNew = true; // no request has ended yet
+  #responses = 0;
+  #failing = new Set(); // the methods that have failed in this outage
+  #outageSince = null; // set while the log says that no node responds
+  #outages = Array(OUTAGES_MAX).fill(-Infinity); // when the last ones were logged
 
   constructor(settings, nodes, transport, clock) {
     this.nodes = nodes;
@@ -69,6 +76,7 @@ export class Caller {
   async ask(method, path, how = {}) {
     const { only = null, deadline = Infinity, giveUp = () => false } = how;
     const tried = new Set();
+    const responses = this.#responses;
     let isolated = null;
     let reason = '';
     let lastDenial = '';
@@ -99,9 +107,34 @@ export class Caller {
       `no node responded to ${method} ${path} (${reason || 'no time was left'}); check that one of ` +
         `${this.nodes.order.slice(0, NODES_SHOWN).join(', ')} runs and can be reached`,
     );
-    if (this.#isNew) this.onWarning(error);
-    this.#isNew = false;
+    const isNeeded = !only && path !== DISCOVERY_PATH;
+    if (tried.size && isNeeded && !giveUp() && responses === this.#responses) this.#beginOutage(method, error);
     throw error;
+  }
+
+  #beginOutage(method, error) {
+    this.#failing.add(method);
+    const now = this.#clock.now();
+    if (this.#outageSince !== null || now < this.#outages[0] + WARNINGS_APART_MS) return;
+    this.#outageSince = now;
+    this.#outages = [...this.#outages.slice(1), now];
+    const isExplained = !this.#responses && now < this.#warnAt.handshake; // that warning says more
+    if (!isExplained) this.onOutage(`${error.message}. The client continues to try${this.#ageOfLists()}`);
+  }
+
+  #endOutage(method, node) {
+    this.#responses += 1;
+    if (!this.#failing.has(method)) return;
+    this.#failing.clear();
+    if (this.#outageSince === null) return;
+    const seconds = Math.floor((this.#clock.now() - this.#outageSince) / 1000);
+    this.#outageSince = null;
+    this.onOutage(`${node} responds, after ${seconds} s without a response of any node${this.#ageOfLists()}`);
+  }
+
+  #ageOfLists() {
+    const ages = this.listAges().filter((age) => age !== null);
+    return ages.length ? `; the oldest list is ${Math.floor(Math.max(...ages) / 1000)} s old` : '';
   }
 
   /** Rejects if the node fails, or denies access. */
@@ -136,7 +169,7 @@ export class Caller {
     if (response.status === 403 && !kinds.includes(response.kind)) {
       throw this.#record(new Denial(node, response.status, response.document)); // no quarantine: the token may allow other requests
     }
-    this.#isNew = false;
+    if (path !== DISCOVERY_PATH) this.#endOutage(method, node);
     this.onResponse();
     return response;
   }
@@ -155,6 +188,7 @@ export class Caller {
       const opened = await this.#transport.open({ method: 'GET', node, path, headers, body: null, connectMs, totalMs });
       if (opened.pieces.statusCode === 200) {
         this.nodes.succeeded(node);
+        this.#endOutage('GET', node);
         return opened;
       }
       opened.close();
@@ -182,7 +216,6 @@ export class Caller {
     const kind = error.isOfTls ? 'handshake' : error instanceof Denial && 'denial';
     if (kind && this.#clock.now() >= this.#warnAt[kind]) {
       this.#warnAt[kind] = this.#clock.now() + WARNINGS_APART_MS;
-      this.#isNew &&= !error.isOfTls; // this warning says more than the one for the first request
       this.onWarning(error);
     }
     return error;
@@ -201,11 +234,13 @@ function detailOf(document) {
 }
 
 /** Returns the response. Throws RefusedError for a problem whose kind is not in `kinds`. */
-function accepted(response, kinds = []) {
+export function accepted(response, kinds = []) {
   const { status, kind, document } = response;
   if (status < 400 || kinds.includes(kind)) return response;
   const text = (name) => (typeof document?.[name] === 'string' ? document[name] : null);
-  throw new RefusedError(status, kind, text('detail') ?? 'the node gave no reason', text('field'));
+  const error = new RefusedError(status, kind, text('detail') ?? 'the node gave no reason', text('field'));
+  error.replacement = text('replacement');
+  throw error;
 }
 
 /** Throws if the response counts as a failure of the node. */

@@ -1,12 +1,13 @@
 /** The client: a program creates one, and uses it for all services. */
 import { EventEmitter } from 'node:events';
+import { isMainThread } from 'node:worker_threads';
 import { choose } from './address.js';
 import { Cache } from './cache.js';
 import { Caller } from './caller.js';
 import { Clock } from './clock.js';
 import { TlsFiles } from './credentials.js';
 import { withOldNodesNames } from './deprecated.js';
-import { ClosedError, LimitError, SettingError, UnavailableError } from './errors.js';
+import { ClosedError, LimitError, MusterError, SettingError, UnavailableError } from './errors.js';
 import { fetchByName } from './fetch.js';
 import { Finder } from './finder.js';
 import { Nodes } from './nodes.js';
@@ -121,6 +122,7 @@ export class Client extends EventEmitter {
     this.#cache = new Cache(this.#settings.cacheDir, nodes, warn);
     const caller = new Caller(this.#settings, nodes, this.#transport, clock);
     caller.onWarning = ({ message }) => log(new UnavailableError(`${message}. The client continues to try`));
+    caller.onOutage = (text) => (this.listenerCount('warning') ? warn : log)(new UnavailableError(text));
     this.#parts = { settings: this.#settings, caller, cache: this.#cache, clock, random, warn, log };
     this.#finder = new Finder(this.#parts);
     this.#fetchParts = { settings: this.#settings, clock, finder: this.#finder };
@@ -164,6 +166,7 @@ export class Client extends EventEmitter {
     const workers = workersOf([[...this.#settings.nodes].sort(), key, document.address, document.port, document.secure_port], this.#parts.log);
     const made = new Registration(this.#parts, { ...names, status, fields: document, incarnation, workers });
     if (!before) this.#makeRoom();
+    if (before?.state === 'replaced') before.cancel({ drainMs: 0 });
     this.#lastIncarnation = incarnation;
     this.#registrations.set(key, made);
     if (!open.size) process.on('beforeExit', atEnd);
@@ -174,6 +177,7 @@ export class Client extends EventEmitter {
   #makeRoom() {
     if (this.#registrations.size < REGISTRATIONS_MAX) return;
     for (const [key, one] of this.#registrations) {
+      if (one.state === 'replaced') one.cancel({ drainMs: 0 });
       if (FINAL.includes(one.state)) this.#registrations.delete(key);
     }
     if (this.#registrations.size >= REGISTRATIONS_MAX) {
@@ -263,6 +267,7 @@ export class Client extends EventEmitter {
 
   async #stop(left) {
     await left;
+    this.#parts.caller.onOutage = () => {}; // the requests that end now are no outage
     this.#finder.stop();
     this.#transport.close?.();
     await this.#finder.stopped();
@@ -277,7 +282,11 @@ export class Client extends EventEmitter {
    * @param {() => void} [then]
    */
   closeOnSigterm(then) {
-    closeOnSigterm(() => this.#cancelAll(this.#settings.drainMs), then);
+    if (!isMainThread) {
+      this.#parts.log(new MusterError('a worker thread gets no signals, so its client cannot drain on SIGTERM; call close()', 'ERR_MUSTER_RUNTIME'));
+      return;
+    }
+    closeOnSigterm(() => this.#cancelAll(this.#settings.drainMs), this.#parts.log, then);
   }
 }
 

@@ -40,6 +40,9 @@ export class UnavailableError extends MusterError {
 
 /** A node refused the request because it is invalid. Repeating it does not help. */
 export class RefusedError extends MusterError {
+  /** @type {string|null} what has become of the process that took the id, if the node tells */
+  replacement = null;
+
   /**
    * @param {number} status the HTTP status
    * @param {string} kind the type of the problem without its prefix; empty if the response is not a problem document of muster

@@ -13,6 +13,9 @@ import { MusterError } from './errors.js';
 const KEEPS_RESPONSES = parseInt(process.versions.undici ?? '5', 10) < 6;
 const forgotten = new FinalizationRegistry((body) => body.locked || body.cancel(FORGOTTEN).catch(() => {}));
 
+/** The `fetch` of these runtimes ignores the dispatcher, and would ask the name service for the service's name. */
+const OTHER_RUNTIME = ['Bun', 'Deno'].find((name) => name in globalThis);
+
 const ORIGIN = /^https?:\/\/[\w.:-]+(?=[/?#]|$)/;
 const ORIGINS_MAX = 1024;
 /** The results of `serviceIn` by origin, since parsing a URL is slow. */
@@ -41,6 +44,10 @@ export class RetryBudget {
  */
 export async function fetchByName(parts, input, init, how) {
   if (serviceIn(String(input?.url ?? input)) === null) return fetch(input, init);
+  if (OTHER_RUNTIME) {
+    const advice = 'get an endpoint with client.service(name).call(), and fetch its address';
+    throw new MusterError(`client.fetch cannot call a service by name under ${OTHER_RUNTIME}, whose fetch has no dispatcher; ${advice}`, 'ERR_MUSTER_RUNTIME');
+  }
   const dispatcher = new Dispatcher(givenDispatcher(input, init), {
     timing: parts,
     how,
@@ -59,7 +66,7 @@ export async function fetchByName(parts, input, init, how) {
     forgotten.register(shown, response.body);
     return shown;
   } catch (error) {
-    throw error?.cause instanceof MusterError ? error.cause : error;
+    throw dispatcher.shared.error instanceof MusterError ? dispatcher.shared.error : error;
   }
 }
 

@@ -82,6 +82,7 @@ export class Finder {
     this.#discoveryPause = new Pause(parts.clock);
     this.ready = this.#readNodes();
     this.#caller.onResponse = () => this.#onResponse();
+    this.#caller.listAges = () => [...views().values()].map((view) => view.listing(this.#clock.now()).ageMs);
   }
 
   async #readNodes() {

@@ -144,6 +144,10 @@ export class Nodes {
     return Array.isArray(urls) && urls.some((url) => this.#settings.nodes.includes(url));
   }
 
+  get configured() {
+    return [...this.#settings.nodes];
+  }
+
   /** The number of nodes that are not in this set. */
   countBeside(tried) {
     return this.#order.filter((url) => !tried.has(url)).length;

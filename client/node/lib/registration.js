@@ -1,14 +1,16 @@
 /** Registers one instance, renews its lease, and cancels it at the end. A task of its own sends all requests. */
 import { EventEmitter } from 'node:events';
-import { choose } from './address.js';
+import { choose, connectError, openPort } from './address.js';
+import { accepted } from './caller.js';
 import { backOff, Latch, Pause, uniform } from './clock.js';
 import { MusterError, RefusedError, UnavailableError } from './errors.js';
 import { number, statusOf } from './settings.js';
 
-/** States in which a registration has ended. */
+/** States in which a registration no longer has its id. Only a replaced one may get it back. */
 export const FINAL = ['refused', 'replaced', 'cancelled'];
 const FORGOTTEN = ['unknown-instance', 'cancelled'];
 const GONE = ['unknown-instance', 'stale-incarnation', 'cancelled'];
+const MAY_RETURN = ['registered', 'left', 'evicted']; // what has become of a replacement
 const INTERVAL_MS = 30_000; // used until a response sets the interval
 const SHORTEST_INTERVAL_MS = 1000;
 
@@ -47,6 +49,10 @@ export class Registration extends EventEmitter {
   #workers; // null unless this process is a worker of a cluster
   #yields = false; // whether other workers serve while this one starts, so that it only renews
   #isLeftToOthers = false; // whether this worker has left, and the others keep the registration
+  #waits = false; // whether it is replaced, and may return
+  #freeSince = Infinity; // since when the nodes have said that nobody has the id
+  #ports;
+  #openAt = null; // the port whose being open let it return
   #pause;
   #settled = new Latch(); // opens when the state is no longer `registering`
   #ended = new Latch();
@@ -62,15 +68,20 @@ export class Registration extends EventEmitter {
     this.#clock = parts.clock;
     this.#path = `/v1/services/${encodeURIComponent(service)}/instances/${encodeURIComponent(instance)}`;
     this.#fields = fields;
+    this.#ports = portsIn(fields);
     this.#wanted = statusOf(status);
     this.#incarnation = incarnation;
     this.#workers = workers;
     this.#pause = new Pause(parts.clock);
   }
 
-  /** `registering`, `registered`, `refused`, `replaced` or `cancelled`; the last three are final. */
+  /** `registering`, `registered`, `refused`, `replaced` or `cancelled`. `refused` and `cancelled` are final. */
   get state() {
     return this.#leaving === null ? this.#state : 'cancelled';
+  }
+
+  get #isOver() {
+    return FINAL.includes(this.#state) && !this.#waits;
   }
 
   /** The status that was set last. */
@@ -106,7 +117,7 @@ export class Registration extends EventEmitter {
   /** Sets the status. The client sends it until a node accepts it. Has no effect if `state` is final. */
   setStatus(status) {
     const wanted = statusOf(status);
-    if (FINAL.includes(this.state)) return;
+    if (this.#leaving || this.#isOver) return;
     this.#wanted = wanted;
     this.#pause.wake();
   }
@@ -124,7 +135,7 @@ export class Registration extends EventEmitter {
    */
   async cancel({ drainMs = this.#settings.drainMs } = {}) {
     const drain = number('drainMs', drainMs);
-    if (!FINAL.includes(this.#state)) this.#leave(drain);
+    if (!this.#isOver) this.#leave(drain);
     this.#pause.wake();
     await this.#ended.within(this.#clock, drain + this.#settings.stopTimeoutMs + this.#settings.requestTimeoutMs);
     return this.#isConfirmed;
@@ -180,7 +191,8 @@ export class Registration extends EventEmitter {
    * has ended.
    */
   async #step() {
-    if (FINAL.includes(this.#state)) return null;
+    if (this.#waits && this.#leaving) this.#finish('cancelled');
+    if (this.#isOver) return null;
     if (this.#isLeftToOthers) {
       // It serves during the drain, in case the others are leaving too.
       if (this.#untilCancel() > 0) return this.#untilCancel();
@@ -189,18 +201,67 @@ export class Registration extends EventEmitter {
     }
     try {
       if (this.#untilCancel() === 0) return await this.#delete();
-      if (this.#yields) await this.#yield();
+      if (this.#waits) await this.#askForId();
+      else if (this.#yields) await this.#yield();
       else if (this.#state !== 'registered') await this.#register();
       else if (this.#wanted !== this.#acknowledged || this.#clock.now() >= this.#nextHeartbeat) await this.#renew();
       this.#failures = 0;
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
-      if (this.#adopt(this.#incarnation)) return 0;
-      this.#finish({ 409: 'replaced', 410: 'cancelled' }[error.status] ?? 'refused', error);
-      return null;
+      return this.#afterRefusal(error);
     }
+    if (this.#waits) return this.#leaving ? 0 : this.#intervalMs * uniform(this.#parts.random, 0.7, 1);
     if (this.#state !== 'registered' || this.#wanted !== this.#acknowledged) return 0;
     return Math.min(Math.max(this.#nextHeartbeat - this.#clock.now(), 0), this.#untilCancel());
+  }
+
+  #afterRefusal(error) {
+    if (this.#adopt(this.#incarnation)) return 0;
+    if (this.#wasAccepted && MAY_RETURN.includes(error.replacement)) {
+      this.#beginToWait('a later process has registered the same id');
+      return 0;
+    }
+    const state = this.#waits ? 'replaced' : ({ 409: 'replaced', 410: 'cancelled' }[error.status] ?? 'refused');
+    this.#finish(error.replacement === 'cancelled' ? 'cancelled' : state, error);
+    return null;
+  }
+
+  #beginToWait(why) {
+    this.#setState('replaced');
+    this.#waits = true;
+    this.#yields = false;
+    this.#freeSince = Infinity;
+    const next = 'It registers again once the id is free and its port is open';
+    this.#error = new MusterError(`${this.instance} of ${this.service} is replaced: ${why}. ${next}`);
+    this.#parts.log(this.#error);
+  }
+
+  /** Asks what has become of the replacement, and returns to the registry if the contract allows that. */
+  async #askForId() {
+    if (this.#adopt(this.#incarnation)) return;
+    const response = await this.#ask('PUT', `/renew${this.#fence()}`, undefined, { kinds: GONE });
+    const { replacement, next_incarnation: next = this.#incarnation } = response.document ?? {};
+    if (![...MAY_RETURN, 'unknown'].includes(replacement)) {
+      accepted(response); // throws, unless the node has this incarnation after all
+      this.#setState('registering');
+      return;
+    }
+    const now = this.#clock.now();
+    this.#freeSince = replacement === 'registered' ? Infinity : Math.min(this.#freeSince, now);
+    const letsOthersFirst = replacement === 'unknown' || this.#wanted === 'STARTING';
+    if (now < this.#freeSince + (letsOthersFirst ? this.#renewalMs + this.#intervalMs : 0)) return;
+    this.#openAt = await openPort(this.#address, this.#ports, this.#settings.connectTimeoutMs);
+    if ((this.#openAt || !this.#ports.length) && !this.#leaving) await this.#register(next);
+  }
+
+  /** The port that let it return may have been another process's. Resolves to whether it has closed. */
+  async #withdrawIfClosed() {
+    if ((await connectError(this.#openAt, this.#settings.connectTimeoutMs))?.code !== 'ECONNREFUSED') return false;
+    await this.#ask('DELETE', this.#fence(), undefined, { kinds: GONE });
+    this.#incarnation -= 1; // the nodes then tell of this one as of a replacement
+    this.#workers?.share(this.#incarnation);
+    this.#beginToWait('its port has closed');
+    return true;
   }
 
   /** The milliseconds until the cancel is due. An instance that no node has accepted is cancelled at once. */
@@ -219,6 +280,7 @@ export class Registration extends EventEmitter {
   #setState(state) {
     const before = this.state;
     this.#state = state;
+    this.#waits = false;
     if (state !== 'registering') this.#settled.open();
     this.#emitState(before);
   }
@@ -252,7 +314,8 @@ export class Registration extends EventEmitter {
     this.#workers?.leave();
     if (error) {
       this.#error = error;
-      this.#parts.warn(new MusterError(`${this.instance} of ${this.service} is ${state}: ${error.message}`));
+      const tell = this.#wasAccepted ? this.#parts.log : this.#parts.warn; // else `register` rejects, or has warned
+      tell(new MusterError(`${this.instance} of ${this.service} is ${state}: ${error.message}`));
     }
     this.#setState(state);
   }
@@ -270,10 +333,11 @@ export class Registration extends EventEmitter {
     return this.#caller.ask(method, this.#path + part, { document, giveUp, deadline, ...how });
   }
 
-  async #register() {
+  async #register(returnsAs = null) {
+    const onlyIfFree = returnsAs && { tag: '*', kinds: [...GONE, 'precondition-failed'] };
     const status = this.#wanted;
     const document = { ...this.#fields, status };
-    if (this.#incarnation !== null) document.incarnation = this.#incarnation;
+    if (this.#incarnation !== null) document.incarnation = returnsAs ?? this.#incarnation;
     if (document.address === undefined) {
       const { address } = await choose(null, this.#caller.nodes.home, this.#settings.connectTimeoutMs);
       if (address) document.address = address;
@@ -281,13 +345,20 @@ export class Registration extends EventEmitter {
     }
     let response;
     try {
-      response = await this.#ask('PUT', '', document, { read: withLease });
+      response = await this.#ask('PUT', '', document, { read: withLease, ...onlyIfFree });
     } catch (error) {
       if (![409, 410].includes(error.status) || this.#wasAccepted || this.#incarnation === null) throw error;
       if (!this.#adopt(this.#incarnation)) this.#incarnation = null; // the wall clock was set back, so the node chooses the incarnation
       return;
     }
+    if (response.status >= 300) return; // another process was quicker
+    if (returnsAs) {
+      this.#incarnation = returnsAs;
+      if (!this.#leaving) this.#workers?.share(returnsAs);
+      this.#parts.log(new MusterError(`${this.instance} of ${this.service} is registered again`));
+    }
     this.#caller.counts.registrations += 1;
+    this.#ports = portsIn(response.document);
     this.#address = response.document.address ?? null;
     if (this.#incarnation === null) this.#workers?.share(response.document.incarnation);
     this.#incarnation ??= response.document.incarnation ?? null;
@@ -300,6 +371,7 @@ export class Registration extends EventEmitter {
 
   /** Sends the status if no node has accepted it, else a heartbeat. */
   async #renew() {
+    if (this.#openAt && this.#wanted === 'UP' && (await this.#withdrawIfClosed())) return;
     const status = this.#wanted;
     const document = { status, incarnation: this.#incarnation ?? undefined };
     const [part, body] = status === this.#acknowledged ? [`/renew${this.#fence()}`] : ['/status', document];
@@ -348,6 +420,10 @@ export class Registration extends EventEmitter {
     this.#finish('cancelled');
     return null;
   }
+}
+
+function portsIn(document) {
+  return [document.port, document.secure_port].filter(Number.isInteger);
 }
 
 /** Throws if the response to a registration lacks the interval of heartbeats. */

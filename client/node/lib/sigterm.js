@@ -1,4 +1,5 @@
 /** Drains and cancels on SIGTERM, and only then gives the signal to the program's own listeners. */
+import { MusterError } from './errors.js';
 
 const SIGTERM_STATUS = 128 + 15;
 
@@ -8,18 +9,37 @@ const waiting = [];
 let emit = null;
 /** The number of signals that the program's listeners have got. */
 let delivered = 0;
+/** Whether the program has listeners that get the signal before the drain. */
+let hasEarlyListeners = false;
 
-/** While the signal has a listener, it does not end the program. */
-function keepSignal() {}
+/** While the signal has a listener, it does not end the program. Bun and Deno call it past `process.emit`. */
+function keepSignal() {
+  if (!waiting.length) return;
+  closeAll(['SIGTERM']);
+  if (process.listenerCount('SIGTERM') || hasEarlyListeners) delivered += 1;
+}
 
 /**
  * @param {() => Promise<unknown>} leave drains and cancels
+ * @param {(error: Error) => void} log
  * @param {() => void} [then]
  */
-export function closeOnSigterm(leave, then) {
+export function closeOnSigterm(leave, log, then) {
+  if (!emit && ('Bun' in globalThis || 'Deno' in globalThis)) warnOfEarlyListeners(log);
   if (!emit) intercept();
   if (!waiting.length) process.on('SIGTERM', keepSignal);
   waiting.push({ leave, then });
+}
+
+/** @param {(error: Error) => void} log */
+function warnOfEarlyListeners(log) {
+  const warn = () => {
+    const text = "Bun and Deno give SIGTERM to the program's listeners before the drain; pass them to closeOnSigterm";
+    if (!hasEarlyListeners) log(new MusterError(text, 'ERR_MUSTER_RUNTIME'));
+    hasEarlyListeners = true;
+  };
+  if (process.listenerCount('SIGTERM')) warn();
+  process.on('newListener', (event, listener) => event === 'SIGTERM' && listener !== keepSignal && warn());
 }
 
 /** A listener cannot delay the other listeners, so this replaces `process.emit`. The program's listeners stay. */
@@ -40,6 +60,9 @@ function intercept() {
   const listeners = /** @type {(() => void)[]} */ (emitter.rawListeners('SIGTERM'));
   emitter.removeAllListeners('SIGTERM');
   for (const listener of listeners) emitter.on('SIGTERM', listener);
+  // Some programs remove all listeners of a signal.
+  const restore = () => waiting.length && !emitter.listenerCount('SIGTERM') && emitter.on('SIGTERM', keepSignal);
+  emitter.on('removeListener', (_, listener) => listener === keepSignal && process.nextTick(restore));
 }
 
 /** @param {unknown[]} values the arguments for listeners */

@@ -14,6 +14,7 @@ import { FakeClock, instance, settled } from './support.js';
 
 const nodesOf = (...nodes) => new Nodes(settle({ nodes }), new FakeClock(), () => 0);
 const NODES = nodesOf('http://n:1');
+const WRITTEN = 'a-3747d14c14f9fe6a.jsonl'; // a.jsonl of this cluster
 
 function inFolder(name, run) {
   test(name, async () => {
@@ -30,10 +31,10 @@ inFolder('files can be read by their owner only', async (folder) => {
   const cache = new Cache(folder, NODES);
   assert.equal(await cache.write('a.jsonl', 'service', { texts: ['ä', '\ud800'] }), true);
   assert.deepEqual(await cache.read('a.jsonl', 'service'), { nodes: ['http://n:1'], texts: ['ä', '\ud800'] });
-  assert.deepEqual([(await stat(folder)).mode & 0o777, (await stat(join(folder, 'a.jsonl'))).mode & 0o777], [0o700, 0o600]);
-  assert.deepEqual(await readdir(folder), ['a.jsonl']);
+  assert.deepEqual([(await stat(folder)).mode & 0o777, (await stat(join(folder, WRITTEN))).mode & 0o777], [0o700, 0o600]);
+  assert.deepEqual(await readdir(folder), [WRITTEN]);
   assert.deepEqual([cache.writes, cache.errors, cache.ignored], [1, 0, 0]);
-  assert.equal((await readFile(join(folder, 'a.jsonl'), 'utf8')).split('\n').length, 3);
+  assert.equal((await readFile(join(folder, WRITTEN), 'utf8')).split('\n').length, 3);
 });
 
 inFolder('invalid files are ignored and counted', async (folder) => {
@@ -92,9 +93,9 @@ inFolder('a failed write is counted and leaves nothing behind', async (folder) =
   assert.equal(await cache.write('a.jsonl', 'nodes', {}), false);
   assert.match(cache.lastError, /cannot write a\.jsonl .*set cacheDir to another folder/);
   await rm(folder);
-  await mkdir(join(folder, 'a.jsonl'), { recursive: true });
+  await mkdir(join(folder, WRITTEN), { recursive: true });
   assert.equal(await cache.write('a.jsonl', 'nodes', {}), false);
-  assert.deepEqual(await readdir(folder), ['a.jsonl']);
+  assert.deepEqual(await readdir(folder), [WRITTEN]);
   assert.equal(cache.errors, 2);
 });
 

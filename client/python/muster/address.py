@@ -4,7 +4,7 @@ from __future__ import annotations
 import contextlib
 import os
 import socket
-from typing import Optional, Tuple
+from typing import Optional, Sequence, Tuple
 from urllib.parse import urlsplit
 
 from .lookup import addresses_of
@@ -33,3 +33,27 @@ def route(node: str, lookup_ms: float) -> Optional[str]:
                 probe.connect(address)
                 return str(probe.getsockname()[0]).partition("%")[0]
     return None
+
+
+def open_port(address: Optional[str], ports: Sequence[int], limit_ms: float) -> Optional[Tuple[str, int]]:
+    """Returns where one of the instance's ports accepts a connection. An address of another host may forward to this
+    one, as that of a container's host does, so loopback counts then."""
+    hosts = [address] if address and _is_local(address) else ["127.0.0.1", "::1", address]
+    places = ((host, port) for host in hosts if host for port in ports)
+    return next((place for place in places if connect_error(place, limit_ms) is None), None)
+
+
+def connect_error(place: Tuple[str, int], limit_ms: float) -> Optional[OSError]:
+    """Connects and closes again. Returns why that failed."""
+    try:
+        socket.create_connection(place, limit_ms / 1000).close()
+    except OSError as error:
+        return error
+    return None
+
+
+def _is_local(address: str) -> bool:
+    with contextlib.suppress(OSError), socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET) as probe:
+        probe.bind((address, 0))
+        return True
+    return False

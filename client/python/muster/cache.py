@@ -56,15 +56,22 @@ class Cache:
 
     def __init__(self, folder: Optional[str], nodes: Iterable[str]):
         self.folder, self._nodes = folder, frozenset(nodes)
+        self._cluster = hashlib.sha256(" ".join(sorted(self._nodes)).encode()).hexdigest()[:16]
         self.writes, self.errors, self.ignored = 0, 0, 0
         self.last_error: Optional[str] = None
         self._failing = False
 
     def read(self, name: str, kind: str) -> Any:
-        """The document of a file. None if there is no valid file, or if it belongs to another cluster."""
-        if not self.folder:
-            return None
-        path = os.path.join(self.folder, name)
+        """The newest valid document of this cluster, or None. Here and in `write`, `name` is without the cluster."""
+        pattern, found = re.compile(re.escape(name).replace(r"\.jsonl", r"(-[0-9a-f]{16})?\.jsonl")), []
+        with contextlib.suppress(OSError):
+            for one in filter(pattern.fullmatch, os.listdir(self.folder) if self.folder else ()):
+                with contextlib.suppress(OSError):
+                    found.append((os.path.getmtime(os.path.join(self.folder or "", one)), one))
+        return next(filter(None, (self._read_file(one, kind) for _, one in sorted(found, reverse=True))), None)
+
+    def _read_file(self, name: str, kind: str) -> Any:
+        path = os.path.join(self.folder or "", name)
         try:
             if os.path.exists(path) and not os.path.isfile(path):
                 raise ValueError("it is not a file")  # reading a pipe could take for ever
@@ -95,7 +102,7 @@ class Cache:
                 file.write(pack(kind, document))
                 file.flush()
                 os.fsync(file.fileno())
-            os.replace(unfinished, os.path.join(self.folder, name))
+            os.replace(unfinished, os.path.join(self.folder, re.sub(r"\.jsonl$", f"-{self._cluster}.jsonl", name)))
             self._sync_folder()
         except (OSError, ValueError) as error:
             with contextlib.suppress(OSError):

@@ -16,6 +16,8 @@ from .transport import Kept, Opened
 
 PROBLEM = "urn:muster:problem:"
 WARNINGS_APART_MS = 60_000  # the log gets one denied request and one failed handshake in this time
+OUTAGES_MAX = 3             # and so many outages
+DISCOVERY_PATH = "/v1/peers"  # it tells nothing of an outage: a proxy may block it, and a starting node serves it
 LOG = logging.getLogger("muster")
 
 
@@ -47,7 +49,11 @@ class Caller:
         self._token = token or Token(settings)
         self._lock = threading.Lock()
         self.counts: collections.Counter[str] = collections.Counter()
-        self._warns = True  # until a node responds, or a warning says that none does
+        self._responses = 0
+        self._failing: Set[str] = set()             # the methods that have failed in this outage
+        self._outage_since: Optional[float] = None  # set while the log says that no node responds
+        self._outages = [-NEVER] * OUTAGES_MAX      # when the last ones were logged
+        self.list_ages: Callable[[], Collection[Optional[float]]] = tuple
         self._warns_at: Dict[type, float] = {}  # when the next error of each kind is logged
         self.last_error: Optional[str] = None
         self.on_response: Callable[[], None] = lambda: None
@@ -67,7 +73,7 @@ class Caller:
         tried: Set[str] = set()
         isolated: Optional[ApiResponse] = None  # the first response of an isolated node; used only if no other node responds
         reason = "every node sent Retry-After, so the client must wait"
-        last_denial = ""
+        last_denial, responses = "", self._responses
         for others in range(0 if only else ATTEMPTS_MAX - 1, -1, -1):
             left = deadline - self._clock.now()
             if left <= 0 or give_up():
@@ -92,11 +98,32 @@ class Caller:
             raise Unavailable(last_denial)
         error = Unavailable(f"no node responded to {method} {path} ({reason}); check that one of "
                             f"{', '.join(self.nodes.order[:3])} runs and can be reached")
-        with self._lock:
-            warns, self._warns = self._warns, False
-        if warns:
-            LOG.warning("muster: %s. The client continues to try", error)
+        if tried and not only and path != DISCOVERY_PATH and not give_up() and responses == self._responses:
+            self._begin_outage(method, error)
         raise error
+
+    def _begin_outage(self, method: str, error: Unavailable) -> None:
+        with self._lock:
+            self._failing.add(method)
+            now = self._clock.now()
+            if self._outage_since is not None or now < self._outages[0] + WARNINGS_APART_MS:
+                return
+            self._outage_since, self._outages = now, [*self._outages[1:], now]
+        LOG.warning("muster: %s. The client continues to try%s", error, self._age_of_lists())
+
+    def _end_outage(self, method: str, node: str) -> None:
+        with self._lock:
+            self._responses += 1
+            if method not in self._failing:
+                return
+            since, self._outage_since, self._failing = self._outage_since, None, set()
+        if since is not None:
+            LOG.warning("muster: %s responds, after %d s without a response of any node%s", node,
+                        (self._clock.now() - since) // 1000, self._age_of_lists())
+
+    def _age_of_lists(self) -> str:
+        ages = [age for age in self.list_ages() if age is not None]
+        return f"; the oldest list is {max(ages) // 1000:.0f} s old" if ages else ""
 
     def _ask_one(self, node: str, method: str, path: str, document: Any, tag: str, kinds: Collection[str],
                  read: Callable[[Any], Any], left: float, kept: Optional[Kept]) -> ApiResponse:
@@ -127,7 +154,8 @@ class Caller:
             denied = _Denied(node, response.status, response.document)
             self._record(denied)
             raise denied
-        self._warns = False
+        if path != DISCOVERY_PATH:
+            self._end_outage(method, node)
         self.on_response()
         return response
 
@@ -145,6 +173,7 @@ class Caller:
             raise
         if opened.status == 200:
             self.nodes.succeeded(node)
+            self._end_outage("GET", node)
             return opened
         with opened:
             raise TransportError(f"{node}: responded with {opened.status} to a request for a stream")
@@ -170,7 +199,9 @@ def accepted(response: ApiResponse, kinds: Collection[str]) -> ApiResponse:
     """Returns the response. Raises Refused for a problem whose kind is not in `kinds`."""
     if response.status >= 400 and response.kind not in kinds:
         problem = response.document if isinstance(response.document, dict) else {}
-        raise Refused(response.status, response.kind, str(problem.get("detail", "the node gave no reason")), problem.get("field"))
+        error = Refused(response.status, response.kind, str(problem.get("detail", "the node gave no reason")), problem.get("field"))
+        error.replacement = problem.get("replacement")
+        raise error
     return response
 
 

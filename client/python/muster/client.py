@@ -7,8 +7,9 @@ import logging
 import os
 import random
 import threading
+import typing
 import weakref
-from typing import Any, Callable, Dict, List, Mapping, Optional, Tuple, Union
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Mapping, Optional, Tuple, Union, cast
 
 from . import signals
 from .address import choose
@@ -24,9 +25,14 @@ from .finder import Finder
 from .listing import Endpoint, Listing
 from .nodes import Nodes
 from .registration import FINAL, Registration
-from .settings import REGISTRATIONS_MAX, Settings, instance_key, service_key
+from .settings import REGISTRATIONS_MAX, Options, Settings, instance_key, service_key
 from .subscription import SUBSCRIPTIONS_MAX, Subscription
 from .workers import Workers, is_worker
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack  # type checkers have it built in
+else:
+    Unpack = getattr(typing, "Unpack", Optional)  # only for typing.get_type_hints; Python has it since 3.11
 
 
 class Client:
@@ -35,13 +41,13 @@ class Client:
 
     @old_keyword("chance", "rng")
     def __init__(self, settings: Optional[Settings] = None, *, transport: Any = None, clock: Optional[Clock] = None,
-                 rng: Optional[random.Random] = None, **options: Any):
+                 rng: Optional[random.Random] = None, **options: Unpack[Options]):
         """Give the settings as keywords, `Client(nodes=["http://10.0.0.1:8761"], poll_ms=1000)`, or as a `Settings`
         object. Tests use the other parameters to replace parts of the client."""
         if settings is not None and options:
             raise SettingError(f"give a Settings object or keywords ({', '.join(options)}), not both")
         try:
-            self.settings = settings or Settings(**options)
+            self.settings = settings or Settings(**cast(Any, options))
         except TypeError as error:
             raise SettingError(f"{error}; see docs/clients/overview.md for the settings") from error
         self.clock = clock or Clock()
@@ -109,9 +115,11 @@ class Client:
                 raise SettingError(f"{instance} of {service} is already registered by this client; cancel it first, or "
                                    "set its status")
             if before is None and len(self._registrations) >= REGISTRATIONS_MAX:
-                self._registrations = {k: one for k, one in self._registrations.items() if one.state not in FINAL}
+                self._registrations = {k: one for k, one in self._registrations.items() if one.state not in FINAL or one._waits}
                 if len(self._registrations) >= REGISTRATIONS_MAX:
                     raise LimitReached(f"a client keeps at most {REGISTRATIONS_MAX} registrations; use a second client")
+            if before is not None and before.state == "replaced":
+                before.leave(0)
             self._last_incarnation = max(self.clock.wall(), self._last_incarnation + 1, 1)
             made = Registration(self.settings, self._caller, self.clock, self._rng, *key, given, status, self._last_incarnation)
             if is_worker():
@@ -264,7 +272,8 @@ class Client:
         """Drains and cancels when SIGTERM arrives, and then calls `then` on another thread; it may call `sys.exit`. The
         program can serve requests meanwhile, and find services until it ends. Without `then`, the previous handler gets
         the signal as soon as all clients with this option have cancelled. A handler that the program sets later gets it
-        then, too. A second SIGTERM goes to the handler at once. Call this method on the main thread."""
+        then, too. A second SIGTERM goes to the handler at once. Call this method on the main thread. Where it
+        cannot work, as under uWSGI, it logs a warning."""
         signals.close_on_sigterm(self, then)
 
     def __enter__(self) -> "Client":

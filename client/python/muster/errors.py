@@ -30,6 +30,10 @@ class Refused(MusterError):
     def __init__(self, status: int, kind: str, detail: str, field: Optional[str] = None):
         super().__init__(f"{status} {kind}: {detail}" if kind else f"{status}: {detail}")
         self.status, self.kind, self.detail, self.field = status, kind, detail, field
+        self.replacement: Optional[str] = None  # what has become of the process that took the id, if the node tells
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return type(self), (self.status, self.kind, self.detail, self.field), vars(self)
 
 
 class TransportError(MusterError):

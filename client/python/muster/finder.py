@@ -49,6 +49,11 @@ class Finder:
         if stored is not None:
             caller.nodes.discover(stored["nodes"])
         caller.on_response = self._on_response
+        caller.list_ages = self._list_ages
+
+    def _list_ages(self) -> list[Optional[float]]:
+        with self._changed:
+            return [view.listing(self._clock.now()).age_ms for view in self._views.values()]
 
     # ------------------------------------------------------------------------------------- any thread
 

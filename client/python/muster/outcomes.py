@@ -17,7 +17,7 @@ BUSY_STATUSES = (502, 503, 504)  # the instance, or a proxy before it, cannot se
 # The exceptions of the standard library, requests, urllib3, httpx and aiohttp, by the names of their classes, so that
 # no package must be imported. The first row that has the class or one of its bases applies.
 _CLASSES = (
-    (CANCELLED, {"CancelledError"}),
+    (CANCELLED, {"CancelledError", "FutureCancelledError"}),
     (SUCCESS, {"JSONDecodeError", "UnicodeDecodeError", "BadGzipFile", "ContentDecodingError", "DecodeError",
                "DecodingError", "ContentEncodingError"}),
     (CALLER_ERROR, {"InvalidURL", "LocalProtocolError", "UnsupportedProtocol", "PoolTimeout", "EmptyPoolError"}),
@@ -30,6 +30,11 @@ _CLASSES = (
 _NETWORK_ERRNOS = (None, errno.ENETDOWN, errno.ENETUNREACH, errno.ENETRESET, errno.EHOSTDOWN, errno.EHOSTUNREACH,
                    errno.ENOTCONN)
 _EXHAUSTED_ERRNOS = (errno.EMFILE, errno.ENFILE, errno.EADDRNOTAVAIL, errno.EADDRINUSE, errno.ENOBUFS, errno.ENOMEM)
+# gRPC's codes as the statuses of HTTP that mean the same. All others, except those of _GRPC_OUTCOMES, are a 400.
+_GRPC_STATUSES = {"OK": 200, "RESOURCE_EXHAUSTED": 429, "INTERNAL": 500, "UNKNOWN": 500, "DATA_LOSS": 500}
+_GRPC_OUTCOMES = {"CANCELLED": CANCELLED, "DEADLINE_EXCEEDED": TIMEOUT, "UNAVAILABLE": NETWORK_ERROR}
+_GRPC_LOCAL_DETAILS = {"Exception serializing request": CALLER_ERROR, "Exception iterating requests": CALLER_ERROR,
+                       "Sent message larger than max": CALLER_ERROR, "Exception deserializing response": SUCCESS}
 _CAUSES_MAX = 8  # causes can form a cycle
 
 
@@ -49,6 +54,8 @@ def outcome_of(error: BaseException | None) -> str:
         return SUCCESS
     if not isinstance(error, Exception):
         return CANCELLED  # KeyboardInterrupt, asyncio.CancelledError, SystemExit
+    if outcome := _of_grpc(error)[0]:
+        return outcome
     status = status_in(error)
     if status is not None:
         return NETWORK_ERROR if _of_class(error.__cause__) == NETWORK_ERROR else outcome_of_status(status)
@@ -89,12 +96,23 @@ def _names_of(error: BaseException | None) -> set[str]:
 
 def status_in(error: BaseException | None) -> int | None:
     """The status of the response for which the exception was raised."""
-    names, status = _names_of(error), None
+    names, status = _names_of(error), _of_grpc(error)[1]
     if "ClientResponseError" in names:  # aiohttp
         status = getattr(error, "status", None)
     elif names & {"HTTPError", "HTTPStatusError", "TooManyRedirects"}:
         status = getattr(error, "code", None) or getattr(getattr(error, "response", None), "status_code", None)
     return status if isinstance(status, int) else None
+
+
+def _of_grpc(error: BaseException | None) -> tuple[str | None, int | None]:
+    """For an error of grpcio, either the outcome or the status of the response."""
+    code, details = getattr(error, "code", None), getattr(error, "details", str)
+    if not callable(code) or "RpcError" not in _names_of(error):
+        return None, None
+    name, text = getattr(code(), "name", "UNKNOWN"), str(details()).removeprefix("CLIENT: ")
+    local = (outcome for start, outcome in _GRPC_LOCAL_DETAILS.items() if text.startswith(start))
+    outcome = _GRPC_OUTCOMES.get(name) or next(local, None)
+    return outcome, None if outcome else _GRPC_STATUSES.get(name, 400)
 
 
 def _of_class(error: BaseException | None) -> str:

@@ -5,11 +5,11 @@ import logging
 import os
 import random
 import threading
-from typing import Any, Dict, Optional
+from typing import Any, Dict, List, Optional, Tuple
 from urllib.parse import quote
 
-from .address import choose
-from .caller import ApiResponse, Caller
+from .address import choose, connect_error, open_port
+from .caller import ApiResponse, Caller, accepted
 from .clock import NEVER, Clock, doubled
 from .errors import MusterError, Refused, SettingError, Unavailable
 from .settings import STATUSES, Settings
@@ -18,6 +18,8 @@ from .workers import Workers
 
 FINAL = ("refused", "replaced", "cancelled")
 FORGOTTEN = ("unknown-instance", "cancelled")
+GONE = (*FORGOTTEN, "stale-incarnation")
+MAY_RETURN = ("registered", "left", "evicted")  # what has become of a replacement
 SLACK_S = 0.2  # how much longer `cancel` waits, so that the thread can report that it has given up
 LOG = logging.getLogger("muster")
 
@@ -53,6 +55,10 @@ class Registration:
         self._workers: Optional[Workers] = None
         self._yields = False         # whether other workers serve while this one starts, so that it only renews
         self._left_to_others = False  # whether this worker has left, and the others keep the registration
+        self._waits = False          # whether it is replaced, and may return
+        self._free_since = NEVER     # since when the nodes have said that nobody has the id
+        self._ports = ports_in(fields)
+        self._open_at: Optional[Tuple[str, int]] = None  # the port whose being open let it return
 
     def share(self, workers: Workers) -> None:
         """Joins the other workers of this server, if there are any. Call it before `start`."""
@@ -62,11 +68,31 @@ class Registration:
             self.incarnation, self._yields = shared, self._wanted == "STARTING"
             self._interval_ms = 1000.0  # the shortest; only the response to a registration has the interval
 
+    def _follow_workers(self) -> bool:
+        """Takes the incarnation with which another worker has registered since, and returns whether there is one."""
+        with self._changed:
+            shared = self._workers.incarnation() if self._workers and self._accepted else None
+            if shared in (None, self.incarnation):
+                return False
+            self.incarnation, self._yields = shared, self._wanted == "STARTING"
+            self._state, self._waits = "registering", False
+            return True
+
+    def _set_incarnation(self, incarnation: Optional[int]) -> None:
+        with self._changed:
+            self.incarnation = incarnation
+            if self._workers is not None and isinstance(incarnation, int):
+                self._workers.share(incarnation)
+
     # ------------------------------------------------------------------------------------- any thread
 
     @property
     def state(self) -> str:
         return self._state if self._cancel_at == NEVER else "cancelled"
+
+    @property
+    def _is_over(self) -> bool:
+        return self._state in FINAL and not self._waits
 
     @property
     def status(self) -> str:
@@ -81,7 +107,7 @@ class Registration:
             LOG.warning("muster: %s was registered before the fork, so only the parent can set its status", self.instance)
             return
         with self._changed:
-            if self.state not in FINAL:
+            if self._cancel_at == NEVER and not self._is_over:
                 self._wanted = wanted
                 self._wake()
 
@@ -108,9 +134,10 @@ class Registration:
         stop = self._settings.stop_timeout_ms
         with self._changed:
             now = self._clock.now()
-            if self._state in FINAL:
+            if self._is_over:
                 return
             if self._cancel_at == NEVER:
+                self._follow_workers()
                 self._drain_ms, self._failures = drain, 0
                 self._left_to_others = self._workers is not None and self._workers.leave(hands_over)
                 if drain > 0 and not self._left_to_others:
@@ -133,7 +160,7 @@ class Registration:
             return False
         self.leave(drain_ms)
         with self._changed:
-            left = 0 if self._state in FINAL else self._give_up_at - self._clock.now()
+            left = 0 if self._is_over else self._give_up_at - self._clock.now()
             self._changed.wait_for(lambda: self._ended, max(left, 0) / 1000 + SLACK_S)
             return self._confirmed
 
@@ -168,7 +195,9 @@ class Registration:
         registration has ended."""
         now = self._clock.now()
         with self._changed:
-            if self._state in FINAL:
+            if self._waits and self._cancel_at != NEVER:
+                self._finish("cancelled")
+            if self._is_over:
                 return None
             if self._left_to_others:  # it serves during the drain, in case the others are leaving too
                 if now < self._due():
@@ -181,7 +210,9 @@ class Registration:
         try:
             if leaves:
                 return self._delete()
-            if self._yields:
+            if self._waits:
+                self._ask_for_id()
+            elif self._yields:
                 self._yield()
             elif self._state != "registered":
                 self._register()
@@ -191,11 +222,59 @@ class Registration:
         except Unavailable as error:
             return self._back_off(error)
         except Refused as error:
-            self._finish({409: "replaced", 410: "cancelled"}.get(error.status, "refused"), error)
-            return None
+            return self._after_refusal(error)
+        if self._waits:
+            return self._interval_ms * self._rng.uniform(0.7, 1)
         if self._state != "registered" or self._wanted != self.acknowledged:
             return 0
         return max(min(self._next_heartbeat, self._due()) - self._clock.now(), 0)
+
+    def _after_refusal(self, error: Refused) -> Optional[float]:
+        if self._follow_workers():
+            return 0
+        if self._accepted and error.replacement in MAY_RETURN:
+            self._begin_to_wait("a later process has registered the same id")
+            return 0
+        state = "replaced" if self._waits else {409: "replaced", 410: "cancelled"}.get(error.status, "refused")
+        self._finish("cancelled" if error.replacement == "cancelled" else state, error)
+        return None
+
+    def _begin_to_wait(self, why: str) -> None:
+        with self._changed:
+            self._state, self._waits, self._yields, self._free_since, self.error = "replaced", True, False, NEVER, why
+        LOG.warning("muster: %s of %s is replaced: %s. It registers again once the id is free and its port is open",
+                    self.instance, self.service, why)
+
+    def _ask_for_id(self) -> None:
+        """Asks what has become of the replacement, and returns to the registry if the contract allows that."""
+        if self._follow_workers():
+            return
+        response = self._ask("PUT", "/renew" + self._fence(), kinds=GONE)
+        replacement = response.document.get("replacement") if response.status >= 400 else None
+        if replacement not in (*MAY_RETURN, "unknown"):
+            accepted(response, ())  # raises, unless the node has this incarnation after all
+            with self._changed:
+                self._state, self._waits = "registering", False
+            return
+        now = self._clock.now()
+        self._free_since = NEVER if replacement == "registered" else min(self._free_since, now)
+        lets_others_first = replacement == "unknown" or self._wanted == "STARTING"
+        if now < self._free_since + (self._renewal_ms + self._interval_ms if lets_others_first else 0):
+            return
+        self._open_at = open_port(self.address, self._ports, self._settings.connect_timeout_ms)
+        if (self._open_at or not self._ports) and self._cancel_at == NEVER:
+            self._register(response.document.get("next_incarnation", self.incarnation))
+
+    def _has_port_closed(self) -> bool:
+        """The port that let it return may have been another process's."""
+        if self._open_at is None or self._wanted != "UP":
+            return False
+        return isinstance(connect_error(self._open_at, self._settings.connect_timeout_ms), ConnectionRefusedError)
+
+    def _withdraw(self) -> None:
+        self._ask("DELETE", self._fence(), kinds=GONE)
+        self._set_incarnation((self.incarnation or 1) - 1)  # the nodes then tell of this one as of a replacement
+        self._begin_to_wait("its port has closed")
 
     def _due(self) -> float:
         """Returns the time at which a back-off must end: when the cancel is due or, after that, when the client gives
@@ -218,7 +297,7 @@ class Registration:
 
     def _finish(self, state: str, error: Optional[MusterError] = None) -> None:
         with self._changed:
-            self._state = state
+            self._state, self._waits = state, False
             if self._workers is not None:
                 self._workers.leave()
             if error is not None:
@@ -227,24 +306,29 @@ class Registration:
                 LOG.warning("muster: %s of %s is %s: %s", self.instance, self.service, state, error)
             self._changed.notify_all()
 
-    def _register(self) -> None:
+    def _register(self, returns_as: Optional[int] = None) -> None:
         document = {**self._fields, **self._status_document()}
+        only_if_free: Dict[str, Any] = {}
+        if returns_as is not None:
+            document["incarnation"], only_if_free = returns_as, {"tag": "*", "kinds": (*GONE, "precondition-failed")}
         if document.get("address") is None:
             document["address"], _ = choose(None, self._caller.nodes.home, self._settings.connect_timeout_ms)
         try:
-            response = self._ask("PUT", "", document, read=with_lease)
+            response = self._ask("PUT", "", document, read=with_lease, **only_if_free)
         except Refused as error:
             if error.status not in (409, 410) or self._accepted or self.incarnation is None:
                 raise
             self.incarnation = None  # the wall clock was set back, so the node chooses the incarnation
             return
+        if response.status >= 300:
+            return  # another process was quicker
+        if returns_as is not None:
+            LOG.warning("muster: %s of %s is registered again", self.instance, self.service)
         self._caller.count("registrations")
         with self._changed:
-            self.address = response.document.get("address")
-            if self.incarnation is None:
-                self.incarnation = response.document.get("incarnation")
-                if self._workers is not None and isinstance(self.incarnation, int):
-                    self._workers.share(self.incarnation)
+            self.address, self._ports, self._waits = response.document.get("address"), ports_in(response.document), False
+            if self.incarnation is None or returns_as is not None:
+                self._set_incarnation(response.document.get("incarnation"))
             self._interval_ms = 1000.0 * response.document["lease"]["interval_s"]
             duration = response.document["lease"].get("duration_s")
             if isinstance(duration, int):
@@ -262,6 +346,9 @@ class Registration:
 
     def _renew(self) -> None:
         """Sends the status if no node has accepted it, else a heartbeat."""
+        if self._has_port_closed():
+            self._withdraw()
+            return
         document = self._status_document()
         if document["status"] == self.acknowledged:
             response = self._ask("PUT", "/renew" + self._fence(), kinds=FORGOTTEN)
@@ -293,7 +380,7 @@ class Registration:
         if not self._deleting:
             self._deleting, self._failures = True, 0
         try:
-            self._ask("DELETE", self._fence(), kinds=("unknown-instance", "stale-incarnation", "cancelled"))
+            self._ask("DELETE", self._fence(), kinds=GONE)
         except Unavailable as error:
             delay = self._back_off(error)
             if self._clock.now() + delay < self._give_up_at:
@@ -303,6 +390,10 @@ class Registration:
         self._confirmed = True
         self._finish("cancelled")
         return None
+
+
+def ports_in(document: Dict[str, Any]) -> List[int]:
+    return [port for port in map(document.get, ("port", "secure_port")) if isinstance(port, int)]
 
 
 def checked(status: str) -> str:

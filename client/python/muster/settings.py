@@ -4,9 +4,10 @@ from __future__ import annotations
 import dataclasses
 import ipaddress
 import os
+import random
 import re
 import secrets
-from typing import Iterable, Mapping, Optional, Tuple
+from typing import Iterable, Mapping, Optional, Tuple, TypedDict, Union
 
 from .deprecated import OldSettingsNames, listed_field, old_field
 from .errors import SettingError
@@ -115,6 +116,41 @@ class Settings(OldSettingsNames):
             raise SettingError("token and token_file are both set; give only one")
         if bool(self.certificate_file) != bool(self.key_file):
             raise SettingError("only one of certificate_file and key_file is set; give both")
+
+
+class Options(TypedDict, total=False):
+    """The settings as keywords of `Client`, for type checkers."""
+
+    nodes: Iterable[str]
+    client_id: str
+    cache_dir: Union[str, os.PathLike[str], None]
+    watch: bool
+    poll_ms: float
+    peers_ms: float
+    connect_timeout_ms: float
+    request_timeout_ms: float
+    retry_ms: float
+    quarantine_ms: float
+    quarantine_max_ms: float
+    ready_timeout_ms: float
+    preserve_ms: float
+    eject_after: int
+    eject_ms: float
+    eject_max_ms: float
+    drain_ms: float
+    stop_timeout_ms: float
+    token: Optional[str]
+    token_file: Union[str, os.PathLike[str], None]
+    ca_file: Union[str, os.PathLike[str], None]
+    certificate_file: Union[str, os.PathLike[str], None]
+    key_file: Union[str, os.PathLike[str], None]
+    call_connect_timeout_ms: float
+    attempt_timeout_ms: float
+    zone: Optional[str]
+    warm_up_ms: float
+    aliases: Mapping[str, str]
+    hold_ms: float
+    chance: Optional[random.Random]
 
 
 def service_key(service: str) -> str:

@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 
 Then = Optional[Callable[[], None]]
 IGNORED_S = 1.0  # if the process still runs after this time, the signal was ignored
+HOSTS = ("uwsgi", "mod_wsgi")  # the modules of servers that embed Python, and handle signals in C
+CHECKS_APART_S = 0.5
 LOG = logging.getLogger("muster")
 
 _clients: Dict["Client", Then] = {}
@@ -53,10 +55,47 @@ class _Handler:
 
 def close_on_sigterm(client: "Client", then: Then, is_later: bool = False) -> None:
     before = signal.getsignal(signal.SIGTERM)
-    if not isinstance(before, _Handler):
-        _set_handler(signal.SIGTERM, _Handler(before or signal.SIG_DFL, is_later and callable(before)))
+    host = next((name for name in HOSTS if name in sys.modules), None)
+    if host or before is None:
+        _cannot_drain(f"{host or 'the program that embeds Python'} handles the signal itself")
+        return
+    is_new = not isinstance(before, _Handler)
+    try:
+        if is_new:
+            _set_handler(signal.SIGTERM, _Handler(before, is_later and callable(before)))
+    except ValueError:
+        _cannot_drain("only Python's main thread can set a handler")
+        return
     _clients[client] = then
     _signal.signal = _set_handler_behind_ours
+    if hasattr(signal, "pthread_sigmask") and signal.SIGTERM in signal.pthread_sigmask(signal.SIG_BLOCK, []):
+        _cannot_drain("the program blocks the signal")
+    elif is_new:
+        _thread.start_new_thread(_warn_if_displaced, (_native_handler(),))
+
+
+def _cannot_drain(why: str) -> None:
+    LOG.warning("muster: the client cannot drain on SIGTERM, since %s. Call close() before the server stops, or let "
+                "`muster register` run the server", why)
+
+
+def _native_handler() -> Optional[int]:
+    """The address of the C function that gets SIGTERM. It is the same for all handlers that are written in Python."""
+    try:
+        import ctypes  # pylint: disable=import-outside-toplevel
+        return ctypes.PYFUNCTYPE(ctypes.c_void_p, ctypes.c_int)(("PyOS_getsig", ctypes.pythonapi))(signal.SIGTERM)
+    except (ImportError, AttributeError):
+        return None
+
+
+def _warn_if_displaced(ours: Optional[int]) -> None:
+    """Nothing tells Python when a native library sets its own handler."""
+    pid = os.getpid()  # under gevent, this function goes on in a forked process
+    while _clients and pid == os.getpid():
+        if _native_handler() != ours and _clients:
+            _cannot_drain("its handler was replaced")
+            return
+        time.sleep(CHECKS_APART_S)
 
 
 def forget(client: "Client") -> None:
@@ -69,8 +108,7 @@ def forget(client: "Client") -> None:
 def resume(client: "Client") -> None:
     """A forked process drains only once it registers with the client of its parent."""
     if client in _inherited:
-        with contextlib.suppress(ValueError):  # this is not the main thread
-            close_on_sigterm(client, _inherited.pop(client), is_later=True)
+        close_on_sigterm(client, _inherited.pop(client), is_later=True)
 
 
 def _step_aside() -> None:

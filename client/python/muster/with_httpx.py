@@ -8,11 +8,13 @@ from .by_name import KeyOf
 from .choice import Metadata
 
 if TYPE_CHECKING:
+    import httpx
+
     from .client import Client
 
 
 def httpx_transport(client: Client, policy: str | None = None, key: KeyOf = None, metadata: Metadata = None,
-                    **options: Any) -> Any:
+                    **options: Any) -> httpx.BaseTransport:
     """For `httpx.Client(transport=muster.httpx_transport(client))`. `key` returns the key of a URL, for
     consistent_hash. `metadata` is that of `Client.call`. `options` are those of `httpx.HTTPTransport`."""
     from .httpx_transports import Transport
@@ -20,7 +22,7 @@ def httpx_transport(client: Client, policy: str | None = None, key: KeyOf = None
 
 
 def httpx_async_transport(client: Client, policy: str | None = None, key: KeyOf = None, metadata: Metadata = None,
-                          **options: Any) -> Any:
+                          **options: Any) -> httpx.AsyncBaseTransport:
     """Like `httpx_transport`, for `httpx.AsyncClient`. No request blocks the event loop."""
     from .httpx_transports import AsyncTransport
     return AsyncTransport(Router(client, policy, key, metadata), options)

@@ -1,7 +1,7 @@
 """Requests to `http://orders/path` with the package requests, which only programs that use this adapter need."""
 from __future__ import annotations
 
-from typing import Any, Optional
+from typing import TYPE_CHECKING, Any, Optional
 
 from .attempts import Attempts, Router
 from .by_name import WHOLE_BODIES, KeyOf, service_in
@@ -10,10 +10,16 @@ from .connection import seconds_of, send
 from .errors import MusterError
 from .outcomes import SUCCESS
 
+if TYPE_CHECKING:
+    from requests.adapters import HTTPAdapter
+
+    from .client import Client
+
 POOLS = 1000  # one for each instance; the default of requests, 10, would end the reuse of connections for a larger service
 
 
-def requests_adapter(client: Any, policy: Optional[str] = None, key: KeyOf = None, metadata: Metadata = None, **options: Any) -> Any:
+def requests_adapter(client: Client, policy: Optional[str] = None, key: KeyOf = None, metadata: Metadata = None,
+                     **options: Any) -> HTTPAdapter:
     """For the package `requests`: `session.mount("http://", muster.requests_adapter(client))`. `key` returns the key of a
     URL, for consistent_hash. `metadata` is that of `Client.call`. `options` are those of `requests.adapters.HTTPAdapter`."""
     # pylint: disable=import-outside-toplevel,import-error

@@ -7,7 +7,7 @@ import re
 import socket
 import ssl
 import urllib.request
-from typing import Any, Callable, Optional, Tuple
+from typing import TYPE_CHECKING, Any, Callable, Optional, Tuple
 from urllib.error import URLError
 
 from .attempts import Attempts, Router
@@ -19,6 +19,9 @@ from .errors import MusterError
 from .outcomes import NETWORK_ERROR, SUCCESS, outcome_of
 from .response_head import FinalResponse
 
+if TYPE_CHECKING:
+    from .client import Client
+
 IPV4 = re.compile(r"[0-9.]+")
 
 
@@ -28,7 +31,7 @@ class ServiceHandler(urllib.request.AbstractHTTPHandler):
 
     handler_order = 50  # before the handler for proxies: instances are called directly
 
-    def __init__(self, client: Any, policy: Optional[str] = None, key: KeyOf = None, tls: Optional[ssl.SSLContext] = None,
+    def __init__(self, client: Client, policy: Optional[str] = None, key: KeyOf = None, tls: Optional[ssl.SSLContext] = None,
                  metadata: Metadata = None):
         super().__init__()
         self._router, self._tls = Router(client, policy, key, metadata), tls

@@ -94,6 +94,13 @@ class Workers:
             with contextlib.suppress(OSError):
                 os.pwrite(self._file, b"%32d " % incarnation, 0)
 
+    def incarnation(self) -> int | None:
+        """The one that a worker has shared last."""
+        if self._file is not None:
+            with contextlib.suppress(OSError, ValueError):
+                return int(os.pread(self._file, 32, 0))
+        return None
+
     def leave(self, hands_over: bool = False) -> bool:
         """Returns whether other workers remain. With `hands_over`, those count too that the master will start, as long
         as it keeps the port."""

@@ -29,7 +29,7 @@ class CacheTest(unittest.TestCase):
         self.assertIn("set cache_dir to another folder", logs.output[0])
         os.unlink(path)
         self.assertTrue(cache.write("nodes.jsonl", "nodes", {}))
-        self.assertEqual(os.listdir(path), ["nodes.jsonl"])
+        self.assertEqual(os.listdir(path), ["nodes-f9b9ec75d8d3a98f.jsonl"])
 
     def test_every_changed_byte_is_noticed(self):
         whole = pack("service", {"service": "s", "instances": []})

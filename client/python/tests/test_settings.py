@@ -1,16 +1,26 @@
 """Goal: wrong settings and names cause errors that say what to do. Method: tries wrong values of each kind.
 The shared cases test URLs and names."""
+import dataclasses
 import os
+import pickle
 import unittest
 from unittest import mock
 
 from . import support  # noqa: F401  pylint: disable=unused-import
 
-from muster.errors import SettingError
-from muster.settings import Settings, instance_key, service_key
+from muster.errors import Refused, SettingError
+from muster.settings import Options, Settings, instance_key, service_key
 
 
 class SettingsTest(unittest.TestCase):
+    def test_each_setting_has_a_type_as_a_keyword(self):
+        self.assertEqual({one.name for one in dataclasses.fields(Settings)}, set(Options.__annotations__) - {"chance"})
+
+    def test_errors_can_be_pickled(self):
+        for error in (SettingError("wrong"), Refused(400, "invalid-field", "too great", "port")):
+            copy = pickle.loads(pickle.dumps(error))
+            self.assertEqual((type(copy), str(copy), vars(copy)), (type(error), str(error), vars(error)))
+
     def test_the_error_names_the_setting(self):
         for options, word in (({"nodes": []}, "nodes"), ({"nodes": "http://a"}, "list"), ({"nodes": ["a:1"]}, "http://HOST:PORT"),
                               ({"nodes": [5]}, "http://HOST:PORT"), ({"nodes": [f"http://n{number}" for number in range(65)]}, "65 URLs"),

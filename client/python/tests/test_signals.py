@@ -37,6 +37,19 @@ class EndTest(unittest.TestCase):
         self.assertEqual(done.stderr, "")
         return sorted(done.stdout.splitlines()), done.returncode
 
+    def test_a_hook_that_cannot_work_says_so(self):
+        output, _ = self.run_program("""
+import ctypes, logging.handlers, queue
+warnings, hook = queue.Queue(), Client(transport=Script(respond)).close_on_sigterm
+logging.getLogger("muster").addHandler(logging.handlers.QueueHandler(warnings))
+for attempt in (threading.Thread(target=hook).start,
+                lambda: (hook(), ctypes.CDLL(None).signal(signal.SIGTERM, None)),
+                lambda: (signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM]), hook()),
+                lambda: (sys.modules.update(uwsgi=os), hook())):
+    attempt()
+    print(warnings.get().message)""")
+        self.assertRegex(" ".join(output), "was replaced.*main thread.*blocks the signal.*uwsgi")
+
     def test_the_signal_ends_the_program_after_the_last_client(self):
         output, code = self.run_program("""
 for name, drain_ms in (("a", 10), ("b", 500)):

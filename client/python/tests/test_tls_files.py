@@ -89,5 +89,5 @@ class TlsFilesTest(unittest.TestCase):
             with self.assertLogs("muster", "WARNING") as log:
                 for _ in range(3):
                     self.assertRaises(Unavailable, self.name)
-            self.assertEqual([cause in line for line in log.output], [True], log.output)
+            self.assertEqual([cause in line for line in log.output if "handshake failed" in line], [True], log.output)
             self.clock.time += 60_000

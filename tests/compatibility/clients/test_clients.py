@@ -157,7 +157,7 @@ class CacheFiles(Case):
     def test_each_client_opens_the_files_of_all_clients_without_a_registry(self):
         for port in releases.CACHED_PORTS:
             self.enterContext(releases.unreachable_node(port))
-        written = sorted(file.parent for file in HERE.glob("*/cache/*/nodes.jsonl"))
+        written = sorted(file.parent for file in HERE.glob("*/cache/*/nodes*.jsonl"))
         self.assertEqual({folder.parts[-3] for folder in written}, set(RELEASES))
         for language in languages.present():
             command = languages.command(language, self.folder)

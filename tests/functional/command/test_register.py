@@ -145,6 +145,17 @@ class Leaving(RegisterTest):
         second.wait()
         self.assertEqual(self.becomes("UP")["port"], first_port)
 
+    def test_a_replaced_program_does_not_undo_an_operators_cancel(self):
+        first = self.wrap_up("--id", "a")
+        self.port = self.reserve_port()
+        self.wrap_up("--id", "a")
+        first.tell("close")
+        self.logs(first, "until the id is free again")
+        first.tell("listen 127.0.0.1")
+        self.daemon.delete(f"/v1/services/{self.instances()[0]['service']}/instances/a")
+        self.logs(first, "any more")
+        self.assertEqual(self.instances(), [])
+
 
 class BehindShell(RegisterTest):
     def wrap_script(self, **more):

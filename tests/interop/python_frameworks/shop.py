@@ -10,7 +10,7 @@ from starlette.routing import Route
 
 # The drain lasts until the test sends a second signal, or as long as it says.
 client = muster.Client(drain_ms=int(os.environ["DRAIN_MS"]))
-client.register("shop", "s1", port=int(os.environ["PORT"]), address="127.0.0.1").up()
+client.register("shop", "s1", port=int(os.environ["PORT"]), address="127.0.0.1", interval_s=1, duration_s=90).up()
 client.close_on_sigterm()
 
 

@@ -96,6 +96,17 @@ class ServersTest(unittest.TestCase):
         self.assertEqual(server.wait(PATIENCE_S), 0)
         self.assertEqual(self.causes()[-1], "cancelled")
 
+    def test_workers_return_after_a_second_start_and_the_last_one_cancels(self):
+        server, path, seen = self.gunicorn("-w", "2"), "/v1/services/shop/instances/s1", set()
+        eventually(PATIENCE_S, lambda: (seen.add(self.worker()), self.assertEqual(len(seen), 2)))
+        incarnation = self.node.get(path).json()["incarnation"] + 1
+        self.node.put(path, {"incarnation": incarnation})
+        self.node.delete(f"{path}?incarnation={incarnation}")
+        self.soon_status("UP")
+        server.terminate()
+        self.assertEqual(server.wait(PATIENCE_S), 0)
+        self.assertEqual(self.causes()[-2:], ["registered", "cancelled"])
+
     def test_the_only_worker_hands_over_when_it_is_recycled(self):
         self.gunicorn("--max-requests", "1", drain_ms=10)
         before = self.causes()

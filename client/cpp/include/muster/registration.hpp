@@ -43,7 +43,7 @@ enum class RegistrationState {
   registering,  ///< No node has accepted it yet, or the registry has forgotten it. The client keeps trying.
   registered,   ///< The client renews the lease.
   refused,      ///< Final: a node refused the request as wrong.
-  replaced,     ///< Final: another process registered the same id later.
+  replaced,     ///< A later process has taken the id. It may return, unless its error is of the kind `refused`.
   cancelled,    ///< Final: cancelled by this client, or by another program.
 };
 

@@ -1,6 +1,7 @@
 #include "client/cpp/src/registry/address.hpp"
 
 #include <boost/asio/ip/udp.hpp>
+#include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <charconv>
 #include <cstdlib>
@@ -40,6 +41,33 @@ boost::asio::awaitable<Address> choose_address(std::string given, std::string no
     if (!own.empty()) co_return Address(own, "route");
   }
   co_return Address("", "caller");
+}
+
+std::vector<Place> own_places(const std::string& address, const std::vector<std::uint16_t>& ports) {
+  namespace ip = boost::asio::ip;
+  boost::asio::io_context unused;
+  boost::system::error_code error;
+  const ip::udp::endpoint own(ip::make_address(address, error), 0);
+  ip::udp::socket socket(unused);
+  socket.open(own.protocol(), error);
+  socket.bind(own, error);
+  std::vector<Place> places;
+  for (const std::uint16_t port : ports) {
+    if (error) places.emplace_back(ip::address_v4::loopback(), port);
+    if (error) places.emplace_back(ip::address_v6::loopback(), port);
+    places.emplace_back(own.address(), port);
+  }
+  return places;
+}
+
+boost::asio::awaitable<boost::system::error_code> connect_error(boost::asio::io_context& loop, Place place,
+                                                                Duration limit) {
+  const auto socket = std::make_shared<boost::asio::ip::tcp::socket>(loop);
+  boost::asio::steady_timer timer(loop, limit);
+  timer.async_wait([socket](boost::system::error_code ignored) { socket->close(ignored); });
+  boost::system::error_code error;
+  co_await socket->async_connect(place, boost::asio::redirect_error(boost::asio::use_awaitable, error));
+  co_return error;
 }
 
 NodeAddress::NodeAddress(std::string_view url) {

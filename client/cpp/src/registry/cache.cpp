@@ -3,6 +3,7 @@
 #include <boost/asio/post.hpp>
 #include <exception>
 
+#include "client/cpp/src/registry/complete_settings.hpp"
 #include "client/cpp/src/registry/task.hpp"
 
 namespace muster::registry {
@@ -24,7 +25,7 @@ Duration WriteSchedule::next() const {
 }
 
 Cache::Cache(boost::asio::io_context& loop, const Settings& settings, const Environment& environment)
-    : loop_(loop), folder_(settings.cache_dir), environment_(environment) {
+    : loop_(loop), settings_(settings), folder_(settings.cache_dir), environment_(environment) {
   if (folder_.empty()) return;
   clean_cache(folder_);
   disk_.emplace(1);
@@ -47,20 +48,32 @@ boost::asio::awaitable<void> Cache::on_disk(std::function<void()> work) {
 
 std::shared_ptr<const Json> Cache::read_now(const std::string& name, const std::string& kind) {
   if (!disk_) return nullptr;
-  return valid(name, read_cache_file(path(name), kind));
+  std::map<std::string, std::string> damaged;
+  auto document = newest(name, kind, damaged);
+  for (const auto& [file, why] : damaged) ignore(file, why);
+  return document;
 }
 
 boost::asio::awaitable<std::shared_ptr<const Json>> Cache::read(std::string name, std::string kind) {
   if (!disk_) co_return nullptr;
-  Result<std::shared_ptr<const Json>> document{std::shared_ptr<const Json>()};
-  std::function<void()> work = [&] { document = read_cache_file(path(name), kind); };
+  std::map<std::string, std::string> damaged;
+  std::shared_ptr<const Json> document;
+  std::function<void()> work = [&] { document = newest(name, kind, damaged); };
   co_await on_disk(work);
-  co_return valid(name, document);
+  for (const auto& [file, why] : damaged) ignore(file, why);
+  co_return document;
 }
 
-std::shared_ptr<const Json> Cache::valid(const std::string& name, const Result<std::shared_ptr<const Json>>& read) {
-  if (read) return *read;
-  ignore(name, read.error().message);
+std::shared_ptr<const Json> Cache::newest(const std::string& name, const std::string& kind,
+                                          std::map<std::string, std::string>& damaged) const {
+  for (const std::string& file : files_of_all_clusters(folder_, name)) {
+    const auto document = read_cache_file(path(file), kind);
+    if (!document) {
+      damaged[file] = document.error().message;
+    } else if (*document && has_configured_node(settings_, texts_of(member(**document, "nodes")))) {
+      return *document;
+    }
+  }
   return nullptr;
 }
 
@@ -73,7 +86,9 @@ void Cache::ignore(const std::string& name, const std::string& why) {
 boost::asio::awaitable<bool> Cache::write(std::string name, std::string kind, std::string document) {
   if (!disk_) co_return true;
   Result<void> written;
-  std::function<void()> work = [&] { written = write_cache_file(folder_, name, kind, document); };
+  std::function<void()> work = [&] {
+    written = write_cache_file(folder_, name, kind, document, cluster_suffix(settings_.nodes));
+  };
   co_await on_disk(work);
   const bool first = !failing_;
   failing_ = !written;

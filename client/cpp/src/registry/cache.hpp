@@ -4,6 +4,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,7 +34,7 @@ class Cache {
  public:
   Cache(boost::asio::io_context& loop, const Settings& settings, const Environment& environment);
 
-  /// Returns the document of a file, or null if there is no valid one.
+  /// Returns the newest valid document of this cluster, or null. Here and in `write`, `name` is without the cluster.
   boost::asio::awaitable<std::shared_ptr<const Json>> read(std::string name, std::string kind);
   /// Reads without the thread, for the start of a client.
   std::shared_ptr<const Json> read_now(const std::string& name, const std::string& kind);
@@ -48,10 +49,13 @@ class Cache {
 
  private:
   boost::asio::awaitable<void> on_disk(std::function<void()> work);
-  std::shared_ptr<const Json> valid(const std::string& name, const Result<std::shared_ptr<const Json>>& read);
+  /// Any thread may call it. `damaged` gets the names of the files that cannot be read, with the reasons.
+  std::shared_ptr<const Json> newest(const std::string& name, const std::string& kind,
+                                     std::map<std::string, std::string>& damaged) const;
   std::string path(const std::string& name) const { return folder_ + "/" + name; }
 
   boost::asio::io_context& loop_;
+  const Settings& settings_;
   const std::string folder_;
   const Environment& environment_;
   std::uint64_t writes_ = 0;

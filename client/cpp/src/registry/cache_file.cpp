@@ -4,8 +4,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <map>
 #include <nlohmann/json.hpp>
 #include <random>
 #include <system_error>
@@ -21,6 +23,7 @@ constexpr int cache_format = 1;
 constexpr std::size_t file_bytes_max = 64 << 20;
 constexpr std::size_t head_bytes_max = 1024;  // a longer first line is not worth the time to parse it
 constexpr std::size_t slug_length = 60;
+constexpr std::size_t hash_digits = 16;
 
 /// An open file or folder.
 class Descriptor {
@@ -91,6 +94,30 @@ std::string cache_name(std::string_view service) {
   return "service-" + slug + "-" + sha256(service).substr(0, 16) + ".jsonl";
 }
 
+std::string cluster_suffix(std::vector<std::string> nodes) {
+  std::sort(nodes.begin(), nodes.end());
+  std::string joined;
+  for (const std::string& node : nodes) joined.append(joined.empty() ? "" : " ").append(node);
+  return std::string("-").append(sha256(joined), 0, hash_digits);
+}
+
+std::vector<std::string> files_of_all_clusters(const std::string& folder, const std::string& name) {
+  namespace fs = std::filesystem;
+  const std::string stem = fs::path(name).stem().string();
+  std::multimap<fs::file_time_type, std::string, std::greater<>> by_date;
+  std::error_code error;  // there may be no folder yet
+  for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
+    const std::string found = entry->path().filename().string();
+    if (!found.starts_with(stem) || match(found.substr(stem.size()), R"(^(-[0-9a-f]{16})?\.jsonl$)").empty()) continue;
+    std::error_code unreadable;
+    by_date.emplace(entry->last_write_time(unreadable), found);
+  }
+  std::vector<std::string> names;
+  names.reserve(by_date.size());
+  for (const auto& [date, found] : by_date) names.push_back(found);
+  return names;
+}
+
 Result<std::string> packed(std::string_view kind, std::string_view document) {
   const Json head = {
       {"format", cache_format}, {"kind", kind}, {"bytes", document.size()}, {"sha256", sha256(document)}};
@@ -130,14 +157,16 @@ Result<std::shared_ptr<const Json>> read_cache_file(const std::string& path, std
 }
 
 Result<void> write_cache_file(const std::string& folder, const std::string& name, std::string_view kind,
-                              std::string_view document) {
+                              std::string_view document, const std::string& suffix) {
+  const std::filesystem::path plain(name);
+  const std::string path = folder + "/" + plain.stem().string() + suffix + plain.extension().string();
   const auto content = packed(kind, document);
   if (!content) return content.error();
   if (auto created = create_folder(folder); !created) return created;
   std::string unfinished = folder + "/." + name + "." + std::to_string(::getpid()) + ".";
   model::append_hex(unfinished, std::random_device()(), 8);
   Result<void> written = write_new(unfinished, *content);
-  if (written && ::rename(unfinished.c_str(), (folder + "/" + name).c_str()) != 0) written = system_failure();
+  if (written && ::rename(unfinished.c_str(), path.c_str()) != 0) written = system_failure();
   if (!written) {
     ::unlink(unfinished.c_str());
     return written;

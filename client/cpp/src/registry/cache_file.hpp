@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "client/cpp/src/registry/json.hpp"
 #include "muster/error.hpp"
@@ -16,6 +17,12 @@ inline constexpr std::string_view nodes_file = "nodes.jsonl";
 /// Returns the name of the file for a service, whose name must be in lower case.
 std::string cache_name(std::string_view service);
 
+/// Returns what the files of a client with these configured nodes have before their extension.
+std::string cluster_suffix(std::vector<std::string> nodes);
+
+/// Returns the files that have this name, with the suffix of any cluster or none. The last modified comes first.
+std::vector<std::string> files_of_all_clusters(const std::string& folder, const std::string& name);
+
 /// Returns the content of a file. `document` is one line of JSON.
 Result<std::string> packed(std::string_view kind, std::string_view document);
 
@@ -27,7 +34,7 @@ Result<std::shared_ptr<const Json>> read_cache_file(const std::string& path, std
 
 /// Replaces a file. After a crash there is either the old one or the new one.
 Result<void> write_cache_file(const std::string& folder, const std::string& name, std::string_view kind,
-                              std::string_view document);
+                              std::string_view document, const std::string& suffix = "");
 
 /// Removes old files that no client needs: unfinished writes of killed processes, and unused lists.
 void clean_cache(const std::string& folder);

@@ -9,6 +9,9 @@ namespace muster::registry {
 
 namespace {
 
+// It tells nothing of an outage: a proxy may block it, and a starting node serves it.
+constexpr std::string_view discovery_path = "/v1/peers";
+
 bool expects(const Question& question, const Reply& reply) {
   return std::find(question.problems.begin(), question.problems.end(), reply.problem) != question.problems.end();
 }
@@ -33,6 +36,7 @@ boost::asio::awaitable<Result<Reply>> Caller::ask(const Question& question, Stop
   std::string reason = "every node sent Retry-After, so the client must wait";
   std::optional<Reply> isolated;  // the first reply of an isolated node; used only if no other node responds
   std::string last_denial;
+  const std::uint64_t responses = responses_;
   for (int attempt = 1; attempt <= question.attempts; ++attempt) {
     const Duration time = limit(question, tried, attempt);
     if (time <= Duration(0) || (attempt > 1 && question.give_up && question.give_up())) break;
@@ -54,7 +58,8 @@ boost::asio::awaitable<Result<Reply>> Caller::ask(const Question& question, Stop
   if (isolated) co_return expected(std::move(*isolated), question);
   if (!last_denial.empty()) co_return Error(ErrorKind::unavailable, last_denial);
   Error error = unavailable(question, reason);
-  if (question.only.empty() && !stop.requested()) log_outage(error);
+  const bool needed = question.only.empty() && question.path != discovery_path;
+  if (needed && !stop.requested() && responses == responses_) log_outage(question.method, error);
   co_return error;
 }
 
@@ -109,12 +114,7 @@ boost::asio::awaitable<Result<Reply>> Caller::ask_node(std::string node, const Q
     co_return denied(Error(ErrorKind::unavailable, node + ": " + denial(*reply).message), reply->status);
   }
   if (!responded_.happened()) responded_.happen();
-  if (outage_) {
-    const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(environment_.now() - *outage_);
-    environment_.log(node + " responds, after " + std::to_string(seconds.count()) +
-                     " s without a response of any node");
-    outage_.reset();
-  }
+  if (question.path != discovery_path) end_outage(question.method, node);
   co_return reply;
 }
 
@@ -129,6 +129,7 @@ boost::asio::awaitable<std::shared_ptr<Stream>> Caller::open(const HttpRequest& 
   }
   if ((*stream)->status() != 200) co_return nullptr;
   nodes_.succeeded(request.node);
+  end_outage("GET", request.node);
   co_return *stream;
 }
 
@@ -140,11 +141,28 @@ Error Caller::denied(Error error, int status) {
   return error;
 }
 
-/// Logs that no node responds: once for each outage, and at most once a minute.
-void Caller::log_outage(const Error& error) {
+/// Logs that no node responds: once for each outage, and at most three times a minute.
+void Caller::log_outage(const std::string& method, const Error& error) {
+  failing_.insert(method);
   if (outage_ || !outages_.allows(environment_.now())) return;
   outage_ = environment_.now();
-  environment_.log(error.message + ". The client continues to try");
+  environment_.log(error.message + ". The client continues to try" + age_of_lists());
+}
+
+void Caller::end_outage(const std::string& method, const std::string& node) {
+  ++responses_;
+  if (!failing_.contains(method)) return;
+  failing_.clear();
+  if (!outage_) return;
+  const auto seconds = (environment_.now() - *outage_) / std::chrono::seconds(1);
+  outage_.reset();
+  environment_.log(node + " responds, after " + std::to_string(seconds) + " s without a response of any node" +
+                   age_of_lists());
+}
+
+std::string Caller::age_of_lists() const {
+  const auto age = oldest_list_ ? oldest_list_() : std::nullopt;
+  return age ? "; the oldest list is " + std::to_string(*age / std::chrono::seconds(1)) + " s old" : "";
 }
 
 Error Caller::failed(const std::string& node, Duration sent, std::string_view retry_after, const std::string& why) {

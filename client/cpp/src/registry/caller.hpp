@@ -76,6 +76,8 @@ class Caller {
   Stats& stats() { return stats_; }
   /// Happens when any node has responded.
   Event& responded() { return responded_; }
+  /// The log of an outage asks this function for the greatest age of a list.
+  void set_oldest_list(std::function<std::optional<Duration>()> age) { oldest_list_ = std::move(age); }
 
  private:
   Duration limit(const Question& question, const std::set<std::string>& tried, int attempt) const;
@@ -85,7 +87,9 @@ class Caller {
                                                  Stop& stop);
   Error unavailable(const Question& question, const std::string& reason) const;
   Error denied(Error error, int status);
-  void log_outage(const Error& error);
+  void log_outage(const std::string& method, const Error& error);
+  void end_outage(const std::string& method, const std::string& node);
+  std::string age_of_lists() const;
 
   const Settings& settings_;
   const Environment& environment_;
@@ -94,7 +98,10 @@ class Caller {
   Stats stats_;
   Event responded_;
   std::optional<Duration> outage_;  ///< Since when no node responds, if the log says so.
-  LogLimit outages_{1};
+  std::set<std::string> failing_;   ///< The methods that have failed in this outage.
+  std::uint64_t responses_ = 0;
+  std::function<std::optional<Duration>()> oldest_list_;
+  LogLimit outages_{3};
   LogLimit denials_{1};
 };
 

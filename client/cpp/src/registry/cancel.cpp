@@ -8,7 +8,7 @@ namespace muster::registry {
 void Keeper::leave(Duration drain) {
   const Duration now = environment_.now();
   const Duration end = now + drain + engine_.settings.stop_timeout;
-  if (is_final(current_) || (give_up_at_ && end >= *give_up_at_)) return;
+  if (is_over() || (give_up_at_ && end >= *give_up_at_)) return;
   if (!give_up_at_) failures_ = 0;
   give_up_at_ = end;
   drain_ = drain;

@@ -65,10 +65,17 @@ Result<void> Client::close(std::chrono::milliseconds drain) {
 
 void Client::close_on_sigterm(std::function<void()> then) {
   if (core_->forked()) return;
+  sigset_t blocked;
+  pthread_sigmask(SIG_SETMASK, nullptr, &blocked);
+  if (sigismember(&blocked, SIGTERM) == 1) {
+    core_->sync([&] {
+      core_->engine().environment.log(
+          "this thread blocks SIGTERM. If the program takes it with sigwait or signalfd, the client cannot drain on "
+          "it; call close() there");
+    });
+  }
   if (then) {
     // The client's threads block signals. Processes that `then` starts would inherit that.
-    sigset_t blocked;
-    pthread_sigmask(SIG_SETMASK, nullptr, &blocked);
     then = [blocked, own = std::move(then)] {
       pthread_sigmask(SIG_SETMASK, &blocked, nullptr);
       own();

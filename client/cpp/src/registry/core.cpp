@@ -71,6 +71,13 @@ Core::Core(Settings settings)
       watch_soon_(engine_.loop),
       guard_(engine_.loop.get_executor()) {
   engine_.caller.responded().then([this] { Task::start(discovery_); });
+  engine_.caller.set_oldest_list([this] {
+    std::optional<Duration> oldest;
+    for (const auto& [service, finder] : finders_) {
+      if (const auto age = finder->age()) oldest = std::max(*age, oldest.value_or(Duration(0)));
+    }
+    return oldest;
+  });
   thread_ = std::thread([this] { engine_.loop.run(); });
   pthread_setname_np(thread_.native_handle(), "muster");
 }
@@ -138,6 +145,7 @@ Result<std::shared_ptr<Keeper>> Core::add(const NewInstance& instance) {
   if (before == keepers_.end()) {
     Task::start(keeper);
   } else {
+    if (before->second->state() == RegistrationState::replaced) before->second->leave(Duration(0));
     before->second->ended().then([keeper] { Task::start(keeper); });  // its cancel may still be under way
   }
   keepers_[key] = keeper;

@@ -4,8 +4,6 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <nlohmann/json.hpp>
 
-#include "client/cpp/src/registry/complete_settings.hpp"
-
 namespace muster::registry {
 
 namespace {
@@ -19,7 +17,6 @@ Discovery::Discovery(Engine& engine, std::function<void(const std::string& node)
   const auto document = engine.cache.read_now(std::string(nodes_file), nodes_kind);
   if (!document) return;
   auto nodes = texts_of(member(*document, "nodes"));
-  if (!has_configured_node(engine.settings, nodes)) return;  // they belong to another cluster
   engine.nodes.discover(nodes, "");
   saved_ = std::move(nodes);
 }

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "client/cpp/src/registry/complete_settings.hpp"
-
 namespace muster::registry {
 
 namespace {
@@ -55,8 +53,7 @@ boost::asio::awaitable<void> Finder::open() {
   const std::string name = cache_name(service());
   const auto document = co_await engine_.cache.read(name, service_kind);
   if (view_.has_list()) co_return;  // a stream has sent one meanwhile
-  // The first response replaces the list of another cluster.
-  if (!document || !has_configured_node(engine_.settings, texts_of(member(*document, "nodes")))) co_return;
+  if (!document) co_return;
   const auto loaded = view_.load(*document, environment_.now(), environment_.wall_ms());
   if (loaded) {
     front_->publish(view_.publish());

@@ -18,6 +18,7 @@ class Finder final : public Task {
 
   const std::string& service() const { return view_.service(); }
   const std::shared_ptr<Front>& front() const { return front_; }
+  std::optional<Duration> age() const { return view_.age(environment_.now()); }
   /// Happens when `find` need not wait any longer: a node has responded, the time is over, or the task has ended.
   Event& ready() { return *ready_; }
 

@@ -55,12 +55,13 @@ RegistrationInfo Keeper::info() const {
 }
 
 void Keeper::set_status(Status status) {
-  if (!is_final(state())) wanted_ = status;
+  if (!give_up_at_ && !is_over()) wanted_ = status;
   wake();
 }
 
 void Keeper::end(RegistrationState state, const Error* error) {
   current_ = state;
+  waits_ = false;
   if (error == nullptr) return;
   error_ = *error;
   environment_.log(id_ + " of " + service_ + " is " + std::string(to_text(state)) + ": " + error->message);

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/cpp/src/registry/active_calls.hpp"
 #include "client/cpp/src/registry/engine.hpp"
@@ -43,13 +44,18 @@ class Keeper final : public Task {
 
  private:
   boost::asio::awaitable<Result<void>> send();
-  boost::asio::awaitable<Result<void>> register_instance();
-  std::string with_status(Json fields) const;
+  boost::asio::awaitable<Result<void>> register_instance(std::int64_t returns_as = 0);
+  boost::asio::awaitable<Result<void>> ask_for_id();
+  boost::asio::awaitable<Result<void>> withdraw();
+  std::string with_status(Json fields, std::int64_t incarnation) const;
   boost::asio::awaitable<Result<void>> renew();
   boost::asio::awaitable<Result<Reply>> ask(Question question);
   boost::asio::awaitable<std::optional<Duration>> cancel();
 
   void accepted(const Reply& reply, Status status);
+  bool outlasts(const Error& refusal);
+  void begin_to_wait(const std::string& why);
+  bool is_over() const { return is_final(current_) && !waits_; }
   void acknowledge(Status status);
   void renewed_now();
   std::string fence() const;
@@ -83,6 +89,12 @@ class Keeper final : public Task {
   Duration renewed_at_{0};
   bool lapsed_ = false;  ///< The log says that the lease has ended.
   Event settled_;
+
+  bool waits_ = false;                  ///< It is replaced, and may return.
+  std::string replacement_;             ///< What has become of the process that took the id, by the last response.
+  std::optional<Duration> free_since_;  ///< Since when the nodes have said that nobody has the id.
+  std::vector<std::uint16_t> ports_;    ///< Those that the node recorded.
+  std::optional<Place> open_at_;        ///< The port whose being open let it return.
 
   std::optional<Duration> give_up_at_;      ///< When to give up leaving. Without it the instance stays.
   Duration drain_{0};                       ///< How long the instance is OUT_OF_SERVICE.

@@ -36,6 +36,12 @@ class ServiceView {
   /// Returns whether the service ever had an instance.
   bool seen() const { return seen_; }
 
+  /// Returns the time since a node last confirmed the list, if that is known.
+  std::optional<Duration> age(Duration now) const {
+    if (confirmed_) return now - *confirmed_;
+    return disk_age_ ? std::optional(*disk_age_ + (now - read_at_)) : std::nullopt;
+  }
+
   /// Loads the list from the document of a cache file.
   Result<void> load(const Json& document, Duration now, std::int64_t wall_ms);
 

@@ -122,22 +122,24 @@ TEST_CASE("the client reports once that no node responds") {
   CHECK_THAT(world.log[0], Catch::Contains("http://a:1, http://b:1"));
 }
 
-TEST_CASE("the log says when no node responds any more, and when one does again, but not more than once a minute") {
+TEST_CASE("the log says when no node responds any more, and when one does again, but at most three times a minute") {
   int status = 204;
   World world(two_nodes(), [&](const HttpRequest&) { return response(status, ""); });
   Question question;
   question.path = "/";
   Stop stop;
   const auto ask = [&](int answer) {
-    world.now += std::chrono::seconds(10);
+    world.now += std::chrono::seconds(5);
     status = answer;
     CHECK(static_cast<bool>(world.run(world.engine.caller.ask(question, stop))) == (answer != 0));
   };
-  for (const int answer : {204, 0, 0, 204, 0, 204, 0, 0, 0}) ask(answer);
-  REQUIRE(world.log.size() == 3);
+  for (const int answer : {204, 0, 0, 204, 0, 204, 0, 204, 0, 204, 0, 0}) ask(answer);
+  CHECK(world.log.size() == 6);
+  for (const int answer : {0, 0, 0}) ask(answer);
+  REQUIRE(world.log.size() == 7);
   CHECK_THAT(world.log[0], Catch::Contains("no node responded"));
-  CHECK(world.log[1] == "http://a:1 responds, after 20 s without a response of any node");
-  CHECK_THAT(world.log[2], Catch::Contains("no node responded"));
+  CHECK(world.log[1] == "http://a:1 responds, after 10 s without a response of any node");
+  CHECK_THAT(world.log[6], Catch::Contains("no node responded"));
 }
 
 TEST_CASE("instances: lists have the same fields in all languages") {

@@ -5,12 +5,14 @@
 import { subscribe } from 'node:diagnostics_channel';
 import { isIP, isIPv4, isIPv6 } from 'node:net';
 import tls from 'node:tls';
+import { runInThisContext } from 'node:vm';
 
 /** @typedef {{dispatch: (request: any, handler: any) => unknown, isMockActive?: boolean}} Dispatcher */
 /** @typedef {import('../../index.js').Endpoint} Endpoint */
 
 const DNS_NAME = /^(?=.{1,253}$)[\w-]+(\.[\w-]+)*$/;
 const [OLDER_GLOBAL, NEWER_GLOBAL] = [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
+const MAIN_GLOBAL = runInThisContext('globalThis'); // Jest gives a test another one, but the same `fetch`
 const COPIES_MAX = 4096; // of one dispatcher; the idle connections of a dropped copy close by themselves
 
 /** @type {WeakMap<Dispatcher, Dispatcher>} */
@@ -26,7 +28,8 @@ let opening = null;
  * @returns {Dispatcher}
  */
 export function globalDispatcher(isNewer) {
-  return Reflect.get(globalThis, isNewer ? NEWER_GLOBAL : OLDER_GLOBAL);
+  const key = isNewer ? NEWER_GLOBAL : OLDER_GLOBAL;
+  return Reflect.get(globalThis, key) ?? Reflect.get(MAIN_GLOBAL, key);
 }
 
 /**

@@ -16,6 +16,7 @@ import { asNewer, asOlder, isNewer } from './handlers.js';
  * @property {boolean} isStreamed whether the program has given the body as a stream
  * @property {boolean} follows whether `fetch` follows redirects
  * @property {string|null} redirectedTo the id of the instance that has redirected to its own address
+ * @property {unknown} [error] why the exchange has failed. Under Jest, `fetch` keeps only the text of it
  */
 
 const ATTEMPTS_MAX = 3;
@@ -210,6 +211,7 @@ export class Exchange {
 
   /** @param {unknown} error */
   #giveUp(error) {
+    this.#fetch.error = error;
     if (this.#isOver) return;
     this.#isOver = true;
     this.#handler.onError(error);

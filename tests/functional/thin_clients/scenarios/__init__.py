@@ -1,4 +1,4 @@
 """The scenarios that run.py runs."""
-from . import access, ending, failing_over, finding, odd_http, picking, preservation, readme, registering, watching
+from . import access, ending, failing_over, finding, odd_http, outages, picking, preservation, readme, registering, returning, watching
 
-MODULES = (registering, readme, finding, preservation, failing_over, picking, watching, access, ending, odd_http)
+MODULES = (registering, returning, readme, outages, finding, preservation, failing_over, picking, watching, access, ending, odd_http)

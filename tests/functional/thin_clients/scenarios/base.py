@@ -112,6 +112,11 @@ def file_name(service):
     return f"service-{slug}-{hashlib.sha256(service.encode()).hexdigest()[:16]}.jsonl"
 
 
+def of_cluster(name, node):
+    """The name under which a client writes a file if this is its only configured node."""
+    return name.replace(".jsonl", f"-{hashlib.sha256(url_of(node).encode()).hexdigest()[:16]}.jsonl")
+
+
 def packed(kind, document):
     """The content of a cache file, as client/CONTRACT.md describes it."""
     body = json.dumps(document).encode()

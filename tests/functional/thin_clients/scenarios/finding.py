@@ -9,7 +9,7 @@ import time
 import cluster
 from stand_in import instance
 
-from .base import Scenario, file_name, names, ordered, packed, some, unpacked
+from .base import Scenario, file_name, names, of_cluster, ordered, packed, some, unpacked
 
 HOUR_MS = 3_600_000
 BIG = "x" * 4000
@@ -134,11 +134,11 @@ class Files(Scenario):
         node = self.stand_in(**{service.lower(): some(2)})
         agent = self.agent(node, cache=self.cache)
         agent.ask("find", service=service)
-        document = self.soon(lambda: unpacked(self.written(service.lower()), "service"))
+        document = self.soon(lambda: unpacked(of_cluster(self.written(service.lower()), node), "service"))
         self.assertEqual((document["service"], names(document["instances"])), (service.lower(), ["i0", "i1"]))
         self.assertLess(abs(document["confirmed_at_ms"] - time.time() * 1000), 60_000)
         self.assertTrue(document["etag"])
-        self.assertEqual(stat.S_IMODE(os.stat(self.written(service.lower())).st_mode), 0o600)
+        self.assertEqual(stat.S_IMODE(os.stat(of_cluster(self.written(service.lower()), node)).st_mode), 0o600)
         self.assertEqual(stat.S_IMODE(os.stat(self.cache).st_mode), 0o700)
 
     def put(self, nodes, service, instances, age_ms=1000.0, text=None):
@@ -207,12 +207,13 @@ class Files(Scenario):
     def test_an_unknown_service_gets_no_file(self):
         """Goal: names that users type do not fill the disk. Method: the agent finds one unknown and one known
         service."""
-        agent = self.agent(self.stand_in(known=some(1)), cache=self.cache)
+        node = self.stand_in(known=some(1))
+        agent = self.agent(node, cache=self.cache)
         for service in ("unknown", "known"):
             agent.ask("find", service=service)
         agent.ask("exit")
         agent.end()
-        self.assertEqual([name for name in os.listdir(self.cache) if name.startswith("service")], [file_name("known")])
+        self.assertEqual([name for name in os.listdir(self.cache) if name.startswith("service")], [of_cluster(file_name("known"), node)])
 
     def test_a_full_disk(self):
         """Goal: lists stay in memory, the old file stays complete, and the new one is written when there is space.
@@ -225,7 +226,7 @@ class Files(Scenario):
         agent = self.agent(node, cache=disk, wrapper=wrapper)
         self.assertEqual(agent.ids("full"), ["i0"])
         inside = f"/proc/{agent.process.pid}/root{disk}"
-        path = os.path.join(inside, file_name("full"))
+        path = os.path.join(inside, of_cluster(file_name("full"), node))
         self.soon(lambda: unpacked(path, "service"))
         with open(os.path.join(inside, "filler"), "wb", buffering=0) as filler:
             with self.assertRaises(OSError):
@@ -238,7 +239,7 @@ class Files(Scenario):
         self.assertEqual(names(unpacked(path, "service")["instances"]), ["i0"], "the old file is still complete")
         os.unlink(os.path.join(inside, "filler"))
         self.soon_equal(lambda: names(unpacked(path, "service")["instances"]), ["i0", "i1"], "the new file")
-        self.assertEqual(sorted(name for name in os.listdir(inside)), [file_name("full")])
+        self.assertEqual(sorted(name for name in os.listdir(inside)), [os.path.basename(path)])
 
     def test_unfinished_files_are_removed(self):
         """Goal: files of processes that were killed while they wrote do not stay on the disk for ever. Method: some
@@ -276,7 +277,7 @@ class DiscoveredNodes(Scenario):
         first = self.agent(nodes[0], cache=self.cache)
         self.assertEqual(first.ids("discovered"), ["a"])
         self.soon_equal(lambda: first.ask("nodes")["nodes"], everyone, "the other nodes")
-        self.soon(lambda: self.assertEqual(sorted(unpacked(os.path.join(self.cache, "nodes.jsonl"), "nodes")["nodes"]), sorted(everyone)))
+        self.soon(lambda: self.assertEqual(sorted(unpacked(os.path.join(self.cache, of_cluster("nodes.jsonl", nodes[0])), "nodes")["nodes"]), sorted(everyone)))
         first.ask("exit")
         first.end()
         nodes[0].crash()
@@ -306,7 +307,7 @@ class DiscoveredNodes(Scenario):
         old.nodes = [old.url, "http://127.0.0.1:1"]
         first = self.agent(old, cache=self.cache)
         self.assertEqual(len(first.ids("moved")), 3)
-        self.soon(lambda: unpacked(os.path.join(self.cache, "nodes.jsonl"), "nodes"))
+        self.soon(lambda: unpacked(os.path.join(self.cache, of_cluster("nodes.jsonl", old)), "nodes"))
         first.ask("exit")
         first.end()
         second = self.agent(new, cache=self.cache)

@@ -1,0 +1,136 @@
+"""Goal: a running server whose id a later process has taken is listed again when that one has gone, and only then.
+Method: the test plays the later process and the operator at real daemons. It also opens the agents' ports."""
+import socket
+
+from stand_in import problem
+
+from .base import Scenario
+
+PATH = "/v1/services/shop/instances/s"
+
+
+class Returning(Scenario):
+    def port(self, *, listens=True):
+        made = self.enterContext(socket.socket())
+        made.bind(("127.0.0.1", 0))
+        if listens:
+            made.listen(1000)
+        return made
+
+    def server(self, node, port, **fields):
+        agent = self.agent(node, peers_ms=600_000)
+        agent.ask("register", service="shop", instance="s", port=port.getsockname()[1],
+                  **{"status": "UP", "interval_s": 1, "duration_s": 600, **fields})
+        self.soon_state(agent, "shop", "s", state="registered")
+        return agent
+
+    def replace(self, node, *agents, **fields):
+        """Returns the target of the request with which the replacement leaves."""
+        incarnation = node.get(PATH).json()["incarnation"] + 100
+        self.assertEqual(node.put(PATH, {"incarnation": incarnation, **fields}).status, 200)
+        for agent in agents:
+            self.soon_state(agent, "shop", "s", state="replaced")
+        return f"{PATH}?incarnation={incarnation}"
+
+    def keeps_waiting(self, agent):
+        before = agent.ask("stats")["requests"]
+        self.soon(lambda: self.assertGreaterEqual(agent.ask("stats")["requests"], before + 2), "further questions")
+        self.assertEqual(agent.state("shop", "s")["state"], "replaced")
+
+    def is_listed(self, node, port, status="UP"):
+        self.soon_equal(lambda: [node.get(PATH).json().get(key) for key in ("port", "status")],
+                        [port.getsockname()[1], status])
+
+    def test_it_returns_after_each_second_start(self):
+        node, port = self.daemon(), self.port()
+        agent = self.server(node, port)
+        node.delete(self.replace(node))  # before the agent has noticed
+        self.is_listed(node, port)
+        leave = self.replace(node, agent)
+        agent.ask("status", service="shop", instance="s", status="DOWN")
+        self.keeps_waiting(agent)
+        node.delete(leave)
+        self.is_listed(node, port, "DOWN")
+        self.soon(lambda: self.assertRegex(" ".join(agent.log), "is replaced.*is registered again"))
+        agent.ask("cancel", service="shop", instance="s")
+        self.assertEqual(node.get(PATH).status, 404)
+
+    def test_it_returns_after_an_eviction(self):
+        node, port = self.daemon(), self.port()
+        self.server(node, port)
+        self.replace(node, lease={"interval_s": 1, "duration_s": 2})
+        self.is_listed(node, port)
+
+    def test_a_later_start_does_not_hide_an_operators_cancel(self):
+        node = self.daemon()
+        agent = self.server(node, self.port())
+        self.replace(node, agent)
+        node.delete(PATH)
+        node.delete(f"{PATH}?incarnation={node.put(PATH, {}).json()['incarnation']}")
+        self.soon_state(agent, "shop", "s", state="cancelled")
+        self.assertEqual(node.get(PATH).status, 404)
+
+    def test_a_shell_is_listed_only_while_the_port_is_open(self):
+        node, port = self.daemon(), self.port(listens=False)
+        shell = self.server(node, port)
+        node.delete(self.replace(node, shell))
+        self.keeps_waiting(shell)
+        port.listen(1000)
+        self.is_listed(node, port)
+        port.shutdown(socket.SHUT_RDWR)
+        self.soon_state(shell, "shop", "s", state="replaced")
+        self.keeps_waiting(shell)
+        self.assertEqual(node.get(PATH).status, 404)
+
+    def test_of_several_one_returns_at_a_time_and_a_starting_one_last(self):
+        node, port = self.daemon(), self.port()
+        starting = self.server(node, port, status="STARTING")
+        agents = [self.server(node, port), self.server(node, port)]
+        node.delete(self.replace(node, starting, *agents))
+        self.soon_equal(lambda: sorted(one.state("shop", "s")["state"] for one in agents), ["registered", "replaced"])
+        first, second = sorted(agents, key=lambda one: one.state("shop", "s")["state"])
+        first.ask("exit")
+        self.soon_state(second, "shop", "s", state="registered")
+        self.assertEqual(starting.state("shop", "s")["state"], "replaced")
+        starting.ask("exit")
+        self.assertEqual(starting.end(), 0)
+        self.is_listed(node, port)
+
+    def test_an_empty_node_gives_the_replacement_a_lease_to_register_again(self):
+        node, port = self.node(), self.port()
+        patient, hasty = self.server(node, self.port()), self.server(node, port, duration_s=3)
+        incarnation = hasty.state("shop", "s")["incarnation"]
+        node.put(PATH, {"incarnation": incarnation + 100})
+        for agent in (patient, hasty):
+            self.soon_state(agent, "shop", "s", state="replaced")
+        node.crash()
+        node.restart(wipe=True)
+        self.soon_state(hasty, "shop", "s", state="registered", incarnation=incarnation)  # a newer one still wins
+        self.assertEqual(patient.ask("stats")["registrations"], 1)
+
+    def test_the_program_can_take_its_id_back(self):
+        node = self.daemon()
+        agent = self.server(node, self.port())
+        self.replace(node, agent)
+        agent.ask("register", service="shop", instance="s")
+        self.soon_state(agent, "shop", "s", state="registered")
+
+    def test_behind_nat_loopback_counts_and_a_lost_race_ends_nothing(self):
+        """The address is one for documentation. Nothing is sent to it, since loopback accepts."""
+        node = self.stand_in()
+        agent = self.server(node, self.port(), address="192.0.2.1")
+        left, races = problem(409, "stale-incarnation"), [problem(412, "precondition-failed")]
+        left[1].update(replacement="left", next_incarnation=2 ** 50)
+        node.rules = [lambda one: left if one.path.endswith("/renew") and str(2 ** 50) not in str(one.query) else None,
+                      lambda one: races.pop() if races and one.headers.get("If-None-Match") == "*" else None]
+        self.soon_state(agent, "shop", "s", state="registered", incarnation=2 ** 50)
+        self.assertEqual(races, [])
+
+    def test_with_an_older_node_it_stays_replaced(self):
+        node = self.stand_in()
+        agent = self.server(node, self.port())
+        node.rules = [lambda one: problem(409, "stale-incarnation") if one.method == "PUT" else None]
+        self.soon_state(agent, "shop", "s", state="replaced")
+        node.heal()
+        agent.ask("status", service="shop", instance="s", status="DOWN")
+        self.soon_state(agent, "shop", "s", state="replaced", status="UP")
