@@ -41,6 +41,7 @@ class EndTest(unittest.TestCase):
         output, _ = self.run_program("""
 import ctypes, logging.handlers, queue
 warnings, hook = queue.Queue(), Client(transport=Script(respond)).close_on_sigterm
+logging.getLogger("muster").setLevel(logging.WARNING)
 logging.getLogger("muster").addHandler(logging.handlers.QueueHandler(warnings))
 for attempt in (threading.Thread(target=hook).start,
                 lambda: (hook(), ctypes.CDLL(None).signal(signal.SIGTERM, None)),
