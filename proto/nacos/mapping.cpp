@@ -16,11 +16,9 @@ namespace {
 
 /// The metadata that the mapping adds. It follows the client's own entries, and begins with the spelling.
 constexpr std::string_view spelling_key = "nacos-name";
+constexpr std::string_view own_id_key = "nacos-instance-id";
 /// Spring Cloud Alibaba's mark for a port with TLS.
 constexpr std::string_view secure_key = "secure";
-constexpr std::string_view beat_interval_key = "preserved.heart.beat.interval";
-constexpr std::string_view beat_timeout_key = "preserved.heart.beat.timeout";
-constexpr std::string_view delete_timeout_key = "preserved.ip.delete.timeout";
 
 constexpr double usual_weight = 100;  // of muster's clients; that of Nacos is 1
 
@@ -45,7 +43,8 @@ auto find_entry(Entries& entries, std::string_view key) {
 }
 
 bool is_of_mapping(std::string_view key) {
-  return key == spelling_key || key == exact_weight_key || key == enabled_key || key == marked_keys_key;
+  return key == spelling_key || key == exact_weight_key || key == enabled_key || key == marked_keys_key ||
+         key == own_id_key || key == was_enabled_key;
 }
 
 /// Orders the entries, so that equal maps give equal payloads. Drops repeated keys, and those of the mapping: a client
@@ -225,6 +224,7 @@ OrFailure<MappedHost> to_instance(Host host, const ServiceName& name, const mode
   instance.port = instance.secure_port = {};
   (model::is_marked_secure(instance.metadata) ? instance.secure_port : instance.port) = {host.port, host.port != 0};
   instance.metadata.emplace_back(spelling_key, name.spelled);
+  if (!host.own_id.empty() && host.own_id != out.id) instance.metadata.emplace_back(own_id_key, std::move(host.own_id));
   add_weight(instance.metadata, std::min(host.weight, weight_max));
 
   if (const auto error = model::check_instance(instance, limits)) return invalid_instance(*error);
@@ -284,6 +284,7 @@ std::string_view spelling_of(const model::PayloadView& payload, std::string_view
 void to_host(const model::PayloadView& payload, const model::MetadataOverrides* overrides, bool spelled,
              std::string_view zone, HostOut& out) {
   const model::Endpoint endpoint = model::endpoint_of(payload);
+  out.id = {};
   out.check = payload.check;
   // The address of a persistent instance may be what its name resolves to.
   const bool shows_name = endpoint.host == payload.host_name || (spelled && !out.check.empty());
@@ -302,6 +303,8 @@ void to_host(const model::PayloadView& payload, const model::MetadataOverrides* 
     if (key == weight_key) registered_weight = value, hides_weight = added;
     if (spelled && key == exact_weight_key)
       out.weight = exact_weight(value);
+    else if (added && key == own_id_key)
+      out.id = value;
     else if (!(added && (key == spelling_key || key == weight_key)))
       out.metadata.emplace_back(key, value);
   }

@@ -15,10 +15,12 @@
 // Translates between the names and instances of Nacos and those of the registry. docs/nacos-api.md has the table.
 namespace muster::nacos {
 
-// Metadata that Nacos's clients do not see. The last two are only overrides.
+// Metadata that Nacos's clients do not see. The last three are only overrides.
 inline constexpr std::string_view weight_key = "weight";  ///< they see it if the instance has registered it
 inline constexpr std::string_view exact_weight_key = "nacos-weight";
 inline constexpr std::string_view enabled_key = "nacos-enabled";
+/// The instance had registered as enabled, so `nacos-enabled=true` does not overrule a later registration.
+inline constexpr std::string_view was_enabled_key = "nacos-was-enabled";
 inline constexpr std::string_view marked_keys_key = "nacos-keys";
 
 /// The namespace and group whose services have their bare names in the registry.
@@ -79,8 +81,8 @@ std::uint32_t removal_timeout_s(const model::Metadata& metadata);
 /// another API.
 std::string_view spelling_of(const model::PayloadView& payload, std::string_view key);
 
-/// Fills `out`, except for its id and health, with views into the arguments. `spelled` tells whether the instance has a
-/// spelling; if not, `zone` is its cluster.
+/// Fills `out`, except for its health, with views into the arguments. The id is empty unless its client has chosen one.
+/// `spelled` tells whether the instance has a spelling; if not, `zone` is its cluster.
 void to_host(const model::PayloadView& payload, const model::MetadataOverrides* overrides, bool spelled,
              std::string_view zone, HostOut& out);
 

@@ -19,6 +19,10 @@ inline constexpr std::string_view default_cluster = "DEFAULT";
 inline constexpr double weight_max = 10'000;  ///< in Nacos and in muster
 /// Between group and service. Nacos forbids it in names.
 inline constexpr std::string_view separator = "@@";
+// The metadata with the times of an instance that sends heartbeats, in milliseconds.
+inline constexpr std::string_view beat_interval_key = "preserved.heart.beat.interval";
+inline constexpr std::string_view beat_timeout_key = "preserved.heart.beat.timeout";
+inline constexpr std::string_view delete_timeout_key = "preserved.ip.delete.timeout";
 
 /// The values of `errorCode`.
 enum class Code : std::uint16_t {
@@ -35,7 +39,7 @@ enum class Code : std::uint16_t {
 };
 
 /// What the HTTP API tells apart from version 2 on, where Code does not.
-enum class Detail : std::uint8_t { none, missing_parameter, weight, instance, unknown_service };
+enum class Detail : std::uint8_t { none, missing_parameter, weight, instance, unknown_service, service_in_use };
 
 struct Failure {
   Code code = Code::invalid;
@@ -64,6 +68,7 @@ struct Host {
   std::string cluster = {};
   model::Metadata metadata = {};  ///< of equal keys, the last counts
   unsigned number = 1;            ///< among the hosts of a batch with this address, port and cluster
+  std::string own_id = {};        ///< the instanceId that its client has chosen; it identifies nothing here
 
   auto operator<=>(const Host&) const = default;
 };

@@ -23,6 +23,7 @@ class FieldReader {
   bool host(Element object, Host& out) {
     return members(object, "instance", [&](std::string_view name, Element value) {
       if (name == "ip") return v1::read_text(value, name, out.ip, faults_);
+      if (name == "instanceId" && value.is_string()) return v1::read_text(value, name, out.own_id, faults_);
       if (name == "port") return port(value, out.port);
       if (name == "weight") return weight(value, out.weight);
       if (name == "healthy") return v1::read_boolean(value, name, out.healthy, faults_);
@@ -135,7 +136,9 @@ OrFailure<Body> read_body(std::string_view json, int depth_max, WantedHosts want
 }
 
 OrFailure<Host> read_beat(std::string_view json, int depth_max) {
-  return read_document(json, depth_max, &FieldReader::host, Code::invalid, "beat: ");
+  auto out = read_document(json, depth_max, &FieldReader::host, Code::invalid, "beat: ");
+  if (auto* const host = std::get_if<Host>(&out)) host->own_id.clear();  // Nacos takes an id only over gRPC
+  return out;
 }
 
 OrFailure<model::Metadata> read_metadata(std::string_view json, int depth_max) {

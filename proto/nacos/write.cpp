@@ -16,6 +16,8 @@ std::pair<std::uint64_t, std::string_view> result_code(const Failure& failure) {
       return {21'004, "instance error"};
     case Detail::unknown_service:
       return {21'008, "service not exist"};
+    case Detail::service_in_use:
+      return {21'009, "service delete failure"};
     case Detail::none:
       break;
   }
@@ -23,6 +25,22 @@ std::pair<std::uint64_t, std::string_view> result_code(const Failure& failure) {
   if (failure.code == Code::forbidden) return {10'001, "access denied"};
   if (failure.code == Code::not_found) return {20'004, "resource not found"};
   return {30'000, "server error"};
+}
+
+/// Nacos repeats some metadata in fields, with its defaults. It names the default generator only without metadata.
+void write_derived_fields(v1::JsonWriter& out, const HostOut& host) {
+  std::uint32_t interval_ms = 5'000, timeout_ms = 15'000, removal_ms = 30'000;
+  std::string_view generator = host.metadata.empty() ? "simple" : "";
+  for (const auto& [key, value] : host.metadata) {
+    const char* const end = value.data() + value.size();
+    if (key == beat_interval_key) std::from_chars(value.data(), end, interval_ms);
+    if (key == beat_timeout_key) std::from_chars(value.data(), end, timeout_ms);
+    if (key == delete_timeout_key) std::from_chars(value.data(), end, removal_ms);
+    if (key == "preserved.instance.id.generator") generator = value;
+  }
+  out.count("instanceHeartBeatInterval", interval_ms).count("instanceHeartBeatTimeOut", timeout_ms);
+  out.count("ipDeleteTimeout", removal_ms);
+  if (!generator.empty()) out.text("instanceIdGenerator", generator);
 }
 
 }  // namespace
@@ -44,7 +62,7 @@ void open_host(v1::JsonWriter& out, const HostOut& host, std::string_view groupe
   out.boolean("healthy", host.healthy).boolean("enabled", host.enabled).boolean("ephemeral", host.check.empty());
   out.text("clusterName", host.cluster).text("serviceName", grouped).key("metadata").open_object();
   for (const auto& [key, value] : host.metadata) out.text(key, value);
-  out.close_object();
+  write_derived_fields(out.close_object(), host);
 }
 
 void write_host(v1::JsonWriter& out, const HostOut& host, std::string_view grouped) {
@@ -80,7 +98,7 @@ void open_request(v1::JsonWriter& out, std::uint64_t request_id) {
 
 void open_service_info(v1::JsonWriter& out, std::string_view name, std::string_view group, std::string_view clusters,
                        std::int64_t time_ms) {
-  out.raw(R"({"checksum":"","allIPs":false,"reachProtectionThreshold":false)");
+  out.raw(R"({"checksum":"","allIPs":false,"reachProtectionThreshold":false,"valid":true)");
   out.text("name", name).text("groupName", group).text("clusters", clusters);
   out.number("cacheMillis", poll_period_ms).number("lastRefTime", time_ms).key("hosts");
 }

@@ -190,7 +190,8 @@ std::optional<wire::Failure> GrpcSession::admit(const CallType* type, const wire
   if (type == nullptr)
     return wire::Failure{wire::Code::unknown_type,
                          "muster serves only the naming of Nacos, and has no request of the type " +
-                             std::string(payload.type.substr(0, shown_type_bytes))};
+                             std::string(payload.type.substr(0, shown_type_bytes)) +
+                             ". Keep Nacos for configuration and locks, and subscribe to services by their names."};
   if (payload.has_too_many_headers())
     return wire::Failure{wire::Code::invalid,
                          "a message may have at most " + std::to_string(wire::payload_headers_max) + " headers"};

@@ -43,7 +43,7 @@ wire::HostOut* HostReader::describe(const core::Entry& entry, const wire::Servic
   if (!spelling.empty() && spelling != name.spelled) return nullptr;
   wire::to_host(payload_, entry.record.metadata_overrides.get(), !spelling.empty(),
                 core::zone_of(entry.record, payload_), host_);
-  host_.id = entry.id;
+  if (host_.id.empty()) host_.id = entry.id;
   if (host_.weight_is_scaled && core::registered_value(payload_, "consul-weights"))
     host_.weight =
         std::min(static_cast<double>(current_weight(entry.record, payload_)) / usual_weight, wire::weight_max);

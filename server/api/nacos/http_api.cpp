@@ -54,6 +54,10 @@ constexpr Route<HttpAction> nacos_routes[] = {
     {{"/nacos/v1/ns/instance/statuses", Method::get, Role::read}, {&HttpCall::list_statuses}},
     {{"/nacos/v2/ns/instance/statuses/{key}", Method::get, Role::read}, {&HttpCall::list_statuses}},
     {{"/nacos/{version}/ns/service", Method::get, Role::read}, {&HttpCall::read_service}},
+    {{"/nacos/{version}/ns/service", Method::post, Role::register_}, {&HttpCall::define_service, Traffic::write}},
+    {{"/nacos/{version}/ns/service", Method::put, Role::register_}, {&HttpCall::define_service, Traffic::write}},
+    {{"/nacos/{version}/ns/service", Method::delete_, Role::register_or_operate},
+     {&HttpCall::remove_service, Traffic::write}},
     {{"/nacos/{version}/ns/service/list", Method::get, Role::read}, {&HttpCall::list_services, Traffic::full_read}},
     {{"/nacos/v1/ns/service/names", Method::get, Role::read}, {&HttpCall::search_services, Traffic::full_read}},
     {{"/nacos/{version}/ns/catalog/instances", Method::get, Role::read}, {&HttpCall::list_all_instances}},
@@ -83,9 +87,17 @@ constexpr Route<HttpAction> nacos_routes[] = {
     {{"/nacos/v3/admin/ns/health/instance", Method::put, Role::register_or_operate},
      {&HttpCall::set_health, Traffic::write}},
     {{"/nacos/v3/admin/ns/service", Method::get, Role::read}, {&HttpCall::read_service}},
+    {{"/nacos/v3/admin/ns/service", Method::post, Role::register_}, {&HttpCall::define_service, Traffic::write}},
+    {{"/nacos/v3/admin/ns/service", Method::put, Role::register_}, {&HttpCall::define_service, Traffic::write}},
+    {{"/nacos/v3/admin/ns/service", Method::delete_, Role::register_or_operate},
+     {&HttpCall::remove_service, Traffic::write}},
     {{"/nacos/v3/admin/ns/service/list", Method::get, Role::read},
      {&HttpCall::list_catalog_services, Traffic::full_read}},
     {{"/nacos/v3/admin/ns/ops/metrics", Method::get, Role::open}, {&HttpCall::report_status}},
+};
+
+/// Those that are not about naming: the health of the node, logins and configuration.
+constexpr Route<HttpAction> server_routes[] = {
     {{"/nacos/{version}/console/health/liveness", Method::get, Role::open}, {&HttpCall::report_liveness}},
     {{"/nacos/{version}/console/health/readiness", Method::get, Role::open}, {&HttpCall::report_readiness}},
     {{"/nacos/v3/admin/core/state/liveness", Method::get, Role::open}, {&HttpCall::report_liveness}},
@@ -120,12 +132,35 @@ std::optional<Edition> edition_of(const std::vector<std::string_view>& segments)
   return segments[2] == "client" ? Edition::v3_client : Edition::v3_admin;
 }
 
+/// What to use in place of the paths that contain these texts. The first match counts.
+constexpr std::pair<std::string_view, std::string_view> replacements[] = {
+    {"/actuator/health", "Use /nacos/v1/console/health/readiness."},
+    {"/actuator", "Metrics are at /metrics on the main port."},
+    {"/prometheus", "Set prometheus.http_sd = true, and give Prometheus /prometheus/targets on the main port."},
+    {"/namespace", "A namespace need not be created. /nacos/v1/ns/service/names lists those that have services."},
+    {"/subscribers", "Use `muster watchers`, or /v1/watchers on the main port."},
+    {"/ns/client", "Use /v1/instances and /v1/watchers on the main port."},
+    {"/switches", "The settings of a node are in its configuration file."},
+    {"/core/cluster", "Use `muster nodes`, or /v1/peers on the main port."},
+    {"/serverlist", "List the nodes, or a load balancer, in the client's serverAddr."},
+    {"/server", "Use `muster nodes`, or /v1/peers on the main port."},
+    {"/raft", "There is no leader. Use `muster nodes`, or /v1/peers on the main port."},
+    {"/auth/", "Tokens replace users and roles: see `musterd token new`."},
+    {"/cs/", "It stores no configuration, so keep Nacos for that."},
+};
+
+std::string advice_for(std::string_view path) {
+  for (const auto& [part, advice] : replacements)
+    if (path.find(part) != std::string_view::npos) return std::string(advice);
+  return "docs/reference/nacos-api.md lists the routes that it has. Its console is at /ui/ on the main port.";
+}
+
 /// A script must not take this for a service that is missing.
 wire::Failure unserved_route(const Request& request) {
   constexpr std::size_t shown_path_bytes = 200;
   return {wire::Code::not_implemented, "muster does not serve " + std::string(request.method_name) + ' ' +
-                                           std::string(request.path().substr(0, shown_path_bytes)) +
-                                           ". docs/nacos-api.md lists the routes that it has."};
+                                           std::string(request.path().substr(0, shown_path_bytes)) + ". " +
+                                           advice_for(request.path())};
 }
 
 Response wrong_method(Method method, const std::vector<std::string_view>& allowed, bool ready) {
@@ -190,7 +225,7 @@ void HttpCall::log_in() {
   std::string text;
   muster::v1::JsonWriter out(text);
   out.open_object().text("accessToken", request.token.value_or("")).count("tokenTtl", login_period_s);
-  out.boolean("globalAdmin", false).close_object();
+  out.boolean("globalAdmin", false).text("username", parameters.text("username")).close_object();
   Response response = json_response(std::move(text));
   response.add_header("Cache-Control", "no-store");
   respond(std::move(response));
@@ -212,11 +247,12 @@ void HttpApi::handle(const Request& request, Responder& responder) {
   const std::optional<Edition> named = edition_of(segments);
   if (!named)
     return responder.respond(plain_text_error(
-        404, "muster serves the naming of Nacos under /nacos/v1, v2 and v3, and nothing at this path"));
-  const auto found = find_route(nacos_routes, request.method, segments);
+        404,
+        "muster serves the naming of Nacos under /nacos/v1, v2 and v3, and nothing at this path. " + advice_for(path)));
+  auto found = find_route(nacos_routes, request.method, segments);
+  if (found.route == nullptr && found.allowed.empty()) found = find_route(server_routes, request.method, segments);
   const bool lacks_client_or_admin = segments[1] == "v3" && segments[2] == "ns";
-  const bool writes_service = segments.back() == "service" && request.method != Method::options;
-  if (lacks_client_or_admin || (found.route == nullptr && (found.allowed.empty() || writes_service)))
+  if (lacks_client_or_admin || (found.route == nullptr && found.allowed.empty()))
     return responder.respond(failure_response(naming_, *named, unserved_route(request)));
   if (found.route == nullptr)
     return responder.respond(wrong_method(request.method, found.allowed, naming_.registry.ready()));

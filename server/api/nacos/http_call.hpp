@@ -56,6 +56,8 @@ struct HttpCall : Exchange {
   void remove_metadata();
   void cancel_instance();
   void renew_instance();
+  void define_service();
+  void remove_service();
 
   // http_health.cpp
   void set_checker();

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -6,11 +7,12 @@
 #include "proto/nacos/read.hpp"
 #include "server/api/common/client_kind.hpp"
 #include "server/api/common/cut_off.hpp"
+#include "server/api/http/uri.hpp"
 #include "server/api/http/warning.hpp"
 #include "server/api/nacos/http_call.hpp"
 #include "server/core/values/checked_record.hpp"
 
-// The HTTP requests that register, renew, mark and remove instances.
+// The HTTP requests that register, renew, mark and remove instances, and that create and remove services.
 namespace muster::api::nacos {
 namespace {
 
@@ -33,6 +35,16 @@ Response beat_response(Edition edition, bool accepted, const core::EntryPtr& ent
   out.open_object().count("code", accepted ? beat_accepted : beat_of_unknown);
   out.count("clientBeatInterval", interval_s * 1000).boolean("lightBeatEnabled", true).close_object();
   return json_response(std::move(text));
+}
+
+/// Clients encode a selector twice. Java's sends one with an empty expression if the program has given none.
+bool selects_all(std::string_view selector, int depth_max) {
+  if (selector.empty() || selector == "null" || selector == "[]") return true;
+  const auto read = wire::read_metadata(percent_decode(selector, /*plus_is_space=*/true).value_or(""), depth_max);
+  const auto* const fields = std::get_if<model::Metadata>(&read);
+  return fields != nullptr && std::ranges::none_of(*fields, [](const auto& field) {
+           return field.first == "expression" && !field.second.empty();
+         });
 }
 
 }  // namespace
@@ -153,6 +165,45 @@ void HttpCall::cancel_instance() {
   const wire::Host address = parameters.address_and_cluster();
   if (const auto service = service_to_write(Role::register_or_operate))
     naming.cancel_program(request.caller, *service, address, respond_when_done());
+}
+
+/// A service is only its instances, so there is nothing to store. Settings that would change its lists are refused.
+void HttpCall::define_service() {
+  if (!service_to_write(Role::register_)) return;
+  const std::string_view threshold = parameters.text("protectThreshold"), metadata = parameters.text("metadata");
+  if (!threshold.empty() && wire::parse_number(threshold) != 0.0)
+    return fail({wire::Code::not_implemented,
+                 "muster keeps no protectThreshold for a service, so leave it at 0. With self_preservation.enabled, "
+                 "every service keeps its instances if most of them stop responding together."});
+  if (!selects_all(parameters.text("selector"), naming.settings.depth_max))
+    return fail(
+        {wire::Code::not_implemented,
+         "muster keeps no selector for a service, so leave it out. Let callers choose by cluster or metadata."});
+  Response response = ok_response(edition);
+  if (!metadata.empty() && metadata != "{}" && metadata != "[]" && metadata != "null") {
+    const std::string warning = "The metadata of a service is not stored. Put it into that of its instances.";
+    naming.access.warn(*request.caller, "metadata of a Nacos service", warning);
+    add_warning(response, warning);
+  }
+  respond(std::move(response));
+}
+
+void HttpCall::remove_service() {
+  const auto service = service_to_write(Role::register_or_operate);
+  if (!service) return;
+  if (const auto failure = naming.check_ready()) return fail(*failure);
+  const auto write = [](const ServiceHosts& hosts) -> wire::OrFailure<std::string> {
+    bool is_empty = true;
+    hosts.for_each_group([&](const HostGroup&) { is_empty = false; });
+    if (is_empty) return std::string();
+    return wire::Failure{wire::Code::invalid,
+                         "the service is not empty: deregister its instances, and it goes by itself",
+                         wire::Detail::service_in_use};
+  };
+  naming.lists.report_on_service(*service, "removal", write, [done = respond_when_done()](const auto& made) {
+    const auto* const failure = std::get_if<wire::Failure>(&made->json);
+    done(failure != nullptr ? std::optional(*failure) : std::nullopt);
+  });
 }
 
 void HttpCall::renew_instance() {

@@ -1,5 +1,6 @@
 #include "server/api/nacos/marks.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <string>
@@ -117,47 +118,100 @@ void add_status_command(const core::Entry& entry, bool of_nacos, std::optional<b
     commands.emplace_back(core::ClearOverride{.key = entry.key(), .kind = kind});
 }
 
-}  // namespace
+/// The instance without any override. The result points into the entry.
+wire::HostOut as_registered(const core::Entry& entry, bool of_nacos) {
+  model::PayloadView payload;
+  model::unpack(*entry.record.registration->payload, payload);
+  wire::HostOut out;
+  wire::to_host(payload, nullptr, of_nacos, {}, out);
+  return out;
+}
 
-std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::HostOut& shown, const MarkUpdate& update,
-                                         const model::InstanceLimits& limits, std::vector<core::Command>& commands) {
+bool has_metadata_entry(const wire::HostOut& host, std::string_view key, std::string_view value) {
+  return std::ranges::count(host.metadata, std::pair(key, value)) > 0;
+}
+
+/// The writes that make a mark. To change one field, tools send back the whole instance. So a value that the instance
+/// has registered itself is not overridden: its next release may register another.
+struct MarkWrites {
+  const core::Record& record;
+  const wire::HostOut &shown, &registered;
+  const MarkUpdate& update;
+  core::PatchMetadata patch;
+  core::UndoMetadata undo;
+
+  void add_metadata();
+  void add_weight();
+  void add_enabled();
+};
+
+void MarkWrites::add_metadata() {
   using Kind = MarkUpdate::Kind;
-  const core::Record& record = entry.record;
-  const bool replaces = update.kind == Kind::replace, removes = update.kind == Kind::remove_metadata;
-  auto read = wire::to_changes(removes ? model::Metadata() : update.metadata, shown, limits);
-  if (auto* failure = std::get_if<wire::Failure>(&read)) return std::move(*failure);
-  core::PatchMetadata patch{entry.key(), std::get<wire::MetadataChanges>(std::move(read)), /*heritable=*/true};
-
+  const bool replaces = update.kind == Kind::replace || update.kind == Kind::replace_metadata;
   const MarkedKeys before = marked_keys(record);
-  MarkedKeys after = replaces || update.kind == Kind::replace_metadata ? MarkedKeys() : before;
+  MarkedKeys after = replaces ? MarkedKeys() : before;
   for (const auto& [key, value] : update.metadata) {
-    if (removes)
+    const bool is_unpatched = core::find_patch(record, key) == nullptr;  // but another node may have marked it
+    if (update.kind == Kind::remove_metadata) {
       after.erase(key);
-    else if (patch.changes.contains(key) || before.contains(key))
+      if (is_unpatched) undo.keys.insert(key);
+    } else if (replaces && has_metadata_entry(registered, key, value)) {
+      if (patch.changes.erase(key) > 0 && (is_unpatched || !has_metadata_entry(shown, key, value)))
+        undo.keys.insert(key);
+    } else if (replaces && !before.contains(key) && has_metadata_entry(shown, key, value)) {
+      patch.changes.erase(key);  // it stays an override of another API
+    } else if (patch.changes.contains(key) || before.contains(key)) {
       after.insert(key);
+    }
   }
-  core::UndoMetadata undo{entry.key()};
-  for (const auto& [key, value] : update.metadata)  // another node may have marked it
-    if (removes && core::find_patch(record, key) == nullptr) undo.keys.insert(key);
   for (const std::string& key : before)
     if (!after.contains(key)) undo.keys.insert(key);
   if (after != before && after.empty()) undo.keys.emplace(wire::marked_keys_key);
   if (after != before && !after.empty()) patch.changes.emplace(wire::marked_keys_key, marked_keys_text(after));
+}
 
-  // An instance of another API has not chosen Nacos's defaults, so it returns to its own weight and status.
-  // A weight from `muster weight` is no part of the mark.
-  const bool has_other_weight = overridden_value(record, wire::weight_key) && !has_marked_weight(record) &&
-                                !before.contains(std::string(wire::weight_key));
-  if (update.weight || (replaces && shown.of_nacos && !has_other_weight))
-    wire::add_weight_changes(update.weight.value_or(1), shown, patch.changes);
-  else if (replaces && has_marked_weight(record))
-    undo.keys.insert({std::string(wire::weight_key), std::string(wire::exact_weight_key)});
-  const bool sets_enabled = update.enabled || replaces;
-  if (update.enabled == false || (sets_enabled && (shown.of_nacos || overridden_value(record, wire::enabled_key))))
-    patch.changes.emplace(wire::enabled_key, update.enabled == false ? "false" : "true");
+/// An instance of another API has not chosen Nacos's default, so it returns to its own weight.
+/// A weight from `muster weight` is no part of the mark.
+void MarkWrites::add_weight() {
+  const std::string key(wire::weight_key);
+  const bool replaces = update.kind == MarkUpdate::Kind::replace, is_marked_key = marked_keys(record).contains(key);
+  const bool has_other_weight = overridden_value(record, key) && !has_marked_weight(record) && !is_marked_key;
+  const bool sets = update.weight || (replaces && shown.of_nacos && !has_other_weight);
+  const double weight = update.weight.value_or(1);
+  if (sets && (weight != registered.weight || !shown.of_nacos || is_marked_key || patch.changes.contains(key)))
+    wire::add_weight_changes(weight, shown, patch.changes);
+  else if (sets || (replaces && has_marked_weight(record)))
+    undo.keys.insert({key, std::string(wire::exact_weight_key)});
+}
 
-  if (!undo.keys.empty()) commands.emplace_back(std::move(undo));
-  if (!patch.changes.empty()) commands.emplace_back(std::move(patch));
+void MarkWrites::add_enabled() {
+  const bool is_marked = overridden_value(record, wire::enabled_key).has_value();
+  if (update.enabled != false && !shown.of_nacos && !is_marked) return;
+  patch.changes.emplace(wire::enabled_key, update.enabled == false ? "false" : "true");
+  if (!shown.of_nacos) return;
+  if (record.registration->reported == core::Status::out_of_service &&
+      !core::is_reported_status_replaced(core::without_owned_drains(record)))
+    undo.keys.emplace(wire::was_enabled_key);
+  else if (!is_marked)  // a mark changes the reported status of a persistent instance
+    patch.changes.emplace(wire::was_enabled_key, "true");
+}
+
+}  // namespace
+
+std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::HostOut& shown, const MarkUpdate& update,
+                                         const model::InstanceLimits& limits, std::vector<core::Command>& commands) {
+  const bool removes = update.kind == MarkUpdate::Kind::remove_metadata;
+  auto read = wire::to_changes(removes ? model::Metadata() : update.metadata, shown, limits);
+  if (auto* failure = std::get_if<wire::Failure>(&read)) return std::move(*failure);
+  const wire::HostOut registered = as_registered(entry, shown.of_nacos);
+  core::PatchMetadata patch{entry.key(), std::get<wire::MetadataChanges>(std::move(read)), /*heritable=*/true};
+  MarkWrites writes{entry.record, shown, registered, update, std::move(patch), {entry.key()}};
+  writes.add_metadata();
+  writes.add_weight();
+  const bool sets_enabled = update.enabled || update.kind == MarkUpdate::Kind::replace;
+  if (sets_enabled) writes.add_enabled();
+  if (!writes.undo.keys.empty()) commands.emplace_back(std::move(writes.undo));
+  if (!writes.patch.changes.empty()) commands.emplace_back(std::move(writes.patch));
   if (sets_enabled) add_status_command(entry, shown.of_nacos, update.enabled, commands);
   return std::nullopt;
 }
@@ -171,7 +225,8 @@ std::vector<core::Command> after_end_of_override(const core::Entry& entry) {
   if (has_run_out || has_override_ended_with_instance(record))
     add_status_command(entry, /*of_nacos=*/true, /*enabled=*/false, out);
   else if (has_caller_ended_override(record))
-    out.emplace_back(core::UndoMetadata{entry.key(), {std::string(wire::enabled_key)}});
+    out.emplace_back(
+        core::UndoMetadata{entry.key(), {std::string(wire::enabled_key), std::string(wire::was_enabled_key)}});
   return out;
 }
 
@@ -196,7 +251,8 @@ std::vector<core::Command> after_unseen_removal(const core::Entry& entry) {
 
 void keep_mark(const core::Entry& entry, core::Register& registration) {
   if (registration.reported != core::Status::out_of_service ||
-      overridden_value(entry.record, wire::enabled_key) != "true")
+      overridden_value(entry.record, wire::enabled_key) != "true" ||
+      overridden_value(entry.record, wire::was_enabled_key))
     return;
   if (model::has_check(*registration.payload))
     registration.reported = core::Status::up;
@@ -211,9 +267,12 @@ void inherit_mark(const core::Record& ended, core::Register& registration) {
   // `muster undrain` ends only the override. So the instance was disabled if the override has ended with it, or is
   // still set because the node that removed the instance did not know it.
   const core::Record unowned = core::without_owned_drains(ended);
-  if (overridden_value(ended, wire::enabled_key) == "true" || has_override_ended_with_instance(unowned) ||
-      core::has_status_override(unowned))
-    keys.emplace(wire::enabled_key);
+  const bool disables_itself =
+      registration.reported == core::Status::out_of_service && overridden_value(ended, wire::was_enabled_key);
+  if (overridden_value(ended, wire::enabled_key) == "true"
+          ? !disables_itself
+          : has_override_ended_with_instance(unowned) || core::has_status_override(unowned))
+    keys.insert({std::string(wire::enabled_key), std::string(wire::was_enabled_key)});
   registration.inheritance =
       std::make_shared<const core::Inheritance>(core::Inheritance{std::move(keys), std::string(wire::enabled_key)});
 }

@@ -7,8 +7,8 @@
 #include "server/core/values/command.hpp"
 
 // A *mark* is what an operator sets for an instance through Nacos's API: whether it is enabled, its weight, and further
-// metadata. It wins over what the instance registers. It is stored as overrides, with two more that tell which of them
-// belong to it. Drains and other overrides are no part of it.
+// metadata. It wins over what the instance registers. It is stored as overrides, with three more that tell which of
+// them belong to it. Drains and other overrides are no part of it.
 namespace muster::api::nacos {
 
 struct MarkUpdate {

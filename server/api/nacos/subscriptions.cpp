@@ -106,6 +106,7 @@ void Subscriber::send_request(grpc::CallId stream, std::string_view type, std::s
   std::string text;
   muster::v1::JsonWriter out(text);
   wire::open_request(out, ++last_request_);
+  out.text("module", "internal");
   text.append(fields).push_back('}');
   // A client that does not read is closed for its silence.
   static_cast<void>(channel_.send(stream, {wire::write_payload(type, text)}));

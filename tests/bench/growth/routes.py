@@ -34,6 +34,7 @@ def together(*lines):
 def nacos_writes(base, partial):
     return [
         f"nacos 2 PUT {base}/instance?$nacos&weight=1&metadata=$times", f"nacos 2 {partial}?$nacos&enabled=true",
+        together(*(f"nacos 2 {method} {base}/service?serviceName=empty" for method in ("POST", "PUT", "DELETE"))),
         together(f"nacos 2 DELETE {base}/instance?$nacos", f"nacos 2 POST {base}/instance?$nacos&metadata=$times"),
         together(*(f"nacos 2 {method} {base}/instance/metadata/batch?{BATCH}" for method in ("PUT", "DELETE"))),
         together(f"nacos 2 POST {base}/instance?{PERSISTENT}", f"nacos 2 PUT {base}/cluster?{CHECKER}",

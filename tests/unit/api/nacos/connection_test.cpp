@@ -16,7 +16,7 @@ TEST_CASE("a setup is acknowledged only if it has abilities") {
   CHECK(check == Json::parse(R"({"@":"ServerCheckResponse","resultCode":200,"errorCode":0,"success":true,"message":"",
     "requestId":"7","connectionId":"1","supportAbilityNegotiation":true})"));
   java.tell("ConnectionSetupRequest", {{"abilityTable", Json::object()}});
-  CHECK(java.pushes().at(0) == Json::parse(R"({"@":"SetupAckRequest","headers":{},"requestId":"1",
+  CHECK(java.pushes().at(0) == Json::parse(R"({"@":"SetupAckRequest","headers":{},"requestId":"1","module":"internal",
           "abilityTable":{"supportPersistentInstanceByGrpc":true}})"));
   CHECK(go.pushes().empty());
 }

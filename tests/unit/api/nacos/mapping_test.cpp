@@ -40,6 +40,8 @@ TEST_CASE("Go's empty names and null metadata get the defaults") {
   const Json response = client.call("ServiceQueryRequest", {{"namespace", "public"}, {"serviceName", "Orders"}});
   CHECK(response["@"] == "QueryServiceResponse");
   CHECK(response["serviceInfo"]["hosts"] == Json::parse(R"([{"instanceId":"10.0.0.5:80","ip":"10.0.0.5","port":80,
+    "instanceHeartBeatInterval":5000,"instanceHeartBeatTimeOut":15000,"ipDeleteTimeout":30000,
+    "instanceIdGenerator":"simple",
     "weight":1.0,"healthy":true,"enabled":true,"ephemeral":true,"clusterName":"DEFAULT",
     "serviceName":"DEFAULT_GROUP@@Orders","metadata":{}}])"));
   CHECK(payload_of(node.entry("orders")).vip_address == "Orders");
@@ -159,6 +161,7 @@ TEST_CASE("instances of other APIs are found in any spelling") {
   register_natively(node, {"orders", "a"}, instance);
   register_natively(node, {"orders", "b"}, instance, core::Status::starting);
   CHECK(node.hosts("Orders") == Json::parse(R"([{"instanceId":"a","ip":"10.0.0.8","port":8443,"weight":1.0,
+    "instanceHeartBeatInterval":5000,"instanceHeartBeatTimeOut":15000,"ipDeleteTimeout":30000,
     "healthy":true,"enabled":true,"ephemeral":true,"clusterName":"east","serviceName":"DEFAULT_GROUP@@Orders",
     "metadata":{"zone":"east","weight":"50","secure":"true"}}])"));
   CHECK(node.http("GET", "/v1/ns/service/list").body == R"({"count":1,"doms":["orders"]})");

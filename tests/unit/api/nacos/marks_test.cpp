@@ -56,9 +56,34 @@ TEST_CASE("a batch adds keys to the mark, and removes only those") {
 
 TEST_CASE("a mark wins over later registrations") {
   Marked node;
+  node.client.add("Orders", {{"enabled", false}});
   node.write("PUT", "weight=5&metadata=a=1");
   node.client.add("Orders", {{"enabled", false}, {"weight", 7}, {"metadata", {{"a", "2"}, {"b", "3"}}}});
   CHECK(node.shown() == R"([true,5.0,{"a":"1","b":"3"}])");
+}
+
+TEST_CASE("what a tool only sends back does not hide the values of the next release") {
+  Marked node;
+  const std::string method = GENERATE("PUT", "PATCH");
+  node.write(method, GENERATE(as<std::string>(), "enabled=false&weight=5&metadata=a=1", "weight=0&metadata=a=9"));
+  node.write(method, "enabled=true&weight=5&metadata=a=1,b=3");
+  CHECK(node.shown() == R"([true,5.0,{"a":"1","b":"3"}])");
+  if (GENERATE(false, true)) node.client.remove("Orders");
+  node.client.add("Orders", {{"enabled", false}, {"weight", 7}, {"metadata", {{"a", "2"}}}});
+  CHECK(node.shown() == R"([false,7.0,{"a":"2","b":"3"}])");
+  node.write("PATCH", "enabled=true");
+  node.client.add("Orders", {{"enabled", false}});
+  CHECK(node.shown() == R"([true,1.0,{"b":"3"}])");
+}
+
+TEST_CASE("the id that a client has chosen stays through a mark, and is no metadata") {
+  Marked node;
+  node.client.add("Orders", {{"instanceId", "worker-7"}});
+  node.write("PUT", "weight=2");
+  CHECK(node.hosts("Orders")[0]["instanceId"] == "worker-7");
+  CHECK(node.shown() == "[true,2.0,{}]");
+  node.start();
+  CHECK(node.hosts("Orders")[0]["instanceId"] == node.key.id);
 }
 
 TEST_CASE("a mark outlasts its instance by a minute") {

@@ -15,7 +15,7 @@ TEST_CASE("login returns the token, and succeeds without access control") {
   CHECK(node.http(method, path + "?username=nacos&password=nacos").status == 200);
   node.set_tokens({{"reader", "read"}});
   CHECK(Json::parse(node.http(method, path + "?username=any", "password=reader").body) ==
-        Json{{"accessToken", "reader"}, {"tokenTtl", 18'000}, {"globalAdmin", false}});
+        Json{{"accessToken", "reader"}, {"tokenTtl", 18'000}, {"globalAdmin", false}, {"username", "any"}});
   CHECK(node.http(method, path + "?username=reader&password=wrong").status == 403);
   CHECK(node.http(method, path + "?username=reader").status == 403);
 }

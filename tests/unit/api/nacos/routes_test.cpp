@@ -125,12 +125,35 @@ TEST_CASE("services are read and searched in each version") {
 
 TEST_CASE("a route that is left out is named, and is not taken for a missing service") {
   Node node;
-  for (const std::string path : {"/v1/ns/service", "/v3/admin/ns/service", "/v2/ns/client/list",
-                                 "/v3/admin/ns/ops/switches", "/v3/ns/instance", "/v1/console/namespaces"}) {
+  for (const std::string path : {"/v1/ns/service/subscribers", "/v2/ns/client/list", "/v3/admin/ns/ops/switches",
+                                 "/v3/ns/instance", "/v1/console/namespaces"}) {
     const Answer answer = node.http("PUT", path + "?serviceName=a");
     CHECK(answer.status == 501);
     CHECK_THAT(answer.body, Catch::Contains("PUT /nacos" + path));
   }
+}
+
+TEST_CASE("a refusal names what to use") {
+  Node node;
+  CHECK_THAT(node.http("GET", "/prometheus/namespaceId/dev").body, Catch::Contains("/prometheus/targets"));
+  CHECK_THAT(node.http("GET", "/actuator/prometheus").body, Catch::Contains("/metrics"));
+  CHECK_THAT(node.http("GET", "/v1/ns/service/subscribers").body, Catch::Contains("/v1/watchers"));
+}
+
+TEST_CASE("a service can be created without settings, and removed without instances") {
+  Node node;
+  const std::string base = GENERATE("/v1/ns", "/v2/ns", "/v3/admin/ns"), path = base + "/service?serviceName=a";
+  for (const std::string method : {"POST", "PUT"}) {
+    for (const std::string form : {"", "protectThreshold=0.0&metadata=a=1", R"(selector={"type":"none"})",
+                                   R"(selector=%257B"type":"label","expression":""})"})
+      CHECK(node.http(method, path, form).status == 200);
+    for (const std::string form : {"protectThreshold=0.5", R"(selector={"type":"label","expression":"a=b"})"})
+      CHECK(node.http(method, path, form).status == 501);
+    CHECK(node.http(method, base + "/service").status == 400);
+  }
+  CHECK(node.http("DELETE", path).status == 200);
+  REQUIRE(node.http("POST", base + "/instance?serviceName=a&ip=10.0.0.5&port=80").status == 200);
+  CHECK(node.http("DELETE", path).status == 400);
 }
 
 }  // namespace muster::test::nacos
