@@ -23,7 +23,9 @@ constexpr std::string_view id_key = "consul-id", name_key = "consul-name", agent
 constexpr std::string_view agent_host_key = "consul-agent-host";
 constexpr std::string_view url_key = "consul-url", region_key = "consul-region";
 constexpr std::string_view tag_override_key = "consul-tag-override";
-constexpr std::string_view weights_key = "consul-weights";  // "PASSING WARNING"
+constexpr std::string_view node_address_key = "consul-node-address", follows_node_key = "consul-follows-node";
+constexpr std::string_view node_checks_key = "consul-node-checks";  // a JSON array
+constexpr std::string_view weights_key = "consul-weights";          // "PASSING WARNING"
 /// A JSON array of texts, with the tag, the address and the port of each.
 constexpr std::string_view addresses_key = "consul-addresses";
 /// The metadata `weight` is this many times Consul's weight.
@@ -131,6 +133,17 @@ Weights take_weights(MetadataByKey& entries, bool follows_metadata) {
   return out;
 }
 
+/// The removal of a check leaves the metadata as it is, so that may name checks that are gone.
+void read_node(const MetadataByKey& entries, Service& out) {
+  out.node = value_or(entries, node_key, "");
+  if (out.node.empty()) return;
+  out.node_address = value_or(entries, node_address_key, "");
+  out.follows_node = entries.contains(follows_node_key);
+  out.node_checks = model::read_tags(value_or(entries, node_checks_key, ""));
+  std::erase_if(out.node_checks,
+                [&](const std::string& id) { return std::ranges::count(out.checks, id, &model::Check::id) == 0; });
+}
+
 }  // namespace
 
 std::string service_key_of(std::string_view name) {
@@ -193,6 +206,9 @@ std::optional<model::FieldError> to_instance(const Service& service, const model
   if (caller != service.agent) out.metadata.emplace_back(agent_host_key, service.agent);
   if (!service.url.empty()) out.metadata.emplace_back(url_key, service.url);
   if (!service.node.empty()) out.metadata.emplace_back(node_key, service.node);
+  if (!service.node_address.empty()) out.metadata.emplace_back(node_address_key, service.node_address);
+  if (service.follows_node) out.metadata.emplace_back(follows_node_key, "true");
+  if (!service.node_checks.empty()) out.metadata.emplace_back(node_checks_key, model::tags_text(service.node_checks));
   if (!service.locality.region.empty()) out.metadata.emplace_back(region_key, service.locality.region);
   if (service.enables_tag_override) out.metadata.emplace_back(tag_override_key, "true");
   if (!service.tags.empty()) out.metadata.emplace_back(model::tags_key, model::tags_text(service.tags));
@@ -225,7 +241,6 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
   out.port = endpoint.port;
   if (is_own) {
     out.url = value_or(entries, url_key, "");
-    out.node = value_or(entries, node_key, "");
     out.locality = {std::string(value_or(entries, region_key, "")), std::string(view.zone)};
     out.enables_tag_override = entries.contains(tag_override_key);
     out.agent = value_or(entries, agent_key, view.host_name);
@@ -236,6 +251,7 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
       check.resolve = false;
       if (check.kind == model::CheckKind::grpc) check.options.transport = model::CheckOptions::Transport::usual;
     }
+    read_node(entries, out);
   } else {
     out.id = key.id;
     const std::string_view copied = value_or(entries, url_key, "");  // by muster-sync

@@ -6,6 +6,7 @@
 
 #include "proto/consul/read_check.hpp"
 #include "proto/model/sorting.hpp"
+#include "proto/model/utf8.hpp"
 
 namespace muster::consul {
 namespace {
@@ -13,10 +14,13 @@ namespace {
 using model::Check;
 using model::CheckKind;
 
+constexpr std::size_t catalog_checks_max = 256;
+
 class BodyReader : public FieldReader {
  public:
   bool service(Element value, Service& out);
-  bool catalog_entry(Element value, CatalogEntry& out);
+  bool catalog_update(Element value, CatalogUpdate& out);
+  bool catalog_removal(Element value, CatalogRemoval& out);
   bool update(Element value, Check& out);
 
  private:
@@ -26,7 +30,10 @@ class BodyReader : public FieldReader {
   bool locality(Element value, Locality& out);
   bool tagged_addresses(Element value, std::vector<TaggedAddress>& out);
   bool check_of_service(Element value, Service& out);
-  bool check_of_catalog(Element value, Service& out);
+  bool check_of_catalog(Element value, std::vector<CatalogCheck>& out);
+  bool default_scope(Element value) {
+    return v1::trimmed_text(value) == "default" || refuse_if_set(value, "is not supported");
+  }
 };
 
 bool BodyReader::update(Element value, Check& out) {
@@ -110,10 +117,7 @@ bool BodyReader::service_field(const std::string& name, Element part, Service& o
     return true;
   }
   if (name == "locality") return locality(part, out.locality);
-  if (name == "enabletagoverride")
-    return boolean_or_warn(part, out.enables_tag_override) &&
-           (!out.enables_tag_override ||
-            warn(field(), "has no effect: to change the tags from outside, override the metadata consul-tags"));
+  if (name == "enabletagoverride") return boolean_or_warn(part, out.enables_tag_override);
   if (name == "kind" && v1::trimmed_text(part) == "typical") return true;
   if (name == "kind" || name == "proxy") return refuse_if_set(part, no_mesh);
   if (name == "connect")
@@ -121,8 +125,9 @@ bool BodyReader::service_field(const std::string& name, Element part, Service& o
       return inner == "sidecarservice" ? fail(field(), no_mesh) : refuse_if_set(member, no_mesh);
     });
   if (name == "ports" || name == "socketpath") return refuse_if_set(part, "is not supported: give Address and Port");
-  if (name == "namespace" || name == "partition")
-    return v1::trimmed_text(part) == "default" || refuse_if_set(part, "is not supported");
+  if (name == "namespace" || name == "partition") return default_scope(part);
+  // Tools send back what they have read.
+  if (name == "createindex" || name == "modifyindex" || name == "contenthash" || name == "datacenter") return true;
   return ignore(name, part);
 }
 
@@ -137,54 +142,87 @@ bool BodyReader::service(Element value, Service& out) {
   return read && (!out.name.empty() || fail("Name", "is missing"));
 }
 
-/// The nodes run a Definition, as consul-esm does. Without one, the status stays until the next registration.
-bool BodyReader::check_of_catalog(Element value, Service& out) {
-  Check given{.state = model::CheckState::failing}, defined;
-  std::string ignored;
+/// The nodes run a Definition, as consul-esm does. Without one, the status stays until a request names the check again.
+bool BodyReader::check_of_catalog(Element value, std::vector<CatalogCheck>& out) {
+  Check given{.kind = CheckKind::ttl, .interval_s = Check::span_max_s, .state = model::CheckState::failing}, defined;
+  std::string service_id, type, ignored;
   const bool read = fields(value, [&](const std::string& name, Element part) {
     if (name == "checkid") return text(part, given.id);
     if (name == "name") return text(part, given.name);
     if (name == "notes") return text(part, given.description);
+    if (name == "output") return text_or_warn(part, given.note);
+    if (name == "serviceid") return text_or_warn(part, service_id);
+    if (name == "type") return text_or_warn(part, type);
     if (name == "status") return is_unset(part) || read_state(*this, part, given.state);
     return name != "definition" || read_check(*this, part, defined, ignored);
   });
   if (!read || is_unset(value)) return read;
-  if (defined.is_run()) {
-    defined.starts_passed = !given.fails();
-  } else if (given.state == model::CheckState::passing) {
-    return warn("Check", "is not listed: it has no Definition, so it always passes");
-  } else {
-    defined = {.kind = CheckKind::ttl, .interval_s = Check::span_max_s, .state = given.state};
-  }
-  defined.id = given.id.empty() ? given.name : given.id;
-  defined.name = given.name;
-  defined.description = given.description;
-  out.checks.push_back(std::move(defined));
+  if (type == "maintenance" || given.id == "muster:" + service_id)
+    return warn("Check", "is ignored: it only shows a drain or an override");
+  if (out.size() == catalog_checks_max)
+    return fail("Checks", "may have at most " + std::to_string(catalog_checks_max) + " items");
+  given.note.resize(model::utf8_prefix(given.note, Check::note_bytes_max).size());
+  Check check = defined.is_run() ? std::move(defined) : given;
+  // This also makes a given status part of the definition, so that it wins over a node that has missed it.
+  check.starts_passed = !given.fails();
+  check.id = given.id.empty() ? given.name : given.id;
+  check.name = given.name;
+  check.description = given.description;
+  const bool is_copied = !check.is_run() && (type == "http" || type == "tcp" || type == "grpc");
+  out.push_back({std::move(check), std::move(service_id), is_copied});
   return true;
 }
 
-bool BodyReader::catalog_entry(Element value, CatalogEntry& out) {
-  Service& one = out.service;
-  std::string node_address;
+bool BodyReader::catalog_update(Element value, CatalogUpdate& out) {
   const bool read = fields(value, [&](const std::string& name, Element part) {
-    if (name == "node") return text(part, one.node);
-    if (name == "address") return text(part, node_address);
+    if (name == "node") return text(part, out.node);
+    if (name == "address") return text(part, out.node_address);
     if (name == "datacenter") return text(part, out.datacenter);
-    if (name == "serviceid") return is_unset(part) || text(part, one.id);
-    if (name == "checkid") return refuse_if_set(part, "is not supported here: use /v1/agent/check/deregister/ID");
-    if (name == "check") return check_of_catalog(part, one);
-    if (name == "checks") return items(part, [&](Element item) { return check_of_catalog(item, one); });
-    if (name == "service")
-      return fields(part, [&](const std::string& inner, Element member) {
-        return service_field(inner == "service" ? "name" : inner, member, one);
+    if (name == "skipnodeupdate") return boolean_or_warn(part, out.keeps_node);
+    if (name == "check") return check_of_catalog(part, out.checks);
+    if (name == "checks") return items(part, [&](Element item) { return check_of_catalog(item, out.checks); });
+    if (name == "service" && !is_unset(part))
+      return fields(part, [&, &service = out.service.emplace()](const std::string& inner, Element member) {
+        return service_field(inner == "service" ? "name" : inner, member, service);
       });
     if (name == "id" || name == "nodemeta" || name == "taggedaddresses")
-      return warn_if_set(part, "is ignored: muster keeps only the name of a node");
-    if (name == "namespace" || name == "partition") return service_field(name, part, one);
-    return name == "skipnodeupdate" || ignore(name, part);
+      return warn_if_set(part, "is ignored: muster keeps only the name, the address and the checks of a node");
+    if (name == "namespace" || name == "partition") return default_scope(part);
+    return ignore(name, part);
   });
-  if (one.address.empty()) one.address = node_address;
-  return read && (!one.node.empty() || fail("Node", "is missing"));
+  if (!read) return false;
+  if (out.service && out.service->name.empty()) return fail("Service.Service", "is missing");
+  if (!out.service && out.checks.empty() && !unknown_field().empty())
+    return fail(unknown_field(), "is an unknown field, and Service is missing");
+  return !out.node.empty() || fail("Node", "is missing");
+}
+
+bool BodyReader::catalog_removal(Element value, CatalogRemoval& out) {
+  bool has_service = false;
+  const bool read = fields(value, [&](const std::string& name, Element part) {
+    if (name == "node") return text(part, out.node);
+    if (name == "datacenter") return text(part, out.datacenter);
+    if (name == "serviceid") return is_unset(part) || text(part, out.service_id);
+    if (name == "checkid") return is_unset(part) || text(part, out.check_id);
+    if (name == "namespace" || name == "partition") return default_scope(part);
+    // Scripts send the body of the registration again.
+    if (name == "service" && !is_unset(part)) {
+      const auto read_id = [&](const std::string& inner, Element member) {
+        return inner != "id" || text(member, out.service_id);
+      };
+      has_service = true;
+      return fields(part, read_id);
+    }
+    return name == "address" || name == "id" || name == "nodemeta" || name == "taggedaddresses" ||
+           name == "skipnodeupdate" || ignore(name, part);
+  });
+  if (!read) return false;
+  if (!out.service_id.empty()) out.check_id.clear();
+  // With a misspelt ServiceID, the whole node would go.
+  const std::string other = has_service ? "Service" : unknown_field();
+  if (out.service_id.empty() && out.check_id.empty() && !other.empty())
+    return fail(other, "is an unknown field, and ServiceID is missing");
+  return !out.node.empty() || fail("Node", "is missing");
 }
 
 void give_default_names(Service& out) {
@@ -197,6 +235,20 @@ void give_default_names(Service& out) {
   }
 }
 
+/// Checks without a name, and those within the service, are the service's own.
+void name_checks_of_service(Service& service, std::vector<CatalogCheck>& checks) {
+  const std::size_t inner_count = service.checks.size();
+  for (const CatalogCheck& given : checks) service.checks.push_back(given.check);
+  give_default_names(service);
+  checks.insert(checks.begin(), inner_count, CatalogCheck{});
+  for (std::size_t at = 0; at < checks.size(); ++at) {
+    CatalogCheck& given = checks[at];
+    if (given.check.id.empty() && given.service_id.empty()) given.service_id = service.id;
+    if (given.service_id == service.id) given.check = std::move(service.checks[at]);
+  }
+  service.checks.clear();
+}
+
 }  // namespace
 
 Reading read_service(std::string_view body, int depth_max, Service& out) {
@@ -206,25 +258,19 @@ Reading read_service(std::string_view body, int depth_max, Service& out) {
   return reading;
 }
 
-Reading read_catalog_registration(std::string_view body, int depth_max, CatalogEntry& out) {
+Reading read_catalog_update(std::string_view body, int depth_max, CatalogUpdate& out) {
   BodyReader reader;
   return reader.run(body, depth_max, [&](Element root) {
-    if (!reader.catalog_entry(root, out)) return false;
-    if (out.service.name.empty()) return reader.fail("Service", "is missing: muster has no nodes without services");
-    give_default_names(out.service);
-    return !out.service.address.empty() || reader.fail("Address", "is missing");
+    if (!reader.catalog_update(root, out)) return false;
+    if (out.service) name_checks_of_service(*out.service, out.checks);
+    return std::ranges::none_of(out.checks, [](const CatalogCheck& given) { return given.check.id.empty(); }) ||
+           reader.fail("CheckID", "is missing");
   });
 }
 
-Reading read_catalog_removal(std::string_view body, int depth_max, CatalogEntry& out) {
+Reading read_catalog_removal(std::string_view body, int depth_max, CatalogRemoval& out) {
   BodyReader reader;
-  return reader.run(body, depth_max, [&](Element root) {
-    if (!reader.catalog_entry(root, out)) return false;
-    // With a misspelt ServiceID, the whole node would go.
-    const std::string other = out.service.name.empty() ? reader.unknown_field() : "Service";
-    return !out.service.id.empty() || other.empty() ||
-           reader.fail(other, "is an unknown field, and ServiceID is missing");
-  });
+  return reader.run(body, depth_max, [&](Element root) { return reader.catalog_removal(root, out); });
 }
 
 Reading read_added_check(std::string_view body, int depth_max, AddedCheck& out) {
@@ -234,7 +280,9 @@ Reading read_added_check(std::string_view body, int depth_max, AddedCheck& out) 
     if (out.check.name.empty()) return reader.fail("Name", "is missing");
     if (out.check.id.empty()) out.check.id = out.check.name;
     if (out.check.kind == CheckKind::none) return reader.fail("TTL", "is missing; or give HTTP, TCP or GRPC");
-    return !out.service_id.empty() || reader.fail("ServiceID", "is missing: muster has no checks of nodes");
+    return !out.service_id.empty() ||
+           reader.fail("ServiceID",
+                       "is missing: an agent has no checks of its node here, so add the check to each service");
   });
 }
 

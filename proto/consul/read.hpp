@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "proto/consul/catalog_update.hpp"
 #include "proto/consul/service.hpp"
 #include "proto/model/limits.hpp"
 
@@ -19,13 +20,13 @@ struct Reading {
 /// Gives the service and its checks their default ids and names. Leaves `agent` empty.
 Reading read_service(std::string_view body, int depth_max, Service& out);
 
-struct CatalogEntry {
-  Service service;
-  std::string datacenter;
+Reading read_catalog_update(std::string_view body, int depth_max, CatalogUpdate& out);
+
+/// At most one of the ids is set. Without one, the whole node is meant.
+struct CatalogRemoval {
+  std::string datacenter, node, service_id, check_id;
 };
-Reading read_catalog_registration(std::string_view body, int depth_max, CatalogEntry& out);
-/// Only the node and the id of the service count. Without an id, the whole node is meant.
-Reading read_catalog_removal(std::string_view body, int depth_max, CatalogEntry& out);
+Reading read_catalog_removal(std::string_view body, int depth_max, CatalogRemoval& out);
 
 struct AddedCheck {
   std::string service_id;

@@ -55,10 +55,20 @@ struct Service {
   std::string loopback;           ///< the caller's own address, if `agent` is that of the node's host in its place
   bool has_agent_in_key = false;  ///< another host has the same id at its own loopback
 
+  // A node of the catalog exists only in its services, so each has these. Earlier releases did not store them.
+  std::string node_address = {};
+  bool follows_node = false;                  ///< it has given no address of its own
+  std::vector<std::string> node_checks = {};  ///< the ids of those `checks` that all services of the node have
+
   const std::string& shown_address() const { return url.empty() ? address : url; }
   const std::string& node_name() const { return node.empty() ? address : node; }
   bool operator==(const Service&) const = default;
 };
+
+/// A check of the catalog that has only a status is stored as a TTL that never runs out.
+inline bool is_endless_ttl(const model::Check& check) {
+  return check.kind == model::CheckKind::ttl && check.interval_s == model::Check::span_max_s;
+}
 
 inline constexpr std::string_view passing = "passing", warning = "warning", critical = "critical";
 

@@ -3,9 +3,11 @@ target_sources(muster_api PRIVATE
   agents.cpp
   answer.cpp
   blocking_queries.cpp
+  catalog_plan.cpp
   catalog_writes.cpp
   consul_api.cpp
   dated_maintenance.cpp
+  last_notes.cpp
   listed.cpp
   lists.cpp
   maintenance.cpp
@@ -14,6 +16,7 @@ target_sources(muster_api PRIVATE
   question.cpp
   reads.cpp
   registrations.cpp
+  service_queries.cpp
   shares.cpp
   unknown_removals.cpp
   writes.cpp

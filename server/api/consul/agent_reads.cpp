@@ -12,16 +12,21 @@
 namespace muster::api::consul {
 namespace {
 
-/// Programs compare it with the versions of Consul. The tests compare the responses with this one.
-constexpr std::string_view consul_version = "1.7.3";
 constexpr std::size_t hosts_in_log_max = 1000;
+
+bool wants_text(const Exchange& exchange) {
+  return exchange.target.parameter("format") == "text" || exchange.request.header("Accept").starts_with("text/plain");
+}
+
+void refuse_unknown_id(const Exchange& exchange) {
+  exchange.fail(404, "unknown service ID: " + in_quotes(exchange.name));
+}
 
 /// Balancers read only the status of the response.
 void respond_with_health(const Exchange& exchange, const AnswerPtr& answer, bool as_array) {
   const std::string_view worst = answer->worst_status;
   const unsigned status = worst == wire::passing ? 200 : worst == wire::warning ? 429 : 503;
-  if (exchange.target.parameter("format") == "text" || exchange.request.header("Accept").starts_with("text/plain"))
-    return exchange.respond(plain_error(status, worst));
+  if (wants_text(exchange)) return exchange.respond(plain_error(status, worst));
   if (!as_array)
     return exchange.respond_with_json([&](auto& out) { out.raw((*answer->parts.begin())->elements); }, status);
   Response response = answer_response(answer, /*accepts_gzip=*/false, 1);
@@ -33,15 +38,8 @@ void respond_with_health(const Exchange& exchange, const AnswerPtr& answer, bool
 
 /// Programs take the agent's address for that of their own host.
 void Reads::self(const Exchange& exchange) {
-  const std::string& host = exchange.host;
-  exchange.respond_with_json([&](auto& out) {
-    out.open_object().key("Config").open_object().text("Datacenter", settings_.datacenter).text("NodeName", host);
-    out.boolean("Server", false)
-        .text("Version", consul_version)
-        .text("MusterVersion", settings_.version)
-        .close_object();
-    out.key("Member").open_object().text("Name", host).text("Addr", host).close_object().close_object();
-  });
+  exchange.respond_with_json(
+      [&](auto& out) { wire::write_agent(out, exchange.host, settings_.datacenter, settings_.version); });
 }
 
 void Reads::read_own(const Exchange& exchange, Question question, const std::function<void(const AnswerPtr&)>& done) {
@@ -54,7 +52,8 @@ void Reads::read_own(const Exchange& exchange, Question question, const std::fun
   core::ListView own;
   for (const core::Key& key : agents_.own_keys(exchange))
     if (!question.is_of_one_service() || (service && key.service == service->name))
-      if (core::EntryPtr entry = registry_.core().instance(key).entry) own.push_back(std::move(entry));
+      if (core::EntryPtr entry = registry_.core().instance(key).entry)
+        own.push_back(notes_.applied_to(std::move(entry)));
   if (question.kind == Question::Kind::agent_services) suggest_shared_agent(exchange, own.size());
   done(lists_.encode(std::move(question), std::move(own)));
 }
@@ -103,21 +102,22 @@ void Reads::own_checks(const Exchange& exchange) {
 core::EntryPtr Reads::own_entry(const Exchange& exchange) const {
   const auto is_readable = [&](const core::Key& key) { return exchange.request.readable().shows(key.service); };
   const Agents::Match match = agents_.choose(Agents::By::service_id, exchange.name, exchange, is_readable);
-  if (match.entry && (match.is_own || settings_.shared_agent)) return match.entry;
-  exchange.fail(404, "unknown service ID: " + in_quotes(exchange.name));
-  return nullptr;
+  return match.is_own || settings_.shared_agent ? match.entry : nullptr;
 }
 
 void Reads::own_service(const Exchange& exchange) {
-  if (const core::EntryPtr entry = own_entry(exchange))
-    exchange.respond_with_json(
-        [&](auto& out) { wire::write_service(out, listed_of(*entry).service, settings_.datacenter); });
+  const core::EntryPtr entry = own_entry(exchange);
+  entry ? service_queries_.ask(exchange, *entry) : refuse_unknown_id(exchange);
 }
 
 void Reads::own_health_by_id(const Exchange& exchange) {
   if (const core::EntryPtr entry = own_entry(exchange))
-    respond_with_health(exchange, lists_.encode({Question::Kind::agent_health, *entry->service}, {entry}),
-                        /*as_array=*/false);
+    return respond_with_health(
+        exchange, lists_.encode({Question::Kind::agent_health, *entry->service}, {notes_.applied_to(entry)}),
+        /*as_array=*/false);
+  if (wants_text(exchange)) return refuse_unknown_id(exchange);
+  exchange.respond_with_json(
+      [](auto& out) { out.raw(R"({"AggregatedStatus":"critical","Service":null,"Checks":null})"); }, 404);
 }
 
 void Reads::own_health_by_name(const Exchange& exchange) {

@@ -6,9 +6,8 @@
 #include <set>
 #include <utility>
 
-#include <xxhash.h>
-
 #include "proto/consul/index.hpp"
+#include "proto/consul/list_hash.hpp"
 #include "proto/consul/write.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/sorting.hpp"
@@ -92,14 +91,6 @@ std::string joined_pieces(const Pieces& pieces) {
   return text;
 }
 
-std::uint64_t hash_of_pieces(const Pieces& pieces) {
-  const std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state(XXH3_createState(), XXH3_freeState);
-  if (!state) throw std::bad_alloc();
-  XXH3_64bits_reset(state.get());
-  for (const std::string_view piece : pieces) XXH3_64bits_update(state.get(), piece.data(), piece.size());
-  return XXH3_64bits_digest(state.get());
-}
-
 /// Compressing needs up to two more copies of the body. If a memory limit has no room for those, it is sent as it is.
 std::string compressed_or_empty(const Pieces& pieces) {
   try {
@@ -121,7 +112,7 @@ Answer::Answer(const ListSource& source, const Answer* last, std::uint64_t now_s
   join_parts(source);
   if (plain.empty()) plain = {text};
 
-  hash = body_hash = hash_of_pieces(plain);
+  hash = body_hash = wire::hash_of_list(plain);
   for (const auto& part : parts) {
     hash += part->definitions;
     bytes += part->bytes;

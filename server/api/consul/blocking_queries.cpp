@@ -30,15 +30,26 @@ bool is_up_to_date(wire::Index index, const Answer& answer) {
 
 }  // namespace
 
+std::optional<core::Monotonic> read_wait(const Exchange& exchange) {
+  const std::string_view text = exchange.target.parameter("wait").value_or("");
+  const auto given = wire::parse_duration(text.empty() ? "0" : text);
+  if (given) return given->count() == 0 ? usual_wait : std::min<core::Monotonic>(*given, wait_max);
+  exchange.fail(400, "Invalid wait time");
+  return std::nullopt;
+}
+
+void refuse_waiting(const Exchange& exchange, const char* limit) {
+  exchange.fail(429, "Too many clients wait for changes at this node: see the setting " + std::string(limit));
+}
+
 void BlockingQueries::ask(const Exchange& exchange, Question question) {
   const auto index = wire::Index::parse(exchange.target.parameter("index").value_or(""));
   if (!index) return exchange.fail(400, "Invalid index");
   std::string key = question.key();
   Client client{exchange.responder, std::move(question), std::move(key), *index, accepts_gzip(exchange.request)};
-  const std::string_view wait_text = exchange.target.parameter("wait").value_or("");
-  const auto given = wire::parse_duration(wait_text.empty() ? "0" : wait_text);
-  if (!given) return exchange.fail(400, "Invalid wait time");
-  core::Monotonic wait = given->count() == 0 ? usual_wait : std::min<core::Monotonic>(*given, wait_max);
+  const auto given = read_wait(exchange);
+  if (!given) return;
+  core::Monotonic wait = *given;
 
   if (exchange.target.parameter("consistent") && is_isolated())
     return exchange.fail(503, "This node is cut off from its peers. Use another node, or leave out `consistent`.");
@@ -61,8 +72,7 @@ void BlockingQueries::ask(const Exchange& exchange, Question question) {
   // An alias does not tell which service it will stand for, so each change is looked at.
   if (asked.is_of_one_service() && !model::has_form_of_alias(asked.name)) names.services = {asked.name};
   const std::string& identity = exchange.request.caller->identity;
-  if (const char* limit = hub_.refuse_if_full(identity, names))
-    return exchange.fail(429, "Too many clients wait for changes at this node: see the setting " + std::string(limit));
+  if (const char* limit = hub_.refuse_if_full(identity, names)) return refuse_waiting(exchange, limit);
 
   Waiting& waiting = waiting_.emplace_back(*this, names, identity, std::move(client));
   waiting.in_list = std::prev(waiting_.end());

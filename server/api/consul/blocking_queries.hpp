@@ -10,6 +10,10 @@
 
 namespace muster::api::consul {
 
+/// How long the request may wait. Responds, and returns nothing, if its parameter `wait` is invalid.
+std::optional<core::Monotonic> read_wait(const Exchange& exchange);
+void refuse_waiting(const Exchange& exchange, const char* limit);
+
 /// Responds to requests for lists, at once or when the list has changed.
 /// A request waits only while the list has the hash that its wire::Index has.
 class BlockingQueries {

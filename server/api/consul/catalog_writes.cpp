@@ -4,61 +4,96 @@
 #include "proto/model/ascii.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/consul/writes.hpp"
+#include "server/core/values/checked_record.hpp"
 
 // External services. They belong to the node that the request names, and no caller finds them in its agent.
 namespace muster::api::consul {
+namespace {
 
-bool Writes::read_catalog_body(Exchange& exchange, decltype(wire::read_catalog_removal)& read, wire::Service& out) {
-  wire::CatalogEntry entry;
-  if (!read_body(exchange, [&](auto body, int depth) { return read(body, depth, entry); })) return false;
-  out = std::move(entry.service);
-  if (entry.datacenter.empty() || model::equal_ignoring_case(entry.datacenter, settings_.datacenter)) return true;
-  refuse_field(exchange, {"Datacenter", "must be " + settings_.datacenter + ": see consul.datacenter"});
+/// Responds, and returns false, if the request is for another datacenter.
+bool accepts_datacenter(const Exchange& exchange, const std::string& named, const Settings& settings) {
+  if (named.empty() || model::equal_ignoring_case(named, settings.datacenter)) return true;
+  exchange.fail(400, "Invalid request: Datacenter must be " + settings.datacenter + ": see consul.datacenter");
   return false;
 }
 
+core::Register removal_of_check(const core::Entry& entry, const std::string& id) {
+  std::vector<model::Check> checks = core::checks_of(entry.record);
+  std::erase_if(checks, [&](const model::Check& check) { return check.id == id; });
+  if (checks.empty()) checks.emplace_back();
+  core::Register command{entry.key(),
+                         model::with_check(*entry.record.registration->payload, model::stored_checks(checks))};
+  command.check_edit = std::make_shared<const core::CheckEdit>(core::CheckEdit{{id}, /*only_checks=*/true});
+  return command;
+}
+
+}  // namespace
+
 void Writes::register_in_catalog(const ExchangePtr& exchange) {
-  wire::Service service;
-  if (!read_catalog_body(*exchange, wire::read_catalog_registration, service)) return;
-  service.agent = "node " + model::to_lower(service.node);
-  wire::normalize(service, /*keeps_loopback=*/false);
-  const core::Key key = wire::key_of(service);
-  if (const auto problem = access_.check_service(exchange->request, Role::register_, key.service))
-    return exchange->fail(*problem);
-  if (const auto problem = access_.check_names(exchange->request, key.service)) return exchange->fail(*problem);
-  registry_.after_earlier_writes(key, [this, exchange, key, service] {
+  wire::CatalogUpdate update;
+  if (!read_body(*exchange, [&](auto body, int depth) { return wire::read_catalog_update(body, depth, update); }) ||
+      !accepts_datacenter(*exchange, update.datacenter, settings_))
+    return;
+  if (update.service) {
+    const std::string service = wire::service_key_of(update.service->name);
+    if (const auto problem = access_.check_service(exchange->request, Role::register_, service))
+      return exchange->fail(*problem);
+    if (const auto problem = access_.check_names(exchange->request, service)) return exchange->fail(*problem);
+  } else if (!registry_.ready()) {
+    return exchange->fail(503, starting);
+  }
+  const auto is_allowed = [this, &request = exchange->request](const core::Key& key) {
+    return access_.has_role(request, Role::register_, key.service);
+  };
+  const auto plan = std::make_shared<CatalogPlan>(registry_, agents_, std::move(update), is_allowed);
+  if (const auto refusal = plan->prepare(settings_.instance)) return exchange->fail(refusal->status, refusal->text);
+  if (const std::string& warning = plan->warning(); !warning.empty()) {
+    access_.warn(*exchange->request.caller, "Consul catalog request not fully honoured", warning);
+    exchange->warnings.append(exchange->warnings.empty() ? "" : " ").append(warning);
+  }
+  follow_plan(exchange, plan);
+}
+
+void Writes::follow_plan(const ExchangePtr& exchange, const std::shared_ptr<CatalogPlan>& plan) {
+  if (plan->is_done()) return responding(exchange)({});
+  const core::Key next = plan->next_key();
+  registry_.after_earlier_writes(next, [this, exchange, plan] {
+    auto step = plan->take_step();
+    if (!step) return follow_plan(exchange, plan);
+    exchange->next_write = [this, plan](const ExchangePtr& same) { follow_plan(same, plan); };
+    wire::Service& service = step->updated.service;
+    const core::Key key = wire::key_of(service);
+    // After a partition, the node may have had the id at several addresses.
     Replaced replaced;
     for (const core::Key& other :
-         agents_.keys(Agents::By::service_id, service.id,
-                      {{Agents::By::agent, service.agent}, {Agents::By::service_id, key.id}})) {
-      const core::EntryPtr entry = registry_.core().instance(other).entry;
-      if (!entry) continue;
-      const bool is_of_node = registered_service(*entry).agent == service.agent;
-      if (other.id == key.id && !is_of_node)
-        return exchange->fail(
-            409,
-            in_quotes(key.id) + " belongs to an agent or to another node. Deregister it first, or use another ID.");
-      if (other.id != key.id && is_of_node && access_.has_role(exchange->request, Role::register_, other.service))
-        replaced.push_back(entry);
-    }
-    put(exchange, service, nullptr, replaced);
+         agents_.keys(Agents::By::service_id, service.id, {{Agents::By::agent, wire::agent_of_node(service.node)}}))
+      if (core::EntryPtr entry = registry_.core().instance(other).entry;
+          entry && other != key && access_.has_role(exchange->request, Role::register_, other.service))
+        replaced.push_back(std::move(entry));
+    const auto edit = std::make_shared<const core::CheckEdit>(core::CheckEdit{std::move(step->updated.written_checks)});
+    put(exchange, std::move(service), step->known && step->known->key() != key ? nullptr : edit, replaced);
   });
 }
 
 void Writes::deregister_in_catalog(const ExchangePtr& exchange) {
-  wire::Service named;
-  if (!read_catalog_body(*exchange, wire::read_catalog_removal, named)) return;
+  wire::CatalogRemoval named;
+  if (!read_body(*exchange, [&](auto body, int depth) { return wire::read_catalog_removal(body, depth, named); }) ||
+      !accepts_datacenter(*exchange, named.datacenter, settings_))
+    return;
   if (!registry_.ready()) return exchange->fail(503, starting);
+  const bool of_check = !named.check_id.empty();
+  const Agents::Name node{Agents::By::node, model::to_lower(named.node)};
   std::vector<core::Command> commands;
-  const std::string node = model::to_lower(named.node);
-  for (const core::Key& key : named.id.empty()
-                                  ? agents_.keys(Agents::By::node, node)
-                                  : agents_.keys(Agents::By::node, node, {{Agents::By::service_id, named.id}})) {
+  for (const core::Key& key : of_check ? agents_.keys(Agents::By::check_id, named.check_id, {node})
+                              : named.service_id.empty()
+                                  ? agents_.keys(node.first, node.second)
+                                  : agents_.keys(Agents::By::service_id, named.service_id, {node})) {
     const core::EntryPtr entry = registry_.core().instance(key).entry;
-    if (!entry || (!named.id.empty() && registered_service(*entry).id != named.id)) continue;
-    if (const auto problem = access_.check_found_service(exchange->request, Role::register_or_operate, key.service))
+    if (!entry || (!named.service_id.empty() && registered_service(*entry).id != named.service_id)) continue;
+    const Role role = of_check ? Role::register_ : Role::register_or_operate;
+    if (const auto problem = access_.check_found_service(exchange->request, role, key.service))
       return exchange->fail(*problem);
-    commands.emplace_back(removal_of(key));
+    commands.push_back(of_check ? core::Command(removal_of_check(*entry, named.check_id)) : removal_of(key));
   }
   if (commands.empty() && !registry_.core().hears_all_peers())
     return exchange->fail(503, "This node knows no such service, but one that cannot be reached may. Try again later.");

@@ -64,16 +64,25 @@ constexpr Route<Work> consul_routes[] = {
 };
 
 /// Why muster lacks the paths that begin with these texts, and what to use.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 9> lacking_paths{{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 16> lacking_paths{{
     {"/v1/kv", "muster stores no keys; keep Consul for them, or use etcd"},
     {"/v1/txn", "muster stores no keys; keep Consul for them, or use etcd"},
-    {"/v1/session", "muster has no sessions and no locks; keep Consul for them, or use etcd"},
+    {"/v1/session",
+     "muster has no sessions and no locks; keep Consul for programs that need them, such as RabbitMQ and Patroni, or "
+     "use etcd"},
     {"/v1/acl", "muster's tokens are in a file; see `musterd token new`"},
     {"/v1/connect", "muster has no service mesh"},
     {"/v1/config", "muster has no service mesh"},
     {"/v1/agent/connect", "muster has no service mesh"},
     {"/v1/health/connect", "muster has no service mesh"},
     {"/v1/query", "muster has no prepared queries; use /v1/health/service/NAME"},
+    {"/v1/agent/metrics", "muster's metrics are at /metrics on its main port"},
+    {"/v1/agent/reload", "send SIGHUP to musterd, and service definitions to /v1/agent/service/register"},
+    {"/v1/agent/force-leave", "to remove a dead host with its services, use /v1/catalog/deregister"},
+    {"/v1/snapshot", "use `muster snapshot save`"},
+    {"/v1/operator", "muster has no Raft; `muster nodes` lists its nodes"},
+    {"/v1/event", "muster has no user events; keep Consul for them"},
+    {"/v1/coordinate", "muster measures no distances; select instances by a tag or by Meta"},
 }};
 
 /// Leaves Request::token empty if the client sends none in Consul's ways. Then `Authorization` counts.
@@ -99,7 +108,10 @@ void ConsulApi::refuse_path(const Exchange& exchange) {
   const std::string_view path = exchange.target.path;
   if (!path.starts_with("/v1/")) return exchange.fail(404, "This port serves Consul's discovery API, under /v1/");
   const auto* const known = std::ranges::find_if(lacking_paths, [&](auto& one) { return path.starts_with(one.first); });
-  const std::string_view why = known == lacking_paths.end() ? "muster serves only Consul's discovery" : known->second;
+  const std::string_view why =
+      known == lacking_paths.end()
+          ? "muster serves only Consul's discovery; docs/guides/migrating-from-consul.md says what to use"
+          : known->second;
   ++unsupported_;
   // The rest of a path may be a token.
   const std::string_view beginning = path.substr(0, path.find('/', path.find('/', 4) + 1));

@@ -18,8 +18,8 @@ class ConsulApi final : public Handler {
       : registry_(registry),
         access_(access),
         agents_(registry),
-        reads_(registry, background, access, hub, agents_, settings_, slot),
-        writes_(registry, access, hub, agents_, settings_, std::move(try_port)) {}
+        reads_(registry, background, access, hub, agents_, notes_, settings_, slot),
+        writes_(registry, access, hub, agents_, notes_, settings_, std::move(try_port)) {}
 
   void handle(const Request& request, Responder& responder) override;
   void reconfigure(Settings settings) { settings_ = std::move(settings); }
@@ -34,6 +34,7 @@ class ConsulApi final : public Handler {
   Access& access_;
   Settings settings_;
   Agents agents_;
+  LastNotes notes_{registry_};
   Reads reads_;
   Writes writes_;
   std::uint64_t unsupported_ = 0;

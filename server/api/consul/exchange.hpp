@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -40,6 +41,18 @@ inline Response plain_error(unsigned status, std::string_view detail, std::strin
   return out;
 }
 
+/// Calls `write(out)` for the body. Some libraries read the headers of blocking queries from every response.
+template <class Write>
+Response json_response(Write write, unsigned status = 200) {
+  Response response;
+  response.status = status;
+  response.content_type = json_type;
+  response.header_lines = "X-Consul-KnownLeader: true\r\nX-Consul-LastContact: 0\r\nX-Consul-Index: 1\r\n";
+  muster::v1::JsonWriter out(response.text);
+  write(out);
+  return response;
+}
+
 /// A client's text, for a message.
 inline std::string in_quotes(std::string_view text) {
   return '"' + std::string(text.substr(0, shown_bytes_max)) + '"';
@@ -51,6 +64,9 @@ struct Exchange : api::Exchange {
   /// The address that stands for the caller's agent. For a caller over loopback, it is that of this node's host.
   std::string host = {};
   std::string warnings = {};  ///< for the response to a write
+  /// For a request with several writes. If it is set, a successful write calls it once, and does not respond.
+  std::function<void(const std::shared_ptr<Exchange>&)> next_write = {};
+  bool has_unstored_write = false;
 
   /// See Agents::own_keys().
   bool has_registered(const wire::Service& service) const {
@@ -59,16 +75,9 @@ struct Exchange : api::Exchange {
   void fail(unsigned status, std::string_view detail) const { respond(plain_error(status, detail)); }
   /// Consul has no 401.
   void fail(const Problem& problem) const { fail(problem.status == 401 ? 403 : problem.status, problem.detail); }
-  /// Calls `write(out)` for the body. Some libraries read the headers of blocking queries from every response.
   template <class Write>
   void respond_with_json(Write write, unsigned status = 200) const {
-    Response response;
-    response.status = status;
-    response.content_type = json_type;
-    response.header_lines = "X-Consul-KnownLeader: true\r\nX-Consul-LastContact: 0\r\nX-Consul-Index: 1\r\n";
-    muster::v1::JsonWriter out(response.text);
-    write(out);
-    respond(std::move(response));
+    respond(json_response(write, status));
   }
 };
 using ExchangePtr = std::shared_ptr<Exchange>;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "proto/consul/mapping.hpp"
+#include "proto/model/ip_address.hpp"
 #include "server/core/values/drains/owned_drains.hpp"
 
 namespace muster::api::consul {
@@ -28,6 +29,7 @@ void add_own_health(const core::Entry& entry, wire::Listed& out) {
     wire::Health& health =
         out.health.emplace_back(wire::Health{check.id, check.name, wire::passing, type, check.description});
     if (check.state == CheckState::warning) health.status = wire::warning;
+    if (wire::is_endless_ttl(check) && !out.service.node.empty()) health.type = "";
     bool fails = check.fails();
     if (check.kind == CheckKind::ttl) {
       health.output = check.state == CheckState::expired ? "TTL expired" : check.note;
@@ -37,6 +39,16 @@ void add_own_health(const core::Entry& entry, wire::Listed& out) {
     }
     if (fails && !is_up) health.status = wire::critical;
   }
+}
+
+/// Every agent of Consul has an IP address, and Micronaut drops a whole list for one name that it cannot resolve. Only
+/// the node of an external service can have a name, as in Consul, where callers find such a service by it.
+std::string node_address_of(const core::Record& record, const wire::Service& service) {
+  const std::string_view stored = model::addresses_in(*record.registration->payload).address;
+  for (const std::string_view address :
+       std::initializer_list<std::string_view>{service.node_address, stored, service.address, service.agent})
+    if (!address.empty() && model::parse_ip_address(address)) return std::string(address);
+  return service.node.empty() ? "0.0.0.0" : service.address;
 }
 
 }  // namespace
@@ -63,8 +75,7 @@ wire::Listed listed_of(const core::Entry& entry) {
   wire::Listed out;
   out.service = wire::service_of(entry.key(), *record.registration->payload, record.metadata_overrides.get());
   const wire::Service& service = out.service;
-  out.node_address = model::addresses_in(*record.registration->payload).address;
-  if (out.node_address.empty()) out.node_address = service.address;
+  out.node_address = node_address_of(record, service);
   add_own_health(entry, out);
   // Clients look for these ids and names.
   const auto [of_host, of_service] = maintenance_of(record);

@@ -20,7 +20,8 @@ using muster::v1::JsonWriter;
 std::uint64_t hash_of_definition(const wire::Service& service) {
   std::string text;
   JsonWriter out(text);
-  wire::write_service(out, service, service.node_name());
+  wire::open_service(out, service, service.node_name());
+  out.close_object();
   for (model::Check check : service.checks) {
     check.state = {};
     check.note.clear();
@@ -133,10 +134,7 @@ void PartEncoder::write_elements(const wire::Listed& listed, JsonWriter& out, Li
   std::string_view status = wire::passing;
   for (const wire::Health& health : listed.health) status = worse_status(status, health.status);
   part.worst_status = worse_status(part.worst_status, status);
-  wire::write_service(out.open_object().text("AggregatedStatus", status).key("Service"), listed.service, datacenter);
-  out.key("Checks").open_array();
-  for (const wire::Health& health : listed.health) wire::write_health(out, listed.service, health);
-  out.close_array().close_object();
+  wire::write_agent_health(out, listed, status, datacenter);
 }
 
 void PartEncoder::add_items(const core::Entry& entry, const wire::Listed& listed, ListPart& part) {
@@ -158,7 +156,10 @@ void PartEncoder::add_items(const core::Entry& entry, const wire::Listed& listed
     }
   } else if ((kind == Kind::agent_service || kind == Kind::agent_services || kind == Kind::node) && selects(listed)) {
     JsonWriter out = new_item(service.id);
-    wire::write_service(out, service, source_.datacenter);
+    if (kind == Kind::node)
+      wire::write_service(out, service, source_.datacenter);
+    else
+      wire::write_agent_service(out, service, source_.datacenter);
   } else if ((kind == Kind::nodes || kind == Kind::members) && selects(listed) &&
              nodes_in_part_.insert(service.node_name()).second) {
     JsonWriter out = new_item(service.node_name());

@@ -8,6 +8,8 @@
 #include "server/api/access/access.hpp"
 #include "server/api/consul/agents.hpp"
 #include "server/api/consul/blocking_queries.hpp"
+#include "server/api/consul/last_notes.hpp"
+#include "server/api/consul/service_queries.hpp"
 
 namespace muster::api::consul {
 
@@ -16,13 +18,15 @@ class Reads {
  public:
   /// The references must outlive this object.
   Reads(Registry& registry, Background& background, Access& access, WatchHub& hub, const Agents& agents,
-        const Settings& settings, std::size_t slot)
+        const LastNotes& notes, const Settings& settings, std::size_t slot)
       : registry_(registry),
         access_(access),
         agents_(agents),
+        notes_(notes),
         settings_(settings),
         lists_(registry, background, settings, slot),
-        queries_(registry, hub, lists_) {}
+        queries_(registry, hub, lists_),
+        service_queries_(registry, hub, settings) {}
 
   template <Question::Kind kind>
   void list(const Exchange& exchange) {
@@ -50,7 +54,7 @@ class Reads {
   bool restrict_to_readable(const Exchange& exchange, Question& question);
   /// Puts its text into the question. Responds, and returns nothing, if it is refused.
   std::optional<wire::Filter> read_filter(const Exchange& exchange, Question& question);
-  /// Responds, and returns null, if the agent has no instance with the id.
+  /// Returns null if the agent has no instance with the id.
   core::EntryPtr own_entry(const Exchange& exchange) const;
   void suggest_shared_agent(const Exchange& exchange, std::size_t own_count);
   /// Tools delete what they do not know in the lists of their agent. So these have only the caller's instances.
@@ -60,9 +64,11 @@ class Reads {
   Registry& registry_;
   Access& access_;
   const Agents& agents_;
+  const LastNotes& notes_;
   const Settings& settings_;
   Lists lists_;
   BlockingQueries queries_;
+  ServiceQueries service_queries_;
   std::set<std::string> hosts_in_log_;  ///< by suggest_shared_agent()
   std::uint64_t refused_filters_ = 0;
 };

@@ -207,7 +207,8 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
   const core::EntryPtr known = registry_.core().instance(command.key).entry;
   // And a program that has restarted gets the whole time of its checks again.
   const auto has_timer = [&](const model::Check& check) {
-    return check.kind == model::CheckKind::ttl || (check.remove_after_s > 0 && known->visible != core::Status::up);
+    return (check.kind == model::CheckKind::ttl && !wire::is_endless_ttl(check)) ||
+           (check.remove_after_s > 0 && known->visible != core::Status::up);
   };
   command.new_incarnation =
       known && (registered_service(*known) != service || std::ranges::any_of(service.checks, has_timer));
@@ -236,7 +237,9 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
     if (!outcome.unresolved_name.empty()) {
       const std::string warning = unresolved_name_warning(outcome);
       access_.warn(*exchange->request.caller, "host name not resolved", warning);
-      exchange->warnings.append(exchange->warnings.empty() ? "" : " ").append(warning);
+      constexpr std::size_t enough_bytes = 1024;  // one request to the catalog can write many instances
+      if (exchange->warnings.size() < enough_bytes)
+        exchange->warnings.append(exchange->warnings.empty() ? "" : " ").append(warning);
     }
     const core::EntryPtr entry = registry_.core().instance(key).entry;
     if (entry && has_owners)

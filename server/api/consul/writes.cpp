@@ -67,13 +67,15 @@ std::function<void(core::Outcome)> Writes::responding(const ExchangePtr& exchang
   return [this, exchange](const core::Outcome& outcome) {
     using core::CheckRefusal, core::Result;
     if (core::executed(outcome.result)) {
+      if (outcome.not_stored) exchange->has_unstored_write = true;
+      if (const auto next = std::exchange(exchange->next_write, nullptr)) return next(exchange);
       Response response;
       if (exchange->target.path.starts_with("/v1/catalog/")) {
         response.content_type = json_type;
         response.text = "true";
       }
       add_warning(response, exchange->warnings);
-      if (outcome.not_stored) add_warning(response, not_stored_warning);
+      if (exchange->has_unstored_write) add_warning(response, not_stored_warning);
       return exchange->respond(std::move(response));
     }
     if (outcome.not_stored) return exchange->fail(503, "Not confirmed: " + check_refusal_text(outcome));
@@ -182,7 +184,7 @@ void Writes::execute_all(const ExchangePtr& exchange, std::vector<core::Command>
   const auto progress = std::make_shared<Progress>(Progress{commands.size(), {}});
   const auto done = [this, exchange, progress](core::Outcome outcome) {
     if (outcome.not_stored) progress->worst.not_stored = true;
-    if (outcome.not_stored && outcome.result == core::Result::check_refused) progress->worst = std::move(outcome);
+    if (outcome.result == core::Result::check_refused) progress->worst = std::move(outcome);
     if (--progress->open == 0) responding(exchange)(progress->worst);
   };
   for (core::Command& command : commands) {
@@ -264,13 +266,14 @@ void Writes::update_check(const ExchangePtr& exchange) {
 }
 
 void Writes::report(const ExchangePtr& exchange, model::CheckState state, std::string_view note) {
-  const auto told = std::make_shared<const core::CheckReport>(
+  const auto told = std::make_shared<core::CheckReport>(
       core::CheckReport{exchange->name, state, cut_to(note, model::Check::note_bytes_max)});
   const auto found = [this, exchange, told](const core::Entry& entry) {
     const std::vector<model::Check> checks = registered_service(entry).checks;
     const auto check = std::ranges::find(checks, told->id, &model::Check::id);
     if (check != checks.end() && check->kind != model::CheckKind::ttl)
       return exchange->fail(400, "CheckID " + in_quotes(told->id) + " does not have associated TTL");
+    if (check != checks.end() && notes_.hold_back(entry, *check, *told)) told->note = check->note;
     registry_.execute(exchange->request.caller, core::Renew{.key = entry.key(), .report = told}, responding(exchange));
   };
   find({exchange, By::check_id, exchange->name, Role::register_, found});

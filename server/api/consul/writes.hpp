@@ -9,6 +9,8 @@
 #include "proto/consul/read.hpp"
 #include "server/api/access/access.hpp"
 #include "server/api/consul/agents.hpp"
+#include "server/api/consul/catalog_plan.hpp"
+#include "server/api/consul/last_notes.hpp"
 #include "server/api/consul/maintenance_keeper.hpp"
 #include "server/api/consul/unknown_removals.hpp"
 #include "server/api/watch/watch_hub.hpp"
@@ -23,12 +25,13 @@ class Writes {
       std::function<void(const std::string& host, std::uint16_t port, std::function<void(const model::CheckResult&)>)>;
 
   /// The references must outlive this object.
-  Writes(Registry& registry, Access& access, WatchHub& hub, const Agents& agents, const Settings& settings,
-         TryPort try_port)
+  Writes(Registry& registry, Access& access, WatchHub& hub, const Agents& agents, LastNotes& notes,
+         const Settings& settings, TryPort try_port)
       : registry_(registry),
         access_(access),
         hub_(hub),
         agents_(agents),
+        notes_(notes),
         settings_(settings),
         try_port_(std::move(try_port)) {}
 
@@ -84,7 +87,7 @@ class Writes {
   void execute_all(const ExchangePtr& exchange, std::vector<core::Command> commands);
   /// Responds, and returns false, if the body is refused.
   bool read_body(Exchange& exchange, const std::function<wire::Reading(std::string_view, int)>& read);
-  bool read_catalog_body(Exchange& exchange, decltype(wire::read_catalog_removal)& read, wire::Service& out);
+  void follow_plan(const ExchangePtr& exchange, const std::shared_ptr<CatalogPlan>& plan);
   void normalize(const Exchange& exchange, wire::Service& service) const;
   bool needs_agent_in_key(const Exchange& exchange, const wire::Service& service) const;
   Replaced at_earlier_addresses_of_node(const wire::Service& service) const;
@@ -103,6 +106,7 @@ class Writes {
   Access& access_;
   WatchHub& hub_;
   const Agents& agents_;
+  LastNotes& notes_;
   const Settings& settings_;
   const TryPort try_port_;
   UnknownRemovals unknown_removals_{registry_, access_, agents_};

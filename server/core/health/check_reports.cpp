@@ -21,6 +21,8 @@ constexpr Monotonic report_review_period{200'000};
 constexpr Monotonic report_delay{200'000};
 /// It usually takes a beacon to learn that no peer has a report. Only a longer doubt makes the nodes try the port.
 constexpr Monotonic doubt_to_try_port{1'000'000};
+/// The longest TTL never runs out. It stands for a status that stays until somebody sets another.
+constexpr Monotonic endless_ttl = std::chrono::seconds(model::Check::span_max_s);
 
 std::uint64_t hash_of_id(std::string_view id) {
   return XXH3_64bits(id.data(), id.size());
@@ -67,8 +69,17 @@ Result Checks::report(Slot& slot, const CheckReport& report, const Caller* calle
   if (ttl == nullptr) return Result::unknown_instance;
   if (membership_.any_linked()) reports_to_tell_[{key, id}] = is_direct;
   ttl->reported_here_ms = records_.clock().now_ms(time_.trusted().ms());
-  if (ttl->state == report.state && !(state.target.stands_in && is_unreachable(slot.entry->record)))
-    return Result::unchanged;
+  if (ttl->state == report.state && !(state.target.stands_in && is_unreachable(slot.entry->record))) {
+    // A note says nothing about health, so the counts and timers of the other checks go on.
+    std::vector<model::Check> checks = checks_of(slot.entry->record);
+    const auto check = std::ranges::find(checks, report.id, &model::Check::id);
+    if (check == checks.end() || std::exchange(check->note, report.note) == report.note) return Result::unchanged;
+    Record changed = slot.entry->record;
+    set_checks(changed, checks);
+    rewrite_registration(changed, slot.entry->record, records_.next_version(changed));
+    records_.modify(slot, std::move(changed), Cause::changed);
+    return Result::ok;
+  }
   record_report(state, id, report.state, report.note);
   return Result::ok;
 }
@@ -140,7 +151,7 @@ void Checks::review_ttls(const Key& key, State& state, const std::vector<model::
   bool in_doubt = false;
   for (const Ttl& ttl : state.ttls) {
     const Monotonic overdue = time_.running() - ttl.reported_at - ttl.span;
-    if (overdue.count() <= 0 || ttl.state == CheckState::expired) continue;
+    if (overdue.count() <= 0 || ttl.state == CheckState::expired || ttl.span >= endless_ttl) continue;
     if (may_have_missed(ttl)) {
       in_doubt = in_doubt || overdue > doubt_to_try_port;
     } else if (owner_among(peers, *state.slot) == settings_.origin.node) {

@@ -144,7 +144,9 @@ class SharedAgent(HostsTest):
     def test_each_host_sees_and_deregisters_all(self) -> None:
         self.host(2).register("orders", Check=PASSING)
         other = self.host(3)
-        self.assertEqual(other.get("agent/services").json(), {"orders": other.get("agent/service/orders").json()})
+        single = other.get("agent/service/orders").json()
+        del single["ContentHash"]
+        self.assertEqual(other.get("agent/services").json(), {"orders": single})
         self.assertEqual(list(other.get("agent/checks").json()), ["service:orders"])
         other.put("agent/service/deregister/orders")
         self.assertEqual(other.addresses("orders"), [])

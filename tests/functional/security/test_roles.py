@@ -68,6 +68,22 @@ def served_routes() -> set[tuple[str, str, str]]:
     return found
 
 
+class SharedCatalogNode(TeamsTest):
+    def test_a_team_changes_only_its_own_services_of_the_node(self) -> None:
+        self.serve({"shop": "register:shop-*", "pay": "read register:pay-*"})
+        for token, body, status in [
+                ("pay", {"Address": "127.0.0.5", "Service": {"Service": "pay-early"}}, 200),
+                ("shop", {"Address": "127.0.0.5", "Service": {"Service": "shop-db"}}, 200),
+                ("shop", {"Address": "127.0.0.6", "Check": {"Name": "ping"}}, 200),
+                ("shop", {"Check": {"Name": "port", "ServiceID": "pay-early"}}, 400),
+                ("pay", {"SkipNodeUpdate": True, "Service": {"Service": "pay-late"}}, 200)]:
+            reply = self.ask(token, "PUT", "/v1/catalog/register", {"Node": "outside", **body}, "consul")
+            self.assertEqual(reply.status, status, body)
+        for name in "pay-early", "pay-late":
+            entry, = self.ask("pay", "GET", f"/v1/health/service/{name}", None, "consul").json()
+            self.assertEqual((entry["Service"]["Address"], entry["Checks"]), ("127.0.0.5", []))
+
+
 class EveryRoute(TeamsTest):
     def test_no_route_is_missing(self) -> None:
         listed = {(port, method, path.partition("?")[0].replace("/zone/", "/{kind}/"))

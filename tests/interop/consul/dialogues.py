@@ -7,10 +7,13 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 
+import catalog_updates
+import documents
 from consul_servers import ConsulServer
 
 RECORDED = Path(__file__).with_name("dialogues.json")
 # What says where and when Consul has stored something, and what its version or its agent adds.
+# documents.py compares their presence and their types.
 NOT_COMPARED = {"Node", "CreateIndex", "ModifyIndex", "Definition", "Datacenter", "NodeMeta", "TaggedAddresses",
                 "Proxy", "Connect", "ServiceProxy", "ServiceConnect", "ServiceTaggedAddresses", "ContentHash"}
 REGISTER = "PUT agent/service/register"
@@ -51,6 +54,10 @@ DIALOGUES = {
         ("PUT agent/check/update/service:job", {"Status": "passing", "Output": "again"}), "GET agent/checks",
         (REGISTER, job(Check=TTL)), "GET health/checks/job", "PUT agent/check/fail/service%3Ajob?note=full+disk",
         "GET health/state/any", ("PUT agent/check/update/service:job", {"Status": "good"})],
+    "the last note": [
+        (REGISTER, job(Check=TTL)),
+        *(step for state in ("fail", "pass") for note in [*"abcdefga", ""]
+          for step in (f"PUT agent/check/{state}/service:job?note={note}", "GET agent/checks"))],
     "several checks": [
         (REGISTER, job(Checks=[{**TTL, "Status": "passing"}, {**TTL, "CheckID": "own", "Name": "Own"}], Check=TTL)),
         "GET health/checks/job", "PUT agent/check/deregister/service:job:1", "PUT agent/check/pass/own",
@@ -102,8 +109,10 @@ def play(consul, steps):
 def responses_of_consul():
     with tempfile.TemporaryDirectory() as folder, ConsulServer(folder) as server:
         parts = [f'"consul": "{server.version()}"']
-        for name, steps in DIALOGUES.items():
-            lines = ",\n".join(" " + json.dumps(one, sort_keys=True) for one in play(server.api, steps))
+        played = {name: play(server.api, steps) for name, steps in DIALOGUES.items()}
+        played |= {"catalog updates": catalog_updates.play(server.api), "documents": documents.play(server.api)}
+        for name, responses in played.items():
+            lines = ",\n".join(" " + json.dumps(one, sort_keys=True) for one in responses)
             parts.append(f'"{name}": [\n{lines}]')
     return "{" + ",\n".join(parts) + "}\n"
 
