@@ -69,6 +69,8 @@ group nacos-frameworks "$nacos" \
 consul='proto/consul/ server/api/consul/ server/api/watch/ server/parts/consul/ tests/interop/consul/ docs/reference/consul-api.md'
 group consul "$consul" \
   'tests/run interop consul-programs'
+group consul-java "$consul" \
+  'tests/run interop consul-java'
 group consul-spring "$consul docs/guides/proxy.md" \
   'tests/run interop consul-spring'
 group cut-off "$eureka $nacos server/core/cluster/send_away server/api/common/cut_off tests/interop/cut_off" \
@@ -77,7 +79,8 @@ group sync-etcd 'client/sync/ tests/interop/sync/' \
   'tests/run interop sync-quick sync-etcd'
 group sync-zookeeper 'client/sync/ tests/interop/sync/' \
   'tests/run interop sync-zookeeper'
-group sync-consul 'client/sync/ tests/interop/consul/test_import tests/interop/consul/dialogues' \
+group sync-consul 'client/sync/ tests/interop/consul/test_import tests/interop/consul/dialogues
+    tests/interop/consul/documents tests/interop/consul/catalog_updates' \
   'tests/run interop consul-import consul-dialogues'
 group sync-frameworks 'client/sync/ tests/interop/sync/' \
   'tests/run interop sync-frameworks'

@@ -54,6 +54,22 @@ run_consul_programs() {
   "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_frameworks.py"
 }
 
+need_consul_java() {
+  local source=$root/tests/interop/consul
+  export MAVEN_OPTS=${MAVEN_OPTS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC}
+  need_maven_build "$source/orbitz" consul-java/orbitz compile \
+    -Dclient.group=com.orbitz.consul -Dclient=com.orbitz.consul -Dclient.version=1.5.3
+  need_maven_build "$source/orbitz" consul-java/kiwiproject compile \
+    -Dclient.group=org.kiwiproject -Dclient=org.kiwiproject.consul -Dclient.version=1.9.0
+  need_maven_build "$source/micronaut" consul-java/micronaut compile
+}
+
+run_consul_java() {
+  need_packages iproute2
+  need_consul_java
+  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_java.py"
+}
+
 # need_consul_spring NAME CLIENT BOOT CLOUD
 need_consul_spring() {
   MAVEN_OPTS=${MAVEN_OPTS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC} need_maven_build \
