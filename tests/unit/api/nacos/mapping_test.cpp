@@ -226,7 +226,7 @@ TEST_CASE("the lists of any number of clusters are encoded once") {
   first.reserve(clusters);
   for (int at = 0; at < clusters; ++at) first.push_back(list(at));
   for (int at = 0; at < clusters; ++at) CHECK(list(at) == first[static_cast<std::size_t>(at)]);
-  for (int unknown = 0; unknown < 300 * clusters; ++unknown) list(clusters + unknown);
+  for (int unknown = 0; unknown < 600 * clusters; ++unknown) list(clusters + unknown);
   CHECK(first[0].use_count() == 1);  // the cache has a limit
 }
 
