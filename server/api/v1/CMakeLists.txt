@@ -17,6 +17,7 @@ target_sources(muster_api PRIVATE
   search/hosts.cpp
   search/instance_row.cpp
   search/instance_search.cpp
+  search/labels.cpp
   search/page_query.cpp
   search/pages.cpp
   search/searches.cpp

@@ -12,10 +12,12 @@ void Counts::add(const InstanceFacts& instance) {
   ++instances;
   ++statuses[static_cast<std::size_t>(instance.status)];
   late += instance.lease == core::LeaseState::late ? 1 : 0;
+  late_up += instance.lease == core::LeaseState::late && instance.status == core::Status::up ? 1 : 0;
   preserved += instance.lease == core::LeaseState::preserved ? 1 : 0;
   preserved_up += instance.lease == core::LeaseState::preserved && instance.status == core::Status::up ? 1 : 0;
   unreachable += instance.unreachable ? 1 : 0;
   drained += instance.drained ? 1 : 0;
+  drained_out_of_service += instance.drained && instance.status == core::Status::out_of_service ? 1 : 0;
   failing += instance.health() == InstanceHealth::failing ? 1 : 0;
   eureka += instance.eureka ? 1 : 0;
 }
@@ -24,10 +26,12 @@ void Counts::add(const Counts& other) {
   instances += other.instances;
   for (std::size_t status = 0; status < statuses.size(); ++status) statuses[status] += other.statuses[status];
   late += other.late;
+  late_up += other.late_up;
   preserved += other.preserved;
   preserved_up += other.preserved_up;
   unreachable += other.unreachable;
   drained += other.drained;
+  drained_out_of_service += other.drained_out_of_service;
   failing += other.failing;
   eureka += other.eureka;
 }

@@ -31,10 +31,12 @@ struct Counts {
   std::size_t instances = 0;
   core::StatusCounts statuses{};
   std::size_t late = 0;
+  std::size_t late_up = 0;
   std::size_t preserved = 0;
   std::size_t preserved_up = 0;
   std::size_t unreachable = 0;
   std::size_t drained = 0;
+  std::size_t drained_out_of_service = 0;
   std::size_t failing = 0;
   std::size_t eureka = 0;
 

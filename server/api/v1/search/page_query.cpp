@@ -71,6 +71,7 @@ std::optional<Problem> read_page(const Query& query, PageQuery& out) {
   return read_each_once(single, [&](const std::string& name, const std::string& value) -> std::optional<Problem> {
     if (name == "limit") return read_row_limit(value, page_rows_max, out.limit, of_services ? 1 : 0);
     if (name == "after") return read_cursor(value, out.order, out.after);
+    if (name == "details") return read_either(name, value, "false", "true", out.details);
     if (name == "q") return read_words(value, out.words);
     return std::nullopt;
   });
@@ -128,13 +129,15 @@ std::string cursor_text(PageOrder order, std::size_t rank, std::string_view serv
 }
 
 bool asks_for_page(const Query& query) {
-  return std::any_of(query.begin(), query.end(), [](const auto& each) { return is_page_parameter(each.first); });
+  return std::any_of(query.begin(), query.end(),
+                     [](const auto& each) { return is_page_parameter(each.first) || each.first == "details"; });
 }
 
 std::optional<Problem> read_services_query(const Query& query, PageQuery& out) {
+  static constexpr std::array<std::string_view, 5> names{"limit", "after", "q", "health", "details"};
   for (const auto& [name, value] : query) {
     if (name == "wait_ms") return query_problem(name, "A page cannot wait. Poll it with If-None-Match instead.");
-    if (!is_page_parameter(name)) return unknown_parameter(name, page_parameters);
+    if (std::ranges::count(names, name) == 0) return unknown_parameter(name, names);
   }
   auto problem = read_page(query, out);
   for (std::string& word : out.words) word = model::name_without_slashes(word);

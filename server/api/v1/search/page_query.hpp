@@ -33,6 +33,7 @@ struct PageQuery {
   PageCursor after;                ///< by default, before all rows
   std::vector<std::string> words;  ///< folded
   Choices health;
+  bool details = false;  ///< only of services
 };
 
 struct InstanceQuery : PageQuery {

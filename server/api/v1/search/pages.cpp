@@ -35,8 +35,19 @@ std::size_t rank_of(const ServiceRow& service) {
   return static_cast<std::size_t>(service.health());
 }
 
-/// `matches` is null unless the row is part of a page of instances.
-std::string service_text(const ServiceRow& service, const ServiceMatches* matches = nullptr) {
+/// Unlike the other counts, these have each instance once.
+void write_states(JsonWriter& out, const Counts& counts) {
+  const auto of = [&](core::Status status) -> std::size_t { return counts.statuses[static_cast<std::size_t>(status)]; };
+  out.key("states").open_object().count("up", counts.up() - counts.late_up - counts.preserved_up);
+  out.count("late", counts.late_up).count("preserved", counts.preserved_up).count("down", of(core::Status::down));
+  out.count("unknown", of(core::Status::unknown)).count("starting", of(core::Status::starting));
+  out.count("drained", counts.drained_out_of_service);
+  out.count("out_of_service", of(core::Status::out_of_service) - counts.drained_out_of_service).close_object();
+}
+
+/// `matches` is null unless the row is part of a page of instances, and `details_from` unless details are wanted.
+std::string service_text(const ServiceRow& service, const ServiceMatches* matches = nullptr,
+                         const RegistryMoment* details_from = nullptr) {
   std::string text;
   JsonWriter out(text);
   out.open_object();
@@ -46,6 +57,10 @@ std::string service_text(const ServiceRow& service, const ServiceMatches* matche
   out.count("eureka", service.counts.eureka);
   if (service.counts.instances == 0) out.time("gone_since", service.gone_ms);
   if (matches != nullptr) out.count("matched", matches->matched).count("matched_up", matches->matched_up);
+  if (details_from != nullptr) {
+    write_states(out, service.counts);
+    labels_of(*details_from, service.name).write(out);
+  }
   out.close_object();
   return text;
 }
@@ -152,7 +167,7 @@ Page services_page(const RegistryMoment& moment, const PageQuery& query) {
   out.open_object().count("total", rows.size()).key("services").open_array();
   const ServiceRow* last = nullptr;
   for (std::size_t written = 0; row != rows.end() && written < query.limit; ++row, ++written) {
-    const std::string text = service_text(**row);
+    const std::string text = service_text(**row, nullptr, query.details ? &moment : nullptr);
     if (last != nullptr && page.body.size() + text.size() > page_bytes_max) break;
     out.raw(text);
     last = *row;

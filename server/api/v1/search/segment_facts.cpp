@@ -56,4 +56,18 @@ const ValueIndex& SegmentFacts::values() const {
   return *values_;
 }
 
+const std::vector<Labels>& SegmentFacts::labels() const {
+  std::call_once(labels_built_, [this] {
+    InstanceDocument document;
+    labels_.resize(runs_.size());
+    for (std::size_t run = 0; run < runs_.size(); ++run) {
+      for (std::size_t row = runs_[run].begin; row < runs_[run].end; ++row) {
+        document.open(*segment_.entries[row]);
+        labels_[run].add(document);
+      }
+    }
+  });
+  return labels_;
+}
+
 }  // namespace muster::api::v1

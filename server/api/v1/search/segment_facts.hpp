@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/api/v1/search/counts.hpp"
+#include "server/api/v1/search/labels.hpp"
 #include "server/api/v1/search/text_index.hpp"
 #include "server/api/v1/search/value_index.hpp"
 
@@ -42,6 +43,8 @@ class SegmentFacts {
   /// Each index is built at the first call.
   const TextIndex& text() const;
   const ValueIndex& values() const;
+  /// One for each run.
+  const std::vector<Labels>& labels() const;
 
  private:
   const core::Segment& segment_;
@@ -52,6 +55,8 @@ class SegmentFacts {
   mutable std::optional<TextIndex> text_;
   mutable std::once_flag values_built_;
   mutable std::optional<ValueIndex> values_;
+  mutable std::once_flag labels_built_;
+  mutable std::vector<Labels> labels_;
 };
 
 }  // namespace muster::api::v1

@@ -16,6 +16,21 @@ void add_run(const core::LeasedSegment& leased, const SegmentFacts& facts, const
   for (std::size_t row = run.begin; row < run.end; ++row) counts.add(facts.row(leased, row));
 }
 
+/// Visits each segment that has instances of the service, with the index of their run.
+template <class Visit>
+void for_each_run(const RegistryMoment& moment, std::string_view name, const Visit& visit) {
+  const auto ends_before = [&](const core::LeasedSegment& leased) {
+    return leased.segment->entries.back()->service->compare(name) < 0;
+  };
+  for (auto leased = std::ranges::partition_point(moment.segments, ends_before); leased != moment.segments.end();
+       ++leased) {
+    const SegmentFacts& facts = SegmentFacts::of(*leased->segment);
+    const auto run = std::ranges::lower_bound(facts.runs(), name, {}, &SegmentFacts::Run::service);
+    if (run == facts.runs().end() || run->service != name) break;
+    visit(*leased, facts, static_cast<std::size_t>(run - facts.runs().begin()));
+  }
+}
+
 /// Also adds the services that are gone, or those of them that are in `names`.
 void complete_rows(const RegistryMoment& moment, std::vector<ServiceRow>& services,
                    const std::set<std::string_view>* names = nullptr) {
@@ -58,19 +73,20 @@ std::vector<ServiceRow> count_services(const RegistryMoment& moment) {
 std::vector<ServiceRow> count_services(const RegistryMoment& moment, const std::set<std::string_view>& names) {
   std::vector<ServiceRow> services;
   for (const std::string_view name : names) {
-    const auto ends_before = [&](const core::LeasedSegment& leased) {
-      return *leased.segment->entries.back()->service < name;
-    };
-    for (auto leased = std::ranges::partition_point(moment.segments, ends_before); leased != moment.segments.end();
-         ++leased) {
-      const SegmentFacts& facts = SegmentFacts::of(*leased->segment);
-      const auto run = std::ranges::lower_bound(facts.runs(), name, {}, &SegmentFacts::Run::service);
-      if (run == facts.runs().end() || run->service != name) break;
-      add_run(*leased, facts, *run, services);
-    }
+    for_each_run(moment, name, [&](const core::LeasedSegment& leased, const SegmentFacts& facts, std::size_t run) {
+      add_run(leased, facts, facts.runs()[run], services);
+    });
   }
   complete_rows(moment, services, &names);
   return services;
+}
+
+Labels labels_of(const RegistryMoment& moment, std::string_view service) {
+  Labels out;
+  for_each_run(moment, service, [&](const core::LeasedSegment&, const SegmentFacts& facts, std::size_t run) {
+    out.add(facts.labels()[run]);
+  });
+  return out;
 }
 
 const ServiceRow* find_service(const std::vector<ServiceRow>& services, std::string_view name) {

@@ -8,6 +8,7 @@
 
 #include "server/api/v1/documents.hpp"
 #include "server/api/v1/search/counts.hpp"
+#include "server/api/v1/search/labels.hpp"
 #include "server/core/cluster/node_names.hpp"
 
 // The counts and the health of each service. Safe on any thread.
@@ -46,6 +47,8 @@ struct ServiceRow {
 std::vector<ServiceRow> count_services(const RegistryMoment& moment);
 /// The same for only these services.
 std::vector<ServiceRow> count_services(const RegistryMoment& moment, const std::set<std::string_view>& names);
+
+Labels labels_of(const RegistryMoment& moment, std::string_view service);
 
 /// Returns null if there is no such service. `services` must be ordered by name.
 const ServiceRow* find_service(const std::vector<ServiceRow>& services, std::string_view name);
