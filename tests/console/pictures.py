@@ -86,7 +86,7 @@ def main():
         if options.large:
             bad_night_of_many(node)
         bad_night(node)
-        tab.sees("payments-1: Unreachable")
+        tab.sees("payments-1: It crashed")
         for name, (fragment, title) in PAGES.items():
             tab.go(fragment)
             tab.sees(title, within="h1")

@@ -15,10 +15,11 @@ from test_browser import Page
 
 SOON_S = 20
 DESKTOP, PHONE = (1360, 900), (375, 740)
-KEYS = {"Tab": (9, ""), "Enter": (13, "\r"), "Escape": (27, ""), " ": (32, " "), "/": (191, "/")}
+KEYS = {"Tab": (9, ""), "Enter": (13, "\r"), "Escape": (27, ""), " ": (32, " "), "/": (191, "/"),
+        "ArrowLeft": (37, ""), "ArrowDown": (40, "")}
 # Finds a control by its label or text. While the dialog is open, only its controls count.
 FIND = """(name) => [...(document.querySelector('dialog[open]') ?? document)
-  .querySelectorAll('a, button, input, select')]
+  .querySelectorAll('a, button, input, select, [role=slider]')]
   .find((one) => [one.ariaLabel, one.innerText, one.closest('label')?.innerText.split('\\n')[0]]
     .some((text) => text?.replace(/\\s+/g, ' ').trim() === name))"""
 

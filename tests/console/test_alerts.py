@@ -13,6 +13,11 @@ from browser import Chromium
 from muster_command import url
 from musterd import Daemon, main
 
+# An alert about services has no item of its own: the item of each service links to it.
+IN_ITEMS = {"No instance is UP in payments": "payments has no instances left",
+            "No instance is UP and renews in orders, payments": "orders has no instance that renews",
+            "Timeouts hide most instances of web": "web has 2 failing instances"}
+
 
 def setUpModule():
     global chromium
@@ -28,7 +33,8 @@ class Alerts(unittest.TestCase):
                 for node, texts in each:
                     page = "" if node.get("/readyz").status == 200 else "nodes"
                     with Tab(chromium, f"{url(node)}/ui/#/{page}") as tab:
-                        tab.sees(*texts, absent=["Every service is up"] if page else [])
+                        tab.sees(*(IN_ITEMS.get(text, text) for text in texts),
+                                 absent=["Every service is up"] if page else [])
                         self.assertEqual(tab.errors(), [])
                     seen |= alert_scenes.names_in(texts)
         self.assertEqual(seen, alert_scenes.SHOWN)

@@ -29,11 +29,12 @@ class Faults(unittest.TestCase):
             program.renew(LEARNED)
         finally:
             program.kill()
-        tab.sees("crash has no instance UP", "c1: Unreachable since", f"found by node {second.address}",
+        tab.sees("crash has no instance UP", "c1: It crashed at", f"connections from {second.address}",
                  f"127.0.0.1:{program.port} refuses connections")
         third.crash()
         tab.sees(f"Node {third.address} is unreachable", "This side: 2 nodes", "Unreachable: 1 node")
-        tab.sees("1 of 3 nodes is unreachable", within="h1")
+        tab.sees("crash has no instance UP", within="h1")
+        tab.sees("1 of 3 nodes is unreachable", within=".verdict")
         self.assertEqual(tab.barriers(), [])
         tab.go("#/services/orders", f"The list is incomplete. Node {third.address} is unreachable.")
         with own.frozen():

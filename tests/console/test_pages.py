@@ -175,7 +175,7 @@ class Reading(ConsoleTest):
         shop(self.node)
         tab = self.open("#/services/catalog", "catalog-6")
         tab.click("Select catalog catalog-5")
-        tab.run("getSelection().selectAllChildren(document.querySelector('tr:has(:checked) .lead'))")
+        tab.run("getSelection().selectAllChildren(document.querySelector('tr:has(:checked) .lead a'))")
         for status, first in (("DOWN", "catalog-5"), ("UP", "catalog-1")):
             register(self.node, "catalog", "catalog-5", 5, status=status)
             tab.sees(first, within="tbody tr")
@@ -276,7 +276,7 @@ class Acting(ConsoleTest):
         self.assertEqual(self.drained(), ["catalog-2", "orders-2", "payments-2"])
         self.assertTrue(tab.has_focus("Drain host…"))
         tab.sees("Drained orders / orders-2", within=".timeline")
-        for control, then in (("End drains…", "End the drain of 3 instances"), ("End drain", "3 of 3 instances UP")):
+        for control, then in (("End drains…", "End the drain of 3 instances"), ("End drain", "3 of 3 instances up")):
             tab.tab_to(control)
             tab.press("Enter")
             tab.sees(then)
@@ -317,7 +317,7 @@ class Acting(ConsoleTest):
         self.assertEqual(self.drained(), [])
         tab.click("Drain anyway")
         tab.click("Drain")
-        tab.sees("None up")
+        tab.sees("payments Down")
         self.assertEqual(self.drained(), ["payments-1"])
         done(self.node.delete(path_of("payments", "payments-1")))
         tab.go("#/", "payments / payments-1 will be drained if it returns")

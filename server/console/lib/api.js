@@ -79,7 +79,8 @@ export async function read(path, query = {}) {
   const body = response.status === 304 ? before?.body : document;
   const etag = response.headers.get('ETag');
   known.delete(target);
-  if (etag) known.set(target, { etag, body });
+  // The tag of a single instance does not cover the times and the evidence of its lease.
+  if (etag && !path.includes('/instances/')) known.set(target, { etag, body });
   if (known.size > KNOWN_MAX) known.delete([...known.keys()][0]);
   return body;
 }

@@ -8,7 +8,9 @@
  * @typedef {{instances: number, statuses: Record<string, number>, late: number, preserved: number,
  *   unreachable: number, drained: number}} Counts
  * @typedef {Counts & {health: string, eureka: number, gone_since?: string}} ServiceState
- * @typedef {ServiceState & {name: string}} Service
+ * @typedef {ServiceState & {name: string, states?: States, versions?: string[], tags?: string[],
+ *   more_labels?: boolean}} Service
+ * @typedef {Record<string, number>} States
  * @typedef {{total: number, services: Service[], next: string | null, suggestion?: string}} ServicePage
  * @typedef {Counts & {services: number, health: Record<string, number>, troubled: Service[],
  *   overdue_hosts: OverdueHost[], certificate: {expires_at: string} | null}} Summary
@@ -32,8 +34,10 @@
  * @typedef {{number: number, at: string, cause: string, service?: string, id?: string, kind?: string, name?: string,
  *   by: string | null, node_address: string | null, reason?: string | null, until?: string | null,
  *   old_status?: string | null, new_status?: string | null, changed?: string[], old_weight?: unknown,
- *   new_weight?: unknown, address?: string | null}} RegistryEvent
- * @typedef {{events: RegistryEvent[], previous: number | null, kept_since: string}} EventPage
+ *   new_weight?: unknown, address?: string | null, absent_id?: string, away_since?: string | null}} RegistryEvent
+ * @typedef {{from: string, until: string, reason: string}} Gap
+ * @typedef {{events: RegistryEvent[], previous: number | null, kept_since: string, next: number, dropped: boolean,
+ *   node: string, boot: number, gaps?: Gap[], partial?: boolean}} EventPage
  * @typedef {{total: number, truncated: boolean, missing_nodes: {node_address: string, reason: string}[],
  *   watchers: {identity: string | null, address: string, client: string | null, kind: string, via: string,
  *   count: number, node_address: string}[]}} Watchers

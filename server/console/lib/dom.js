@@ -29,6 +29,10 @@ function flat(child) {
   return [typeof child === 'object' ? /** @type {View} */ (child) : visible(String(child))];
 }
 
+/** @param {Child} child @returns {string} */
+export const textOf = (child) =>
+  flat(child).map((one) => (typeof one === 'string' ? one : textOf(one.children))).join('');
+
 /**
  * @param {string} selector a tag and its classes, such as `p.note.quiet`
  * @param {Attributes | null} [attributes]

@@ -30,7 +30,7 @@ export function duration(ms) {
   return `${Math.round(minutes / (24 * 60))} days`;
 }
 
-/** The local time, with the date unless it is today. @param {string} time */
+/** The local time, with the date unless it is today. @param {string | number} time */
 export function clock(time) {
   const date = new Date(time);
   const today = date.toDateString() === new Date(now()).toDateString();

@@ -1,6 +1,7 @@
 /** @import {EventPage, InstancePage, Overrides} from '../lib/documents.js' */
 import { absentOfHost, drain, endDrainsOfHost } from '../actions/drain.js';
 import { matching } from '../actions/targets.js';
+import { loadHistoryCard } from '../history/card.js';
 import { read } from '../lib/api.js';
 import { hostHref, href } from '../lib/place.js';
 import { may } from '../lib/session.js';
@@ -18,11 +19,13 @@ const ORPHANS_MAX = 50;
 export async function host(place) {
   const name = place.path[1];
   const filter = { host: name };
-  /** @type {[Awaited<ReturnType<typeof loadList>>, EventPage, Overrides]} */
-  const [list, history, { overrides }] = await Promise.all([
+  /** @type {[Awaited<ReturnType<typeof loadList>>, EventPage, Overrides,
+   *   Awaited<ReturnType<typeof loadHistoryCard>>]} */
+  const [list, history, { overrides }, historyCard] = await Promise.all([
     loadList(filter, place),
     read('events', { ...filter, order: 'newest', limit: 10 }),
     read('overrides', filter),
+    loadHistoryCard(filter, place),
   ]);
   const { counts } = list;
   const aliases = new Set(list.page.instances.flatMap((one) => [one.address ?? '', one.host_name ?? '']));
@@ -39,7 +42,7 @@ export async function host(place) {
       above: 'Host',
       title: name,
       below: counts.instances > 0
-        ? [shareText(counts), others.length > 0 && ` Also known as ${others.slice(0, 3).join(', ')}.`]
+        ? [shareText(list.states), others.length > 0 && ` Also known as ${others.slice(0, 3).join(', ')}.`]
         : 'No instance is registered on this host.',
       actions: may('operate') && [
         counts.drained + absent.length > 0 && button('End drains…', () => endDrainsOfHost(name, leftOut + unknown)),
@@ -54,6 +57,7 @@ export async function host(place) {
     counts.instances > 0 && instanceList(list),
     absent.length > 0 &&
       card('Drains of instances that have left', null, items(absent.slice(0, ORPHANS_MAX).map(orphanItem))),
+    historyCard(),
     card('Latest events', link(href(['events'], filter), 'All events'), timeline(history.events)),
   ];
   return { title: name, view };

@@ -6,15 +6,16 @@ import { enableButton } from '../actions/enable.js';
 import { perScope, preservationItem } from '../actions/release.js';
 import { keyOf } from '../actions/targets.js';
 import { weightButton } from '../actions/weight.js';
+import { loadHistoryCard } from '../history/card.js';
 import { instancePath, orNull, read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { instanceText, partsOf, serviceText } from '../lib/names.js';
 import { hostHref, href, instanceHref, serviceHref } from '../lib/place.js';
 import { ago, duration, moment, sentence } from '../lib/text.js';
-import { CAUSES, eventPager, timeline } from '../parts/events.js';
+import { CAUSES, departureSentence, eventPager, timeline } from '../parts/events.js';
 import { endpointOf, originOf, orphanItem, weightText } from '../parts/instance_list.js';
 import { badge, card, facts, heading, items, link, note, outsideLink } from '../parts/layout.js';
-import { causesOf, LOOKS, lookOf, whySentence } from '../parts/states.js';
+import { causesOf, LOOKS, lookOf, patienceSentence, whySentence } from '../parts/states.js';
 
 /** @param {Instance} instance @param {boolean} atHome only the home node learns of each renewal */
 function registrationCard(instance, atHome) {
@@ -38,7 +39,6 @@ function registrationCard(instance, atHome) {
     ['Lease', !check &&
       `${duration(lease.duration_s * 1000)}, to be renewed every ${duration(lease.interval_s * 1000)}`],
     ['Last renewal', !check && lease.renewed_at && (atHome ? ago(lease.renewed_at) : 'Known only at its home node')],
-    ['Reason', lease.evidence && lease.reason && `${sentence(lease.reason)} (${lease.evidence})`],
     ['Successor', lease.successor && link(instanceHref(lease.successor), instanceText(lease.successor))],
     ['Home node', !check && instance.home_node],
     ['Crash detection', unprobed && `Off. ${sentence(unprobed.reason)}`],
@@ -75,8 +75,9 @@ function metadataCard({ metadata, metadata_overrides: overrides = {} }) {
   })));
 }
 
-/** @param {Instance} instance @param {Preservations | null} preservations @returns {Item[]} */
-function reasons(instance, preservations) {
+/** @param {Instance} instance @param {Preservations | null} preservations @param {OwnNode} own
+ * @returns {Item[]} */
+function reasons(instance, preservations, own) {
   const scopes = preservations?.scopes ?? [];
   // A scope lists only its first instances.
   const listing = scopes.filter(({ preserved }) => preserved.some((key) => keyOf(key) === keyOf(instance)));
@@ -84,8 +85,10 @@ function reasons(instance, preservations) {
   return [
     ...causesOf(instance).map((why) => {
       const status = why.cause === 'reported' ? instance.reported_status : instance.override?.value ?? 'UNKNOWN';
-      const look = LOOKS[why.cause] ?? LOOKS[status];
-      return { ...look, key: why.cause, title: look.word, text: whySentence(instance, why) };
+      const look = LOOKS[why.cause] ?? LOOKS[status.toLowerCase()];
+      const patience = why.cause === instance.lease.state && instance.status === 'UP' &&
+        patienceSentence(instance, own);
+      return { ...look, key: why.cause, title: look.word, text: [whySentence(instance, why), patience] };
     }),
     ...perScope(listing.length > 0 ? listing : possible).map(preservationItem),
   ];
@@ -107,15 +110,18 @@ function absence({ events }, newest) {
   if (!end) return 'This instance is not registered.';
   return ['It left at ', moment(end.at), `: ${(CAUSES[end.cause]?.[2] ?? end.cause).toLowerCase()}`,
     end.by ? ` by ${end.by}.` : end.node_address ? `, as node ${end.node_address} decided.` : '.',
+    departureSentence(events),
     end.address && [' It ran on ', link(hostHref(end.address), end.address), '.']];
 }
 
 /** @param {import('../lib/place.js').Place} place @returns {Promise<Page>} */
-export async function instance({ path: [, service, ...parts], query: { before } }) {
+export async function instance(place) {
+  const { path: [, service, ...parts], query: { before } } = place;
   const key = { service, id: parts.join('/') };
-  /** @type {[Instance | null, EventPage, OwnNode]} */
-  const [found, history, own] = await Promise.all([
+  /** @type {[Instance | null, EventPage, OwnNode, Awaited<ReturnType<typeof loadHistoryCard>>]} */
+  const [found, history, own, historyCard] = await Promise.all([
     loadInstance(key), read('events', { ...key, order: 'newest', limit: 50, before }), read('node'),
+    loadHistoryCard(key, place),
   ]);
   /** @type {[Preservations | null, Overrides | null]} */
   const [preservations, absent] = await Promise.all([
@@ -123,8 +129,8 @@ export async function instance({ path: [, service, ...parts], query: { before } 
   ]);
   const orphans = absent?.overrides.filter((one) => keyOf(one) === keyOf(key)) ?? [];
   const view = () => {
-    const why = found ? reasons(found, preservations) : orphans.map(orphanItem);
-    const line = card('Time line', null, timeline(history.events, { named: false }), eventPager(history, before));
+    const why = found ? reasons(found, preservations, own) : orphans.map(orphanItem);
+    const line = card('Events', null, timeline(history.events, { named: false }), eventPager(history, before));
     return [
       heading({
         above: [link(href(['services']), 'Services'), ' / ', link(serviceHref(service), serviceText(service))],
@@ -133,8 +139,10 @@ export async function instance({ path: [, service, ...parts], query: { before } 
         below: !found && absence(history, !before),
         actions: found && [enableButton(found), weightButton(found), drainButton(found, { class: 'primary' })],
       }),
+      why.length > 0 && card('Why', null, items(why)),
+      historyCard(),
       h(found ? 'div.columns' : 'div', { key: 'body' },
-        h('div.stack', null, why.length > 0 && card('Why', null, items(why)), line),
+        line,
         found && h('div.stack', null,
           registrationCard(found, found.home_node === own.node_address), metadataCard(found))),
     ];

@@ -8,7 +8,7 @@ import { count, number } from '../lib/text.js';
 import { icon } from '../parts/icons.js';
 import { instanceList, loadList, orphanItem } from '../parts/instance_list.js';
 import { card, heading, items, link, note } from '../parts/layout.js';
-import { LOOKS, upOf } from '../parts/states.js';
+import { LOOKS } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
 const SHORTCUTS = 6;
@@ -23,7 +23,7 @@ function shortcuts(q, { services, total }, instances) {
   return total + hosts.length > 0 && h('nav.shortcuts', { 'aria-label': 'Services and hosts' },
     services.map((one) => h(`a.${LOOKS[one.health].tone}`, { key: one.name, href: serviceHref(one.name) },
       icon(LOOKS[one.health].icon), h('b', null, serviceText(one.name)),
-      ` ${number(upOf(one))} of ${number(one.instances)} UP`)),
+      ` ${number(one.states?.up ?? 0)} of ${number(one.instances)} up`)),
     total > services.length && h('a.quiet', { href: href(['services'], { q }) }, `All ${count(total, 'service')}`),
     hosts.map((name) =>
       h('a.quiet', { key: `/${name}`, href: hostHref(name) }, icon('host'), h('b', null, name), ' host')));
@@ -36,8 +36,10 @@ export async function instances(place) {
   /** @type {[Awaited<ReturnType<typeof loadList>>, ServicePage | null, Overrides | null]} */
   const [list, named, absent] = await Promise.all([
     loadList({ q, zone, renews_at: server }, place),
-    q ? read('services', { q, limit: SHORTCUTS }) : null,
-    state === 'drained' && !q && !zone && !server ? read('overrides', { limit: ORPHANS }) : null,
+    q ? read('services', { q, limit: SHORTCUTS, details: true }) : null,
+    ['drained', 'drains'].includes(state) && !q && !zone && !server
+      ? read('overrides', { limit: ORPHANS })
+      : null,
   ]);
   const { suggestion } = list.page;
   const orphans = absent?.overrides ?? [];

@@ -1,6 +1,7 @@
 /** @import {EventPage, Preservations, Watchers} from '../lib/documents.js' */
 import { perScope, preservationItem } from '../actions/release.js';
 import { retireButton } from '../actions/retire.js';
+import { loadHistoryCard } from '../history/card.js';
 import { messageOf, read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { groupText, partsOf, serviceText } from '../lib/names.js';
@@ -42,10 +43,12 @@ function watchersCard(result) {
 /** @param {import('../lib/place.js').Place} place @returns {Promise<import('../parts/layout.js').Page>} */
 export async function service(place) {
   const asked = place.path[1];
-  /** @type {[Awaited<ReturnType<typeof loadList>>, Watchers | string, EventPage, Preservations]} */
-  const [list, watchers, { events }, { scopes }] = await Promise.all([
+  /** @type {[Awaited<ReturnType<typeof loadList>>, Watchers | string, EventPage, Preservations,
+   *   Awaited<ReturnType<typeof loadHistoryCard>>]} */
+  const [list, watchers, { events }, { scopes }, historyCard] = await Promise.all([
     loadList({ service: asked }, place), read('watchers', { service: asked, limit: 50 }).catch(messageOf),
     read('events', { service: asked, order: 'newest', limit: 8 }), read('self-preservation'),
+    loadHistoryCard({ service: asked }, place),
   ]);
   const [name, state] = Object.entries(list.page.services)[0] ?? [asked, null];
   const { suggestion } = list.page;
@@ -55,11 +58,13 @@ export async function service(place) {
       above: [link(href(['services']), 'Services'), groupText(name) && ` / ${groupText(name)}`],
       title: partsOf(name).name,
       beside: state && badge(LOOKS[state.health]),
-      below: state ? [serviceSentence(state), gauge(state)] : ['No instance of this service is registered. ',
+      below: state ? [serviceSentence(state, list.states), gauge(list.states)] : [
+        'No instance of this service is registered. ',
         suggestion && ['Did you mean ', link(serviceHref(suggestion), serviceText(suggestion)), '?']],
       actions: state?.gone_since && retireButton('service', name),
     }),
     preserving.length > 0 && card('Self-preservation', null, items(preserving.map(preservationItem))),
+    (state || events.length > 0) && historyCard(),
     list.counts.instances > 0 && instanceList(list),
     h('div.columns', null,
       card('Latest events', link(href(['events'], { service: name }), 'All events'), timeline(events)),

@@ -11,12 +11,13 @@ import { welcome } from '../parts/welcome.js';
 /** @param {import('../lib/place.js').Place} place @returns {Promise<import('../parts/layout.js').Page>} */
 export async function services({ query: { q, health = '', after } }) {
   /** @type {[ServicePage, Summary]} */
-  const [page, summary] = await Promise.all([read('services', { limit: 100, q, health, after }), read('summary')]);
+  const [page, summary] =
+    await Promise.all([read('services', { limit: 100, details: true, q, health, after }), read('summary')]);
   const choices = Object.entries(summary.health).map(([value, n]) => ({ value, word: LOOKS[value].word, count: n }));
   const all = choices.reduce((sum, choice) => sum + choice.count, 0);
   const below = q
     ? [`${count(page.total, 'name')} with “${q}”. `, link(href(['services']), 'Show all')]
-    : `${count(summary.services, 'service')} with ${count(summary.instances, 'instance')}.`;
+    : `${count(all, 'service')} with ${count(summary.instances, 'instance')}.`;
   const view = () => [
     heading({ title: 'Services', below }),
     all === 0 ? welcome() : h('section.card', { 'aria-label': 'Services' },

@@ -62,17 +62,22 @@ export function comparisonText({ peer, look }) {
   return look === NODE_LOOKS.linked ? 'writes under way' : COMPARISONS[peer.registry];
 }
 
+/** @param {Alert} alert */
+export const alertLink = ({ names, section }) => link(`troubleshooting.html#${section ?? ''}`, names.join(', '));
+
 /** The node decides what alerts, so that this page agrees with the command and with Prometheus.
  * @param {Alert} alert @returns {Item} */
-function alertItem({ names, severity, node, summary, node_absent: absent, detail, since, advice, section }) {
-  const cure = advice?.split('`').map((part, index) => (index % 2 ? h('code', null, part) : part));
+function alertItem(alert) {
+  const { severity, node, summary, node_absent: absent, detail, since, advice } = alert;
+  const cure = advice?.replace(/run `muster retire .*`/, 'retire it')
+    .split('`').map((part, index) => (index % 2 ? h('code', null, part) : part));
   return {
     key: summary + detail,
-    tone: severity === 'critical' || absent ? 'bad' : 'warn',
+    tone: severity === 'critical' ? 'bad' : 'warn',
     icon: absent ? 'unreachable' : 'warning',
     title: summary,
     text: [detail && `${sentence(detail)} `, since && ['Its last message arrived at ', moment(since), '. '], cure, ' ',
-      link(`troubleshooting.html#${section ?? ''}`, names.join(', '))],
+      alertLink(alert)],
     aside: absent && node && retireButton('node', node),
   };
 }

@@ -16,15 +16,46 @@ export const CAUSES = {
   drained: ['paused', 'paused', 'Drained'],
   undrained: ['good', 'starting', 'Drain ended'],
   cancelled: ['quiet', 'removed', 'Deregistered'],
-  expired: ['bad', 'late', 'Lease expired'],
-  unreachable: ['bad', 'unreachable', 'Unreachable'],
+  expired: ['bad', 'late', 'Evicted'],
+  unreachable: ['bad', 'down', 'Went down'],
   reachable_again: ['good', 'up', 'Reachable again'],
   conflict: ['warn', 'warning', 'Id in conflict'],
   preservation_began: ['warn', 'preserved', 'Preservation began'],
   preservation_ended: ['quiet', 'preserved', 'Preservation ended'],
   preservation_expired: ['bad', 'removed', 'Evicted after preservation'],
   preservation_released: ['quiet', 'removed', 'Evicted by a release'],
+  check_failing: ['warn', 'late', 'Check times out'],
+  check_passing: ['good', 'up', 'Check passes again'],
+  node_left: ['quiet', 'gone', 'Node shut down'],
+  node_unreachable: ['warn', 'unreachable', 'Node unreachable'],
+  node_relayed: ['warn', 'changed', 'Node relayed'],
+  node_back: ['good', 'up', 'Node back'],
+  node_joined: ['good', 'added', 'Node joined'],
+  node_started: ['good', 'starting', 'Node started'],
 };
+
+/** Whether the nodes have seen the process of an instance end. @param {RegistryEvent} event */
+export const isCrash = ({ cause, reason }) =>
+  cause === 'unreachable' && / refuses connections from | refused a connection, /.test(reason ?? '');
+
+/** Whether callers get an instance although it shows no sign of life. @param {RegistryEvent} event */
+export const failsOpen = ({ cause, reason, old_status: before, new_status: after }) =>
+  cause === 'check_failing' || (cause === 'changed' && before === 'DOWN' && after === 'UP' && Boolean(reason));
+
+/** Whether another process has taken over an id that was UP. @param {RegistryEvent} event */
+export const isNewProcess = ({ old_status: before, new_status: after, changed }) =>
+  before === 'UP' && (after === 'UP' || after === 'STARTING') && changed?.includes('incarnation');
+
+/** Why the program has ended, if an instance was deregistered because it failed. @param {RegistryEvent} event */
+export const failureRemark = ({ cause, by }) => (cause === 'cancelled' && by?.match(/ \((.*)\)$/s)?.[1]) || '';
+
+/** @param {RegistryEvent} event @returns {[Tone, string, string]} */
+function lookOfEvent(event) {
+  if (isCrash(event)) return ['bad', 'unreachable', 'Crashed'];
+  if (event.cause === 'expired' && event.reason) return ['quiet', 'removed', 'Removed']; // the true cause is unknown
+  const reported = event.cause === 'changed' && event.new_status === 'DOWN' && event.old_status !== 'DOWN';
+  return CAUSES[reported ? 'unreachable' : event.cause] ?? ['quiet', 'info', event.cause];
+}
 
 /** @param {{kind?: string, name?: string}} scope */
 export const scopeText = ({ kind, name }) =>
@@ -38,6 +69,8 @@ function changesOf({ old_status: before, new_status: after, changed = [], old_we
     changed.includes('metadata') && 'New metadata',
     changed.includes('endpoint') && 'New address or port',
     changed.includes('incarnation') && 'New process',
+    changed.includes('check') && 'A check has changed',
+    changed.includes('other') && 'Other fields have changed',
   ].map((text) => text && `${text}. `);
 }
 
@@ -49,23 +82,41 @@ function detailsOf(event, brief) {
   const drain = event.changed?.includes('drain');
   return [
     changesOf(event),
+    event.absent_id && 'While it was not registered. ',
+    cause === 'expired' && !reason &&
+      (event.old_status === 'DOWN' ? 'It was down, and its lease ran out. ' : 'No heartbeats. '),
     reason && (drain ? [quoted(reason), '. '] : `${sentence(reason)} `),
     until && ['Until ', at(until), '. '],
     by ? ['By ', h('b', null, by), node && ` at node ${node}`, '.'] : node && `At node ${node}.`,
   ];
 }
 
+/** @param {RegistryEvent} event */
+export const eventSentence = (event) => [lookOfEvent(event)[2], ' at ', at(event.at), '. ', detailsOf(event, true)];
+
+/** Why the last instance left that has done so, and what had happened to it before.
+ * @param {RegistryEvent[]} events the newest first */
+export function departureSentence(events) {
+  const end = events.find((event) => event.old_status && !event.new_status);
+  if (!end) return null;
+  const before = events.slice(events.indexOf(end)).find(({ id, cause, new_status: status }) =>
+    id === end.id && (status === 'UP' || ['registered', 'reachable_again', 'unreachable'].includes(cause)));
+  if (before?.cause === 'unreachable') {
+    return [` It ${lookOfEvent(before)[2].toLowerCase()} at `, moment(before.at), `: ${before.reason}.`];
+  }
+  if (end.reason) return ` ${sentence(end.reason)}`;
+  return end.cause.endsWith('expired') && ' Its heartbeats had stopped, and its lease ran out.';
+}
+
 /** @typedef {{named?: boolean, brief?: boolean}} Style whether to name the instance, and to leave out the node */
 
 /** @param {RegistryEvent} event @param {Style} style */
 function entry(event, { named = true, brief = false }) {
-  const { service, id } = event;
-  const [tone, shape, words] = event.cause === 'changed' && event.new_status === 'DOWN' && event.old_status !== 'DOWN'
-    ? ['bad', 'down', 'Went down']
-    : CAUSES[event.cause] ?? ['quiet', 'info', event.cause];
+  const { service, id = event.absent_id } = event;
+  const [tone, shape, words] = lookOfEvent(event);
   const subject = service && id
     ? named && link(instanceHref({ service, id }), instanceText({ service, id }))
-    : scopeText(event);
+    : event.cause.startsWith('node_') ? event.name : scopeText(event);
   return h(`li.${tone}`, { key: `${event.number} ${event.at}` },
     at(event.at),
     h('span.mark', null, icon(shape)),
@@ -74,7 +125,9 @@ function entry(event, { named = true, brief = false }) {
 
 /** @param {RegistryEvent[]} events @param {Style} [style] */
 export function timeline(events, style = {}) {
-  return events.length ? h('ol.timeline', null, events.map((one) => entry(one, style))) : note('No events.');
+  // A node numbers events as it learns of them, which may be long after their time.
+  const ordered = [...events].sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
+  return events.length ? h('ol.timeline', null, ordered.map((one) => entry(one, style))) : note('No events.');
 }
 
 /** Says how far back the events reach. @param {EventPage} page @param {string | undefined} before */

@@ -1,5 +1,5 @@
 // The table of instances with its filters and its selection, for a service, a host and a search.
-/** @import {Counts, Instance, InstancePage, Overrides} from '../lib/documents.js' */
+/** @import {Counts, Instance, InstancePage, Overrides, States} from '../lib/documents.js' */
 /** @import {Place, Query} from '../lib/place.js' */
 /** @import {Item} from './layout.js' */
 import { drain, drainButton, endDrains } from '../actions/drain.js';
@@ -12,24 +12,28 @@ import { instanceText, serviceText } from '../lib/names.js';
 import { hostHref, href, instanceHref, serviceHref } from '../lib/place.js';
 import { may, session } from '../lib/session.js';
 import { count, number } from '../lib/text.js';
+import { labelsOf } from './labels.js';
 import { badge, button, cell, chips, link, note, pager, table } from './layout.js';
-import { lookOf, overrideSentence, weightOf, whySentences } from './states.js';
+import { countStates, lookOf, overrideSentence, STATES, weightOf, whySentences } from './states.js';
 
 const ROWS = 50;
 
-/** @type {Record<string, {word: string, query: Query, count: (counts: Counts) => number}>} by `state` in the URL */
-export const FILTERS = {
-  '': { word: 'All', query: {}, count: (all) => all.instances },
-  up: { word: 'Up', query: { status: 'UP' }, count: (all) => all.statuses.UP ?? 0 },
-  down: { word: 'Down', query: { status: 'DOWN' }, count: (all) => all.statuses.DOWN ?? 0 },
-  unreachable: { word: 'Unreachable', query: { unreachable: true }, count: (all) => all.unreachable },
-  late: { word: 'Late', query: { lease: 'late' }, count: (all) => all.late },
-  preserved: { word: 'Preserved', query: { lease: 'preserved' }, count: (all) => all.preserved },
-  drained: { word: 'Drained', query: { drained: true }, count: (all) => all.drained },
-  starting: { word: 'Starting', query: { status: 'STARTING' }, count: (all) => all.statuses.STARTING ?? 0 },
+/** @type {Record<string, Query>} by `state` in the URL. The last two cut across the states, and have no tab. */
+const FILTERS = {
+  '': {},
+  up: { status: 'UP', lease: 'ok' },
+  late: { status: 'UP', lease: 'late' },
+  preserved: { status: 'UP', lease: 'preserved' },
+  down: { status: 'DOWN' },
+  unknown: { status: 'UNKNOWN' },
+  starting: { status: 'STARTING' },
+  drained: { status: 'OUT_OF_SERVICE', drained: true },
+  out_of_service: { status: 'OUT_OF_SERVICE', drained: false },
+  drains: { drained: true },
+  unreachable: { unreachable: true },
 };
 
-/** @typedef {{page: InstancePage, counts: Counts, query: Query, state: string, after?: string}} List */
+/** @typedef {{page: InstancePage, counts: Counts, states: States, query: Query, state: string, after?: string}} List */
 
 /** It outlasts updates and paging. Other filters start a new one, so it never has rows that they hide. */
 const selection = { of: '', all: false, rows: /** @type {Map<string, Instance>} */ (new Map()) };
@@ -42,12 +46,13 @@ function clearSelection() {
 /** @param {Query} scope which instances the page is about @param {Place} place @returns {Promise<List>} */
 export async function loadList(scope, { query: { state = '', after } }) {
   if (!Object.hasOwn(FILTERS, state)) state = '';
-  const query = { ...scope, ...FILTERS[state].query };
+  const query = { ...scope, ...FILTERS[state] };
   const [page, all] = await Promise.all([
     read('instances', { ...query, order: 'health', limit: ROWS, after }),
     state && read('instances', { ...scope, limit: 0 }),
   ]);
-  return { page, counts: (all || page).counts, query, state, after };
+  const { counts } = all || page;
+  return { page, counts, states: await countStates(counts, scope), query, state, after };
 }
 
 /** @param {List} list @param {Instance[]} rows @param {string} label */
@@ -115,7 +120,7 @@ function row(list, instance) {
     h('td.subject', null,
       h('p.lead', null,
         !list.query.service && [h('a.owner', { href: serviceHref(service) }, serviceText(service)), ' / '],
-        link(instanceHref(instance), id)),
+        link(instanceHref(instance), id), ' ', labelsOf(instance, 5)),
       origin && h('p.why', null, 'Copy from ', origin),
       instance.why.length > 0 && h('p.why', null, whySentences(instance))),
     cell('Host', endpointOf(instance)),
@@ -138,11 +143,12 @@ export function orphanItem(override) {
 
 /** @param {List} list */
 export function instanceList(list) {
-  const { page, counts, state, after } = list;
+  const { page, counts, states, state, after } = list;
   const filters = JSON.stringify(list.query);
   if (selection.of !== filters) clearSelection();
   selection.of = filters;
-  const choices = Object.entries(FILTERS).map(([value, one]) => ({ value, word: one.word, count: one.count(counts) }));
+  const choices = [{ value: '', word: 'All', count: counts.instances },
+    ...Object.entries(STATES).map(([value, { word }]) => ({ value, word, count: states[value] }))];
   const operable = page.instances.filter((one) => may('operate', one.service));
   const heads = [
     may('operate') && (operable.length > 0 ? checkbox(list, operable, 'Select all on this page') : h('span')),

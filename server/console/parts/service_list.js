@@ -3,25 +3,29 @@ import { h } from '../lib/dom.js';
 import { groupText, partsOf } from '../lib/names.js';
 import { serviceHref } from '../lib/place.js';
 import { ago, number } from '../lib/text.js';
+import { labels } from './labels.js';
 import { badge, link, table } from './layout.js';
-import { gauge, LOOKS, troubleText, upOf } from './states.js';
+import { gauge, LOOKS, troubleText } from './states.js';
 
-/** @param {Service} service */
-function row(service) {
+/** @param {Service} service @param {boolean} brief */
+function row(service, brief) {
+  const { states = {}, versions = [], tags = [], more_labels: more } = service;
   const { name, namespace } = partsOf(service.name);
   const look = LOOKS[service.health];
-  const trouble = service.gone_since ? ['emptied ', ago(service.gone_since)] : troubleText(service);
+  const trouble = service.gone_since ? ['emptied ', ago(service.gone_since)] : troubleText(states);
   return h(`tr.${look.tone}`, { key: service.name },
     h('td.state', null, badge(look)),
     h('td.subject', null,
-      h('p.lead', null, link(serviceHref(service.name), name)), namespace && h('p.why', null, groupText(service.name))),
-    h('td.share', null, h('b', null, number(upOf(service))), ` of ${number(service.instances)}`),
-    h('td.pictured', null, gauge(service)),
-    h('td.why', null, trouble));
+      h('p.lead', null, link(serviceHref(service.name), name), ' ', labels(versions, tags, brief ? 2 : 8, more)),
+      namespace && h('p.why', null, groupText(service.name))),
+    h('td.share', null, h('b', null, number(states.up)), ` of ${number(service.instances)}`),
+    !brief && h('td.pictured', null, gauge(states)),
+    !brief && h('td.why', null, trouble));
 }
 
-/** @param {Service[]} services */
-export function serviceTable(services) {
+/** @param {Service[]} services with their details */
+export function serviceTable(services, brief = false) {
   const heads = ['State', 'Service', 'Up', ...['Picture', 'Trouble'].map((text) => h('span.unseen', null, text))];
-  return table('services', heads, services.map(row));
+  const rows = services.map((one) => row(one, brief));
+  return brief ? table('services.brief', heads.slice(0, 3), rows) : table('services', heads, rows);
 }

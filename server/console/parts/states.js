@@ -1,39 +1,71 @@
 // How the states of instances and services look, and the sentences that say why, since when, and who decided.
-/** @import {Counts, Instance, Override, ServiceState, Why} from '../lib/documents.js' */
+/** @import {Counts, Instance, Override, ServiceState, States, Why} from '../lib/documents.js' */
 /** @import {Look} from './layout.js' */
+import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { count, duration, moment, number, stopped } from '../lib/text.js';
+import { count, duration, moment, now, number, stopped } from '../lib/text.js';
 
-/** @type {Record<string, Look>} by status, cause, or health of a service */
-export const LOOKS = {
-  UP: { tone: 'good', icon: 'up', word: 'Up' },
-  DOWN: { tone: 'bad', icon: 'down', word: 'Down' },
-  UNKNOWN: { tone: 'warn', icon: 'warning', word: 'Unknown' },
-  STARTING: { tone: 'paused', icon: 'starting', word: 'Starting' },
-  check_pending: { tone: 'paused', icon: 'starting', word: 'Starting' },
-  OUT_OF_SERVICE: { tone: 'paused', icon: 'paused', word: 'Out of service' },
-  drained: { tone: 'paused', icon: 'paused', word: 'Drained' },
-  unreachable: { tone: 'bad', icon: 'unreachable', word: 'Unreachable' },
+/** @type {Record<string, Look>} Each instance is in one of these. client/cli/show/states.hpp has the same. */
+export const STATES = {
+  up: { tone: 'good', icon: 'up', word: 'Up' },
   late: { tone: 'warn', icon: 'late', word: 'Late' },
-  check_fails: { tone: 'bad', icon: 'late', word: 'Check fails' },
-  suspected: { tone: 'warn', icon: 'warning', word: 'Suspected' },
   preserved: { tone: 'warn', icon: 'preserved', word: 'Preserved' },
-  down: { tone: 'bad', icon: 'down', word: 'None up' },
+  down: { tone: 'bad', icon: 'down', word: 'Down' },
+  unknown: { tone: 'warn', icon: 'warning', word: 'Unknown' },
+  starting: { tone: 'paused', icon: 'starting', word: 'Starting' },
+  drained: { tone: 'paused', icon: 'paused', word: 'Drained' },
+  out_of_service: { tone: 'paused', icon: 'paused', word: 'Out of service' },
+};
+
+/** @type {Record<string, Look>} by state, cause, or health of a service */
+export const LOOKS = {
+  ...STATES,
+  check_pending: STATES.starting,
+  unreachable: STATES.down,
+  suspected: { tone: 'warn', icon: 'warning', word: 'May be dead' },
   gone: { tone: 'bad', icon: 'gone', word: 'Gone' },
   ended: { tone: 'bad', icon: 'removed', word: 'Ended' },
   degraded: { tone: 'warn', icon: 'warning', word: 'Degraded' },
   reduced: { tone: 'paused', icon: 'paused', word: 'Reduced' },
-  ok: { tone: 'good', icon: 'up', word: 'Healthy' },
+  ok: { tone: 'good', icon: 'up', word: 'OK' },
 };
 
 /** @param {Instance} instance */
-export function lookOf(instance) {
-  const { status, lease } = instance;
-  if (status === 'OUT_OF_SERVICE' && instance.override?.value === status) return LOOKS.drained;
-  if (instance.unreachable) return LOOKS.unreachable;
-  if (status === 'UP' && instance.why.some(({ cause }) => cause === 'suspected')) return LOOKS.suspected;
-  if (instance.check && status === 'UP' && lease.state !== 'ok') return LOOKS.check_fails;
-  return (status === 'UP' && lease.state !== 'ok' ? LOOKS[lease.state] : LOOKS[status]) ?? LOOKS.UNKNOWN;
+export function stateOf({ status, lease, override }) {
+  if (status === 'OUT_OF_SERVICE' && override?.value === status) return 'drained';
+  return status === 'UP' && lease.state !== 'ok' ? lease.state : status.toLowerCase();
+}
+
+/** @param {Instance} instance */
+export const lookOf = (instance) => STATES[stateOf(instance)] ?? STATES.unknown;
+
+/** The counts of the API overlap: a crashed instance is DOWN, unreachable and late. Where they leave the states open,
+ * this asks the node. @param {Counts} counts @param {import('../lib/place.js').Query} scope what they are about
+ * @returns {Promise<States>} */
+export async function countStates(counts, scope) {
+  const { UP = 0, DOWN = 0, UNKNOWN = 0, STARTING = 0, OUT_OF_SERVICE = 0 } = counts.statuses;
+  /** @param {string} status @param {number} marked @returns {Promise<Counts>} */
+  const countsOf = async (status, marked) => (marked > 0 && counts.statuses[status] < counts.instances
+    ? (await read('instances', { ...scope, status, limit: 0 })).counts
+    : counts);
+  const [ofUp, ofOut] =
+    await Promise.all([countsOf('UP', counts.late + counts.preserved), countsOf('OUT_OF_SERVICE', counts.drained)]);
+  const late = Math.min(ofUp.late, UP);
+  const preserved = Math.min(ofUp.preserved, UP - late);
+  const drained = Math.min(ofOut.drained, OUT_OF_SERVICE);
+  return { up: UP - late - preserved, late, preserved, down: DOWN, unknown: UNKNOWN, starting: STARTING, drained,
+    out_of_service: OUT_OF_SERVICE - drained };
+}
+
+/** How long callers get an instance whose check times out while its service fails open.
+ * @param {Instance} instance with its evidence @param {import('../lib/documents.js').OwnNode} own */
+export function patienceSentence({ check, lease, why }, own) {
+  if (lease.evidence !== 'service_short') return lease.evidence === 'port_open' && ' Its port is open.';
+  const limit = Number(own.config?.['self_preservation.preserve_max_infrastructure_s']?.value);
+  const end = Date.parse(why.find(({ cause }) => cause === 'late')?.since ?? '') + limit * 1000;
+  return check && end > now()
+    ? [' Too few other instances work, so that lasts until ', moment(new Date(end).toISOString()), '.']
+    : ' Too few other instances work.';
 }
 
 /** Whether a Nacos client has registered it with `enabled=false`, and nobody has put it online.
@@ -61,6 +93,7 @@ export function whySentence(instance, { cause, since, by }) {
   const from = since && [' since ', moment(since)];
   const node = by ? `node ${by}` : 'its home node';
   const interval = duration(instance.lease.interval_s * 1000);
+  const called = instance.status === 'UP' && ' Callers still get it.';
   if (instance.override && (cause === 'drained' || cause === 'overridden')) {
     return overrideSentence(instance.override, since);
   }
@@ -69,7 +102,7 @@ export function whySentence(instance, { cause, since, by }) {
       if (isDisabled(instance)) return ['It is registered through Nacos as disabled', from, '.'];
       return [`The instance itself reports ${instance.reported_status}`, from, '.'];
     case 'unreachable':
-      return ['Unreachable', from, by ? `, found by ${node}: ` : ': ',
+      return [by && !instance.check ? 'It crashed' : 'It went down', since && [' at ', moment(since)], ': ',
         stopped(instance.unreachable?.reason ?? 'no reason given')];
     case 'check_pending':
       return ['Its check has had no result yet.'];
@@ -77,11 +110,11 @@ export function whySentence(instance, { cause, since, by }) {
       return ['It may be dead: a newer instance has its address and port, and the same check. ',
         'If it is dead, deregister it. If it still runs, register it again.'];
     case 'late':
-      if (instance.check) return ['Its check fails: it has had no response', from, '.'];
-      return ['Its heartbeat is overdue', from, ` at ${node}, which expects one every ${interval}.`];
+      if (instance.check) return ['Its check has timed out', from, '.', called];
+      return ['Its heartbeat is overdue', from, ` at ${node}, which expects one every ${interval}.`, called];
     case 'preserved':
       return ['Preserved', from, '. Its lease ran out, but it stays listed, since the network may be at fault. ',
-        `It last renewed at ${node}.`];
+        `It last renewed at ${node}.`, called];
     default:
       return [cause, from, '.'];
   }
@@ -97,38 +130,32 @@ export const whySentences = (instance) =>
 /** @param {Counts} counts */
 export const upOf = (counts) => counts.statuses.UP ?? 0;
 
-/** "2 unreachable, 1 drained", or "" if all is well. @param {Counts} counts */
-export function troubleText({ statuses, unreachable, late, preserved, drained }) {
-  const { DOWN = 0, UNKNOWN = 0, STARTING = 0, OUT_OF_SERVICE = 0 } = statuses;
-  // The counts overlap: an unreachable instance is also DOWN and late, and a drained one may report DOWN.
-  const parts = {
-    unreachable, down: DOWN - unreachable, unknown: UNKNOWN, late: late - unreachable, preserved, drained,
-    'out of service': OUT_OF_SERVICE - drained, starting: STARTING,
-  };
-  return Object.entries(parts).filter(([, n]) => n > 0).map(([word, n]) => `${number(n)} ${word}`).join(', ');
+/** "2 down, 1 drained", or "" if all is well. @param {States} states */
+export const troubleText = (states) => Object.keys(STATES).filter((state) => state !== 'up' && states[state] > 0)
+  .map((state) => `${number(states[state])} ${STATES[state].word.toLowerCase()}`).join(', ');
+
+/** @param {States} states */
+const sizeOf = (states) => Object.values(states).reduce((sum, n) => sum + n, 0);
+
+/** @param {States} states */
+export function shareText(states) {
+  const trouble = troubleText(states);
+  return `${number(states.up)} of ${count(sizeOf(states), 'instance')} up${trouble && `; ${trouble}`}.`;
 }
 
-/** @param {Counts} counts */
-export function shareText(counts) {
-  const trouble = troubleText(counts);
-  return `${number(upOf(counts))} of ${count(counts.instances, 'instance')} UP${trouble && `; ${trouble}`}.`;
-}
-
-/** @param {ServiceState} service */
-export function serviceSentence(service) {
+/** @param {ServiceState} service @param {States} states */
+export function serviceSentence(service, states) {
   const end = service.health === 'ended' ? 'was deregistered' : 'left';
-  return service.gone_since ? [`Its last instance ${end} at `, moment(service.gone_since), '.'] : shareText(service);
+  return service.gone_since ? [`Its last instance ${end} at `, moment(service.gone_since), '.'] : shareText(states);
 }
 
 const PIPS_MAX = 20;
 
-/** One pip for each instance, or a bar if there are many. A text beside it must say the same. @param {Counts} counts */
-export function gauge(counts) {
-  const { UP = 0, STARTING = 0, OUT_OF_SERVICE = 0 } = counts.statuses;
-  const doubtful = Math.max(0, Math.min(UP, counts.late + counts.preserved - counts.unreachable));
-  const paused = STARTING + OUT_OF_SERVICE;
-  const parts = { good: UP - doubtful, warn: doubtful, paused, bad: counts.instances - UP - paused };
-  return h(counts.instances > PIPS_MAX ? 'span.gauge' : 'span.gauge.pips', { 'aria-hidden': 'true' },
+/** One pip for each instance, or a bar if there are many. A text beside it must say the same. @param {States} states */
+export function gauge(states) {
+  const parts = { good: 0, warn: 0, paused: 0, bad: 0, quiet: 0 };
+  for (const [state, { tone }] of Object.entries(STATES)) parts[tone] += states[state];
+  return h(sizeOf(states) > PIPS_MAX ? 'span.gauge' : 'span.gauge.pips', { 'aria-hidden': 'true' },
     Object.entries(parts).map(([tone, n]) => n > 0 && h(`i.${tone}`, { style: `--count: ${n}` })));
 }
 

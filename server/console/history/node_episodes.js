@@ -1,0 +1,49 @@
+// Episodes in which nodes were away.
+/** @import {Gap} from '../lib/documents.js' */
+/** @import {Episode} from './bursts.js' */
+/** @import {TimedEvent} from './load.js' */
+import { duration } from '../lib/text.js';
+import { burstsOf, byTime, fewNames, lastOf, PAUSE_MS } from './bursts.js';
+
+/** @typedef {{from: number, until: number, node: string, orderly: boolean, own?: boolean, over?: boolean}} Absence */
+
+/** @param {TimedEvent[]} events @param {Gap[]} gaps */
+function absencesIn(events, gaps) {
+  /** @type {Absence[]} */
+  const absences = [];
+  const open = new Map();
+  for (const { from: at, cause, name: node = '', away_since: since } of events) {
+    const from = since ? Date.parse(since) : at;
+    if (cause === 'node_started' && since) {
+      const orderly = gaps.some((gap) => gap.from === since && gap.reason === 'stopped');
+      absences.push({ from, until: at, node, orderly, own: true, over: true });
+    } else if ((cause === 'node_left' || cause === 'node_unreachable') && !open.has(node)) {
+      absences.push({ from, until: from, node, orderly: cause === 'node_left' });
+      open.set(node, lastOf(absences));
+    } else if ((cause === 'node_back' || cause === 'node_joined') && open.has(node)) {
+      Object.assign(open.get(node), { until: at, over: true });
+      open.delete(node);
+    }
+  }
+  return absences.sort(byTime);
+}
+
+/** @param {Absence} absence @returns {Episode} */
+function episodeOf({ from, until, node, orderly, own, over }) {
+  const loss = own ? 'it ended without a shutdown; ' : 'it died, hung or was cut off; ';
+  const text = (orderly ? '' : loss) + (over ? `back after ${duration(until - from)}` : 'no return is recorded');
+  return { from, until, kind: orderly ? 'node shut down' : 'node lost', subject: node, text, path: ['nodes'] };
+}
+
+/** @param {TimedEvent[]} events @param {Gap[]} gaps @returns {Episode[]} */
+export function nodeEpisodes(events, gaps) {
+  const absences = absencesIn(events, gaps);
+  const isRestart = (/** @type {Absence} */ one) => one.orderly && one.over;
+  const restarts = burstsOf(absences.filter(isRestart), PAUSE_MS, () => '').flatMap((burst) => {
+    const nodes = [...new Set(burst.map(({ node }) => node))];
+    if (nodes.length < 2 || burst.some((one, index) => one.from < burst[index - 1]?.until)) return burst.map(episodeOf);
+    return { from: burst[0].from, until: lastOf(burst).until, kind: 'rolling restart', subject: `${nodes.length} nodes`,
+      text: `${fewNames(nodes)} shut down and came back, one after the other`, path: ['nodes'] };
+  });
+  return [...absences.filter((one) => !isRestart(one)).map(episodeOf), ...restarts];
+}

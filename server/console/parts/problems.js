@@ -1,0 +1,188 @@
+// One item for each problem. An alert, a note, a preservation and a failing instance often tell of the same one.
+/** @import {Alert, Instance, InstancePage, Note, OverdueHost, OwnNode} from '../lib/documents.js' */
+/** @import {Preservation, RegistryEvent, Service, Summary} from '../lib/documents.js' */
+/** @import {Item} from './layout.js' */
+import { drain } from '../actions/drain.js';
+import { perScope, preservationItem } from '../actions/release.js';
+import { retireButton } from '../actions/retire.js';
+import { keyOf, matching } from '../actions/targets.js';
+import { instancePath, orNull, read } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { instanceText, serviceText } from '../lib/names.js';
+import { hostHref, instanceHref, serviceHref } from '../lib/place.js';
+import { may } from '../lib/session.js';
+import { count, moment, now, sentence } from '../lib/text.js';
+import { alertLink, clusterProblems } from './cluster.js';
+import { departureSentence } from './events.js';
+import { button, link } from './layout.js';
+import { countStates, LOOKS, lookOf, patienceSentence, serviceSentence, upOf, whySentences } from './states.js';
+
+const ROWS = 6; // of each kind; a link leads to the rest
+const HOSTS = 3;
+
+/** @typedef {Item & {service?: string, host?: string | null, none?: boolean, preserves?: boolean}} Problem
+ *   `none`: the service has no working instance. */
+
+/** The services without a working instance, the latest loss first. @param {Summary} summary */
+export async function worstServices(summary) {
+  const age = (/** @type {Service} */ { gone_since: since }) => (since ? now() - Date.parse(since) : 0);
+  /** @type {Service[]} */
+  const ended = summary.health.ended > 0 ? (await read('services', { health: 'ended', limit: 1000 })).services : [];
+  return [...summary.troubled.filter(({ health }) => health !== 'degraded'), ...ended]
+    .sort((a, b) => age(a) - age(b)).slice(0, ROWS);
+}
+
+/** @param {Service} service @returns {Promise<Problem>} */
+async function serviceItem(service) {
+  const { name, health, instances } = service;
+  const query = { service: name };
+  const head = { ...LOOKS[health], key: name, service: name, none: true };
+  const named = link(serviceHref(name), serviceText(name));
+  const summary = serviceSentence(service, await countStates(service, query));
+  if (instances === 0) {
+    /** @type {{events: RegistryEvent[]}} */
+    const { events } = await read('events', { ...query, order: 'newest', limit: 20 });
+    const last = events.find((event) => event.old_status && !event.new_status);
+    return { ...head, title: [named, ' has no instances left'], aside: retireButton('service', name),
+      text: [summary, last?.cause === 'cancelled' && last.by && ` By ${last.by}.`, departureSentence(events)] };
+  }
+  /** @type {InstancePage} */
+  const { instances: [example] } = await read('instances', { ...query, order: 'health', limit: 1 });
+  return {
+    ...head,
+    host: example?.address,
+    title: [named, upOf(service) > 0 ? ' has no instance that renews' : ' has no instance UP'],
+    text: [(instances > 1 || !example) && [summary, ' '],
+      example && [instances > 1 && 'For example ', link(instanceHref(example), example.id), ': ',
+        whySentences(example)]],
+  };
+}
+
+/** @param {Instance} instance @returns {Item} */
+export function instanceItem(instance) {
+  const look = lookOf(instance);
+  const name = link(instanceHref(instance), instanceText(instance));
+  const title = [name, ` is ${look.word.toLowerCase()}`];
+  return { ...look, key: keyOf(instance), title, text: whySentences(instance) };
+}
+
+/** @param {Instance[]} instances @param {(one: Instance) => unknown} by @returns {Instance[][]} the largest first */
+function grouped(instances, by) {
+  const groups = new Map();
+  for (const one of instances) groups.set(by(one), [...(groups.get(by(one)) ?? []), one]);
+  return [...groups.values()].sort((a, b) => b.length - a.length);
+}
+
+/** Groups by service. If that makes too many items, the instances of several services on one host share one.
+ * @param {Instance[]} instances */
+function groupsOf(instances) {
+  const byService = (/** @type {Instance[]} */ some) => grouped(some, ({ service }) => service);
+  if (byService(instances).length <= ROWS) return byService(instances);
+  const hosts = grouped(instances, (one) => one.address ?? one).filter((group) => byService(group).length > 1);
+  return [...hosts, ...byService(instances.filter((one) => !hosts.some((group) => group.includes(one))))];
+}
+
+/** @param {Instance[]} group @param {boolean} cutShort whether there may be more @param {OwnNode} own
+ * @returns {Promise<Problem>} */
+async function groupItem(group, cutShort, own) {
+  const [first] = group;
+  const { service, address: host } = first;
+  const whole = first.check && first.status === 'UP' && await read(instancePath(first)).catch(orNull(404, 410));
+  const why = [whySentences(first), whole && patienceSentence({ ...first, ...whole }, own)];
+  /** @type {Problem} It is only a warning while other instances take the calls. */
+  const single = { ...instanceItem(first), tone: 'warn', service, host, text: why };
+  if (group.length === 1) return single;
+  const size = ` has ${cutShort ? 'at least ' : ''}${count(group.length, 'failing instance')}`;
+  const text = ['For example ', link(instanceHref(first), instanceText(first)), ': ', why];
+  return group.every((one) => one.service === service)
+    ? { ...single, key: service, title: [link(serviceHref(service), serviceText(service)), size], text }
+    : { key: `${host}`, tone: 'warn', icon: 'host', host,
+      title: ['Host ', link(hostHref(`${host}`), host), size], text };
+}
+
+/** @param {OverdueHost} host @returns {Problem} */
+function overdueItem({ address, host_name: name, instances, up }) {
+  return {
+    key: address,
+    host: address,
+    tone: 'bad',
+    icon: 'host',
+    title: ['Host ', link(hostHref(address), address), name && ` (${name})`, ' may be dead'],
+    text: [`It has ${count(instances, 'instance')}, and none shows a sign of life.`,
+      up > 0 && ' A drain stops the calls at once.'],
+    aside: up > 0 && may('operate') && button('Drain host…', () => drain(matching({ host: address })),
+      { class: 'small', 'aria-label': `Drain host ${address}` }),
+  };
+}
+
+/** @param {Note} note @returns {Item} */
+function noteItem({ host, service, summary, at, detail, advice }) {
+  return {
+    key: `${host ?? service} ${summary}`,
+    tone: 'warn',
+    icon: host ? 'host' : 'warning',
+    title: [link(host ? hostHref(host) : serviceHref(service ?? ''), summary), ' at ', moment(at)],
+    text: `${host ? sentence(detail) : `${detail}.`} ${advice}`,
+  };
+}
+
+/** Adds an item, or only a further line to the problem that it belongs to.
+ * @param {Problem[]} problems @param {Problem} item @param {(problem: Problem) => unknown} belongs */
+function merge(problems, item, belongs) {
+  const problem = problems.find(belongs);
+  if (!problem) return void problems.push(item);
+  problem.text = [problem.text, h('span.example', null, item.title, '. ', item.text)];
+  problem.aside ||= item.aside;
+  problem.preserves ||= item.preserves;
+}
+
+/** Links the alert from the problems that it is about. Returns whether it still needs an item of its own.
+ * @param {Problem[]} problems @param {Alert} alert */
+function attach(problems, alert) {
+  const [name] = alert.names;
+  const services = ['MusterChecksTimeOut', 'MusterServiceMostlySilent'].includes(name)
+    ? alert.summary.replace(/^.*? (?:in|of) /, '').split(', ')
+    : [];
+  const about = problems.filter(({ none, preserves, service }) => (none && name === 'MusterServiceDown') ||
+    (preserves && name === 'MusterInstancesPreserved') || (service && services.includes(serviceText(service))));
+  for (const problem of about) {
+    problem.text = [problem.text, ' ', alertLink(alert)];
+    if (alert.severity === 'critical') problem.tone = 'bad';
+  }
+  return about.length < Math.max(1, services.length);
+}
+
+/** @param {{summary: Summary, worst: Service[], failing: InstancePage, scopes: Preservation[],
+ *   cluster: Parameters<typeof clusterProblems>[0]}} facts
+ * @returns {Promise<{problems: Item[], cutShort: boolean}>} the worst first, and whether more instances fail */
+export async function loadProblems({ summary, worst, failing, scopes, cluster }) {
+  const overdue = summary.overdue_hosts.slice(0, HOSTS);
+  const preserving = perScope(scopes).slice(0, ROWS);
+  const groups = groupsOf(failing.instances.filter((one) => !worst.some(({ name }) => name === one.service) &&
+    !overdue.some(({ address, instances }) => address === one.address && instances > 1) &&
+    !(one.lease.state === 'preserved' && preserving.length > 0)));
+  const problems = await Promise.all([
+    ...worst.map(serviceItem),
+    ...groups.slice(0, ROWS).map((group) => groupItem(group, failing.next !== null, cluster.own)),
+  ]);
+  for (const host of overdue) {
+    // One silent instance says nothing about its host that its own item lacks.
+    const explained = host.instances === 1 && failing.instances.some(({ address }) => address === host.address);
+    if (!explained) problems.push(overdueItem(host));
+  }
+  for (const scope of preserving) {
+    merge(problems, { ...preservationItem(scope), preserves: true }, ({ service }) =>
+      scope.preserved.length > 0 && scope.preserved.every((key) => key.service === service));
+  }
+  const alerts = cluster.alerts.filter((alert) => attach(problems, alert));
+  problems.push(...clusterProblems({ ...cluster, alerts }));
+  for (const note of cluster.notes) {
+    const lost = note.detail.replace(/^.*?: /, '').split(', ');
+    merge(problems, noteItem(note), ({ service, host, icon }) => (note.host
+      ? (icon === 'host' && host === note.host) ||
+        (service && lost.every((name) => name.startsWith(`${serviceText(service)} `)))
+      : service === note.service));
+  }
+  problems.sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
+  return { problems, cutShort: failing.next !== null || groups.length > ROWS };
+}
