@@ -30,6 +30,10 @@ add_executable(muster_cli
   help/completion.cpp
   help/help.cpp
   help/manual_page.cpp
+  history/episodes.cpp
+  history/history.cpp
+  history/node_episodes.cpp
+  history/outages.cpp
   hosts.cpp
   main.cpp
   output.cpp
@@ -42,6 +46,7 @@ add_executable(muster_cli
   show/lists.cpp
   show/nodes.cpp
   show/run_with_input.cpp
+  show/states.cpp
   show/status.cpp
   show/troubles.cpp
   show/unusable_nodes.cpp

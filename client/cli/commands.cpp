@@ -15,6 +15,7 @@ const std::vector<Command>& commands() {
                                         services_command(),
                                         instances_command(),
                                         why_command(),
+                                        history_command(),
                                         events_command(),
                                         watchers_command(),
                                         watch_command(),

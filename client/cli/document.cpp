@@ -53,6 +53,10 @@ std::string Document::syntax_error(std::string_view text) {
   } catch (const Json::exception& error) {
     constexpr std::size_t shown_bytes_max = 300;  // the message quotes the input
     const std::string message = error.what();
+    if (const std::size_t detail = message.find(": syntax error");
+        detail != std::string::npos && message.find("invalid literal") != std::string::npos &&
+        (message.find("/'") != std::string::npos || message.find("#'") != std::string::npos))
+      return message.substr(0, detail).substr(message.find(' ') + 1) + ": JSON has no comments";
     const bool closes = message.find("unexpected ']'; expected '['") != std::string::npos ||
                         message.find("unexpected '}'; expected string") != std::string::npos;
     return message.substr(message.find(' ') + 1, shown_bytes_max) + (closes ? "; remove the comma before it" : "");

@@ -1,5 +1,7 @@
 #include "client/cli/sentences.hpp"
 
+#include <algorithm>
+
 #include "client/cli/selection.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/times.hpp"
@@ -21,15 +23,14 @@ std::string reason_text(const Document& instance, const Document& why) {
   if (cause.is("reported")) return joined({"it reported", instance["reported_status"].text(), since}, " ");
   if (cause.is("check_pending")) return "its check has had no result yet";
   if (cause.is("suspected")) return "it may be dead: a newer instance has its address and port, and the same check";
-  if (cause.is("late") && instance["check"])
-    return joined({"its check fails: it stopped getting responses", since}, " ");
+  if (cause.is("late") && instance["check"]) return joined({"late: its check began to time out", since}, " ");
   if (cause.is("unreachable")) {
-    return joined({instance["check"] ? "marked DOWN" : "found unreachable", since}, " ") + ": " +
+    return joined({has_crashed(instance) ? "it crashed" : "it went down", since}, " ") + ": " +
            instance["unreachable"]["reason"].text();
   }
-  if (cause.is("late")) return joined({"its heartbeat became overdue at", node, since}, " ");
+  if (cause.is("late")) return joined({"late: its heartbeat became overdue at", node, since}, " ");
   if (cause.is("preserved")) {
-    return joined({"its lease ran out", since}, " ") + ", but the registry preserves it; it last renewed at " + node;
+    return joined({"its lease ran out", since}, " ") + ", but it is preserved, since the network may be at fault";
   }
   return joined({in_words(cause), since}, " ");
 }
@@ -66,10 +67,86 @@ std::string override_text(const Document& status_override, const Document& since
   return joined({joined({head, status_override["reason"].text()}, ": "), end.empty() ? "" : "ends " + end}, "; ");
 }
 
-std::vector<std::string> reasons_of(const Document& instance) {
+bool has_crashed(const Document& instance) {
+  // An instance that is only presumed dead has no node that has found it so.
+  return !instance["check"] && std::ranges::any_of(instance["why"].items(), [](const Document& why) {
+    return why["cause"].is("unreachable") && why["by"];
+  });
+}
+
+std::string reason_of(const Document& instance) {
   std::vector<std::string> reasons;
-  for (const Document& why : instance["why"].items()) reasons.push_back(reason_text(instance, why));
-  return reasons;
+  for (const Document& why : instance["why"].items()) {
+    // The nodes call the lease of a crashed instance late before any heartbeat is due.
+    if (!instance["unreachable"] || !why["cause"].is("late")) reasons.push_back(reason_text(instance, why));
+  }
+  const bool in_doubt = instance["status"].is("UP") && !instance["lease"]["state"].is("ok");
+  return joined({joined(reasons, "; "), in_doubt ? "callers still get it" : ""}, "; ");
+}
+
+Document last_departure(const std::vector<Document>& events) {
+  const auto last = std::find_if(events.rbegin(), events.rend(),
+                                 [](const Document& event) { return event["old_status"] && !event["new_status"]; });
+  return last == events.rend() ? Document() : *last;
+}
+
+std::string departure_text(const std::vector<Document>& events) {
+  const Document left = last_departure(events);
+  if (!left) return "";
+  Document failure;
+  for (const Document& event : events) {
+    if (!event["id"].is(left["id"].text())) continue;
+    if (is_one_of(event["cause"].text(), {"registered", "reachable_again"}) || event["new_status"].is("UP"))
+      failure = {};
+    if (event["cause"].is("unreachable")) failure = event;
+  }
+  const std::string end = joined({"was", event_words(left), time_since(left["at"]), by_text(left["by"].text())}, " ");
+  if (failure)
+    return joined({event_words(failure), time_since(failure["at"])}, " ") + ", and " + end + ": " +
+           failure["reason"].text();
+  if (left["reason"]) return end + ": " + left["reason"].text();
+  return end + (left["cause"].text().ends_with("expired") && left["old_status"].is("UP")
+                    ? ": its heartbeats had stopped"
+                    : "");
+}
+
+bool is_crash(const Document& event) {
+  const std::string reason = event["reason"].text();
+  return event["cause"].is("unreachable") && (reason.find(" refuses connections from ") != std::string::npos ||
+                                              reason.find(" refused a connection, ") != std::string::npos);
+}
+
+std::string event_words(const Document& event) {
+  const Document cause = event["cause"];
+  if (is_crash(event)) return "crashed";
+  if (cause.is("unreachable") ||
+      (cause.is("changed") && event["new_status"].is("DOWN") && !event["old_status"].is("DOWN")))
+    return "went down";
+  if (cause.is("cancelled")) return "deregistered";
+  if (cause.is("check_failing")) return "check times out";
+  if (cause.is("check_passing")) return "check passes again";
+  if (cause.is("undrained")) return "drain ended";
+  if (cause.is("conflict")) return "id in conflict";
+  if (cause.is("expired")) return event["reason"] ? "removed" : "evicted";  // with a reason, the true cause is unknown
+  if (cause.is("preservation_expired")) return "evicted after preservation";
+  if (cause.is("preservation_released")) return "evicted by a release";
+  return in_words(cause);
+}
+
+std::string gaps_text(const Document& page) {
+  if (page["partial"]) return "the node cannot read its stored events at the moment, so older ones are missing";
+  constexpr std::size_t shown_max = 3;
+  const auto gaps = page["gaps"].items();
+  std::vector<std::string> times;
+  for (std::size_t at = gaps.size() - std::min(gaps.size(), shown_max); at < gaps.size(); ++at) {
+    const auto from = moment_of(gaps[at]["from"]);
+    const auto until = moment_of(gaps[at]["until"]);
+    if (from && until)
+      times.push_back("from " + clock_text(*from) + " to " +
+                      clock_text(std::chrono::ceil<std::chrono::seconds>(*until)));
+  }
+  if (gaps.size() > shown_max) times.emplace_back("and at earlier times");
+  return times.empty() ? "" : "this node recorded nothing " + joined(times) + "; another node may know more";
 }
 
 std::string details_of(const Document& event) {
@@ -82,13 +159,18 @@ std::string details_of(const Document& event) {
   for (const Document& changed : event["changed"].items()) {
     if (changed.is("weight")) {
       parts.push_back("weight " + event["old_weight"].text("100") + " -> " + event["new_weight"].text("100"));
+    } else if (changed.is("check") || changed.is("other")) {
+      parts.emplace_back(changed.is("check") ? "a check has changed" : "other fields have changed");
     } else if (!changed.is("status") && !changed.is("drain")) {
-      parts.push_back("new " + changed.text());
+      parts.push_back(changed.is("incarnation") ? "new process" : "new " + changed.text());
     }
   }
+  if (event["absent_id"]) parts.emplace_back("while it was not registered");
   parts.push_back(event["reason"].text());
   if (event["until"]) parts.push_back("until " + event["until"].text());
-  return joined(parts, "; ");
+  std::string details = joined(parts, "; ");
+  if (!details.empty() || !event["cause"].is("changed")) return details;
+  return event["changed"].items().empty() ? "the same status, address and metadata" : "its override has changed";
 }
 
 std::string by_text(const std::string& author) {

@@ -16,8 +16,20 @@ std::string endpoint_of(const Document& instance);
 std::string api_of(const Document& instance);
 /// `drained by alice: kernel update; ends in 30m`.
 std::string override_text(const Document& status_override, const Document& since = {});
-/// Each reason why a row of /v1/instances is not plainly UP, with since when and who decided.
-std::vector<std::string> reasons_of(const Document& instance);
+/// Whether the nodes have seen the process of this row of /v1/instances end.
+bool has_crashed(const Document& instance);
+/// Why a row of /v1/instances is not plainly UP, with since when and who decided.
+std::string reason_of(const Document& instance);
+/// The last of these events in which an instance left, or null. The oldest event must come first.
+Document last_departure(const std::vector<Document>& events);
+/// Why and when that instance left, and what had happened to it before.
+std::string departure_text(const std::vector<Document>& events);
+/// Whether the event says that the nodes have seen the process of an instance end.
+bool is_crash(const Document& event);
+/// What has happened, in the words of the console: `crashed`, `deregistered`.
+std::string event_words(const Document& event);
+/// The last times in which the node of this page of /v1/events has recorded nothing. Empty if there are none.
+std::string gaps_text(const Document& page);
 /// What an event tells beyond its cause and its instance.
 std::string details_of(const Document& event);
 

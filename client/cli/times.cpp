@@ -1,5 +1,8 @@
 #include "client/cli/times.hpp"
 
+#include <array>
+#include <ctime>
+
 #include "client/cli/duration.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "proto/v1/read_time.hpp"
@@ -18,6 +21,17 @@ std::optional<Moment> moment_of(const Document& time) {
 
 std::string time_text(Moment moment) {
   return v1::rfc3339(moment.time_since_epoch().count());
+}
+
+std::string clock_text(Moment moment) {
+  const auto local = [](Moment when, const char* format) {
+    const std::time_t seconds = std::chrono::floor<std::chrono::seconds>(when).time_since_epoch().count();
+    std::tm parts{};
+    localtime_r(&seconds, &parts);
+    std::array<char, 32> text{};
+    return std::string(text.data(), std::strftime(text.data(), text.size(), format, &parts));
+  };
+  return local(moment, local(moment, "%F") == local(current_moment(), "%F") ? "%T" : "%b %d %T");
 }
 
 std::string time_since(const Document& time) {

@@ -14,6 +14,8 @@ Moment current_moment();
 /// Reads a time of the API.
 std::optional<Moment> moment_of(const Document& time);
 std::string time_text(Moment moment);
+/// `15:32:07` in the local time zone, with the date unless it is today.
+std::string clock_text(Moment moment);
 /// `3m ago` and `in 3m`, by this machine's clock. Empty if the value is no time.
 std::string time_since(const Document& time);
 std::string time_until(const Document& time);

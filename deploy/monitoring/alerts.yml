@@ -115,7 +115,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "Checks time out for most instances of {{ $labels.service }}."
+          summary: "Checks time out in {{ $labels.service }}."
           description: "Callers still get its instances. See `muster why {{ $labels.service }}`: they hang or are dead, or a firewall blocks the nodes."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-do-the-checks-of-a-service-time-out'
 

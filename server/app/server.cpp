@@ -150,9 +150,10 @@ void Server::start_listening() {
   show_own_url((credentials_.state().tls.value ? "https://" : "http://") + here + ":" + std::to_string(net_.port()));
   const std::chrono::duration<double, std::milli> took = Clock::monotonic() - started_;
   log_->info("listening address={} port={} start_ms={:.1f}", inputs_.listen.address, net_.port(), took.count());
-  log_->info("try: curl {}{}-X PUT {}://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'",
-             scheme() == "https" ? "--cacert $CA_FILE " : "", credentials_.state().tokens.value ? "-u :$TOKEN " : "",
-             scheme(), here, net_.port());
+  const bool is_trial =
+      scheme() == "http" && !credentials_.state().tokens.value && configuration_.settings.cluster.peers.empty();
+  if (is_trial)
+    log_->info("try: curl -X PUT http://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'", here, net_.port());
 }
 
 void Server::join_cluster() {

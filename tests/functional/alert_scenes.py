@@ -106,7 +106,7 @@ def of_failing_checks():
             add("web", name, shared_port)
         add("orders", "o1", own_port)
         hanging.update(("/w1", "/w2", "/o1"))
-        yield Scene(node, ["MusterChecksTimeOut", "Checks time out for most instances of orders",
+        yield Scene(node, ["MusterChecksTimeOut", "Checks time out in orders",
                            "MusterServiceMostlySilent", "Timeouts hide most instances of web"])
         hanging.clear()
         add("billing", "b1", own_port, page="o1")

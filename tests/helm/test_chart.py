@@ -250,15 +250,15 @@ class UnderCalls(Release):
         say(f"  {count} pods are linked")
 
     def becomes_calm(self, count, note=""):
-        """`note` is a pattern for what must stand above the totals. Says what else the pods report until then."""
-        calm = rf"{note}Nodes +{count} of {count} ready.*" + ("" if note else "Nothing (needs attention|is registered)")
+        """`note` is a pattern for what must stand below the totals. Says what else the pods report until then."""
+        calm = rf"Nodes +{count} of {count} ready([^\n]+\n)+\n" + (note or "Nothing (needs attention|is registered)")
         said = set()
 
         def look():
             for name in self.pods():
                 status = self.muster(name, "status")
                 if not re.match(calm, status, re.DOTALL):
-                    line = status.partition("\n")[0]
+                    line = status.partition("\n\n")[2].partition("\n")[0]
                     if (kind := re.sub(r"\d+", "", line)) not in said:
                         said.add(kind)
                         say(f"  {name}: {line}")
@@ -391,7 +391,8 @@ class Usual(UnderCalls):
         say(f"  it was listed for {listed - answered:.1f} s after its last response; {summary_of(results)}")
         self.assertCountEqual(results["Python's calls"], ["o1", "o2"])
         soon(lambda: self.check_results(self.caller.take_results(), ["o1"]), "calls to the other instance alone")
-        self.becomes_calm(3, note=r"Host \S+ has lost 1 instance [^\n]* orders o2\n(  [^\n]*\n)?\n")
+        self.becomes_calm(3, note=r"note +(Host \S+ has lost 1 instance|1 instance of orders failed)"
+                                  r" [^\n]* o2\b[^\n]*\n  [^\n]*\n(?!note)")
         self.check_results(self.caller.take_results(), ["o1"])
 
 

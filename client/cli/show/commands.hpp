@@ -16,6 +16,7 @@ Command whoami_command();
 Command services_command();
 Command instances_command();
 Command why_command();
+Command history_command();
 Command events_command();
 Command watchers_command();
 Command watch_command();

@@ -99,6 +99,7 @@ std::vector<Document> EventReader::last(std::int64_t count) {
   } else if (since_ && kept_since && *kept_since > *since_) {
     note("the node's events reach back only to " + page["kept_since"].text());
   }
+  if (const std::string gaps = gaps_text(page); !gaps.empty()) note(gaps);
   std::vector<Document> found(events.begin(), events.end());
   unseen(found);
   // Another node must not bring back the events that were left out.
@@ -133,9 +134,10 @@ std::vector<Document> EventReader::unseen(const std::vector<Document>& events) {
   std::vector<Document> fresh;
   for (const Document& event : events) {
     newest_ = std::max(newest_, moment_of(event["at"]));
-    const std::string key = joined({event["at"].text(), event["cause"].text(), event["service"].text(),
-                                    event["id"].text(), event["name"].text(), details_of(event)},
-                                   "\n");
+    const std::string key =
+        joined({event["at"].text(), event["cause"].text(), event["service"].text(),
+                event["id"].text(event["absent_id"].text()), event["name"].text(), details_of(event)},
+               "\n");
     if (!seen_.insert(key).second) continue;
     fresh.push_back(event);
     seen_in_order_.push_back(key);
@@ -154,7 +156,7 @@ void EventReader::print(const std::vector<Document>& events) {
     }
     const std::string scope = joined({event["kind"].text(), event["name"].text()}, " ");
     table_.add({event["at"].text(), event["cause"].text(), shown_service(event["service"].text(scope)),
-                event["id"].text("-"), event["by"].text("-"), details_of(event)});
+                event["id"].text(event["absent_id"].text("-")), event["by"].text("-"), details_of(event)});
   }
   table_.print();
 }
@@ -194,9 +196,27 @@ Command events_command() {
                           .value = "CAUSE",
                           .help = "Only events with this cause",
                           .repeats = true,
-                          .choices = {"registered", "changed", "drained", "undrained", "cancelled", "expired",
-                                      "conflict", "unreachable", "reachable_again", "preservation_began",
-                                      "preservation_ended", "preservation_expired", "preservation_released"}},
+                          .choices = {"registered",
+                                      "changed",
+                                      "drained",
+                                      "undrained",
+                                      "cancelled",
+                                      "expired",
+                                      "conflict",
+                                      "unreachable",
+                                      "reachable_again",
+                                      "preservation_began",
+                                      "preservation_ended",
+                                      "preservation_expired",
+                                      "preservation_released",
+                                      "check_failing",
+                                      "check_passing",
+                                      "node_left",
+                                      "node_unreachable",
+                                      "node_relayed",
+                                      "node_back",
+                                      "node_joined",
+                                      "node_started"}},
                          {.name = "--since", .value = "TIME", .help = "All events of this last period, such as 2h"},
                          {.name = "--limit", .value = "N", .help = "The last N events; 50 without --since"},
                          {.name = "--follow", .help = "Go on with new events, also when a node fails"}},

@@ -6,6 +6,7 @@
 #include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/show/commands.hpp"
+#include "client/cli/show/states.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/times.hpp"
 #include "client/cli/wording.hpp"
@@ -33,12 +34,11 @@ int show_services(const Arguments& arguments) {
   }
   const bool grouped =
       std::ranges::any_of(services, [](const Document& one) { return !nacos_parts(one["name"].text()).empty(); });
-  Table table({grouped ? "[NAMESPACE/GROUP/]SERVICE" : "SERVICE", "HEALTH", "INSTANCES", "UP", "DRAINED", "UNREACHABLE",
-               "LATE", "PRESERVED"});
+  Table table({grouped ? "[NAMESPACE/GROUP/]SERVICE" : "SERVICE", "HEALTH", "INSTANCES", "STATES"});
   for (const Document& one : services) {
-    table.add({shown_service(one["name"].text()), one["health"].text(), one["instances"].text(),
-               one["statuses"]["UP"].text("0"), one["drained"].text(), one["unreachable"].text(), one["late"].text(),
-               one["preserved"].text()});
+    const std::string name = one["name"].text();
+    table.add({shown_service(name), one["health"].text(), one["instances"].text(),
+               count_states(session, one, {{"service", name}}).text()});
   }
   table.print();
   return exit_done;
@@ -56,7 +56,7 @@ int show_instances(const Arguments& arguments) {
     }
     table.add({shown_service(one["service"].text()), one["id"].text(), endpoint_of(one), one["zone"].text("-"),
                one["metadata"]["weight"].text("100") + (one["metadata_overrides"]["weight"] ? "*" : ""),
-               one["status"].text(), joined(reasons_of(one), "; ")});
+               one["status"].text(), reason_of(one)});
   });
   std::vector<Document> absent;
   if (arguments.has("--drained")) {

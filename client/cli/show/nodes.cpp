@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <set>
 #include <thread>
 
@@ -15,7 +16,7 @@ namespace {
 
 std::string state_of_peer(const Document& peer) {
   if (peer["state"].is("linked")) return peer["ready"] ? "ready" : "starting";
-  return peer["state"].text();
+  return peer["state"].is("left") ? "shut down" : peer["state"].text();
 }
 
 std::string withheld_text(const Document& peer) {
@@ -37,7 +38,8 @@ std::string trouble_of_peer(const Document& peer) {
   // A node that only lacks writes is normal while writes go on.
   if (peer["registry"].is("differs")) parts.emplace_back("has another registry; see `muster diff`");
   if (const std::string names = joined(peer["differing_settings"]); !names.empty()) {
-    parts.push_back("has a different configuration: " + names);
+    parts.push_back(names == "access.tokens_file" ? "has other tokens: copy the tokens file"
+                                                  : "has a different configuration: " + names);
   }
   parts.push_back(withheld_text(peer));
   return joined(parts, "; ");
@@ -55,43 +57,6 @@ std::vector<std::string> link_troubles(const Document& peers) {
   }
   for (const Document& refused : peers["refused"].items()) troubles.push_back(refusal_text(refused));
   return troubles;
-}
-
-int show_nodes(const Arguments& arguments) {
-  Session session(arguments);
-  UnusableNodes unusable_nodes(arguments);
-  session.prefer_ready_node();
-  const Document peers = session.read(session.admin().peers());
-  const Document self = session.read(session.admin().request({.path = "/v1/node", .node = session.node()}));
-  const std::vector<Document> unusable = unusable_nodes.wait();
-  if (session.json()) {
-    session.print(
-        peers.with("version", self["version"]).with("warnings", self["warnings"]).with("unusable_nodes", unusable));
-    return exit_done;
-  }
-  Table table({"NODE", "STATE", "VERSION", "REGISTRY", "NOTE"});
-  const std::string state = !peers["state"].is("READY") ? "starting" : peers["isolated"] ? "isolated" : "ready";
-  table.add({peers["address"].text(), state, self["version"].text(), "-", "this view is from " + session.node()});
-  for (const Document& peer : peers["peers"].items()) {
-    table.add({peer["address"].text(), state_of_peer(peer), peer["version"].text("-"),
-               peer["linked"] ? in_words(peer["registry"]) : "-", trouble_of_peer(peer)});
-  }
-  table.print();
-  for (const std::string& trouble : link_troubles(peers)) print_line(trouble);
-  for (const Document& node : unusable) print_line(unusable_text(node));
-  print_java_peers(peers);
-  for (const Document& warning : self["warnings"].items()) print_line("Warning: " + warning.text());
-  return exit_done;
-}
-
-std::string differences_of(const Document& peer) {
-  if (peer["registry"].is("unreachable") || peer["registry"].is("relayed")) return "cannot be compared without a link";
-  if (peer["registry"].is("equal")) return "";
-  std::vector<std::string> examples;
-  for (const Document& key : peer["last_comparison"]["examples"].items()) {
-    examples.push_back(name_of(key));
-  }
-  return examples.empty() ? "" : "differed at the last comparison: " + joined(examples);
 }
 
 /// Nodes compare themselves with each other's last beacon, so they differ for a moment after each write. This asks
@@ -116,6 +81,54 @@ Document settled_diff(Session& session) {
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
     diff = session.read(session.admin().request({.path = "/v1/diff", .node = session.node()}));
   }
+}
+
+/// Compares as `muster diff` does, so that a write that is under way is no difference.
+std::vector<Document> settled_peers(Session& session, std::vector<Document> peers) {
+  const auto lags = [](const Document& peer) { return peer["ready"] && peer["registry"].text().ends_with("_writes"); };
+  if (std::ranges::none_of(peers, lags)) return peers;
+  for (const Document& settled : settled_diff(session)["peers"].items()) {
+    for (Document& peer : peers)
+      if (peer["node"].is(settled["node"].text())) peer = peer.with("registry", settled["registry"]);
+  }
+  return peers;
+}
+
+int show_nodes(const Arguments& arguments) {
+  Session session(arguments);
+  UnusableNodes unusable_nodes(arguments);
+  session.prefer_ready_node();
+  const Document peers = session.read(session.admin().peers());
+  const Document self = session.read(session.admin().request({.path = "/v1/node", .node = session.node()}));
+  const std::vector<Document> unusable = unusable_nodes.wait();
+  if (session.json()) {
+    session.print(
+        peers.with("version", self["version"]).with("warnings", self["warnings"]).with("unusable_nodes", unusable));
+    return exit_done;
+  }
+  Table table({"NODE", "STATE", "VERSION", "REGISTRY", "NOTE"});
+  const std::string state = !peers["state"].is("READY") ? "starting" : peers["isolated"] ? "isolated" : "ready";
+  table.add({peers["address"].text(), state, self["version"].text(), "-", "this view is from " + session.node()});
+  for (const Document& peer : settled_peers(session, peers["peers"].items())) {
+    table.add({peer["address"].text(), state_of_peer(peer), peer["version"].text("-"),
+               peer["linked"] ? in_words(peer["registry"]) : "-", trouble_of_peer(peer)});
+  }
+  table.print();
+  for (const std::string& trouble : link_troubles(peers)) print_line(trouble);
+  for (const Document& node : unusable) print_line(unusable_text(node));
+  print_java_peers(peers);
+  for (const Document& warning : self["warnings"].items()) print_line("Warning: " + warning.text());
+  return exit_done;
+}
+
+std::string differences_of(const Document& peer) {
+  if (peer["registry"].is("unreachable") || peer["registry"].is("relayed")) return "cannot be compared without a link";
+  if (peer["registry"].is("equal")) return "";
+  std::vector<std::string> examples;
+  for (const Document& key : peer["last_comparison"]["examples"].items()) {
+    examples.push_back(name_of(key));
+  }
+  return examples.empty() ? "" : "differed at the last comparison: " + joined(examples);
 }
 
 int show_diff(const Arguments& arguments) {

@@ -8,6 +8,7 @@
 #include "client/cli/session.hpp"
 #include "client/cli/show/commands.hpp"
 #include "client/cli/show/java_peers.hpp"
+#include "client/cli/show/states.hpp"
 #include "client/cli/show/troubles.hpp"
 #include "client/cli/show/unusable_nodes.hpp"
 #include "client/cli/terminal_text.hpp"
@@ -21,7 +22,7 @@ constexpr std::size_t troubled_services_max = 10;
 constexpr std::size_t troubles_max = 8;
 constexpr std::size_t trouble_columns_max = 300;
 
-/// Returns `3 late, 1 preserved` for those of the members that are not 0.
+/// Returns `3 down, 1 ok` for those of the members that are not 0.
 std::string counts_in(const Document& counts, std::initializer_list<const char*> names) {
   std::vector<std::string> parts;
   for (const char* name : names) {
@@ -34,13 +35,10 @@ std::string counts_in(const Document& counts, std::initializer_list<const char*>
 std::string why_troubled(Session& session, const Document& service) {
   const std::string name = service["name"].text();
   if (service["gone_since"]) {
-    std::string left = "its last instance left " + time_since(service["gone_since"]);
     const auto events = session.read(session.admin().events({{"service", name}, {"limit", "20"}}))["events"].items();
-    const auto last = std::find_if(events.rbegin(), events.rend(),
-                                   [](const Document& event) { return event["old_status"] && !event["new_status"]; });
-    if (last == events.rend()) return left;
-    const std::string by = by_text((*last)["by"].text());
-    return left + ": " + joined({(*last)["id"].text(), in_words((*last)["cause"]), by}, " ");
+    const Document last = last_departure(events);
+    if (!last) return "its last instance left " + time_since(service["gone_since"]);
+    return "its last instance, " + last["id"].text() + ", " + departure_text(events);
   }
   const Document page = session.read(session.admin().instances(
       {{"service", name}, {"health", "failing,paused"}, {"order", "health"}, {"limit", "1"}}));
@@ -48,24 +46,26 @@ std::string why_troubled(Session& session, const Document& service) {
   if (instances.empty()) return "";
   const auto others = page["total"].number() - 1;
   return instances.front()["id"].text() + (others > 0 ? " (and " + std::to_string(others) + " more)" : "") + ": " +
-         joined(reasons_of(instances.front()), "; ");
+         reason_of(instances.front());
 }
 
 /// Each kind of alert keeps a line, however many there are.
 void print_troubles(const std::vector<Trouble>& troubles) {
   std::size_t hidden = 0;
   std::string advice;
+  Table table({"", ""});
   for (std::size_t at = 0; at < troubles.size(); ++at) {
     const Trouble& trouble = troubles[at];
-    if (trouble.advice != advice && !advice.empty()) print_line("  " + advice);
+    if (trouble.advice != advice && !advice.empty()) table.add({"", advice});
     const bool repeats = std::exchange(advice, trouble.advice) == trouble.advice && !advice.empty();
     if (at >= troubles_max && repeats) {
       ++hidden;
     } else {
-      print_line(shortened(trouble.text, trouble_columns_max));
+      table.add({trouble.severity, shortened(trouble.text, trouble_columns_max)});
     }
   }
-  if (!advice.empty()) print_line("  " + advice);
+  if (!advice.empty()) table.add({"", advice});
+  table.print();
   if (hidden > 0) print_line("And " + std::to_string(hidden) + " more: see `muster status --json`.");
 }
 
@@ -77,31 +77,30 @@ bool is_reported_unready(const Document& status, const Document& node) {
   });
 }
 
-void print_totals(const Document& status, const std::string& node) {
+void print_totals(Session& session, const Document& status) {
   const Document summary = status["summary"];
   auto peers = status["peers"]["peers"].items();
   std::erase_if(peers, [](const Document& peer) { return bool(peer["former"]); });
   const auto is_ready = [&](const Document& peer) { return peer["ready"] && !is_reported_unready(status, peer); };
   const auto ready = std::ranges::count_if(peers, is_ready) + (is_reported_unready(status, status["peers"]) ? 0 : 1);
   const auto all = std::max<std::int64_t>(std::ssize(peers), status["peers"]["expected"].number());
-  const std::string marks = counts_in(summary, {"unreachable", "late", "preserved", "drained"});
-  const std::string statuses = counts_in(summary["statuses"], {"UP", "DOWN", "STARTING", "OUT_OF_SERVICE", "UNKNOWN"});
-  const std::string health = counts_in(summary["health"], {"down", "degraded", "reduced", "ok"});
+  const std::string health = counts_in(summary["health"], {"down", "gone", "ended", "degraded", "reduced", "ok"});
+  const auto services =
+      summary["services"].number() + summary["health"]["gone"].number() + summary["health"]["ended"].number();
   Table table({"", ""});
-  table.add({"Nodes", std::to_string(ready) + " of " + std::to_string(all + 1) + " ready, as seen by " + node});
+  table.add(
+      {"Nodes", std::to_string(ready) + " of " + std::to_string(all + 1) + " ready, as seen by " + session.node()});
   if (const std::string java = java_peers_text(status["peers"]); !java.empty()) table.add({"Eureka servers", java});
-  table.add({"Services", joined({joined({summary["services"].text(), health}, ": "),
-                                 counts_in(summary["health"], {"gone", "ended"})},
-                                "; ")});
-  table.add({"Instances", joined({joined({summary["instances"].text(), statuses}, ": "), marks}, "; ")});
+  table.add({"Services", joined({std::to_string(services), health}, ": ")});
+  table.add({"Instances", joined({summary["instances"].text(), count_states(session, summary).text()}, ": ")});
   table.print();
 }
 
-void print_status(const Document& status, const std::string& node) {
+void print_status(Session& session, const Document& status) {
   const auto troubles = troubles_in(status);
-  print_troubles(troubles);
+  print_totals(session, status);
   if (!troubles.empty()) print_line();
-  print_totals(status, node);
+  print_troubles(troubles);
   const Document summary = status["summary"];
   Table table({"SERVICE", "HEALTH", "UP", "WHY"});
   const auto services = status["troubled"].items();
@@ -121,10 +120,9 @@ void print_status(const Document& status, const std::string& node) {
   } else if (troubles.empty() && services.empty()) {
     print_line("Nothing needs attention.");
   }
-  if (status["started_empty"])
-    print_line(
-        "The registry has started without data. If it had instances before, those with a lease return with their "
-        "next heartbeat; register checked ones and those of Consul's API again.");
+  if (status["started_empty"]) print_line("This registry is new. If it should have earlier data, restore a backup.");
+  if (summary["instances"].number() > 0 || !services.empty())
+    print_line("`muster history` tells what has happened in the last day.");
   if (summary["drained"].number() > 0) print_line("`muster instances --drained` lists the drains.");
 }
 
@@ -183,7 +181,7 @@ int show_status(const Arguments& arguments) {
   if (session.json()) {
     session.print(status);
   } else {
-    print_status(status, session.node());
+    print_status(session, status);
   }
   return exit_done;
 }
@@ -191,17 +189,17 @@ int show_status(const Arguments& arguments) {
 }  // namespace
 
 Command status_command() {
-  return {
-      .name = "status",
-      .summary = "Show what is down, and why",
-      .description =
-          "Shows the reason for each alert with its cure, each node that this command cannot use, hosts that may be "
-          "dead, instances that were lost in the last hour, the totals, and "
-          "the ten services that are worst off. A service is down if no instance is UP, or only preserved ones, "
-          "degraded if one fails, and reduced if one starts or is out of service. One that lost its last instance "
-          "in the past day is gone, or ended if that was deregistered.",
-      .examples = {"muster status", "MUSTER_NODES=https://muster-1:8761,https://muster-2:8761 muster status"},
-      .run = show_status};
+  return {.name = "status",
+          .summary = "Show what is down, and why",
+          .description =
+              "Shows the totals, each alert with its cure and the critical ones first, each node that this command "
+              "cannot use, hosts that may be "
+              "dead, instances that were lost in the last hour, and "
+              "the ten services that are worst off. A service is down if no instance is UP, or only preserved ones, "
+              "degraded if one fails, and reduced if one starts or is out of service. One that lost its last instance "
+              "in the past day is gone, or ended if that was deregistered.",
+          .examples = {"muster status", "MUSTER_NODES=https://muster-1:8761,https://muster-2:8761 muster status"},
+          .run = show_status};
 }
 
 }  // namespace muster::cli

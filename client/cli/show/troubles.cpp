@@ -15,9 +15,16 @@ namespace {
 void add_alerts(const Document& alerts, std::vector<Trouble>& out) {
   for (const Document& alert : alerts.items()) {
     const std::string since = alert["since"] ? "last heard " + time_since(alert["since"]) : "";
-    const std::string advice = joined({"[" + joined(alert["names"]) + "]", alert["advice"].text()}, " ");
-    out.push_back({joined({joined({alert["summary"].text(), since}), alert["detail"].text()}, ": "), advice});
+    const std::string advice = joined({alert["advice"].text(), "[" + joined(alert["names"]) + "]"}, " ");
+    out.push_back({joined({joined({alert["summary"].text(), since}), alert["detail"].text()}, ": "), advice,
+                   alert["severity"].text("warning")});
   }
+}
+
+bool is_reported_absent(const Document& alerts, const std::string& url) {
+  return std::ranges::any_of(alerts.items(), [&](const Document& alert) {
+    return alert["node_absent"] && (url + "/").find("//" + alert["node"].text() + "/") != std::string::npos;
+  });
 }
 
 void add_overdue_hosts(const std::vector<Document>& hosts, std::vector<Trouble>& out) {
@@ -47,10 +54,11 @@ void add_preservations(const Document& preservation, std::vector<Trouble>& out) 
   for (const auto& [name, scope] : largest) {
     if (!scope) continue;  // a doubt that keeps nothing yet
     out.push_back({"Preserved: " + counted(scope["preserved_count"].number(), "instance") + " " + name + "; ends " +
-                   time_until(scope["until"]) + "; " + scope["reason"].text()});
+                       time_until(scope["until"]) + "; " + scope["reason"].text(),
+                   "", "note"});
   }
   if (const auto down = preservation["shown_down"].number(); down > 0)
-    out.push_back({"Shown as DOWN by this node: " + counted(down, "instance") + " that cannot be reached"});
+    out.push_back({"Shown as DOWN by this node: " + counted(down, "instance") + " that cannot be reached", "", "note"});
 }
 
 }  // namespace
@@ -61,13 +69,15 @@ std::vector<Trouble> troubles_in(const Document& status) {
   const Document peers = status["peers"];
   for (const std::string& trouble : status["alerts"] ? node_troubles_without_alert(peers) : node_troubles(peers))
     out.push_back({"Node " + trouble});
-  for (const Document& node : status["unusable_nodes"].items()) out.push_back({unusable_text(node)});
-  for (const Document& warning : status["other_warnings"].items()) out.push_back({"Warning: " + warning.text()});
+  for (const Document& node : status["unusable_nodes"].items())
+    if (!is_reported_absent(status["alerts"], node["url"].text())) out.push_back({unusable_text(node)});
+  for (const Document& warning : status["other_warnings"].items()) out.push_back({warning.text()});
   add_overdue_hosts(status["summary"]["overdue_hosts"].items(), out);
   add_preservations(status["self_preservation"], out);
   for (const Document& one : status["notes"].items())
-    out.push_back(
-        {one["summary"].text() + " " + time_since(one["at"]) + ": " + one["detail"].text(), one["advice"].text()});
+    out.push_back({one["summary"].text() + " " + time_since(one["at"]) + ": " + one["detail"].text(),
+                   one["advice"].text(), "note"});
+  std::stable_partition(out.begin(), out.end(), [](const Trouble& one) { return one.severity == "critical"; });
   return out;
 }
 

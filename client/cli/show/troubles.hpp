@@ -9,10 +9,11 @@ namespace muster::cli {
 
 struct Trouble {
   std::string text;
-  std::string advice = {};  ///< With the names of its alerts. Empty if it is no alert.
+  std::string advice = {};           ///< With the names of its alerts. Empty if it is no alert.
+  std::string severity = "warning";  ///< Or `critical`, or `note` for what only explains.
 };
 
-/// Returns what needs attention, from the document of `muster status --json`. The alerts of the node come first.
+/// Returns what needs attention, from the document of `muster status --json`. The worst comes first.
 std::vector<Trouble> troubles_in(const Document& status);
 
 }  // namespace muster::cli

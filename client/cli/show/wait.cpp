@@ -3,6 +3,7 @@
 
 #include "client/cli/duration.hpp"
 #include "client/cli/output.hpp"
+#include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/show/commands.hpp"
 #include "client/cli/show/watched_service.hpp"
@@ -29,6 +30,15 @@ void check_awaited_name(Session& session, const std::string& service, std::int64
   if (doubt.empty()) return;
   if (wanted == 0 && page["suggestion"]) throw Failure(exit_failed, doubt);
   note(doubt);
+}
+
+/// Explains the first instances that are not UP.
+void note_obstacles(Session& session, const std::string& service) {
+  const auto response = session.admin().instances(
+      {{"service", service}, {"status", "DOWN,STARTING,OUT_OF_SERVICE,UNKNOWN"}, {"limit", "3"}});
+  if (!response) return;
+  for (const Document& instance : Document::parse(response->body)["instances"].items())
+    note(name_of(instance) + ": " + reason_of(instance));
 }
 
 int wait_for_service(const Arguments& arguments) {
@@ -69,6 +79,7 @@ int wait_for_service(const Arguments& arguments) {
   } else if (reached) {
     print_line(state + ".");
   }
+  if (watched.up() < wanted) note_obstacles(session, service);
   if (!reached) throw Failure(exit_failed, "gave up waiting for " + std::to_string(wanted) + " UP: " + state);
   return exit_done;
 }

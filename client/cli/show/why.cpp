@@ -6,6 +6,7 @@
 #include "client/cli/service_names.hpp"
 #include "client/cli/session.hpp"
 #include "client/cli/show/commands.hpp"
+#include "client/cli/show/states.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/times.hpp"
 #include "client/cli/wording.hpp"
@@ -32,9 +33,43 @@ void add_check(Table& table, const Document& check) {
   }
 }
 
-void add_state(Table& table, const Document& instance) {
-  table.add({"Status", instance["status"].text()});
-  for (const std::string& reason : reasons_of(instance)) table.add({"Why", reason});
+/// When callers stop getting an instance that is UP without a sign of life. None if the node does not tell.
+std::optional<Moment> end_of_patience(Session& session, const Document& instance) {
+  if (session.isolated()) return std::nullopt;
+  std::optional<Moment> end;
+  if (instance["check"]) {
+    const auto node = session.admin().request({.path = "/v1/node"});
+    if (!node || !instance["lease"]["evidence"].is("service_short")) return end;
+    const Document limit = Document::parse(node->body)["config"]["self_preservation.preserve_max_infrastructure_s"];
+    for (const Document& why : instance["why"].items()) {
+      const auto since = moment_of(why["since"]);
+      if (limit && since && why["cause"].is("late")) end = *since + std::chrono::seconds(limit["value"].number());
+    }
+  } else if (instance["lease"]["state"].is("preserved")) {
+    for (const Document& scope : session.read(session.admin().self_preservation())["scopes"].items()) {
+      for (const Document& key : scope["preserved"].items())
+        if (name_of(key) == name_of(instance)) end = std::max(end, moment_of(scope["until"]));
+    }
+  }
+  return end;
+}
+
+/// Continues "callers still get it" with how long, and why.
+std::string patience_text(Session& session, const Document& instance) {
+  if (!instance["status"].is("UP") || instance["lease"]["state"].is("ok")) return "";
+  std::string text;
+  if (const auto end = end_of_patience(session, instance); end && *end > current_moment())
+    text = " until " + clock_text(*end) + " (" + time_until(time_text(*end)) + ")";
+  const Document evidence = instance["lease"]["evidence"];
+  if (evidence.is("service_short")) text += ", because too few other instances work";
+  if (evidence.is("port_open")) text += ", because its port is open";
+  return text;
+}
+
+void add_state(Table& table, Session& session, const Document& instance) {
+  table.add({"Status", status_with_state(instance)});
+  if (const std::string reason = reason_of(instance); !reason.empty())
+    table.add({"Why", reason + patience_text(session, instance)});
   const std::string zone = instance["zone"] ? "zone " + instance["zone"].text() : "";
   const std::string host = instance["host_name"].is(instance["address"].text()) ? "" : instance["host_name"].text();
   table.add({"Address", joined({endpoint_of(instance), host, zone})});
@@ -42,10 +77,10 @@ void add_state(Table& table, const Document& instance) {
   if (instance["check"]) {
     add_check(table, instance["check"]);
   } else {
-    table.add({"Lease", lease["state"].text() + "; lasts " + lease["duration_s"].text() + "s, to be renewed every " +
+    const std::string state = has_crashed(instance) ? "" : lease["state"].text() + "; ";
+    table.add({"Lease", state + "lasts " + lease["duration_s"].text() + "s, to be renewed every " +
                             lease["interval_s"].text() + "s at " + place_of_renewals(instance)});
   }
-  if (lease["evidence"]) table.add({"Reason", lease["evidence"].text() + ": " + lease["reason"].text()});
   if (lease["successor"]) table.add({"Successor", name_of(lease["successor"])});
   if (std::ranges::any_of(instance["why"].items(), [](const Document& why) { return why["cause"].is("suspected"); })) {
     if (!lease["successor"]) table.add({"Successor", "an instance of a service that this token may not read"});
@@ -62,7 +97,7 @@ void add_state(Table& table, const Document& instance) {
   }
 }
 
-void print_why(const Document& found, const std::string& service, const std::string& id) {
+void print_why(Session& session, const Document& found, const std::string& service, const std::string& id) {
   const auto events = found["events"].items();
   Table state({"", ""});
   state.add({"Instance", shown_service(service) + " " + id});
@@ -71,22 +106,20 @@ void print_why(const Document& found, const std::string& service, const std::str
     state.add({"Group", parts[1]});
   }
   if (found["instance"]) {
-    add_state(state, found["instance"]);
+    add_state(state, session, found["instance"]);
   } else {
     state.add({"Status", "not registered"});
-    Document left;
-    for (const Document& event : events) left = event["old_status"] && !event["new_status"] ? event : left;
-    const std::string by = by_text(left["by"].text());
-    if (left) state.add({"Why", joined({in_words(left["cause"]), time_since(left["at"]), by}, " ")});
+    const Document left = last_departure(events);
+    if (left) state.add({"Why", "it " + departure_text(events)});
     const std::string host = left["host_name"].is(left["address"].text()) ? "" : left["host_name"].text();
     if (left["address"]) state.add({"Last address", joined({left["address"].text(), host})});
     if (found["override"]) state.add({"If it returns", "it is still " + override_text(found["override"])});
   }
   state.print();
   print_line();
-  Table table({"TIME", "CAUSE", "BY", "DETAILS"});
+  Table table({"TIME", "EVENT", "BY", "DETAILS"});
   for (const Document& event : events) {
-    table.add({event["at"].text(), event["cause"].text(), event["by"].text("-"), details_of(event)});
+    table.add({event["at"].text(), event_words(event), event["by"].text("-"), details_of(event)});
   }
   table.print();
   if (found["previous"]) {
@@ -101,9 +134,12 @@ std::string id_to_explain(Session& session, const std::string& service) {
   const Document page =
       session.read(session.admin().instances({{"service", service}, {"order", "health"}, {"limit", "1"}}));
   if (const auto rows = page["instances"].items(); !rows.empty()) {
-    if (page["total"].number() > 1)
-      note("of " + counted(page["total"].number(), "instance") +
-           ", none is worse off than this; `muster instances` lists all");
+    if (page["total"].number() > 1) {
+      const std::string all = counted(page["total"].number(), "instance");
+      note(rows.front()["why"].items().empty()
+               ? "all " + all + " are up, and this is the first; `muster history` tells of earlier trouble"
+               : "the service has " + all + ", and this one needs attention first; `muster instances` lists all");
+    }
     return rows.front()["id"].text();
   }
   std::string id;
@@ -147,7 +183,8 @@ int show_why(const Arguments& arguments) {
   if (session.json()) {
     session.print(found);
   } else {
-    print_why(found, service, id);
+    print_why(session, found, service, id);
+    if (const std::string gaps = gaps_text(events); !gaps.empty()) note(gaps);
   }
   return exit_done;
 }

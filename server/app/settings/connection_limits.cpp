@@ -24,10 +24,12 @@ net::Limits limits_within_open_files(const config::Settings& settings, std::size
   // Refused connections need a descriptor too, until their clients have read the 503.
   const std::size_t served = available - std::min(limits.refused_kept, available / 8);
   if (limits.connections > served) {
-    log->info(
-        "http.connections={} is too many for the limit of {} open files; using {}. To allow more, raise that limit "
-        "(ulimit -n, LimitNOFILE)",
-        limits.connections, open_files_max, served);
+    // Nobody has asked for the default, and MusterNodeNearLimit tells in time if the clients need more.
+    log->log(
+        settings.http.connections == config::Settings().http.connections ? spdlog::level::debug : spdlog::level::info,
+        "the limit of {} open files allows {} of the {} connections of http.connections. To allow more, raise "
+        "that limit (ulimit -n, LimitNOFILE)",
+        open_files_max, served, limits.connections);
     limits.connections = served;
     limits.is_capped_by_open_files = true;
   }

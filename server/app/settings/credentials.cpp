@@ -133,7 +133,7 @@ void Credentials::apply_tokens(const FileTexts& files) {
     made = "access.tokens_file " + tokens_file_ + " is empty. To revoke all tokens, leave a comment in it";
   if (!update_from(state_.tokens, files, std::move(made))) return;
   changed_();
-  log_->info("read access.tokens_file {} tokens={}", tokens_file_, state_.tokens.value->size());
+  log_->info("read the tokens file path={} tokens={}", tokens_file_, state_.tokens.value->size());
 }
 
 void Credentials::apply_tls(const TlsFiles& files) {

@@ -127,6 +127,17 @@ std::string advice_about(std::string advice, const std::string& subject) {
   return advice;
 }
 
+/// The tokens are compared under the name of their file's setting, but they need another cure.
+void add_differences(const std::string& node, std::vector<std::string> settings, std::vector<Alert>& out) {
+  if (std::erase(settings, "access.tokens_file") > 0) {
+    out.push_back(about_node("MusterSettingsDiffer", node, "has other tokens"));
+    out.back().advice = "Copy the tokens file to every node. The nodes read it by themselves.";
+  }
+  if (!settings.empty())
+    out.push_back(about_node("MusterSettingsDiffer", node, "has a different configuration",
+                             some_names(settings, settings.size())));
+}
+
 void add_peer_alerts(const AlertFacts& facts, const core::PeerView& peer, std::vector<Alert>& out) {
   const ClusterFacts& cluster = facts.cluster;
   if (is_former(cluster, peer)) return;
@@ -141,8 +152,7 @@ void add_peer_alerts(const AlertFacts& facts, const core::PeerView& peer, std::v
   if (peer.linked && !peer.ready) out.push_back(about_unready_node(peer.address, "its /readyz says why"));
   if (const auto names = cluster.differing_settings.find(peer.origin);
       names != cluster.differing_settings.end() && !names->second.empty())
-    out.push_back(about_node("MusterSettingsDiffer", peer.address, "has a different configuration",
-                             some_names(names->second, names->second.size())));
+    add_differences(peer.address, names->second, out);
   if (const auto faults = facts.of_peers.find(peer.origin); peer.linked && faults != facts.of_peers.end())
     for (const peer::Fault& fault : faults->second)
       out.push_back(about_node(fault.alert, peer.address, fault.summary, fault.detail));
@@ -183,7 +193,7 @@ void add_troubled_services(const core::TroubledServices& troubled, std::vector<A
     out.push_back({alert, "", summary + some_names(names)});
     if (names.size() == 1) out.back().subject = names.front();
   };
-  add("MusterChecksTimeOut", "Checks time out for most instances of ", troubled.checks_time_out);
+  add("MusterChecksTimeOut", "Checks time out in ", troubled.checks_time_out);
   add("MusterServiceMostlySilent", "Timeouts hide most instances of ", troubled.mostly_silent);
   add("MusterAddressTaken", "Another instance may have taken the address of ", troubled.address_taken);
   if (troubled.suspected.empty()) return;

@@ -46,8 +46,8 @@ class Reading(WithNode):
         self.node.delete(path("search", "s1"))
         shown = self.muster("status").stdout
         self.assertRegex(shown, r"mail +down +0/2 +m1 \(and 1 more\): drained \w+ ago by alice: disk; ends in \d+m")
-        self.assertRegex(shown, r"search +ended +0/0 +its last instance left \w+ ago: s1 cancelled by 127.0.0.1")
-        self.assertIn("; 1 ended", shown)
+        self.assertRegex(shown, r"search +ended +0/0 +its last instance, s1, was deregistered \w+ ago by 127.0.0.1")
+        self.assertIn("3: 1 down, 1 ended, 1 degraded", shown)
         self.assertEqual([one["name"] for one in self.json("services", "--health", "ended")["services"]], ["search"])
         self.assertRegex(shown, r"orders +degraded +1/2 +o2: it reported DOWN")
         self.assertEqual([one["name"] for one in self.json("status")["troubled"]], ["mail", "search", "orders"])
@@ -82,7 +82,7 @@ class Reading(WithNode):
     def test_status_says_how_a_service_was_lost(self):
         register(self.node, "search", "s1", lease={"interval_s": 1, "duration_s": 2})
         self.soon(lambda: self.assertRegex(self.muster("status").stdout,
-                                           r"search +gone +0/0 +its last instance left \w+ ago: s1 expired"))
+                                           r"search +gone +0/0 +its last instance, s1, was evicted \w+ ago"))
 
     def test_events_select_a_host_by_its_address_too(self):
         self.assertEqual(self.json("events", "--host", "10.0.0.8")["id"], "o2")
@@ -113,7 +113,7 @@ class Reading(WithNode):
         self.assertRegex(self.muster("why", "orders", "o1").stdout, r"Why +drained \w+ ago by alice: deploy 42")
         self.muster("cancel", "orders", "o1")
         shown = self.muster("why", "Orders", "o1").stdout
-        self.assertRegex(shown, r"not registered\nWhy +cancelled \w+ ago by 127.0.0.1\n"
+        self.assertRegex(shown, r"not registered\nWhy +it was deregistered \w+ ago by 127.0.0.1\n"
                                 r"Last address +10.0.0.7\nIf it returns +it is still dr")
         self.assertEqual([one["cause"] for one in self.json("why", "orders", "o1")["events"]],
                          ["registered", "drained", "cancelled"])

@@ -48,7 +48,8 @@ class Failover(CommandTest):
         self.soon(lambda: saw(events, "o1 registered", "o2 registered", "o1 drained"))
         self.soon(lambda: self.assertEqual([one["instance"]["status"] for one in watch.objects()],
                                            ["UP", "UP", "OUT_OF_SERVICE"]))
-        self.soon(lambda: self.assertRegex(self.muster("status").stdout, f"^Node {nodes[0].address} is unreachable"))
+        self.soon(lambda: self.assertRegex(self.muster("status").stdout,
+                                           f"warning +Node {nodes[0].address} is unreachable"))
         self.assertRegex(self.muster("nodes").stdout, rf"{nodes[0].address} +unreachable")
         self.assertIn("cannot be compared", self.muster("diff", code=1).stdout)
         self.assertIn(nodes[0].address, self.muster("watchers", "orders").stderr)
@@ -131,7 +132,7 @@ class Preservation(CommandTest):
             return scopes[0]
         scope = self.soon(preserved)
         self.assertIn("Preserved: 12 instances", self.muster("status").stdout)
-        self.assertIn("preserves it", self.muster("why", "orders", "o1").stdout)
+        self.assertIn("it is preserved", self.muster("why", "orders", "o1").stdout)
         self.muster("preservation", "release", "zone", "none", code=1)
         release = ["preservation", "release", *filter(None, [scope["kind"], scope["name"]])]
         self.muster(*release, "--dry-run")

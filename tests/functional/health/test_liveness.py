@@ -46,7 +46,7 @@ class LivenessTest(muster_command.CommandTest):
                 self.expect(2, "dead", "DOWN", "port_closed")["lease"]["state"], "preserved"))
             self.assertEqual(read(self.cluster[1], "CRASH", "dead")["status"], "DOWN")
             self.assertIn(b"\nmuster_preserved_down_instances 1\n", self.cluster[1].get("/metrics").raw)
-            self.assertRegex(self.muster("why", "crash", "dead").stdout, r"Reason +port_closed: it does not renew")
+            self.assertRegex(self.muster("why", "crash", "dead").stdout, r"Why +it went down .*: it does not renew")
             self.assertEqual(self.cluster[1].get("/v1/self-preservation").json()["shown_down"], 1)
 
             watcher.close()

@@ -46,7 +46,7 @@ class Status(AlertTest):
     def test_why_tells_of_failing_checks_and_names_the_successor(self):
         with contextlib.closing(alert_scenes.of_failing_checks()) as scenes:
             suspected = "(?s)Status +UP.*may be dead.*Successor +billing b1.*`muster cancel orders o1`"
-            for (node, texts), line in zip(scenes, ("Why +its check fails", suspected), strict=True):
+            for (node, texts), line in zip(scenes, ("Why +late: its check", suspected), strict=True):
                 self.says(node, *texts)
                 self.assertRegex(self.muster("why", "orders", "--nodes", url(node)).stdout, line)
 
@@ -161,7 +161,7 @@ class Incidents(AlertTest):
         for name in ("worst", "well"):
             self.node.delete(path("mail", name))
         why, retire = re.findall("`muster (.*?)`", self.says(self.node, "No instance is UP in mail"))
-        self.assertRegex(self.muster(*why.split()).stdout, "(?s)mail well.*cancelled")
+        self.assertRegex(self.muster(*why.split()).stdout, "(?s)mail well.*deregistered")
         self.muster(*retire.split())
         self.assertIn("did you mean", self.muster("why", "ordres", code=1).stderr)
 
@@ -177,7 +177,7 @@ class Incidents(AlertTest):
         node = self.enterContext(musterd.Daemon(config='[audit]\nfile = "/dev/full"\n'))
         register(node, "orders", "o1")
         self.says(node, "cannot use its audit file: audit.file cannot be written: No space left",
-                  absent=["Warning: audit"])
+                  absent=["  audit.file"])
 
 
 class Retiring(AlertTest):

@@ -38,7 +38,7 @@ class Rollout(CommandTest):
     def check_calm(self) -> None:
         for host in self.pods:
             status = self.muster("status", MUSTER_NODES=f"http://127.0.0.{host}:{self.port}").stdout
-            self.assertRegex(status, r"\ANodes +3 of 3 ready")  # alerts would come first
+            self.assertRegex(status, r"\ANodes +3 of 3 ready.*\n.*\n.*\n\n(?!critical|warning|note)")
 
     def test_old_addresses_and_replaced_nodes_do_not_count(self) -> None:
         self.publish(11, 12, 13)

@@ -165,6 +165,7 @@ class Differences(ClusterTest):
         self.differ(nodes, [])
         self.credentials.token("shop", "read")
         self.differ(nodes, ["access.tokens_file"])
+        self.assertRegex(first.get("/v1/alerts").text, "has other tokens.*Copy the tokens file")
         copy.write_text((self.folder / "tokens").read_text())
         second.write_config(config + "[lease]\ndoubled_leases = true\n")
         self.reload(second)

@@ -23,7 +23,7 @@ import musterd
 from thin_clients import languages
 
 PLAIN_HTTP = "docs/guides/plain-http.md"
-CALM = r"\ANodes +(\d) of \1 ready.*\n(.*\n)*Nothing (needs attention|is registered)"  # alerts come first
+CALM = r"\ANodes +(\d) of \1 ready.*\n(.+\n)*\nNothing (needs attention|is registered)"  # alerts come between
 RUN_SECONDS = 300  # go compiles the example first, and its standard library on a fresh machine
 
 
@@ -174,7 +174,7 @@ class CurlLines(ExampleTest):
         lines = re.findall(r"^ {4,}muster (.*)", read(page).replace("10.0.0.", "127.0.0."), re.MULTILINE)
         printed = [self.muster(line) for line in lines]
         self.assertRegex(printed[-1], CALM)
-        self.assertIn("Instances  2: 2 UP\n", printed[-1])
+        self.assertIn("Instances  2: 2 up\n", printed[-1])
 
     def test_the_readme_finds_what_it_registered(self):
         muster_command.register(self.daemon, "demo", "demo-1", port=9001)

@@ -90,7 +90,7 @@ class Attacks(SecuredTest):
             watcher.send("GET", "/v1/watch")
             self.assertTrue(self.read_until(watcher, b"synced"))
         self.credentials.revoke(old)
-        node.wait_for_log("read access.tokens_file .* tokens=2")
+        node.wait_for_log("read the tokens file .* tokens=2")
         node.put(INSTANCE)
         self.assertEqual(kept.exchange("GET", "/v1/services").status, 401)
         self.assertEqual([self.read_until(one, b"orders") for one in (poll, stream, other)], [False, False, True])

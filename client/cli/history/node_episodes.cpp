@@ -1,0 +1,78 @@
+#include <algorithm>
+#include <set>
+
+#include "client/cli/duration.hpp"
+#include "client/cli/history/episodes.hpp"
+#include "client/cli/wording.hpp"
+
+namespace muster::cli {
+namespace {
+
+struct Absence {
+  Moment from = {};
+  Moment until = {};
+  std::string node = {};
+  bool is_orderly = false;
+  bool is_own = false;
+  bool is_over = false;
+};
+
+std::vector<Absence> absences_in(const TimedEvents& events, const Document& gaps) {
+  std::set<std::string> stops;
+  for (const Document& gap : gaps.items())
+    if (gap["reason"].is("stopped")) stops.insert(gap["from"].text());
+  std::vector<Absence> out;
+  std::map<std::string, std::size_t> open;
+  for (const auto& [at, event] : events) {
+    const std::string cause = event["cause"].text();
+    const std::string node = event["name"].text();
+    const Moment from = moment_of(event["away_since"]).value_or(at);
+    if (cause == "node_started" && event["away_since"]) {
+      out.push_back({from, at, node, stops.contains(event["away_since"].text()), true, true});
+    } else if (is_one_of(cause, {"node_left", "node_unreachable"})) {
+      if (open.try_emplace(node, out.size()).second) out.push_back({from, from, node, cause == "node_left"});
+    } else if (const auto found = open.find(node);
+               found != open.end() && is_one_of(cause, {"node_back", "node_joined"})) {
+      out[found->second].until = at;
+      out[found->second].is_over = true;
+      open.erase(found);
+    }
+  }
+  std::ranges::stable_sort(out, {}, &Absence::from);
+  return out;
+}
+
+Episode episode_of_absence(const Absence& one) {
+  const char* const loss = one.is_own ? "it ended without a shutdown; " : "it died, hung or was cut off; ";
+  const std::string end = one.is_over ? "back after " + duration_text(one.until - one.from) : "no return is recorded";
+  return {one.from, one.until, one.is_orderly ? "node shut down" : "node lost", one.node,
+          (one.is_orderly ? "" : loss) + end};
+}
+
+}  // namespace
+
+void add_node_episodes(const TimedEvents& events, const Document& gaps, std::vector<Episode>& out) {
+  std::vector<Absence> restarts;
+  for (const Absence& one : absences_in(events, gaps)) {
+    if (one.is_orderly && one.is_over) {
+      restarts.push_back(one);
+    } else {
+      out.push_back(episode_of_absence(one));
+    }
+  }
+  for (const auto& burst : bursts_of(restarts, episode_pause, [](const Absence&) { return ""; })) {
+    std::vector<std::string> nodes;
+    nodes.reserve(burst.size());
+    for (const Absence& one : burst) nodes.push_back(one.node);
+    const auto distinct = std::ssize(std::set(nodes.begin(), nodes.end()));
+    const auto overlap = [](const Absence& one, const Absence& next) { return next.from < one.until; };
+    if (distinct > 1 && std::ranges::adjacent_find(burst, overlap) == burst.end()) {
+      out.push_back({burst.front().from, burst.back().until, "rolling restart", counted(distinct, "node"),
+                     few_names(nodes) + " shut down and came back, one after the other"});
+    } else {
+      for (const Absence& one : burst) out.push_back(episode_of_absence(one));
+    }
+  }
+}
+
+}  // namespace muster::cli

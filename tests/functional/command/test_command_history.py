@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Goal: `muster history`, `why` and `status` tell what has happened in plain words, and invent nothing.
+Method: a stand-in serves long histories. Real nodes get a crash, a hang and a lost peer."""
+import contextlib
+import http.server
+import json
+import sys
+import threading
+from pathlib import Path
+from urllib.parse import parse_qs, urlsplit
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+import alert_scenes
+import cluster
+import histories
+import musterd
+from health.test_crash import LEARNED, Program
+from muster_command import CommandTest, path, register, url
+
+
+class PagesOfEvents(http.server.BaseHTTPRequestHandler):
+    """Responds to every request with two of the server's events, the newest first."""
+
+    def do_GET(self):
+        end = int(parse_qs(urlsplit(self.path).query).get("before", [len(self.server.events)])[0])
+        start = max(0, end - 2)
+        body = json.dumps({"events": self.server.events[start:end][::-1], "previous": start or None, "boot": 1,
+                           "gaps": histories.GAPS, "kept_since": histories.at(0)}).encode()
+        self.send_response_only(200)
+        for name, value in (("Content-Type", "application/json"), ("Content-Length", len(body))):
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+
+class History(CommandTest):
+    def test_events_are_summed_up_as_episodes(self):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), PagesOfEvents))
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.nodes = f"http://127.0.0.1:{server.server_port}"
+        for name, (events, expected) in histories.CASES.items():
+            with self.subTest(name):
+                server.events = events
+                self.assertEqual(histories.lines_of(self.json("history")["episodes"]), expected)
+        self.assertIn("this node recorded nothing from", self.muster("history").stderr)
+
+
+class PlainWords(CommandTest):
+    def start_node(self, config=None):
+        node = self.enterContext(musterd.Daemon(config=config))
+        self.nodes = url(node)
+        return node
+
+    def test_a_crash_is_no_missed_heartbeat_and_no_fault_of_the_host(self):
+        node = self.start_node("[lease]\ninterval_s = 4\nduration_s = 12\n")
+        program = Program(node, "c1")
+        try:
+            program.renew(LEARNED)
+        finally:
+            program.kill()
+        self.soon(lambda: self.assertRegex(self.muster("why", "crash").stdout, r"Why +it crashed \w+ ago"))
+        for words in ("why crash", "status", "services", "instances"):
+            self.assertNotRegex(self.muster(*words.split()).stdout, "late|overdue|Reason|Host")
+        self.soon(lambda: self.assertRegex(self.muster("why", "crash").stdout,
+                                           r"Why +it crashed \w+ ago, and was evicted \w+ ago: .* refuses"))
+        self.assertNotRegex(self.muster("status").stdout, "[Hh]ost|heartbeat")
+        self.assertRegex(self.muster("history", "crash").stdout, "crashed +crash +c1: .*evicted, and not up since")
+        self.assertIn("did you mean", self.muster("history", "crahs", code=1).stderr)
+
+    def test_a_hang_has_a_time_in_place_of_a_setting(self):
+        scenes = self.enterContext(contextlib.closing(alert_scenes.of_failing_checks()))
+        self.nodes = url(next(scenes).node)
+        self.soon(lambda: self.assertRegex(
+            self.muster("why", "orders").stdout,
+            r"Status +UP \(late\)\nWhy +late: .*callers still get it until [\w :]+ \(in 1[45]m\w*\), because too few"))
+        self.assertNotIn("_", self.muster("why", "orders").stdout)
+
+    def test_each_instance_is_counted_once_and_wait_names_the_drain(self):
+        node = self.start_node()
+        register(node, "orders", "well")
+        for name, status in (("late", "UP"), ("down", "DOWN"), ("drained", "UP")):
+            register(node, "orders", name, status=status, lease={"interval_s": 1, "duration_s": 600})
+        for name in ("down", "drained"):
+            node.put(path("orders", name) + "/drain", {"reason": "new disk"})
+        self.soon(lambda: self.assertEqual(node.get("/v1/summary").json()["late"], 3))
+        for command in ("status", "services"):
+            self.assertIn(" 1 up, 1 late, 1 down, 1 drained\n", self.muster(command).stdout)
+        states = node.get("/v1/services?details=true").json()["services"][0]["states"]
+        self.assertEqual({name: n for name, n in states.items() if n}, {"up": 1, "late": 1, "down": 1, "drained": 1})
+        self.assertRegex(self.muster("wait", "orders", "--up=3", "--timeout=0", code=1).stderr, "drained .*new disk")
+
+    def test_only_a_page_with_details_has_versions_and_tags(self):
+        node = self.start_node()
+        register(node, "db", "d1", metadata={"version": "15", "consul-tags": "primary,eu"})
+        register(node, "long", "l1", metadata={"version": "9" * 65})
+        for number in range(7):
+            register(node, "web", f"w{number}", metadata={"version": str(9 - number), "consul-tags": '["a,b"]'})
+        rows = node.get("/v1/services?details=true").json()["services"]
+        self.assertEqual([(row["versions"], row["tags"], row["more_labels"]) for row in rows],
+                         [(["15"], ["eu", "primary"], False), ([], [], True), (list("34567"), ["a,b"], True)])
+        self.assertNotIn("versions", self.json("services")["services"][0])
+        for target in ("/v1/services?details=some", "/v1/instances?details=true"):
+            self.assertEqual(node.get(target).status, 400)
+
+    def test_status_has_the_totals_then_the_worst_and_a_dead_node_once(self):
+        nodes = self.enterContext(cluster.Cluster())
+        self.nodes = ",".join(map(url, nodes))
+        register(nodes[0], "mail", "m1", status="DOWN")
+        nodes[2].crash()
+        self.soon(lambda: self.assertRegex(
+            self.muster("status").stdout,
+            r"(?s)\ANodes .*\ncritical +No instance is UP.*\nwarning +Node \S+ is unreach"))
+        self.soon(lambda: self.assertNotIn("cannot use", self.muster("status").stdout))
+
+
+if __name__ == "__main__":
+    musterd.main()
