@@ -91,6 +91,8 @@ group sync-regions 'client/sync/ tests/interop/sync/' \
 group browser 'server/console/ deploy/compose/ deploy/image/ tests/console/ tests/demo/' \
   'tests/run demo' \
   'tests/run console'
+group night 'server/console/history/ client/cli/history/ server/app/events/ tests/console/night.py' \
+  'tests/run night'
 group package 'deploy/debian/ deploy/sync/ deploy/package deploy/CMakeLists.txt client/cpp/package/ tests/package/' \
   'tests/run package'
 group archive 'deploy/archive/ deploy/package tests/archive/' \

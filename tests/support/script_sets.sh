@@ -203,10 +203,18 @@ run_console() {
   { python3 tests/console/test_faults.py && python3 tests/console/test_entry.py; } >"$log" 2>&1 &
   others=$!
   step "console pages" python3 tests/console/test_pages.py
+  step "console history" python3 tests/console/test_history.py
   step "console alerts" python3 tests/console/test_alerts.py
   step "console Java peers" python3 tests/console/test_java_peers.py
   step "console faults and entry" show_job "$others" "$log"
   finish console
+}
+
+run_night() {
+  install_test_packages "${demo_test_packages[@]}"
+  [ -n "${MUSTERD:-}" ] || need_build release musterd muster_cli
+  export MUSTERD="${MUSTERD:-$root/build/release/bin/musterd}" PYTHONDONTWRITEBYTECODE=1
+  exec python3 tests/console/night.py "$@"
 }
 
 # run_linters [--all]
