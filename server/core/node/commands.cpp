@@ -110,6 +110,7 @@ Outcome Commands::run(const Command& command, const Caller* caller) {
   return outcome;
 }
 
+/// If it were inlined, dispatch() would save its registers for each heartbeat too.
 template <class Write>
 Outcome Commands::execute_and_charge(const Write& command) {
   const Catalog& catalog = records_.catalog();

@@ -62,7 +62,7 @@ class Commands {
   Outcome answer(Result result, const Slot& slot) const { return outcome_with_state(result, slot, leases_, time_); }
   Outcome dispatch(const Command& command);
   template <class Write>
-  Outcome execute_and_charge(const Write& command);
+  [[gnu::noinline]] Outcome execute_and_charge(const Write& command);
   Outcome answer_without_note(const Slot& slot);
   bool is_peer_missing() const { return membership_.linked() < settings_.peers; }
   Outcome execute_from_gateway(Command command, const Key& key);
