@@ -63,6 +63,8 @@ inline constexpr auto extension_kinds = std::to_array<ExtensionKind>({
     {"removed.", 32},
     {"result.", 32},
     {"status", 1},
+    // replacement.cpp
+    {"barred", 1},
     // status_rules.cpp
     {"ended.#", 16, ExtensionUse::ends_other_writes},
     {"ended.", 16, ExtensionUse::ends_other_writes},

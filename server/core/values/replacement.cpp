@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/core/values/extensions.hpp"
 #include "server/core/values/gateway.hpp"
 
 namespace muster::core {
