@@ -160,6 +160,7 @@ constexpr Key table[] = {
     key<&S::limits, &Limits::tombstones>("limits.tombstones", yes, {1, 10 * million}),
     key<&S::limits, &Limits::changes>("limits.changes", yes, {1, 10 * million}),
     key<&S::limits, &Limits::events>("limits.events", yes, {0, 100'000}),
+    key<&S::limits, &Limits::event_file_bytes>("limits.event_file_bytes", no, {0, 256 * mebibyte}),
     cluster_wide(
         key<&S::limits, &Limits::metadata_override_entries>("limits.metadata_override_entries", yes, {0, 10'000})),
     cluster_wide(

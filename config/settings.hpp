@@ -100,6 +100,7 @@ struct Limits {
   std::size_t tombstones = 200'000;
   std::size_t changes = 200'000;
   std::size_t events = 10'000;
+  std::size_t event_file_bytes = 64 << 20;
   std::size_t metadata_override_entries = 64;
   std::size_t metadata_override_bytes = 16'384;
 };

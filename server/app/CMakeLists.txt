@@ -28,9 +28,16 @@ target_sources(muster_app PRIVATE
   events/audit_lines.cpp
   events/change_details.cpp
   events/empty_services.cpp
+  events/event.cpp
+  events/event_archive.cpp
+  events/event_history.cpp
   events/event_log.cpp
+  events/event_maker.cpp
   events/event_ring.cpp
+  events/event_search.cpp
+  events/events_document.cpp
   events/notes.cpp
+  events/told_events.cpp
   memory/cgroup.cpp
   memory/memory_plan.cpp
   memory/memory_watch.cpp

@@ -79,7 +79,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
       inputs_(read_start_inputs(configuration_.settings)),
       loop_(1),
       origin_(begin_boot(data_directory_, configuration_.settings.data_dir, log_)),
-      events_(loop_, log_, configuration_.settings.limits.events),
+      events_(loop_, log_, configuration_.settings.limits.events, history_settings()),
       saved_(saved_state_in(data_directory_, configuration_.settings.data_dir, log_)),
       registry_(loop_, core_settings_at_start(saved_ ? *saved_ : SavedState{}), random_seed(), events_,
                 [this](core::Node& node) {
@@ -111,7 +111,8 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
 
 Server::~Server() {
   net_.set_upgrades(nullptr);
-  background_.stop();  // its jobs use the APIs, which are destroyed first
+  events_.history().drop_searches();  // they hold requests of the server, which is destroyed first
+  background_.stop();                 // its jobs use the APIs, which are destroyed first
 }
 
 ExitCode Server::run() {
@@ -132,6 +133,7 @@ ExitCode Server::run() {
   loop_.run();
   events_.flush();
   if (audit_) audit_->finish();
+  events_.history().finish();
   log_->info("stopped exit_code={}", static_cast<int>(exit_code_));
   return exit_code_;
 }
@@ -345,13 +347,22 @@ core::Settings Server::core_settings_at_start(const SavedState& saved) const {
   return out;
 }
 
+HistorySettings Server::history_settings() const {
+  const config::Settings& settings = configuration_.settings;
+  return {.self = origin_,
+          .started_ms = started_ms_,
+          .data_directory = settings.data_dir,
+          .file_bytes_max = settings.limits.events == 0 ? 0 : settings.limits.event_file_bytes,
+          .address_of = [this](std::uint64_t node) { return registry_.address_of(node); }};
+}
+
 api::Apis::Sources Server::api_sources() {
   return {
       .replicas = [this] { return cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{}; },
       .documents = {.node = [this](const auto& readable) { return status_->node_document(readable); },
                     .peers = [this](const auto& readable) { return status_->peers_document(readable); },
                     .diff = [this](const auto& readable) { return diff_document(status_->cluster_facts(), readable); },
-                    .events = [this](const api::v1::EventQuery& query) { return status_->events_document(query); },
+                    .events = [this](const auto& query, const auto& done) { events_.history().find(query, done); },
                     .watchers = [this](const api::v1::WatchersQuery& query,
                                        WatcherCensus::Done done) { return census_.ask(query, std::move(done)); },
                     .gone_services = [this] { return status_->gone_services(); },

@@ -572,6 +572,9 @@ Counters Node::counters() const {
 Gauges Node::gauges() const {
   return impl_->gauges();
 }
+void Node::report_unseen_changes() {
+  impl_->records.report_unseen_changes();
+}
 void Node::reconfigure(const Settings& settings) {
   impl_->reconfigure(settings);
 }

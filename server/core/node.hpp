@@ -213,6 +213,8 @@ class Node {
   /// Replaces the settings. Those that matter only at the start have no effect: origin, clock_mark, away and
   /// served_before.
   void reconfigure(const Settings& settings);
+  /// From now on, Effects::changes also has those that matter only to operators. See Change::is_unseen().
+  void report_unseen_changes();
 
  private:
   class Impl;

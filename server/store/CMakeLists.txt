@@ -4,6 +4,7 @@ add_library(muster_store STATIC
   data_directory.cpp
   database.cpp
   empty_mark.cpp
+  event_file.cpp
   file.cpp
   read_errors.cpp
   restore.cpp

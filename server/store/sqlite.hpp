@@ -35,6 +35,12 @@ class Connection {
   void execute(const char* sql) const {
     if (sqlite3_exec(handle(), sql, nullptr, nullptr, nullptr) != SQLITE_OK) throw Error(handle());
   }
+  /// Makes the connection and its statements usable again after an error.
+  void roll_back() const {
+    for (auto* each = sqlite3_next_stmt(handle(), nullptr); each != nullptr; each = sqlite3_next_stmt(handle(), each))
+      sqlite3_reset(each);
+    sqlite3_exec(handle(), "ROLLBACK", nullptr, nullptr, nullptr);  // the error may have done that already
+  }
 
  private:
   std::unique_ptr<sqlite3, decltype(&sqlite3_close_v2)> handle_{nullptr, sqlite3_close_v2};
@@ -52,10 +58,18 @@ class Statement {
   /// Executes a statement that returns no rows.
   template <class... Values>
   void run(const Values&... values) {
-    int place = 0;
+    [[maybe_unused]] int place = 0;
     (bind(++place, values), ...);
     next();
     sqlite3_reset(handle_.get());
+  }
+
+  /// Sets the parameters of a query.
+  template <class... Numbers>
+  void select(Numbers... numbers) {
+    sqlite3_reset(handle_.get());
+    int place = 0;
+    (bind(++place, static_cast<std::int64_t>(numbers)), ...);
   }
 
   /// Moves to the next row. Returns false if there is none.

@@ -19,15 +19,27 @@ inline constexpr std::size_t event_limit_max = 1000;
 /// The largest event number. Some JSON readers round larger integers.
 inline constexpr std::uint64_t event_number_max = (std::uint64_t{1} << 53) - 1;
 
-/// The causes of events are those of core::Cause, followed by these two.
-inline constexpr std::uint8_t preservation_began = static_cast<std::uint8_t>(core::Cause::reachable_again) + 1;
-inline constexpr std::uint8_t preservation_ended = preservation_began + 1;
+/// The causes of events are those of core::Cause, followed by these. Their numbers are stored, so add only at the end.
+enum EventCause : std::uint8_t {
+  preservation_began = 11,
+  preservation_ended,
+  check_failing,
+  check_passing,
+  node_joined,
+  node_left,
+  node_unreachable,
+  node_relayed,
+  node_back,
+  node_started,
+  event_cause_count,
+};
+static_assert(static_cast<int>(core::Cause::reachable_again) + 1 == preservation_began);
 std::string_view event_cause_name(std::uint8_t cause);
 
 /// What a change can alter in an instance that stays listed.
-enum class Aspect : std::uint8_t { status, weight, metadata, endpoint, incarnation, drain };
-inline constexpr std::array<std::string_view, 6> aspect_names{"status",   "weight",      "metadata",
-                                                              "endpoint", "incarnation", "drain"};
+enum class Aspect : std::uint8_t { status, weight, metadata, endpoint, incarnation, drain, check, other };
+inline constexpr std::array<std::string_view, 8> aspect_names{"status",      "weight", "metadata", "endpoint",
+                                                              "incarnation", "drain",  "check",    "other"};
 
 /// Selects the events that match all conditions: the first ones after a number, or the newest. An empty set of choices
 /// is no condition.
@@ -52,7 +64,8 @@ struct EventQuery {
 
 std::optional<Problem> read_event_query(const Query& query, EventQuery& out);
 
-/// Returns the document of GET /v1/events.
-using EventsJson = std::function<std::string(const EventQuery&)>;
+using EventsDone = std::function<void(std::string document)>;
+/// Writes the document of GET /v1/events. Calls `done` once, before or after it returns.
+using EventsJson = std::function<void(const EventQuery&, const EventsDone& done)>;
 
 }  // namespace muster::api::v1

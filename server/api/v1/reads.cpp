@@ -200,16 +200,17 @@ void Reads::events(const ExchangePtr& exchange) {
   query.readable = exchange->request.readable();
   if (const auto problem = read_event_query(exchange->target.query, query))
     return exchange->respond(problem_response(*problem));
-  std::string body = documents_.events(query);
-  std::string warning;
-  if (body.starts_with(R"({"events":[])")) {
-    for (const auto& [name, value] : exchange->target.query)
-      if (warning.empty()) warning = comma_warning(name, value, "Request the events of each on its own.");
-  }
-  const std::string etag = api::etag_of(body);
-  Response response = document_response(exchange->request, etag, std::move(body), json_type);
-  add_warning(response, warning);
-  exchange->respond(std::move(response));
+  documents_.events(query, [exchange](std::string body) {
+    std::string warning;
+    if (body.starts_with(R"({"events":[])")) {
+      for (const auto& [name, value] : exchange->target.query)
+        if (warning.empty()) warning = comma_warning(name, value, "Request the events of each on its own.");
+    }
+    const std::string etag = api::etag_of(body);
+    Response response = document_response(exchange->request, etag, std::move(body), json_type);
+    add_warning(response, warning);
+    exchange->respond(std::move(response));
+  });
 }
 
 void Reads::watchers(const ExchangePtr& exchange) {

@@ -18,6 +18,10 @@ namespace muster::api::v1 {
 /// Some values of an enum.
 class Choices {
  public:
+  Choices() = default;
+  explicit Choices(std::uint32_t bits) : bits_(bits) {}
+
+  std::uint32_t bits() const { return bits_; }
   template <class Choice>
   void add(Choice choice) {
     bits_ |= 1U << static_cast<unsigned>(choice);

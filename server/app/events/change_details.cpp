@@ -45,6 +45,10 @@ bool same_metadata(const api::v1::InstanceDocument& a, const api::v1::InstanceDo
 ChangeDetails ChangeReader::read(const core::Change& change) {
   ChangeDetails out;
   const core::Record& record = change.entry->record;
+  if (change.circumstance == core::Circumstance::absent) {
+    out.changed.add(Aspect::drain);
+    if (change.cause == core::Cause::drained) out.drain = drain_of(record);
+  }
   if (!record.registration) return out;
   after_.open(*change.entry);
   out.address = after_.payload().address;
@@ -68,6 +72,8 @@ ChangeDetails ChangeReader::read(const core::Change& change) {
   if (!same_endpoint(before_.payload(), after_.payload())) out.changed.add(Aspect::endpoint);
   if (change.earlier->record.registration->incarnation != record.registration->incarnation)
     out.changed.add(Aspect::incarnation);
+  if (before_.payload().check != after_.payload().check) out.changed.add(Aspect::check);
+  if (change.cause == core::Cause::changed && out.changed.empty()) out.changed.add(Aspect::other);
   return out;
 }
 

@@ -49,11 +49,14 @@ std::string statuses_of(const core::Change& change) {
 
 static_assert(static_cast<std::size_t>(core::Cause::reachable_again) + 1 == cause_count);
 
-EventLog::EventLog(boost::asio::io_context& loop, Log& log, std::size_t events_max)
-    : log_(log), events_(events_max), summary_(loop) {}
+EventLog::EventLog(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings history)
+    : log_(log), events_(loop, log, events_max, std::move(history)), summary_(loop) {}
 
 void EventLog::add(const core::Change& change) {
   events_.add(change);
+  if (change.circumstance == core::Circumstance::check_failing && ++silent_checks_ == 1)
+    sum_up(silent_check_, text_of(*change.entry));
+  if (change.is_unseen()) return;
   empty_services_.update(*change.entry->service, change.service_empty, change.at_ms,
                          change.cause == core::Cause::cancelled);
   if (change.past) return;
@@ -64,8 +67,8 @@ void EventLog::add(const core::Change& change) {
   if (const std::string_view why = core::why_unreachable(change); !why.empty())
     sum_up(unreachable_, text_of(*change.entry) + " reason=" + config::quoted(why) + statuses_of(change));
   else if (change.old_status && change.new_status && change.old_status != change.new_status && ++status_changes_ == 1)
-    sum_up(status_changed_,
-           text_of(*change.entry) + statuses_of(change) + " cause=" + std::string(core::to_string(change.cause)));
+    sum_up(status_changed_, text_of(*change.entry) + statuses_of(change) +
+                                " cause=" + std::string(api::v1::event_cause_name(event_cause_of(change))));
   if (log_->should_log(spdlog::level::debug))
     log_->debug("{} instance={} by={}{}", core::to_string(change.cause), text_of(*change.entry),
                 config::quoted(change.by), statuses_of(change));
@@ -73,7 +76,8 @@ void EventLog::add(const core::Change& change) {
 
 void EventLog::sum_up(std::string& example, std::string text) {
   if (!example.empty()) return;
-  const bool waits = !evicted_.empty() || !conflict_.empty() || !unreachable_.empty() || !status_changed_.empty();
+  const bool waits = !evicted_.empty() || !conflict_.empty() || !unreachable_.empty() || !status_changed_.empty() ||
+                     !silent_check_.empty();
   example = std::move(text);
   if (waits) return;
   summary_.expires_after(summary_interval);
@@ -96,6 +100,10 @@ void EventLog::flush() {
   if (!unreachable_.empty())
     log_->info("unreachable instances={} example={}", fresh(core::Cause::unreachable), unreachable_);
   if (!status_changed_.empty()) log_->info("status changed times={} example={}", status_changes_, status_changed_);
+  if (!silent_check_.empty())
+    log_->info("checks get no response instances={} example={}", silent_checks_, silent_check_);
+  silent_check_.clear();
+  silent_checks_ = 0;
   status_changed_.clear();
   status_changes_ = 0;
   unreachable_.clear();
@@ -118,7 +126,8 @@ void EventLog::add(const core::PreservationChange& change, core::WallMs at_ms) {
                preservation.failing, config::quoted(preservation.reason));
 }
 
-void EventLog::add(const core::NodeChange& change) {
+void EventLog::add(const core::NodeChange& change, core::WallMs at_ms) {
+  events_.add(change, at_ms);
   const std::chrono::duration<double> away = change.away;
   switch (change.reach) {
     case core::Reach::linked:

@@ -8,7 +8,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "server/app/events/empty_services.hpp"
-#include "server/app/events/event_ring.hpp"
+#include "server/app/events/event_history.hpp"
 #include "server/app/process/log.hpp"
 #include "server/core/node.hpp"
 
@@ -17,16 +17,16 @@ namespace muster::app {
 inline constexpr std::size_t cause_count = 11;
 
 /// Logs the events of the registry, and keeps them for GET /v1/events. Logs each preservation at this node and each
-/// change of another node. Sums up evictions, crashes, other changes of status and id conflicts in one line each, at
-/// most once per second. Logs all other events at level debug. Call every member on the registry loop.
+/// change of another node. Sums up evictions, crashes, silent checks, other changes of status and id conflicts in one
+/// line each, at most once per second. Logs all other events at level debug. Call every member on the registry loop.
 class EventLog {
  public:
-  /// Keeps the latest `events_max` events.
-  EventLog(boost::asio::io_context& loop, Log& log, std::size_t events_max);
+  /// Keeps the latest `events_max` events in memory.
+  EventLog(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings history = {});
 
   void add(const core::Change& change);
   void add(const core::PreservationChange& change, core::WallMs at_ms);
-  void add(const core::NodeChange& change);
+  void add(const core::NodeChange& change, core::WallMs at_ms);
 
   /// Logs the pending summary, if any. Call it at the end of the program.
   void flush();
@@ -34,7 +34,7 @@ class EventLog {
   /// Changes since the start, by core::Cause.
   const std::array<std::uint64_t, cause_count>& counts() const { return counts_; }
 
-  const EventRing& events() const { return events_; }
+  EventHistory& history() { return events_; }
   const EmptyServices& empty_services() const { return empty_services_; }
   EmptyServices& empty_services() { return empty_services_; }
   void set_events_max(std::size_t events_max) { events_.resize(events_max); }
@@ -44,7 +44,7 @@ class EventLog {
   void sum_up(std::string& example, std::string text);
 
   Log& log_;
-  EventRing events_;
+  EventHistory events_;
   EmptyServices empty_services_;
   boost::asio::steady_timer summary_;
   std::array<std::uint64_t, cause_count> counts_{};
@@ -54,6 +54,8 @@ class EventLog {
   std::string evicted_;
   std::string conflict_;
   std::string unreachable_;
+  std::string silent_check_;
+  std::uint64_t silent_checks_ = 0;  ///< since the last summary
   std::string status_changed_;
   std::uint64_t status_changes_ = 0;  ///< since the last summary, without crashes
 };

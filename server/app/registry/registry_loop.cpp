@@ -67,6 +67,7 @@ RegistryLoop::RegistryLoop(boost::asio::io_context& loop, const core::Settings& 
                            EventLog& events, const Restore& restore)
     : loop_(loop), node_(settings, Clock::now(), seed), events_(events), timer_(loop) {
   if (restore) restore(node_);
+  node_.report_unseen_changes();
   const core::Now now = Clock::now();
   core::Effects effects = node_.handle(core::Timer{}, now);
   // The handlers of probes and checks are set later, and the core would wait for ever for one that was dropped.
@@ -165,15 +166,19 @@ void RegistryLoop::complete(core::Reply reply) {
   done(std::move(reply.outcome));
 }
 
+void RegistryLoop::pass_on(std::vector<core::Change>& changes) {
+  for (const core::Change& change : changes) events_.add(change);
+  std::erase_if(changes, [](const core::Change& change) { return change.is_unseen(); });
+  if (changes.empty()) return;
+  if (audit_)
+    for (const core::Change& change : changes) audit_->add(change);
+  for (const Subscriber* subscriber : subscribers_) subscriber->follower.on_changes(changes);
+}
+
 void RegistryLoop::apply(core::Effects& effects, core::WallMs at_ms) {
-  for (const core::Change& change : effects.changes) {
-    events_.add(change);
-    if (audit_) audit_->add(change);
-  }
-  if (!effects.changes.empty())
-    for (const Subscriber* subscriber : subscribers_) subscriber->follower.on_changes(effects.changes);
+  if (!effects.changes.empty()) pass_on(effects.changes);
   for (const core::PreservationChange& preservation : effects.preservations) events_.add(preservation, at_ms);
-  for (const core::NodeChange& node : effects.nodes) events_.add(node);
+  for (const core::NodeChange& node : effects.nodes) events_.add(node, at_ms);
   if (transport_ && !effects.messages.empty()) transport_->send(std::move(effects.messages));
   if (effects.save) save_(std::move(effects.save));
   if (probe_)

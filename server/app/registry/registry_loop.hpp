@@ -139,6 +139,7 @@ class RegistryLoop final : public api::Registry {
   /// this object.
   void apply(core::Effects& effects, core::WallMs at_ms);
   void complete(core::Reply reply);
+  void pass_on(std::vector<core::Change>& changes);
   void wake_by(core::Monotonic time);
   void arm(core::Monotonic time);
   void on_timer();

@@ -174,7 +174,7 @@ std::string Alerts::document(const api::ServiceFilter& readable) {
   facts.services_only_preserved = only_preserved_services(registry_.core());
   facts.troubled = registry_.core().troubled_services();
   for (api::v1::GoneService& service : status_.gone_services()) facts.services_empty.push_back(std::move(service.name));
-  facts.notes.losses = events_.events().losses(facts.cluster.now_ms - loss_memory.count());
+  facts.notes.losses = events_.history().losses(facts.cluster.now_ms - loss_memory.count());
   std::erase_if(facts.notes.losses, [this](const Loss& loss) {
     return retirements_.covers(peer::RetiredKind::service, loss.service, loss.at_ms);
   });

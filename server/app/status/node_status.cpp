@@ -90,9 +90,4 @@ std::string NodeStatus::peers_document(const api::ServiceFilter& readable) const
   return app::peers_document(facts, readable);
 }
 
-std::string NodeStatus::events_document(const api::v1::EventQuery& query) const {
-  const auto address_of = [this](std::uint64_t node) { return registry_.address_of(node); };
-  return events_.events().document(query, {self_.origin, self_.started_ms, address_of});
-}
-
 }  // namespace muster::app

@@ -28,7 +28,7 @@ struct ThisNode {
   std::uint64_t unusable_saved_records = 0;
 };
 
-/// Describes this node and its cluster, for /readyz, /v1/node, /v1/peers and /v1/events. Alerts and metrics build on
+/// Describes this node and its cluster, for /readyz, /v1/node and /v1/peers. Alerts and metrics build on
 /// it. Call every member on the registry loop.
 class NodeStatus {
  public:
@@ -66,7 +66,6 @@ class NodeStatus {
 
   std::string node_document(const api::ServiceFilter& readable) const;
   std::string peers_document(const api::ServiceFilter& readable) const;
-  std::string events_document(const api::v1::EventQuery& query) const;
 
  private:
   std::string state_name() const { return std::string(draining_ ? "DRAINING" : core::to_string(registry_.state())); }

@@ -93,7 +93,7 @@ Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id,
   note_pass(state);
   state.slot->renewed_ms = time_.wall_ms();
   set_in_doubt(key, state, false);
-  if (state.target.stands_in) set_silent(state, std::nullopt);
+  if (state.target.stands_in) end_silence_by_pass(state, node);
   return &*ttl;
 }
 

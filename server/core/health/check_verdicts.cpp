@@ -111,7 +111,7 @@ void Checks::on_pass(State& state) {
       state.target.check.resolve && new_address && model::may_check(*new_address, settings_.checks.allow);
   note_failure_ended(state);
   if (state.slot->entry->suspicion == Suspicion::hides && !moves) return on_pass_while_hidden(state);
-  set_silent(state, std::nullopt);
+  end_silence_by_pass(state, state.last.node);
   note_silence_in_record(state, false);
   const Record& before = state.slot->entry->record;
   const bool has_failed = is_unreachable(before) && !awaits_first_check(before);
@@ -198,6 +198,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
     const SelfPreservationSettings& rules = settings_.self_preservation;
     state.silence_confirmed = confirmation == Confirmation::given;
     if (!state.silence_confirmed) return;
+    report_silence(state);
     note_failure_began(state);
     if (state.slot->evidence.hidden_earlier) found_dead(*state.slot);  // this node may not have owned the check then
     if (rules.enabled && time_.running() - since < rules.preserve_max_infrastructure) return;
@@ -260,9 +261,26 @@ void Checks::set_last(State& state, LastCheck last) {
 }
 
 void Checks::set_silent(State& state, std::optional<Monotonic> since) {
-  if (since && is_unreachable(state.slot->entry->record)) return;
-  if (since || state.silent_since) records_.set_lease_state(*state.slot, since ? LeaseState::late : LeaseState::ok);
+  if (is_unreachable(state.slot->entry->record)) {
+    state.silence_reported = false;
+    if (since) return;
+  }
+  if (since || state.silent_since)
+    records_.set_lease_state(*state.slot, since ? LeaseState::late : LeaseState::ok, Circumstance::judged_anew);
   state.silent_since = since;
+}
+
+void Checks::report_silence(State& state) {
+  if (!state.silent_since || std::exchange(state.silence_reported, true) || state.slot->entry->presumed_dead()) return;
+  records_.report_check(*state.slot, Circumstance::check_failing, state.last.node);
+}
+
+/// Reports the recovery once: either as the return of a hidden instance, or as the end of the reported silence.
+void Checks::end_silence_by_pass(State& state, std::uint64_t node) {
+  if (std::exchange(state.silence_reported, false) && !state.slot->entry->presumed_dead())
+    records_.report_check(*state.slot, Circumstance::check_passing, node);
+  if (state.silent_since) records_.set_lease_state(*state.slot, LeaseState::ok);
+  state.silent_since.reset();
 }
 
 void Checks::watch(Slot& slot) const {

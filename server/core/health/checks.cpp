@@ -41,7 +41,10 @@ std::optional<Outcome> Checks::refusal(const Register& command, const Slot* slot
 void Checks::written(Slot& slot) {
   const EntryPtr entry = slot.entry;  // set_silent() may replace it
   const Record& record = entry->record;
-  if (!is_checked(record)) return end(slot);
+  if (!is_checked(record)) {
+    if (const auto place = by_slot_.find(&slot); place != by_slot_.end()) set_silent(*place->second, std::nullopt);
+    return end(slot);
+  }
   const auto [place, is_new] = states_.try_emplace(slot.key());
   auto& [key, state] = *place;
   state.slot = &slot;
@@ -74,7 +77,7 @@ void Checks::written(Slot& slot) {
 void Checks::end(Slot& slot) {
   const auto place = states_.find(slot.key());
   if (place == states_.end()) return;
-  set_silent(place->second, std::nullopt);
+  if (place->second.silent_since) records_.drop_lease_state(slot);
   schedule(place->first, place->second, std::nullopt);
   slot.evidence = {};
   by_slot_.erase(&slot);
@@ -108,12 +111,14 @@ void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message)
         note_report(key, place->second, note.target, peer.node, note.round == peer::direct_report);
     } else if (state != nullptr) {
       set_last(*state, {note.result, time_.wall_ms(), note.node, note.witness});
-      if (note.result.passed() && state->slot->entry->suspicion != Suspicion::hides) set_silent(*state, std::nullopt);
+      if (note.result.passed() && state->slot->entry->suspicion != Suspicion::hides)
+        end_silence_by_pass(*state, note.node);
       if (note.silent_s == 0) continue;
       // The sender may have just started, or have been cut off from the instance.
       const Monotonic told = std::max(time_.running() - std::chrono::seconds(note.silent_s - 1), state->responded_at);
       set_silent(*state, state->silence_confirmed ? std::min(told, state->silent_since.value_or(told)) : told);
       state->silence_confirmed = true;
+      report_silence(*state);
     }
   }
   conclude_rounds();

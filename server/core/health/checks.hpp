@@ -131,6 +131,7 @@ class Checks {
     std::optional<Monotonic> silent_since;
     Monotonic responded_at = never;  ///< the last pass that this node knows of
     bool silence_confirmed = false;  ///< otherwise this node may be blind, and tells no peer of it
+    bool silence_reported = false;   ///< and no pass or recorded failure has followed
     LastCheck last;
     bool is_hurried = false;  ///< the next round follows at once on the one that runs
     unsigned failures = 0;    ///< rounds in a row, at this node
@@ -182,6 +183,8 @@ class Checks {
   bool store_run_states(const State& state, Record& record);
   void set_last(State& state, LastCheck last);
   void set_silent(State& state, std::optional<Monotonic> since);
+  void report_silence(State& state);
+  void end_silence_by_pass(State& state, std::uint64_t node);
   void record(State& state, Record record, Cause cause);
 
   void follow_stored_states(State& state, const Record& record);

@@ -147,7 +147,10 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   if (!is_checked(slot.entry->record)) successors_.judge_lease(slot);
   const Observations seen = observe(slot);
   const bool hidden = would_be_up(slot) && verdict_on(seen, fail_open).hidden;
-  records_.presume_dead(slot, hidden);
+  Circumstance circumstance = Circumstance::none;
+  if (!hidden && seen.sign != Sign::on_time && seen.port != Port::open)
+    circumstance = seen.sign == Sign::missing ? Circumstance::fails_open : Circumstance::judged_anew;
+  records_.presume_dead(slot, hidden, circumstance);
   if (!hidden || seen.hidden_earlier || seen.sign != Sign::missing) return;
   // Leases that fail together become late within one interval. Until then it is open whether this one failed alone.
   if (seen.proof == Proof::lease && !slot.evidence.expired && unheard_for(slot) < interval * 5 / 2 + second_look)

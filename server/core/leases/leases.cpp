@@ -353,7 +353,7 @@ void Leases::release(Slot& slot) {
   states_.drop(slot);
   forget(slot);
   slot.unlink();
-  records_.set_lease_state(slot, LeaseState::ok);
+  records_.set_lease_state(slot, LeaseState::ok, Circumstance::judged_anew);
   slot.renewed = time_.running();
   slot.renewed_ms = time_.wall_ms();
   slot.renewed_here = never;

@@ -50,30 +50,35 @@ void Records::end(Slot& slot, Record record, Cause cause) {
 
 void Records::end_in_past(Slot& slot, Record record) {
   const Cause cause = record.tombstone->cause();
+  const EntryPtr before = slot.entry;
   publish(slot, std::move(record), slot.entry->times, cause, Action::deleted, 0, /*past=*/true);
+  report_drain_of_absent(slot, before->record);
   replication_.written(*slot.entry, by_);
 }
 
 void Records::replace_quietly(Slot& slot, Record record) {
   if (slot.live) date_own_writes(slot, record);
+  const EntryPtr absent = slot.live ? nullptr : slot.entry;
   store(slot, std::move(record), slot.live);
+  if (absent) report_drain_of_absent(slot, absent->record);
   replication_.written(*slot.entry, by_);
 }
 
-void Records::set_lease_state(Slot& slot, LeaseState state) {
+void Records::set_lease_state(Slot& slot, LeaseState state, Circumstance circumstance) {
   if (slot.lease != state) slot.lease_since_s = static_cast<std::uint32_t>(time_.wall_ms() / 1000);
   catalog_.set_lease_state(slot, state);
-  if (state == LeaseState::ok) presume_dead(slot, false);
+  if (state == LeaseState::ok) presume_dead(slot, false, circumstance);
 }
 
-void Records::presume_dead(Slot& slot, bool dead) {
+void Records::presume_dead(Slot& slot, bool dead, Circumstance circumstance) {
   if (!slot.live || slot.entry->presumed_dead() == dead) return;
   const auto now_s = static_cast<std::uint32_t>(std::max<WallMs>(time_.wall_ms() / 1000, 1));
   publish(slot, slot.entry->record, slot.entry->times, dead ? Cause::unreachable : Cause::reachable_again,
           Action::modified, dead ? now_s : 0);
   Change& change = changes_.back();
   change.node = self_.node;
-  change.boot = 0;
+  change.boot = change.clock = 0;
+  change.circumstance = circumstance;
   change.at_ms = time_.wall_ms();
 }
 
@@ -191,6 +196,25 @@ void Records::report_conflict(const Slot& slot, const std::string& place) {
   Change& change = report(slot, Cause::conflict, place);
   change.node = self_.node;
   change.old_status = change.new_status;
+}
+
+void Records::report_check(const Slot& slot, Circumstance circumstance, std::uint64_t node) {
+  if (!reports_unseen_) return;
+  Change& change = report(slot, Cause::changed, {});
+  change.circumstance = circumstance;
+  change.node = node;
+  change.boot = change.clock = 0;
+  change.at_ms = time_.wall_ms();
+  change.old_status = change.new_status;
+}
+
+void Records::report_drain_of_absent(const Slot& slot, const Record& before) {
+  const Record& record = slot.entry->record;
+  if (!reports_unseen_ || !record.override_ || same_override(before, record)) return;
+  if (record.tombstone && record.override_->version <= record.tombstone->version()) return;  // it was not absent then
+  Change& change = report(slot, cause_of_summary(before, record), by_);
+  change.circumstance = Circumstance::absent;
+  change.old_status.reset();
 }
 
 void Records::forget(Slot& slot) {

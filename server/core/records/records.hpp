@@ -89,9 +89,11 @@ class Records {
       modify(slot, std::move(record), cause);
   }
   /// A lease that is ok again ends the presumption that its instance is dead.
-  void set_lease_state(Slot& slot, LeaseState state);
+  void set_lease_state(Slot& slot, LeaseState state, Circumstance circumstance = Circumstance::none);
+  /// For an instance that is about to end. It stays presumed dead until then.
+  void drop_lease_state(Slot& slot) { catalog_.set_lease_state(slot, LeaseState::ok); }
   /// Shows an instance that is UP as DOWN, or ends that. The record stays as it is. Precondition: its lease is overdue.
-  void presume_dead(Slot& slot, bool dead);
+  void presume_dead(Slot& slot, bool dead, Circumstance circumstance = Circumstance::none);
   /// Precondition: the instance is live and checked.
   void set_suspicion(Slot& slot, Suspicion suspicion);
   /// Whether a service has lost its last instance that is UP while others are presumed dead, since the last call.
@@ -101,6 +103,10 @@ class Records {
   void report_past(const Slot& slot, Cause cause);
   /// Reports that another host at `place` uses the same id.
   void report_conflict(const Slot& slot, const std::string& place);
+  /// See Node::report_unseen_changes().
+  void report_unseen_changes() { reports_unseen_ = true; }
+  /// Reports that the check of a live instance has stopped or begun to respond, as `node` has found.
+  void report_check(const Slot& slot, Circumstance circumstance, std::uint64_t node);
   /// The reports that have not been taken yet.
   const std::vector<Change>& changes() const { return changes_; }
   /// Returns the reports since the last call, in order.
@@ -138,6 +144,7 @@ class Records {
   void publish(Slot& slot, Record record, Times times, Cause cause, Action action, std::uint32_t presumed_dead_s,
                bool past = false);
   Change& report(const Slot& slot, Cause cause, const std::string& by, EntryPtr earlier = nullptr);
+  void report_drain_of_absent(const Slot& slot, const Record& before);
   void store(Slot& slot, Record record, bool live);
   void replace(Slot& slot, EntryPtr entry, bool live);
   bool is_own_write(const Version& version) const;
@@ -154,6 +161,7 @@ class Records {
   HybridClock clock_;
   std::uint64_t revision_ = 0;
   bool emptied_ = false;
+  bool reports_unseen_ = false;
   bool tracks_unsaved_ = false;
   std::map<Key, EntryPtr> unsaved_;
   std::string by_;

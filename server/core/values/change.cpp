@@ -33,14 +33,21 @@ Version last_difference(const Record& record, const Record& earlier) {
   if (record.override_) compare(record.override_->version, earlier.override_ ? earlier.override_->version : Version{});
   if (record.unreachable)
     compare(record.unreachable->version, earlier.unreachable ? earlier.unreachable->version : Version{});
+  if (is_unreachable(earlier) && !is_unreachable(record)) compare(record.home.version, earlier.home.version);
   return out ? out : last_content(record);
+}
+
+/// An eviction is undone by a write of the home node alone, long after the content was written.
+Version listed_by(const Record& record) {
+  const Version content = last_content(record);
+  return record.tombstone && record.tombstone->version() > content ? std::max(content, record.home.version) : content;
 }
 
 Source source_of(Cause cause, const Record& record, const Entry* earlier) {
   switch (cause) {
     case Cause::registered:
     case Cause::changed:
-      return {earlier ? last_difference(record, earlier->record) : last_content(record), {}};
+      return {earlier ? last_difference(record, earlier->record) : listed_by(record), {}};
     case Cause::drained:
     case Cause::undrained:
       if (!record.override_) return {};
@@ -79,6 +86,7 @@ Change describe(Cause cause, EntryPtr entry, EntryPtr earlier, const std::string
   out.by = source.by.empty() ? caller : std::move(source.by);
   out.node = source.version.origin.node;
   out.boot = source.version.origin.boot;
+  out.clock = source.version.clock;
   out.at_ms = source.version ? std::min(time_of_write(out.entry->record, source.version), now_ms) : now_ms;
   return out;
 }

@@ -15,6 +15,18 @@ struct ContentChange {
   EntryPtr entry;  ///< the instance after the change; after a removal, its last content
 };
 
+/// What the cause of a change does not tell an operator.
+enum class Circumstance : std::uint8_t {
+  none,
+  // With Cause::reachable_again: callers get the instance again, although it has given no sign of life.
+  fails_open,
+  judged_anew,  ///< what was known of its failure no longer applies
+  // Readers do not see the following changes: see Node::report_unseen_changes().
+  check_failing,  ///< its check gets no response, but its status stays
+  check_passing,  ///< the end of that
+  absent,         ///< a drain of an instance that is not registered
+};
+
 /// Something that happened to an instance. The node reports each change once, in order. The log, the metrics and the
 /// list of events are made from these reports. A change of content has a revision.
 struct Change : ContentChange {  ///< `revision` is 0 if content did not change
@@ -31,6 +43,10 @@ struct Change : ContentChange {  ///< `revision` is 0 if content did not change
   /// the record.
   std::optional<Status> old_status = {}, new_status = {};
   bool service_empty = false;  ///< the service has no live instance after the change
+  Circumstance circumstance = Circumstance::none;
+  std::uint64_t clock = 0;  ///< of the version that was written; 0 if nothing was
+
+  bool is_unseen() const { return circumstance >= Circumstance::check_failing; }
 };
 
 /// Returns why an instance has become unreachable. Empty if that is not the cause of the change.

@@ -247,6 +247,10 @@ bool same_content(const Record& a, const Record& b) {
     return false;
   if (is_zone_restored(a) != is_zone_restored(b) || is_unreachable(a) != is_unreachable(b)) return false;
   if (is_unreachable(a) && a.unreachable->version != b.unreachable->version) return false;
+  return same_override(a, b);
+}
+
+bool same_override(const Record& a, const Record& b) {
   if (override_value(a) != override_value(b)) return false;
   if (!override_value(a)) return true;
   const Override& set_a = *a.override_;

@@ -68,6 +68,8 @@ bool same_writes(const Record& a, const Record& b);
 
 /// Whether two live copies of a record look the same to readers: everything that the content hash covers is equal.
 bool same_content(const Record& a, const Record& b);
+/// The same for only the overrides of two records, which need not be live.
+bool same_override(const Record& a, const Record& b);
 
 /// Returns the extension with this name, or null if the record has none. See extensions.hpp.
 const MetadataOverride* find_extension(const Record& record, std::string_view name);

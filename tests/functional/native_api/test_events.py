@@ -99,7 +99,7 @@ class Events(musterd.DaemonTest):
 
 
 class Few(musterd.DaemonTest):
-    config = "[limits]\nevents = 3\n"
+    config = "[limits]\nevents = 3\nevent_file_bytes = 0\n"
 
     def test_the_oldest_events_are_dropped_first_and_the_gap_is_reported(self):
         for number in range(5):
@@ -108,7 +108,7 @@ class Few(musterd.DaemonTest):
         self.assertEqual(([one["id"] for one in late["events"]], late["next"], late["dropped"]), (["i2", "i3", "i4"], 5, True))
         self.assertFalse(self.daemon.get("/v1/events?after=2").json()["dropped"])
 
-        self.daemon.write_config("[limits]\nevents = 0\n")
+        self.daemon.write_config("[limits]\nevents = 0\nevent_file_bytes = 0\n")
         self.daemon.signal(signal.SIGHUP)
         self.daemon.wait_for_log(r"reloaded key=limits\.events")
         self.assertEqual(page_of(self.daemon.get("/v1/events").json()), ([], 5, False))

@@ -112,7 +112,8 @@ class AfterAKill(unittest.TestCase):
         shown = times(nodes[0])
         self.assertEqual([began <= datetime.datetime.fromisoformat(one) <= ended for one in shown], [True] * 3, shown)
         self.assertEqual(times(nodes[1]), shown)
-        self.assertEqual([one["at"] for one in nodes[1].get("/v1/events?limit=3").json()["events"]], shown)
+        events = nodes[1].get("/v1/events?cause=registered,changed,drained&limit=3").json()["events"]
+        self.assertEqual([one["at"] for one in events], shown)
 
         nodes[1].delete(INSTANCE + "?w=2")
         cancels = [node.get("/v1/events?cause=cancelled").json()["events"][0]["at"] for node in nodes]

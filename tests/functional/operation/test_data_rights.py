@@ -49,7 +49,8 @@ class Rights(unittest.TestCase):
         self.node.stop()
         before = self.content()
         folders = [(path, mode) for path in (self.data, self.data / "checked") for mode in (0, 0o300, 0o600)]
-        for path, mode in [(path, 0o200) for path in before if path.is_file()] + folders:
+        needed = [path for path in before if path.is_file() and not path.name.startswith("events.db")]
+        for path, mode in [(path, 0o200) for path in needed] + folders:
             with self.subTest(path=path.name, mode=oct(mode)):
                 path.chmod(mode)
                 try:
@@ -67,9 +68,11 @@ class Rights(unittest.TestCase):
         damaged = [self.data / f"snapshot-{number:012}.damaged" for number in (50, 51)]
         for path in damaged:
             path.touch(0)
+        (self.data / "events.db").chmod(0)
         self.node.process.stderr.close()
         self.node.start().stop()
         self.assertEqual(sorted(self.data.glob("*.damaged")), damaged)
+        self.assertEqual((self.data / "events.db").stat().st_mode & 0o777, 0)
 
     def test_a_running_node_keeps_a_snapshot_that_it_may_not_read(self):
         def after_next_snapshot(name):

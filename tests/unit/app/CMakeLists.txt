@@ -7,6 +7,7 @@ muster_test_program(app_test TEST app_test LABELS unit threads slow
     cluster/peer_records_test.cpp
     cluster/settings_comparison_test.cpp
     cluster/watcher_census_test.cpp
+    events/event_history_test.cpp
     events/event_ring_test.cpp
     memory/memory_test.cpp
     process/background_test.cpp

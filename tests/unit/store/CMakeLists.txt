@@ -4,6 +4,7 @@ muster_test_program(unit_store TEST unit_store LABELS unit
     clock_mark_test.cpp
     data_directory_test.cpp
     database_test.cpp
+    event_file_test.cpp
     faults.cpp
     read_errors_test.cpp
     snapshot_damage_test.cpp

@@ -30,9 +30,9 @@ struct Fixture {
                           .peers = [](auto&&) { return std::string(R"({"peers":[]})"); },
                           .diff = [](auto&&) { return std::string(R"({"differ":[]})"); },
                           .events =
-                              [this](const api::v1::EventQuery& query) {
+                              [this](const api::v1::EventQuery& query, const api::v1::EventsDone& done) {
                                 asked = query;
-                                return events_json;
+                                done(events_json);
                               }}};
 
   Fixture() = default;

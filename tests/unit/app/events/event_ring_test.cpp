@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <nlohmann/json.hpp>
 
-#include "server/app/events/event_ring.hpp"
+#include "server/app/events/event_history.hpp"
 
 using namespace muster;
 using Json = nlohmann::ordered_json;
@@ -13,20 +13,35 @@ namespace {
 
 constexpr core::WallMs at_ms = 1'760'000'000'123;
 
-std::string address_of(std::uint64_t node) {
+std::string ring_address(std::uint64_t node) {
   return "10.0.0." + std::to_string(node) + ":8761";
 }
 
-app::EventRing::Nodes ring_nodes() {
-  return {{.node = 1, .boot = 4}, at_ms - 1000, address_of};
-}
+struct RingSurroundings {
+  boost::asio::io_context loop;
+  app::Log log{"error"};
+};
+
+/// A history without a file.
+struct Ring : RingSurroundings, app::EventHistory {
+  explicit Ring(std::size_t max)
+      : EventHistory(loop, log, max,
+                     {.self = {.node = 1, .boot = 4}, .started_ms = at_ms - 1000, .address_of = ring_address}) {}
+
+  std::string text(const api::v1::EventQuery& query) {
+    std::string out;
+    find(query, [&](std::string body) { out = std::move(body); });
+    return out;
+  }
+};
 
 /// The end of a document with no older page, while no event was dropped.
 constexpr std::string_view ring_tail =
-    R"("previous":null,"kept_since":"2025-10-09T08:53:19.123Z","node":"0000000000000001","boot":4})";
+    R"("previous":null,"kept_since":"2025-10-09T08:53:19.123Z","node":"0000000000000001","boot":4,"gaps":[],)"
+    R"("partial":false})";
 
-void add(app::EventRing& ring, std::string id, core::Cause cause = core::Cause::registered,
-         std::string service = "orders", std::string by = "10.0.0.1") {
+void add(Ring& ring, std::string id, core::Cause cause = core::Cause::registered, std::string service = "orders",
+         std::string by = "10.0.0.1") {
   auto entry = std::make_shared<core::Entry>();
   entry->service = std::make_shared<const std::string>(std::move(service));
   entry->id = std::move(id);
@@ -40,7 +55,7 @@ void add(app::EventRing& ring, std::string id, core::Cause cause = core::Cause::
   ring.add(change);
 }
 
-void add_preservation(app::EventRing& ring, core::ScopeKind kind, std::string name, bool began = true) {
+void add_preservation(Ring& ring, core::ScopeKind kind, std::string name, bool began = true) {
   core::PreservationChange change;
   change.preservation.kind = kind;
   change.preservation.name = std::move(name);
@@ -51,11 +66,11 @@ void add_preservation(app::EventRing& ring, core::ScopeKind kind, std::string na
   ring.add(change, at_ms);
 }
 
-Json read(const app::EventRing& ring, const api::v1::EventQuery& query = {}) {
-  return Json::parse(ring.document(query, ring_nodes()));
+Json read(Ring& ring, const api::v1::EventQuery& query = {}) {
+  return Json::parse(ring.text(query));
 }
 
-Json read_after(const app::EventRing& ring, std::uint64_t after, std::size_t limit = 100) {
+Json read_after(Ring& ring, std::uint64_t after, std::size_t limit = 100) {
   api::v1::EventQuery query;
   query.after = after;
   query.limit = limit;
@@ -71,18 +86,18 @@ Numbers numbers(const Json& document) {
 }  // namespace
 
 TEST_CASE("without events the document is empty") {
-  const app::EventRing ring(10);
-  CHECK(ring.document({}, ring_nodes()) == R"({"events":[],"next":0,"dropped":false,)" + std::string(ring_tail));
+  Ring ring(10);
+  CHECK(ring.text({}) == R"({"events":[],"next":0,"dropped":false,)" + std::string(ring_tail));
   CHECK(read_after(ring, 0)["dropped"] == false);
 }
 
 TEST_CASE("an event shows what happened to which instance, when, and who did it") {
-  app::EventRing ring(10);
+  Ring ring(10);
   add(ring, "a\"", core::Cause::cancelled);
   add(ring, "b", core::Cause::expired, "orders", "");
   add_preservation(ring, core::ScopeKind::subnet, "10.0.0.0/24");
   add_preservation(ring, core::ScopeKind::all, "", false);
-  CHECK(ring.document({}, ring_nodes()) ==
+  CHECK(ring.text({}) ==
         R"({"events":[{"number":1,"at":"2025-10-09T08:53:20.123Z","cause":"cancelled","service":"orders","id":"a\"",)"
         R"("by":"10.0.0.1","node_address":"10.0.0.2:8761","old_status":"DOWN","new_status":null,)"
         R"("address":null,"host_name":null,"changed":[]},)"
@@ -98,7 +113,7 @@ TEST_CASE("an event shows what happened to which instance, when, and who did it"
 }
 
 TEST_CASE("new events overwrite the oldest ones") {
-  app::EventRing ring(3);
+  Ring ring(3);
   const std::string long_id(500, 'x');
   for (const std::string& id : {std::string("a"), long_id, std::string("c"), std::string("d"), std::string("e")})
     add(ring, id);
@@ -114,7 +129,7 @@ TEST_CASE("new events overwrite the oldest ones") {
 }
 
 TEST_CASE("without a number, the newest events are shown, with the oldest first") {
-  app::EventRing ring(10);
+  Ring ring(10);
   for (const char* id : {"a", "b", "c", "d"}) add(ring, id);
   api::v1::EventQuery query;
   query.limit = 2;
@@ -123,7 +138,7 @@ TEST_CASE("without a number, the newest events are shown, with the oldest first"
 }
 
 TEST_CASE("a reader that continues from `next` misses no event and sees none twice") {
-  app::EventRing ring(10);
+  Ring ring(10);
   for (int i = 0; i < 7; ++i) add(ring, std::to_string(i));
   Numbers seen;
   std::uint64_t after = 0;
@@ -139,7 +154,7 @@ TEST_CASE("a reader that continues from `next` misses no event and sees none twi
 }
 
 TEST_CASE("if the next events of a reader were dropped, the document reports the gap") {
-  app::EventRing ring(3);
+  Ring ring(3);
   for (int i = 0; i < 6; ++i) add(ring, std::to_string(i));  // 4, 5, 6 are kept
   const auto [after, dropped] = GENERATE(table<std::uint64_t, bool>({{0, true}, {2, true}, {3, false}, {6, false}}));
   INFO(after);
@@ -147,7 +162,7 @@ TEST_CASE("if the next events of a reader were dropped, the document reports the
 }
 
 TEST_CASE("a reader with a number of an earlier boot gets the events from the oldest on, and a report of the gap") {
-  app::EventRing ring(3);
+  Ring ring(3);
   add(ring, "a");
   const Json document = read_after(ring, GENERATE(2u, 1'000'000u));
   CHECK(document["dropped"] == true);
@@ -156,7 +171,7 @@ TEST_CASE("a reader with a number of an earlier boot gets the events from the ol
 }
 
 TEST_CASE("events are found by service and id") {
-  app::EventRing ring(10);
+  Ring ring(10);
   add(ring, "a");                                               // 1
   add(ring, "b");                                               // 2
   add(ring, "a", core::Cause::expired, "bills");                // 3
@@ -181,7 +196,7 @@ TEST_CASE("events are found by service and id") {
 }
 
 TEST_CASE("the number of kept events may change while running") {
-  app::EventRing ring(3);
+  Ring ring(3);
   for (int i = 0; i < 5; ++i) add(ring, std::to_string(i));
   SECTION("with a lower limit, the newest stay") {
     ring.resize(2);
@@ -208,7 +223,7 @@ TEST_CASE("the number of kept events may change while running") {
 }
 
 TEST_CASE("a reader that goes back with `previous` gets each matching event once, newest first") {
-  app::EventRing ring(8);
+  Ring ring(8);
   for (int i = 1; i <= 12; ++i) add(ring, i % 2 == 0 ? "even" : "odd");  // 5 to 12 are kept
   api::v1::EventQuery query;
   query.id = "even";
@@ -229,7 +244,7 @@ TEST_CASE("a reader that goes back with `previous` gets each matching event once
 }
 
 TEST_CASE("the events reach back to the start, until one is dropped") {
-  app::EventRing ring(2);
+  Ring ring(2);
   add(ring, "a");
   add(ring, "b");
   CHECK(read(ring)["kept_since"] == "2025-10-09T08:53:19.123Z");
@@ -243,7 +258,7 @@ TEST_CASE("the events reach back to the start, until one is dropped") {
 }
 
 TEST_CASE("filters for instances leave out preservations, and the other way round") {
-  app::EventRing ring(10);
+  Ring ring(10);
   add(ring, "a");
   add_preservation(ring, core::ScopeKind::zone, "z");
   add_preservation(ring, core::ScopeKind::home, "n", false);

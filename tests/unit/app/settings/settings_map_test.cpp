@@ -93,6 +93,7 @@ static bool acts_itself(std::string_view name) {
                           "metrics.services",
                           "http.long_responses",
                           "limits.events",
+                          "limits.event_file_bytes",
                           "tls.certificate_file",
                           "tls.key_file",
                           "tls.client_ca_file",

@@ -1,0 +1,84 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+
+#include "server/app/events/event_search.hpp"
+#include "server/app/process/background.hpp"
+#include "server/store/event_file.hpp"
+
+namespace muster::app {
+
+/// Writes events to their file and searches it, on a thread of its own. While the disk fails, events wait in memory;
+/// if too many do, the oldest become a gap. Call every member on the registry loop.
+class EventArchive {
+ public:
+  /// What the node's earlier runs have left.
+  struct Earlier {
+    store::EventGap gap;                    ///< until this start
+    std::vector<store::EventBlock> latest;  ///< the oldest first
+    store::EventReach reach;                ///< of `latest`
+  };
+  struct Searched {
+    EventSearch search;
+    store::EventReach reach = {};
+    std::vector<store::EventGap> damaged = {};
+    store::Problem problem = {};
+  };
+  /// Gets nothing if the search has failed.
+  using SearchDone = std::function<void(std::optional<Searched>)>;
+  using Abandoned = std::shared_ptr<std::atomic<bool>>;
+
+  EventArchive(boost::asio::io_context& loop, Log& log, const std::string& data_directory, std::uint64_t bytes_max,
+               core::WallMs started_ms);
+
+  /// Call it first. It reads on the calling thread, about as many events as may wait.
+  std::optional<Earlier> load(core::WallMs started_ms);
+  void set_waiting_bytes_max(std::size_t bytes) { waiting_bytes_max_ = bytes; }
+
+  void add(std::uint64_t number, std::string_view event);
+  void set_address(std::uint64_t node, const std::string& address);
+  /// Call it once per second.
+  void write_if_due();
+  /// Writes the rest, and notes that the node has stopped. Call it after the loop has ended.
+  void finish();
+
+  /// Returns false if too many searches wait. Then `done` is not called.
+  bool search(EventSearch search, const Abandoned& abandoned, SearchDone done);
+
+  /// The greatest number that an event has, or that a lost one may have had.
+  std::uint64_t last() const { return last_; }
+  const store::EventReach& reach() const { return reach_; }
+  const store::EventContext& context() const { return *context_; }
+
+ private:
+  store::EventContext& edit_context();
+  void add_gap(const store::EventGap& gap);
+  void close_block();
+  void write();
+  void on_written(std::uint64_t last, const store::Problem& problem);
+
+  Log& log_;
+  store::EventFile file_;  ///< used by the worker, between load() and finish()
+  store::EventReach reach_;
+  std::shared_ptr<const store::EventContext> context_ = std::make_shared<store::EventContext>();
+  std::uint64_t last_ = 0;
+  store::EventBlock open_;
+  store::EventBlocks waiting_;  ///< until they are written
+  std::size_t waiting_bytes_ = 0, waiting_bytes_max_ = 0;
+  std::uint64_t writing_until_ = 0;  ///< the last number of the write that is under way; 0 without one
+  bool writing_ = false, failing_ = false, unreadable_ = false;
+  unsigned seconds_until_mark_ = 0;
+  Background worker_;  ///< last, so that it ends before the file is closed
+};
+
+}  // namespace muster::app

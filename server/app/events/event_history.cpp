@@ -1,0 +1,207 @@
+#include "server/app/events/event_history.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "server/app/events/event_archive.hpp"
+
+namespace muster::app {
+namespace {
+
+constexpr std::chrono::seconds event_search_deadline{1};
+/// Peers that connect this soon after a start were there before: it is this node that has joined them.
+constexpr core::WallMs first_links_ms = 30'000;
+/// With the default lease, a node has found every lasting failure again this long after its start.
+constexpr std::uint64_t failures_found_s = 180;
+constexpr std::size_t waiting_bytes_per_event = 400, waiting_event_bytes_min = std::size_t{1} << 20;
+
+}  // namespace
+
+struct EventHistory::OpenSearch {
+  EventSearch search;  ///< it has seen the ring
+  EventCoverage coverage;
+  api::v1::EventsDone done;
+  boost::asio::steady_timer deadline;
+  EventArchive::Abandoned abandoned = std::make_shared<std::atomic<bool>>(false);
+};
+
+EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings settings)
+    : settings_(std::move(settings)), ring_(events_max, settings_.started_ms), timer_(loop) {
+  if (settings_.data_directory.empty()) return;
+  if (settings_.file_bytes_max == 0) {
+    store::EventFile(settings_.data_directory, 0, 0).remove();
+    return;
+  }
+  archive_ = std::make_unique<EventArchive>(loop, log, settings_.data_directory, settings_.file_bytes_max,
+                                            settings_.started_ms);
+  resize(events_max);
+  resume();
+  // Nothing is written before the loop runs, so a start that fails leaves no trace.
+  timer_.expires_after(std::chrono::seconds(0));
+  each_second();
+}
+
+EventHistory::~EventHistory() = default;
+
+void EventHistory::resume() {
+  auto earlier = archive_->load(settings_.started_ms);
+  if (!earlier) return;
+  ring_.begin_at(earlier->reach);
+  told_.begin_at(earlier->reach.since_ms);
+  for (const store::EventBlock& block : earlier->latest) {
+    for (const std::string_view bytes : split_events(block.bytes)) {
+      const Event event = decode_event(bytes);
+      ring_.add(event);
+      told_.remember(event);
+    }
+  }
+  last_ = archive_->last();
+  const bool was_stopped = earlier->gap.reason == store::EventGap::Reason::stopped;
+  Event started{.at_ms = settings_.started_ms,
+                .node = settings_.self.node,
+                .cause = api::v1::node_started,
+                .scope = core::ScopeKind::home,
+                .other_ms = earlier->gap.from_ms,
+                .reason = was_stopped ? "it has started again after a shutdown"
+                                      : "it has started again, and no shutdown was recorded"};
+  record(started, ToldEvents::Source::own_write);
+}
+
+void EventHistory::resize(std::size_t events_max) {
+  ring_.resize(events_max);
+  if (archive_)
+    archive_->set_waiting_bytes_max(std::max(events_max * waiting_bytes_per_event, waiting_event_bytes_min));
+}
+
+void EventHistory::add(const core::Change& change) {
+  // The nodes have now recorded a failure for which this one has hidden the instance already.
+  if (change.cause == core::Cause::unreachable && change.earlier && change.earlier->presumed_dead()) return;
+  using Source = ToldEvents::Source;
+  const bool is_own = change.node == settings_.self.node && change.boot == settings_.self.boot;
+  Event event = maker_.of(change);
+  record(event, change.past ? Source::past : is_own ? Source::own_write : Source::other);
+}
+
+void EventHistory::add(const core::PreservationChange& change, core::WallMs at_ms) {
+  Event event = EventMaker::of(change, at_ms);
+  record(event, ToldEvents::Source::other);
+}
+
+void EventHistory::add(const core::NodeChange& change, core::WallMs at_ms) {
+  Event event = EventMaker::of(change, at_ms);
+  event.node = settings_.self.node;
+  if (event.cause == api::v1::node_joined) {
+    if (told_.is_away(event))
+      event.cause = api::v1::node_back;
+    else if (!has_missed_a_node_ && at_ms - settings_.started_ms < first_links_ms)
+      return;
+  } else {
+    has_missed_a_node_ = true;
+  }
+  record(event, ToldEvents::Source::other);
+}
+
+void EventHistory::record(Event& event, ToldEvents::Source source) {
+  if (!told_.admit(event, source)) return;
+  event.number = ++last_;
+  const std::string_view bytes = ring_.add(event);
+  if (!archive_) return;
+  archive_->add(event.number, bytes);
+  recent_nodes_.insert(event.node);
+}
+
+void EventHistory::each_second() {
+  timer_.async_wait([this](const boost::system::error_code& error) {
+    if (error) return;
+    if (++seconds_ == failures_found_s) told_.settle();
+    store_addresses();
+    archive_->write_if_due();
+    timer_.expires_after(std::chrono::seconds(1));
+    each_second();
+  });
+}
+
+void EventHistory::finish() {
+  drop_searches();
+  if (!archive_) return;
+  store_addresses();
+  archive_->finish();
+}
+
+/// After a restart, the core no longer knows the nodes that are gone.
+void EventHistory::store_addresses() {
+  for (const std::uint64_t node : recent_nodes_)
+    if (const std::string address = settings_.address_of(node); address != model::node_name(node))
+      archive_->set_address(node, address);
+  recent_nodes_.clear();
+}
+
+std::string EventHistory::address_of(std::uint64_t node) const {
+  std::string address = settings_.address_of(node);
+  if (!archive_ || address != model::node_name(node)) return address;
+  const auto stored = archive_->context().addresses.find(node);
+  return stored == archive_->context().addresses.end() ? address : stored->second;
+}
+
+void EventHistory::find(const api::v1::EventQuery& query, const api::v1::EventsDone& done) {
+  EventSearch search(query, last_);
+  ring_.offer_to(search);
+  const store::EventReach& in_memory = ring_.reach();
+  if (!archive_ || ring_.max() == 0 || archive_->reach().first >= in_memory.first)
+    return done(document(search, {.reach = in_memory}));
+  const store::EventFile::Range& range = search.range();
+  if ((range.backwards && search.is_done()) || range.first >= in_memory.first || range.since_ms > in_memory.since_ms)
+    return done(document(search, {.reach = archive_->reach()}));
+  search_file(std::make_shared<OpenSearch>(
+      OpenSearch{std::move(search),
+                 {.reach = in_memory, .partial = true},
+                 done,
+                 boost::asio::steady_timer(timer_.get_executor(), event_search_deadline)}));
+}
+
+void EventHistory::search_file(const std::shared_ptr<OpenSearch>& open) {
+  const std::weak_ptr<OpenSearch> weak = open;
+  const auto on_searched = [this, weak](std::optional<EventArchive::Searched> older) {
+    const auto waiting = weak.lock();
+    if (!waiting) return;
+    if (older) {
+      waiting->search.join_older(std::move(older->search));
+      EventCoverage& coverage = waiting->coverage;
+      coverage = {older->reach.first < coverage.reach.first ? older->reach : coverage.reach, std::move(older->damaged)};
+    }
+    end_search(waiting);
+  };
+  if (!archive_->search(open->search.older_than(ring_.reach().first), open->abandoned, on_searched))
+    return end_search(open);
+  searches_.insert(open);
+  open->deadline.async_wait([this, weak](const boost::system::error_code&) {
+    if (const auto waiting = weak.lock()) end_search(waiting);
+  });
+}
+
+void EventHistory::end_search(const std::shared_ptr<OpenSearch>& open) {
+  *open->abandoned = true;
+  searches_.erase(open);
+  open->done(document(open->search, open->coverage));
+}
+
+void EventHistory::drop_searches() {
+  for (const auto& open : searches_) *open->abandoned = true;
+  searches_.clear();
+}
+
+std::string EventHistory::document(const EventSearch& search, EventCoverage coverage) const {
+  if (archive_) {
+    auto& gaps = coverage.gaps;
+    for (store::EventGap gap : archive_->context().gaps) {
+      // A reader that follows the ring misses nothing of what this run could not store.
+      if (gap.from_ms >= settings_.started_ms && search.range().first >= ring_.reach().first) gap.last_lost = 0;
+      if (std::ranges::count(gaps, gap) == 0) gaps.push_back(gap);
+    }
+    std::ranges::sort(gaps, {}, &store::EventGap::from_ms);
+  }
+  return events_document(search, coverage, settings_.self, [this](std::uint64_t node) { return address_of(node); });
+}
+
+}  // namespace muster::app

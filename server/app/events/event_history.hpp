@@ -1,0 +1,83 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include "server/app/events/event_maker.hpp"
+#include "server/app/events/event_ring.hpp"
+#include "server/app/events/events_document.hpp"
+#include "server/app/events/told_events.hpp"
+#include "server/app/process/log.hpp"
+
+namespace muster::app {
+
+class EventArchive;
+
+struct HistorySettings {
+  model::Origin self = {};
+  core::WallMs started_ms = 0;
+  std::string data_directory = {};   ///< empty if there is none
+  std::uint64_t file_bytes_max = 0;  ///< 0 keeps events only in memory
+  /// Returns the id of a node whose address is unknown. It is not called before the loop runs.
+  AddressOfNode address_of = [](std::uint64_t node) { return model::node_name(node); };
+};
+
+/// Numbers the events of the registry, keeps them, and answers GET /v1/events. The latest are in memory, also those of
+/// earlier runs, so only a query that reaches further back reads the file. Call every member on the registry loop.
+class EventHistory {
+ public:
+  /// Reads the latest stored events.
+  EventHistory(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings settings);
+  ~EventHistory();
+  EventHistory(const EventHistory&) = delete;
+  EventHistory& operator=(const EventHistory&) = delete;
+
+  void add(const core::Change& change);
+  void add(const core::PreservationChange& change, core::WallMs at_ms);
+  void add(const core::NodeChange& change, core::WallMs at_ms);
+
+  /// Sets how many events are kept in memory. About as much memory again is for those that wait for the disk.
+  void resize(std::size_t events_max);
+  std::size_t size() const { return ring_.size(); }
+  std::vector<Loss> losses(core::WallMs since_ms) const { return ring_.losses(since_ms); }
+
+  /// Calls `done` within a second, if need be with only the events in memory.
+  void find(const api::v1::EventQuery& query, const api::v1::EventsDone& done);
+  /// Forgets the open calls of find(), without a response.
+  void drop_searches();
+  /// Stores the rest. Call it after the loop has ended.
+  void finish();
+
+ private:
+  struct OpenSearch;
+
+  void resume();
+  void record(Event& event, ToldEvents::Source source);
+  void each_second();
+  void store_addresses();
+  std::string address_of(std::uint64_t node) const;
+  void search_file(const std::shared_ptr<OpenSearch>& open);
+  void end_search(const std::shared_ptr<OpenSearch>& open);
+  std::string document(const EventSearch& search, EventCoverage coverage) const;
+
+  const HistorySettings settings_;
+  EventMaker maker_;
+  ToldEvents told_;
+  EventRing ring_;
+  std::uint64_t last_ = 0;
+  std::unique_ptr<EventArchive> archive_;  ///< null if events are kept only in memory
+  std::set<std::uint64_t> recent_nodes_;   ///< those of the last second's events
+  std::set<std::shared_ptr<OpenSearch>> searches_;
+  boost::asio::steady_timer timer_;
+  std::uint64_t seconds_ = 0;
+  bool has_missed_a_node_ = false;  ///< in this run; one without a data directory then returns as a new node
+};
+
+}  // namespace muster::app

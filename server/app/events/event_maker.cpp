@@ -1,0 +1,126 @@
+#include "server/app/events/event_maker.hpp"
+
+#include <utility>
+
+#include "proto/model/utf8.hpp"
+#include "server/core/values/checked_record.hpp"
+
+namespace muster::app {
+namespace {
+
+// A drain of many instances repeats its reason in each event.
+constexpr std::size_t event_reason_bytes_max = 256;
+constexpr std::size_t event_weight_bytes_max = 16;
+
+/// Cuts a long text between two characters, and marks the cut.
+std::string_view shortened_for_event(std::string_view text, std::size_t bytes_max, std::string& buffer) {
+  if (text.size() <= bytes_max) return text;
+  return buffer.assign(model::utf8_prefix(text, bytes_max)).append("\u2026");
+}
+
+/// Empty unless a node has decided the change by itself, and the cause does not say why.
+std::string_view finding_behind(const core::Change& change) {
+  switch (change.circumstance) {
+    case core::Circumstance::fails_open:
+      return "it still does not respond, but callers get it again because too few other instances work";
+    case core::Circumstance::judged_anew:
+      return "it has not responded yet, but what was known of its failure no longer applies";
+    case core::Circumstance::check_failing:
+      return change.new_status == core::Status::up ? "its check gets no response, but callers still get it"
+                                                   : "its check gets no response";
+    case core::Circumstance::check_passing:
+      return "its check gets a response again";
+    case core::Circumstance::absent:
+    case core::Circumstance::none:
+      break;
+  }
+  return core::why_unreachable(change);
+}
+
+std::pair<api::v1::EventCause, std::string_view> cause_and_reason(const core::NodeChange& change) {
+  switch (change.reach) {
+    case core::Reach::relayed:
+      return {api::v1::node_relayed, "it has no connection to this node, but other nodes reach it"};
+    case core::Reach::unreachable:
+      return {api::v1::node_unreachable, "no message arrives from it"};
+    case core::Reach::left:
+      return {api::v1::node_left, "it has shut down, or was removed from the peers"};
+    case core::Reach::linked:
+      break;
+  }
+  if (!change.known) return {api::v1::node_joined, "it has connected to this node"};
+  return {api::v1::node_back, change.away.count() == 0 ? "it has restarted" : "it is connected again"};
+}
+
+}  // namespace
+
+std::uint8_t event_cause_of(const core::Change& change) {
+  switch (change.circumstance) {
+    case core::Circumstance::fails_open:
+      if (core::is_checked(change.entry->record)) return api::v1::check_failing;
+      [[fallthrough]];
+    case core::Circumstance::judged_anew:
+      return static_cast<std::uint8_t>(core::Cause::changed);
+    case core::Circumstance::check_failing:
+      return api::v1::check_failing;
+    case core::Circumstance::check_passing:
+      return api::v1::check_passing;
+    case core::Circumstance::absent:
+    case core::Circumstance::none:
+      break;
+  }
+  return static_cast<std::uint8_t>(change.cause);
+}
+
+Event EventMaker::of(const core::Change& change) {
+  const ChangeDetails details = reader_.read(change);
+  Event event{.at_ms = change.at_ms,
+              .node = change.node,
+              .clock = change.clock,
+              .cause = event_cause_of(change),
+              .name = *change.entry->service,
+              .reason = finding_behind(change),
+              .old_status = change.old_status,
+              .new_status = change.new_status,
+              .address = model::parse_ip_address(details.address),
+              .changed = details.changed,
+              .id = change.entry->id,
+              .host_name = details.host_name,
+              .old_weight = shortened_for_event(details.old_weight, event_weight_bytes_max, old_weight_),
+              .new_weight = shortened_for_event(details.new_weight, event_weight_bytes_max, new_weight_)};
+  if (!event.reason.empty()) return event;
+  event.by = change.by;
+  if (details.drain != nullptr) {
+    event.other_ms = details.drain->until_ms;
+    event.reason = shortened_for_event(details.drain->reason, event_reason_bytes_max, reason_);
+  } else if (change.cause == core::Cause::expired && change.earlier && core::is_live(change.entry->record)) {
+    // No removal has arrived: the peers have forgotten it. A tombstone in the record is that of an earlier life.
+    event.node = event.clock = 0;
+    event.at_ms = change.entry->times.evicted_ms;
+    event.reason = "it left earlier, while this node was away; when and why is no longer known";
+  }
+  return event;
+}
+
+Event EventMaker::of(const core::PreservationChange& change, core::WallMs at_ms) {
+  return {.at_ms = at_ms,
+          .node = change.node,
+          .cause = change.began ? api::v1::preservation_began : api::v1::preservation_ended,
+          .scope = change.preservation.kind,
+          .name = change.preservation.name,
+          .by = change.preservation.released_by,
+          .reason = change.preservation.reason};
+}
+
+Event EventMaker::of(const core::NodeChange& change, core::WallMs at_ms) {
+  const auto [cause, reason] = cause_and_reason(change);
+  const bool was_away = change.away.count() != 0 && change.reach != core::Reach::relayed;
+  return {.at_ms = at_ms,
+          .cause = cause,
+          .scope = core::ScopeKind::home,
+          .other_ms = was_away ? at_ms - change.away.count() / 1000 : 0,
+          .name = change.node,
+          .reason = reason};
+}
+
+}  // namespace muster::app

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "server/app/events/event_search.hpp"
+
+namespace muster::app {
+
+using AddressOfNode = std::function<std::string(std::uint64_t node)>;
+
+/// What a search has covered.
+struct EventCoverage {
+  store::EventReach reach = {};
+  std::vector<store::EventGap> gaps = {};
+  bool partial = false;  ///< the file may have further matches, but was not searched
+};
+
+/// Returns the body of GET /v1/events.
+std::string events_document(const EventSearch& search, const EventCoverage& coverage, const model::Origin& self,
+                            const AddressOfNode& address_of);
+
+}  // namespace muster::app
