@@ -61,7 +61,8 @@ void EventLog::add(const core::Change& change) {
                          change.cause == core::Cause::cancelled);
   if (change.past) return;
   ++counts_[index(change.cause)];
-  if (is_eviction(change.cause)) sum_up(evicted_, text_of(*change.entry) + statuses_of(change));
+  if (is_eviction(change.cause))
+    sum_up(evicted_, text_of(*change.entry) + " cause=" + std::string(core::to_string(change.cause)));
   if (change.cause == core::Cause::conflict)
     sum_up(conflict_, text_of(*change.entry) + " other_host=" + config::quoted(change.by));
   if (const std::string_view why = core::why_unreachable(change); !why.empty())
@@ -89,9 +90,10 @@ void EventLog::sum_up(std::string& example, std::string text) {
 void EventLog::flush() {
   const auto fresh = [this](core::Cause cause) { return counts_[index(cause)] - logged_[index(cause)]; };
   if (!evicted_.empty())
-    log_->info("evicted expired={} preservation_expired={} preservation_released={} example={}",
-               fresh(core::Cause::expired), fresh(core::Cause::preservation_expired),
-               fresh(core::Cause::preservation_released), evicted_);
+    log_->info("evicted instances={}, the first: {}",
+               fresh(core::Cause::expired) + fresh(core::Cause::preservation_expired) +
+                   fresh(core::Cause::preservation_released),
+               evicted_);
   if (!conflict_.empty())
     log_->warn(
         "several hosts register with the same id, and only the last one is listed: give each its own id. ids={} "
@@ -99,7 +101,7 @@ void EventLog::flush() {
         fresh(core::Cause::conflict), conflict_);
   if (!unreachable_.empty())
     log_->info("unreachable instances={} example={}", fresh(core::Cause::unreachable), unreachable_);
-  if (!status_changed_.empty()) log_->info("status changed times={} example={}", status_changes_, status_changed_);
+  if (!status_changed_.empty()) log_->info("status changes={}, the first: {}", status_changes_, status_changed_);
   if (!silent_check_.empty())
     log_->info("checks get no response instances={} example={}", silent_checks_, silent_check_);
   silent_check_.clear();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "server/core/values/author.hpp"
@@ -75,10 +76,16 @@ std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
   constexpr std::size_t read_max = 10'000;
   constexpr std::size_t losses_max = 1'000;
   std::map<std::string_view, std::map<std::string_view, Event>> lost;  // by service and id
+  std::set<std::pair<std::string_view, std::string_view>> crashed;
   std::size_t room = losses_max;
   for (std::size_t index = slots_.size() - std::min(slots_.size(), read_max); index < slots_.size(); ++index) {
-    if (at(index).at_ms < since_ms) continue;
+    if (at(index).at_ms < since_ms - loss_memory.count()) continue;  // a crash comes before its eviction
     const Event event = decode_event(at(index).bytes);
+    // Only a host that runs can refuse a connection.
+    if (event.is(core::Cause::unreachable) && event.reason.find(" refuse") != std::string_view::npos)
+      crashed.emplace(event.name, event.id);
+    if (event.new_status == core::Status::up) crashed.erase({event.name, event.id});
+    if (event.at_ms < since_ms) continue;
     // An expiry has a reason only if its true cause is unknown.
     const bool evicted =
         (event.is(core::Cause::expired) && event.reason.empty()) || event.is(core::Cause::preservation_expired);
@@ -96,9 +103,10 @@ std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
   for (const auto& [service, by_id] : lost) {
     for (const auto& item : by_id) {
       const Event& event = item.second;
+      const std::string_view crash = crashed.contains({service, event.id}) ? "crashed, and was evicted" : "";
       out.push_back({std::string(service), std::string(event.id), event.address ? model::to_string(*event.address) : "",
                      std::string(event.host_name),
-                     std::string(event.is(core::Cause::cancelled) ? core::remark_of_author(event.by) : ""),
+                     std::string(event.is(core::Cause::cancelled) ? core::remark_of_author(event.by) : crash),
                      event.at_ms});
     }
   }

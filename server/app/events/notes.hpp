@@ -19,7 +19,7 @@ struct Loss {
   std::string id;
   std::string address;
   std::string host_name;
-  std::string failure;  ///< the reason of its cancel; empty if it was evicted
+  std::string failure;  ///< how its program has ended; empty if only its heartbeats have stopped
   core::WallMs at_ms = 0;
 };
 

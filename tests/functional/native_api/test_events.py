@@ -39,7 +39,7 @@ class Events(musterd.DaemonTest):
         self.daemon.delete(f"{BASE}/a")
         self.assertEqual([(one["old_status"], one["new_status"]) for one in self.events()["events"]],
                          [(None, "UP"), ("UP", "DOWN"), ("DOWN", None)])
-        self.daemon.wait_for_log('status changed times=1 example="orders/a" old_status=UP new_status=DOWN cause=changed')
+        self.daemon.wait_for_log('status changes=1, the first: "orders/a" old_status=UP new_status=DOWN cause=changed')
 
     def test_every_way_to_come_and_leave_has_its_cause(self):
         self.assertEqual(page_of(self.events()), ([], 0, False))
