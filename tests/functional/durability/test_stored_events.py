@@ -106,6 +106,7 @@ class StoredEvents(unittest.TestCase):
         self.register("s" * 200, 900, "n" * 250)
         musterd.eventually(30, lambda: self.assertTrue(self.node.get("/v1/events").json()["partial"]))
         self.disk.repair()
+        self.register("t" * 200, 600, "n" * 250)  # the events alone now exceed 1 MiB, whatever the WAL holds
         self.wait_until_stored()
         self.assertGreater(len(self.stored()), 1 << 20)
         self.disk.cause(faulty_disk.FULL)
