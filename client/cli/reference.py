@@ -14,8 +14,8 @@ tokens. [Using the CLI](../guides/using-the-cli.md) explains how to connect it a
 [tutorial](../tutorial.md) shows its output. `client/cli/reference.py` generates this page."""
 COMMANDS_BY_ROLES = {
     "none": ["whoami", "completion", "help"],
-    "`read`": ["status", "nodes", "diff", "services", "instances", "why", "events", "watchers", "watch", "wait",
-               "preservation list"],
+    "`read`": ["status", "nodes", "diff", "services", "instances", "why", "history", "events", "watchers", "watch",
+               "wait", "preservation list"],
     "`register` for the service": ["register"],
     "`read`, and `register` for the services": ["apply"],
     "`read`, and either `operate` or `register` for the service": ["weight", "cancel"],

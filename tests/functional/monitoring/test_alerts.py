@@ -160,8 +160,9 @@ class Incidents(AlertTest):
         self.assertRegex(self.muster("why", "mail").stdout, "Instance +mail worst")
         for name in ("worst", "well"):
             self.node.delete(path("mail", name))
-        why, retire = re.findall("`muster (.*?)`", self.says(self.node, "No instance is UP in mail"))
+        why, retire, history = re.findall("`muster (.*?)`", self.says(self.node, "No instance is UP in mail"))
         self.assertRegex(self.muster(*why.split()).stdout, "(?s)mail well.*deregistered")
+        self.assertRegex(self.muster(history).stdout, "deregistered +mail")
         self.muster(*retire.split())
         self.assertIn("did you mean", self.muster("why", "ordres", code=1).stderr)
 
