@@ -90,7 +90,7 @@ muster_sync_test(sync_core_test muster_sync_core
   tests/adoption_test.cpp tests/compare_test.cpp tests/events_test.cpp tests/target_test.cpp
   tests/two_processes_test.cpp)
 muster_sync_test(sync_sources_test "muster_sync_kubernetes;muster_sync_regions;muster_sync_core"
-  tests/kubernetes_test.cpp tests/regions_test.cpp tests/stale_test.cpp)
+  tests/kubernetes_test.cpp tests/regions_test.cpp tests/stale_test.cpp tests/imports_test.cpp)
 
 add_executable(muster_sync main.cpp program/options.cpp program/status_server.cpp)
 muster_batches(muster_sync BATCH program/options.cpp BATCH program/status_server.cpp)

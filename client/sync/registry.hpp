@@ -98,6 +98,9 @@ class Registry {
   /// Is called once, and returns at once. Both arguments outlive the registry. Writes nothing, not even a missing root.
   virtual void watch(const Layout& layout, Observer& observer) = 0;
 
+  /// The watch may have missed a change. Returns at once, and the observer then hears `listed` or `unreachable`.
+  virtual void list_again() {}
+
   /// Makes at most 100 writes to different keys, in any order, and blocks for a few seconds at most. Doing nothing as
   /// `Write` describes is a success, since the watch brings the news. After an error, the caller compares again later;
   /// so one refused write should not keep the others from being made.
@@ -160,6 +163,7 @@ struct RegistryKind {
   bool needs_link_name = false;       ///< Its URL does not identify it.
   bool originals_always_win = false;  ///< As in `Link`.
   bool has_vip_addresses = false;     ///< As in `Link`.
+  bool lists_on_request = false;      ///< As in `Link`.
   /// The default of `--unreachable-limit`. If there is one, copies become stale at the limit, and do not end.
   std::optional<std::chrono::milliseconds> stale_after = {};
   /// For a URL without servers. Null if it must have some.

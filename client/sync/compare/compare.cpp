@@ -109,6 +109,10 @@ class Comparison {
 
   bool was_heard_of(const Item& item) const { return state_.heard.contains(address_of(item.entry)); }
 
+  bool is_settled(const Item& item) const {
+    return around_.unsettled_hosts != nullptr && !around_.unsettled_hosts->contains(item.entry.host);
+  }
+
   void keep_without_source() {
     if (!state_.heard.empty()) copy_originals();
     for (const auto& [key, item] : here_) {
@@ -155,7 +159,7 @@ class Comparison {
     };
     for (const auto& [key, item] : here_) {
       if (!item.own) continue;
-      if (wanted_.contains(key)) {
+      if (is_settled(item) || wanted_.contains(key)) {
         plan_.kept.push_back(key);
       } else if (!is_doubted(item)) {
         remove(key, item);
@@ -186,7 +190,8 @@ class Comparison {
     for (const bool up : {true, false}) {
       if (!up && side_ == Side::other) break;
       for (const auto& [key, item] : state_.items[opposite(side_)])
-        if (item.is_original() && item.entry.up == up && (knows_all || was_heard_of(item))) copy(key, item);
+        if (item.is_original() && item.entry.up == up && !is_settled(item) && (knows_all || was_heard_of(item)))
+          copy(key, item);
     }
     for (const auto& [key, item] : here_) {
       if (!is_of_other_link(item) || !copied_.contains(copy_id(around_.link.name, item.entry))) continue;

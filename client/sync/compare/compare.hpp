@@ -50,6 +50,8 @@ struct Surroundings {
   const model::InstanceLimits* limits = nullptr;  ///< If given, imports above them are skipped.
   const VipAddresses* vip_addresses = nullptr;    ///< If given, imports get none that belong to another service.
   bool stale_marks_stand = true;  ///< A process that reaches the source has had the time to remove them.
+  /// If given, the copies of all other hosts are known to agree with their originals.
+  const std::set<std::string>* unsettled_hosts = nullptr;
 };
 
 /// Returns what makes the copies at `side` agree with the originals at the opposite side. It is pure, and its cost

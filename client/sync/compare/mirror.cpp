@@ -12,7 +12,8 @@ namespace {
 constexpr std::size_t steps_of_a_turn = 2000;  // then other services are served
 constexpr std::size_t advice_max = 10'000;     // then it may be repeated
 constexpr unsigned preserve_max_s = 600;
-constexpr std::size_t skips_named_max = 10;  // of one service in one comparison
+constexpr std::size_t skips_named_max = 10;                // of one service in one comparison
+constexpr std::chrono::seconds silence_noticed_after{10};  // by the watch of another cluster, with a margin
 
 /// Forgets the ends of originals that have no copy.
 void tidy_ended(ServiceState& state, Side side) {
@@ -21,6 +22,18 @@ void tidy_ended(ServiceState& state, Side side) {
   for (const auto& [key, item] : state.items[opposite(side)])
     if (item.own) copied.insert(address_of(item.entry));
   std::erase_if(state.ended[side], [&](const std::string& address) { return !copied.contains(address); });
+}
+
+/// Returns the hosts of the plan's steps, or nothing if the next plan must be a whole one to repeat what is skipped.
+std::optional<std::set<std::string>> unsettled_hosts_of(const Plan& plan) {
+  if (!plan.skipped.empty()) return std::nullopt;
+  std::set<std::string> hosts;
+  for (const Step& step : plan.steps) {
+    Entry copy;
+    if (!read_address(step.address, copy)) return std::nullopt;
+    hosts.insert(copy.host);
+  }
+  return hosts;
 }
 
 }  // namespace
@@ -130,6 +143,13 @@ void Mirror::set(Side side, const std::string& service, const std::string& key, 
   if (side == Side::other && existed) count(place->second, -1);
   if (now && item && item->own && is_stale(item->entry) && !(existed && is_stale(place->second.entry)))
     known.stale_marks_stand_at = *now + stale_marks_stand_after;
+  const auto unsettle = [&](const Item& one) {
+    // Names and aliases tie an instance to the imports of other hosts.
+    if ((side == Side::muster && !one.own) || !is_ip_address(one.entry.host)) known.unsettled_hosts.reset();
+    if (known.unsettled_hosts) known.unsettled_hosts->insert(one.entry.host);
+  };
+  if (item) unsettle(*item);
+  if (existed) unsettle(place->second);
   known.state.outdated[side].erase(key);
   if (existed) note_end(side, service, place->second);
   if (item) {
@@ -148,7 +168,7 @@ void Mirror::set(Side side, const std::string& service, const std::string& key, 
       known.state.lost[side][key] = place->second;
     items.erase(place);
   }
-  queue(service);
+  queue_unsettled(service);
 }
 
 // --- muster
@@ -180,7 +200,11 @@ void Mirror::muster_changed(const std::string& service, const std::string& id, s
                             Time now) {
   if (link_.has_vip_addresses) queue_users_of(vip_addresses_.changed(service, id, item ? &*item : nullptr));
   if (!covers(link_, service)) return;
+  // Neither a stale mark nor an expiry comes from a process that knows more about the source.
+  const bool may_be_news = item ? !is_stale(item->entry) : cancelled;
   set(Side::muster, service, id, std::move(item), now);
+  if (may_be_news && link_.lists_on_request && sources_.other == Source::complete)
+    services_[service].pacers.muster.hold_for_list(id, now);
   services_[service].preserved.erase(id);
   if (cancelled) services_[service].state.lost.muster.erase(id);
 }
@@ -241,6 +265,11 @@ void Mirror::resolved(const std::string& host, const std::string& ip) {
 // --- comparisons
 
 void Mirror::queue(const std::string& service) {
+  services_[service].unsettled_hosts.reset();
+  queue_unsettled(service);
+}
+
+void Mirror::queue_unsettled(const std::string& service) {
   if (!std::exchange(services_[service].queued, true)) queue_.push_back(service);
 }
 
@@ -275,6 +304,8 @@ Plan Mirror::plan(Side side, const std::string& service) {
   const Side from = opposite(side);
   const std::string name = without_scope(service);
   if (side == Side::other && sources_.other == Source::complete) forms_.learn(name, known.state);
+  const bool imports_without_doubt =
+      side == Side::muster && sources_.other == Source::complete && unseen(Side::other, service) == Source::complete;
   const Surroundings around{
       .link = link_,
       .layout = layout_,
@@ -288,7 +319,8 @@ Plan Mirror::plan(Side side, const std::string& service) {
       .scope = scope_,
       .limits = limits_ ? &*limits_ : nullptr,
       .vip_addresses = &vip_addresses_,
-      .stale_marks_stand = !known.stale_marks_stand_at};
+      .stale_marks_stand = !known.stale_marks_stand_at,
+      .unsettled_hosts = imports_without_doubt && known.unsettled_hosts ? &*known.unsettled_hosts : nullptr};
   Plan plan = compare(side, service, known.state, around);
   if (plan.has_doubts && doubted_until_[from]) compare_at(service, *doubted_until_[from]);
   if (!plan.has_doubts && sources_[from] == Source::complete) known.state.lost[side].clear();
@@ -304,6 +336,7 @@ Plan Mirror::plan(Side side, const std::string& service) {
       known.why_not_imported.insert(std::move(refusal));
     }
   }
+  if (side == Side::muster) known.unsettled_hosts = imports_without_doubt ? unsettled_hosts_of(plan) : std::nullopt;
   if (sources_[side] == Source::complete) report_skipped(side, service, plan);
   return plan;
 }
@@ -324,9 +357,12 @@ void Mirror::report_skipped(Side side, const std::string& service, const Plan& p
 
 std::vector<Step> Mirror::pace(Side side, const std::string& service, std::vector<Step> steps, Time now) {
   Service& known = services_.at(service);
+  Pacer::Pauses pauses;
   // In muster, a copy ends with the process that wants it. In etcd, this process renews the lease of all copies.
-  const auto removal_pause = side == Side::other ? std::chrono::seconds(link_.lease_s) : Pacer::contested_for;
-  Pacer::Due due = known.pacers[side].take(std::move(steps), now, steps_of_a_turn, removal_pause);
+  if (side == Side::other) pauses.of_removal = std::chrono::seconds(link_.lease_s);
+  // The other process may only have a silent watch. It stops undoing changes once it has noticed that.
+  if (link_.keeps_stale) pauses.first_max = silence_noticed_after;
+  Pacer::Due due = known.pacers[side].take(std::move(steps), now, steps_of_a_turn, pauses);
   for (const std::string& key : due.contested) {
     warn_(std::string("another process keeps writing ")
               .append(key)
@@ -334,6 +370,7 @@ std::vector<Step> Mirror::pace(Side side, const std::string& service, std::vecto
               .append(service)
               .append(", so it is left alone for now. If that process has another source, give it another --link"));
   }
+  needs_list_ = needs_list_ || due.needs_list;
   if (due.again) compare_at(service, *due.again);
   return std::move(due.steps);
 }

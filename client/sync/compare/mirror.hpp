@@ -76,6 +76,8 @@ class Mirror {
   Plan plan(Side side, const std::string& service);
   /// Returns the steps of that plan that are due, and remembers when to compare again.
   std::vector<Step> pace(Side side, const std::string& service, std::vector<Step> steps, Time now);
+  /// Returns true once when steps begin to wait for a new list of the other registry.
+  bool take_list_request() { return needs_list_ && !std::exchange(has_requested_list_, true); }
   /// A step that `pace` has returned was not sent, so it does not count as an attempt.
   void untried(Side side, const std::string& service, const std::string& key);
   void compare_at(const std::string& service, Time time);
@@ -104,6 +106,8 @@ class Mirror {
     std::map<std::string, std::string> why_not_imported;  ///< why muster has refused imports, by id
     std::map<std::string, Time> preserved;                ///< originals that muster has lost, and when they end
     std::optional<Time> stale_marks_stand_at;             ///< absent once that time has come
+    /// The only hosts whose imports may need a step. Absent if all must be compared.
+    std::optional<std::set<std::string>> unsettled_hosts;
     bool queued = false;
     Time again = Time::max();
   };
@@ -134,7 +138,10 @@ class Mirror {
   void set_list(const std::string& key, const std::string& value, std::optional<Time> now);
   void count_host(const std::string& service, const Item& item, int change);
   void end_preservation(const std::string& service, Time now);
+  /// All of the service is compared again.
   void queue(const std::string& service);
+  /// Of its imports, only those of the unsettled hosts are compared again.
+  void queue_unsettled(const std::string& service);
 
   const Link& link_;
   const Layout& layout_;
@@ -164,6 +171,8 @@ class Mirror {
   std::set<std::pair<Time, std::string>> timers_;
   BySide<std::size_t> copies_;
   BySide<std::size_t> skipped_;
+  bool needs_list_ = false;
+  bool has_requested_list_ = false;
 };
 
 }  // namespace muster::sync

@@ -20,6 +20,9 @@ void Mirror::other_listed(std::map<std::string, std::string> records, bool data_
     auto record = records.extract(records.begin());
     set_other(record.key(), std::move(record.mapped()), std::nullopt);
   }
+  needs_list_ = has_requested_list_ = false;
+  for (auto& [name, service] : services_)
+    if (service.pacers.muster.source_listed()) queue_unsettled(name);
 }
 
 void Mirror::set_scope(std::string scope, std::map<std::string, std::string> records) {

@@ -14,7 +14,7 @@ constexpr auto settled_after = 5s;  // a write that has lasted so long was not u
 
 }  // namespace
 
-Time Pacer::due_at(Note& note, const Step& step, std::size_t write, std::chrono::seconds removal_pause, Due& due) {
+Time Pacer::due_at(Note& note, const Step& step, std::size_t write, Pauses pauses, Due& due) {
   if (note.write != write) return note.held_until;
   const int factor = 1 << std::min(note.repeats, 5U);
   if (!note.shown) return note.written + 1s * factor;
@@ -24,19 +24,24 @@ Time Pacer::due_at(Note& note, const Step& step, std::size_t write, std::chrono:
   if (certain || (!step.restores && note.repeats < 2)) return std::max(note.held_until, note.written + 50ms * factor);
   if (step.restores) return Time::max();  // a process that reaches the source has removed it again
   if (!std::exchange(note.contested, true)) due.contested.push_back(step.write.key);
-  return note.written + (note.removes ? removal_pause : contested_for);
+  const auto pause = note.removes ? pauses.of_removal : contested_for;
+  return note.written + (note.repeats == 2 ? std::min(pause, pauses.first_max) : pause);
 }
 
-Pacer::Due Pacer::take(std::vector<Step> steps, Time now, std::size_t count_max, std::chrono::seconds removal_pause) {
+Pacer::Due Pacer::take(std::vector<Step> steps, Time now, std::size_t count_max, Pauses pauses) {
   Due due;
   for (auto& [key, note] : notes_) note.needed = false;
   for (Step& step : steps) {
     Note& note = notes_[step.write.key];
     note.needed = true;
     const std::size_t write = std::hash<std::string>()(step.write.value) | 1U;
-    const Time at = std::max(now, due_at(note, step, write, removal_pause, due));
+    const Time at = std::max(now, due_at(note, step, write, pauses, due));
     if (at > now || due.steps.size() == count_max) {
       due.again = std::min(at, due.again.value_or(at));
+      continue;
+    }
+    if (note.awaits_list) {
+      due.needs_list = true;
       continue;
     }
     note = {.write = write,
@@ -70,6 +75,19 @@ void Pacer::changed(const std::string& key, bool exists, Time now) {
   if (now - note.written > settled_after) note = {};
   note.foreign = true;
   note.held_until = exists && !note.removes ? now + hold_for_news : now + hold_of_gap;
+}
+
+void Pacer::hold_for_list(const std::string& key, Time now) {
+  const auto note = notes_.find(key);
+  if (note == notes_.end() || !note->second.foreign) return;
+  note->second.awaits_list = true;
+  note->second.held_until = now + hold_for_news;  // a watch that is only a little late must not cost a list
+}
+
+bool Pacer::source_listed() {
+  bool has_waited = false;
+  for (auto& [key, note] : notes_) has_waited = std::exchange(note.awaits_list, false) || has_waited;
+  return has_waited;
 }
 
 bool Pacer::tidy(Time now) {

@@ -115,6 +115,7 @@ struct Link {
   bool keeps_stale = false;   ///< Imports that outlast their source become stale, and do not end: see stale.hpp.
   bool originals_always_win = false;  ///< An original in muster takes the place of a copy even while it is DOWN.
   bool has_vip_addresses = false;     ///< Imports may have VIP addresses other than their service.
+  bool lists_on_request = false;      ///< The other registry implements `Registry::list_again`.
 };
 
 }  // namespace muster::sync

@@ -30,7 +30,9 @@ void Catalog::add_shown(const std::string& service, Shown& shown) const {
     return;
   }
   Family family = Family::name;
-  for (const auto& [name, slice] : objects) family = std::min(family, slice->family);
+  // Kubernetes keeps an empty slice for a family of the Service in which no pod has an address.
+  for (const auto& [name, slice] : objects)
+    if (!slice->records.empty()) family = std::min(family, slice->family);
   for (const auto& [name, slice] : objects)
     if (slice->family == family) shown.emplace(slice, &slice->records);
 }

@@ -24,8 +24,8 @@ boost::asio::awaitable<void> Follower::run() {
   while (!stop_.requested()) {
     Result<void> done = co_await list();
     server_.disconnect();
-    const auto list_again = Clock::now() + between_lists;
-    while (done && !version_.empty() && Clock::now() < list_again) {
+    const auto next_list = Clock::now() + between_lists;
+    while (done && !version_.empty() && Clock::now() < next_list) {
       done = co_await watch();
       if (done && !version_.empty()) backoff.reset();
     }
@@ -34,8 +34,14 @@ boost::asio::awaitable<void> Follower::run() {
       findings_.observer.unreachable(server_.name() + ": " + done.error().message);
       server_.use_next_server();
     }
-    if (!done || version_.empty()) co_await pause(backoff.next(), stop_);
+    if (!done || (version_.empty() && !end_watch_.requested())) co_await pause(backoff.next(), stop_);
   }
+}
+
+void Follower::list_again() {
+  findings_.current.erase(kind_);
+  version_.clear();
+  end_watch_();
 }
 
 boost::asio::awaitable<Result<void>> Follower::list() {
@@ -54,6 +60,7 @@ boost::asio::awaitable<Result<void>> Follower::list() {
   } while (!next.empty());
   findings_.catalog.listed(kind_, std::move(objects));
   findings_.current.insert(kind_);
+  end_watch_ = {};
   if (findings_.are_complete()) findings_.observer.listed(findings_.catalog.records(), /*data_lost=*/false);
   co_return Result<void>();
 }
@@ -67,6 +74,7 @@ boost::asio::awaitable<Result<void>> Follower::watch() {
   const auto latest_end = Clock::now() + watch_length + watch_late_max;
   http::Stream& stream = *response->stream;
   const http::Stop::Waiting ends(stop_, [&stream] { stream.close(); });
+  const http::Stop::Waiting ends_for_list(end_watch_, [&stream] { stream.close(); });
   std::string text, piece;
   while (!stop_.requested() && !version_.empty()) {
     const auto error = co_await stream.read(piece, latest_end - Clock::now());

@@ -30,6 +30,8 @@ class Follower {
 
   boost::asio::awaitable<void> run();
   void stop() { stop_(); }
+  /// Ends the present watch. Its kind is not current until a list is complete.
+  void list_again();
 
  private:
   boost::asio::awaitable<Result<void>> list();
@@ -43,7 +45,8 @@ class Follower {
   Findings& findings_;
   ApiServer server_;
   http::Stop stop_;
-  std::string version_;  ///< from which the next watch continues
+  http::Stop end_watch_;  ///< requested from `list_again` until the next list is complete
+  std::string version_;   ///< from which the next watch continues
 };
 
 }  // namespace muster::sync::kubernetes

@@ -41,6 +41,12 @@ class KubernetesRegistry final : public ReadOnlyRegistry {
     thread_ = std::thread([this] { loop_.run(); });
   }
 
+  void list_again() override {
+    boost::asio::post(loop_, [this] {
+      for (Follower& follower : followers_) follower.list_again();
+    });
+  }
+
  private:
   const Target target_;
   boost::asio::io_context loop_{1};
@@ -94,6 +100,7 @@ RegistryKind kubernetes_kind() {
           .has_users = false,
           .needs_link_name = true,
           .originals_always_win = true,
+          .lists_on_request = true,
           .stale_after = usual_stale_after,
           .local_access = kubernetes::access_of_pod};
 }

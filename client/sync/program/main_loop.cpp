@@ -45,6 +45,7 @@ void MainLoop::turn() {
     news_.warn_of_nothing_to_copy();
   BySide<std::vector<Task>> tasks;
   compare_next(tasks, now);
+  if (news_.mirror().take_list_request()) writer_.list_again();
   renewer_.shorten_interval(news_.interval());
   if (!news_.reachable(Side::muster)) renewed_ = false;
   const bool idle = news_.mirror().next_time() > now;

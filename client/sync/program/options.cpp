@@ -167,6 +167,7 @@ Result<void> read_link(const Typed& typed, Options& options) {
   options.target.lease = std::chrono::ceil<std::chrono::seconds>(*lease);
   link.lease_s = static_cast<unsigned>(options.target.lease.count());
   link.refill_s = std::max(link.lease_s * options.registry->leases_to_refill, options.registry->refill_min_s);
+  link.lists_on_request = options.registry->lists_on_request;
   link.originals_always_win = options.registry->originals_always_win;
   link.has_vip_addresses = options.registry->has_vip_addresses;
   if (link.has_vip_addresses && typed.group)

@@ -41,6 +41,7 @@ class Writer {
   /// Returns why the side would refuse a new copy of this task's service, and changes nothing. Empty if unknown.
   std::string refusal_of(Side side, const Task& task);
   Result<bool> adopt(const std::vector<std::string>& keys) { return other_.adopt(keys); }
+  void list_again() { other_.list_again(); }
   void hand_over(const std::vector<std::string>& keys) { other_.hand_over(keys); }
   Result<void> write_notes(const std::vector<Record>& notes);
 

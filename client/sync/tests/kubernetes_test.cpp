@@ -64,9 +64,10 @@ TEST_CASE_METHOD(Watched, "the port is that of the label, the only one, or one w
   CHECK(pod().starts_with("it has no port"));
 }
 
-TEST_CASE_METHOD(Watched, "a Service with both address families is imported with IPv4") {
+TEST_CASE_METHOD(Watched, "a Service with both address families is imported with IPv4 if its pods have that") {
   CHECK(pod("{}", "fd00::1") == "[fd00::1]:80");
   CHECK(pod() == "10.0.0.1:80");
+  CHECK(take(Kind::slice, "MODIFIED", "IPv4", R"("addressType": "IPv4", "endpoints": null)") == "[fd00::1]:80");
   CHECK(take(Kind::slice, "DELETED", "IPv4", R"("ports": null)") == "[fd00::1]:80");
 }
 

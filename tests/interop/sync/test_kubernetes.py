@@ -174,6 +174,21 @@ class Faults(KubernetesTest):
         self.heals()
         self.assertIn("cannot read kubernetes", sync.output())
 
+    def test_a_process_with_a_silent_watch_does_not_undo_the_work_of_the_other(self):
+        self.link(ports=[PORT]).start()
+        silent = self.link().start()
+        self.wire.silence_connections_with(b"\x16")
+        self.space.put("web", pod(A, terminating=True), pod(C))
+        self.lacks_source_for(silent, 0)
+        self.web_is({A: OUT, C: UP})
+        self.assertEqual(silent.metrics()[WRITES], 0)
+
+    def test_a_copy_that_somebody_removes_returns(self):
+        self.link().start()
+        for address in (A, B):
+            self.muster.cancel("web", f"muster-sync.test.{address}:8080")
+            self.web_is({A: UP, B: UP})
+
     def test_an_expired_version(self):
         proxy = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), OldVersions))
         proxy.rewinds, proxy.expiries = True, 0
