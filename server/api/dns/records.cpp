@@ -1,5 +1,6 @@
 #include "server/api/dns/records.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <utility>
@@ -12,10 +13,15 @@ namespace {
 
 using wire::Type;
 
-/// A name with a CNAME has no other records (RFC 2181, section 10.1): a resolver that has cached it follows it for
-/// every type. The names with underscores are never a CNAME, so they keep their SRV records.
 bool is_answer_to(Type asked, Type type) {
-  return asked == type || asked == Type::any || type == Type::cname;
+  return asked == type || asked == Type::any || (type == Type::cname && (asked == Type::a || asked == Type::aaaa));
+}
+
+/// As in Consul, callers ask one name for both its CNAME and its SRV records. A resolver that has cached the CNAME
+/// follows it for every type (RFC 2181, section 10.1), so it must not cache one that would hide a port.
+std::uint32_t ttl_s_of(Type type, std::span<const Target> targets, const WantedRecords& wanted) {
+  const auto has_port = [](const Target& target) { return target.port != 0; };
+  return type == Type::cname && std::ranges::any_of(targets, has_port) ? 0 : wanted.ttl_s;
 }
 
 using TargetParts = SegmentParts<std::vector<Target>>;
@@ -42,9 +48,9 @@ struct ServiceRecords : Records {
 
 Records::Records(std::span<const Target> targets, const WantedRecords& wanted) : has_targets(!targets.empty()) {
   // ANY gets the first of these that has records, as RFC 8482 allows.
-  for (const Type type : {Type::cname, Type::a, Type::aaaa, Type::srv}) {
+  for (const Type type : {Type::a, Type::aaaa, Type::srv, Type::cname}) {
     if (!is_answer_to(wanted.type, type) || (wanted.only_srv && type != Type::srv)) continue;
-    RecordSet made(targets, type, wanted.zone, wanted.ttl_s);
+    RecordSet made(targets, type, wanted.zone, ttl_s_of(type, targets, wanted));
     if (made.empty()) continue;
     bytes = made.bytes();
     set = std::move(made);

@@ -108,7 +108,7 @@ class EveryApi:
             yield Instance(one["Address"], one["Port"], up, tls, one["Meta"].get("zone", ""), one["Weights"]["Passing"])
 
     def read_dns(self, service: str) -> Iterator[Instance]:
-        for record in dig(self.dns, f"_{service}._tcp.service.consul", "SRV").answers:
+        for record in dig(self.dns, f"{service}.service.consul", "SRV").answers:
             _, weight, port, target = record.split()
             host = str(ipaddress.ip_address(int(target[:8], 16))) if ".addr." in target else target.rstrip(".")
             yield Instance(host, int(port), weight=int(weight))

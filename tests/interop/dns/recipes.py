@@ -269,7 +269,7 @@ class Resolvers(unittest.TestCase):
         self.enterContext(resolver)
         eventually(SOON_S, lambda: self.assertEqual(
             [len(resolver.ask("orders.service.muster", kind)) for kind in ("A", "SRV")], [300, 300]))
-        for kind, types in ("SRV", ["CNAME"]), ("A", ["CNAME", "A"]), ("SRV", ["CNAME"]):
+        for kind, types in [("A", ["CNAME", "A"]), ("SRV", ["SRV"])] * 3:
             self.assertEqual(resolver.ask("db.service.muster", kind), types)
             self.assertEqual(resolver.ask("_db._tcp.service.muster", "SRV"), ["SRV"])
 

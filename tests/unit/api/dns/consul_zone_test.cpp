@@ -52,13 +52,14 @@ TEST_CASE("all parents of a tagged name exist if the service has dots") {
   }
 }
 
-TEST_CASE("a tag or a host that is a CNAME is one for every type") {
+TEST_CASE("a tag or a host can be a CNAME, and the tag keeps its SRV records") {
   ConsulZone node;
   node.add("db", "10.0.0.1");
   node.add("db", "db.example.com", 5432, {{"consul-tags", "primary"}, {"consul-node", "managed"}});
   for (const char* name : {"primary.db.service.consul", "managed.node.consul"})
-    for (const Type type : {Type::a, Type::srv}) CHECK(node.data(name, type) == Texts{"db.example.com."});
-  CHECK(node.data("_db._primary.service.consul", Type::srv) == Texts{"1 25600 5432 db.example.com."});
+    CHECK(node.data(name) == Texts{"db.example.com."});
+  for (const char* name : {"primary.db.service.consul", "_db._primary.service.consul"})
+    CHECK(node.data(name, Type::srv) == Texts{"1 25600 5432 db.example.com."});
   CHECK(node.data("db.service.consul", Type::srv).size() == 2);
 }
 

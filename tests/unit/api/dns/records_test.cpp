@@ -102,8 +102,9 @@ TEST_CASE("each record comes first sometimes, and the addresses of SRV targets s
 TEST_CASE("a service that has only host names is a CNAME for one of them") {
   DnsNode node;
   node.add("orders", "a.example.com");
-  for (const Type type : {Type::a, Type::aaaa, Type::cname, Type::srv, Type::ns, Type::any})
-    CHECK(node.ask(orders, type).answers == Texts{"orders.service.muster. 5 IN CNAME a.example.com."});
+  for (const Type type : {Type::a, Type::aaaa, Type::cname})
+    CHECK(node.ask(orders, type).answers == Texts{"orders.service.muster. 0 IN CNAME a.example.com."});
+  CHECK(node.data(orders, Type::srv) == Texts{"1 25600 80 a.example.com."});
   CHECK(node.data("_orders._tcp.service.muster", Type::srv) == Texts{"1 25600 80 a.example.com."});
   CHECK(node.data("_orders._tcp.service.muster") == Texts{"NODATA"});
   node.add("orders", "b.example.com");
