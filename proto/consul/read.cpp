@@ -244,7 +244,8 @@ void name_checks_of_service(Service& service, std::vector<CatalogCheck>& checks)
   for (std::size_t at = 0; at < checks.size(); ++at) {
     CatalogCheck& given = checks[at];
     if (given.check.id.empty() && given.service_id.empty()) given.service_id = service.id;
-    if (given.service_id == service.id) given.check = std::move(service.checks[at]);
+    if (given.service_id.empty() || given.service_id == service.id || given.service_id == service.name)
+      given.check = std::move(service.checks[at]);
   }
   service.checks.clear();
 }

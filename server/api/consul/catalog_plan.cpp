@@ -42,6 +42,20 @@ core::EntryPtr CatalogPlan::any_external() const {
   return nullptr;
 }
 
+/// 0.4.0 ignored ServiceID, so scripts leave it out, or give the service's name. Their checks must not hide the other
+/// services of the node.
+void CatalogPlan::assign_checks_to(const wire::Service& service) {
+  core::EntryPtr known = find(service.id);
+  if (!known) known = any_external();
+  const auto of_node = known ? registered_service(*known).node_checks : std::vector<std::string>();
+  for (wire::CatalogCheck& given : update_.checks) {
+    if (given.service_id == service.name && !find(service.name)) given.service_id = service.id;
+    if (!given.service_id.empty() || std::ranges::count(of_node, given.check.id) > 0) continue;
+    given.service_id = service.id;
+    warning_ = "Check has no ServiceID, and counts only for this service. Send a check of the node without Service.";
+  }
+}
+
 std::optional<CatalogPlan::Step> CatalogPlan::step_for(const std::string& id) const {
   const core::EntryPtr entry = find(id);
   if (!entry) {
@@ -56,7 +70,8 @@ std::optional<CatalogPlan::Step> CatalogPlan::step_for(const std::string& id) co
     if (update_.service && update_.defines(id)) known.tags = update_.service->tags;
     return Step{{std::move(known)}, entry};
   }
-  const bool moves = !update_.service || (!left_address_.empty() && known.node_address == left_address_);
+  // As in 0.4.0, the services of one node may each bring their own Address.
+  const bool moves = !update_.service;
   Step step{wire::update_service(update_, known, moves), entry};
   if (wire::key_of(step.updated.service) != entry->key())
     step.updated = wire::update_service(update_, with_known_failure(*entry), moves);
@@ -68,9 +83,8 @@ std::set<std::string> CatalogPlan::ids_changed_with_node() const {
   std::set<std::string> out;
   const core::EntryPtr first = any_external();
   if (!first) return out;
-  const bool may_move = update_.service
-                            ? !left_address_.empty()
-                            : update_.checks.empty() || registered_service(*first).node_address != update_.node_address;
+  const bool may_move =
+      !update_.service && (update_.checks.empty() || registered_service(*first).node_address != update_.node_address);
   if (!has_node_checks(update_) && (!may_move || update_.keeps_node || update_.node_address.empty())) return out;
   for (const core::Key& key : agents_.keys(Agents::By::agent, wire::agent_of_node(update_.node))) {
     const core::EntryPtr entry = registry_.core().instance(key).entry;
@@ -128,10 +142,9 @@ std::optional<CatalogPlan::Refusal> CatalogPlan::add_step(const std::string& id,
 
 std::optional<CatalogPlan::Refusal> CatalogPlan::prepare(const model::InstanceLimits& limits) {
   if (update_.service) {
-    // It is written last. So if a request fails halfway, its repetition still shows that the node moves.
-    if (auto refusal = add_step(update_.service->id, limits)) return refusal;
-    if (const core::EntryPtr known = find(update_.service->id)) left_address_ = registered_service(*known).node_address;
-    if (left_address_ == update_.node_address) left_address_.clear();
+    const wire::Service& service = *update_.service;
+    assign_checks_to(service);
+    if (auto refusal = add_step(service.id, limits)) return refusal;
   } else if (!any_external()) {
     if (has_node_checks(update_)) return unknown("external service");
     warning_ = "Node is not stored: a node exists only while it has services, so repeat its Address with the first.";

@@ -45,6 +45,7 @@ class CatalogPlan {
  private:
   core::EntryPtr find(const std::string& id) const;
   core::EntryPtr any_external() const;
+  void assign_checks_to(const wire::Service& service);
   std::optional<Step> step_for(const std::string& id) const;
   std::set<std::string> ids_changed_with_node() const;
   std::optional<Refusal> add_step(const std::string& id, const model::InstanceLimits& limits);
@@ -53,9 +54,8 @@ class CatalogPlan {
 
   const Registry& registry_;
   const Agents& agents_;
-  const wire::CatalogUpdate update_;
+  wire::CatalogUpdate update_;
   const Agents::IsAllowed is_allowed_;
-  std::string left_address_;  ///< the node's address until now, if the request's own service shows that it changes
   std::vector<std::pair<std::string, core::Key>> steps_;  ///< the ids and the new keys; the last is written first
   std::string warning_;
 };

@@ -41,14 +41,14 @@ void add_own_health(const core::Entry& entry, wire::Listed& out) {
   }
 }
 
-/// Every agent of Consul has an IP address, and Micronaut drops a whole list for one name that it cannot resolve. Only
-/// the node of an external service can have a name, as in Consul, where callers find such a service by it.
+/// Every agent of Consul has an IP address, and Micronaut drops a whole list for one name that it cannot resolve. An
+/// instance without any address or agent keeps its name, as an external service does in Consul: callers connect to it.
 std::string node_address_of(const core::Record& record, const wire::Service& service) {
   const std::string_view stored = model::addresses_in(*record.registration->payload).address;
   for (const std::string_view address :
        std::initializer_list<std::string_view>{service.node_address, stored, service.address, service.agent})
     if (!address.empty() && model::parse_ip_address(address)) return std::string(address);
-  return service.node.empty() ? "0.0.0.0" : service.address;
+  return service.address;
 }
 
 }  // namespace

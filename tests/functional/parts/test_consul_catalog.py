@@ -70,6 +70,18 @@ class Catalog(musterd.DaemonTest):
             self.tool.put("catalog/register", external("pool", ID=f"p{number}") | {"Address": f"127.0.0.{number}"})
         self.assertEqual(self.tool.addresses("pool"), ["127.0.0.5", "127.0.0.6"])
 
+    def test_a_service_that_moves_leaves_the_others_of_its_node(self) -> None:
+        for name, number in ("stays", 5), ("moves", 5), ("moves", 6):
+            self.tool.put("catalog/register", external("pair", ID=name) | {"Address": f"127.0.0.{number}"})
+        self.assertEqual(self.tool.addresses("pair"), ["127.0.0.5", "127.0.0.6"])
+
+    def test_a_check_that_comes_with_a_service_does_not_need_its_id(self) -> None:
+        checks = {"live": {"Status": "passing"}, "dead": {}, "by-name": {"ServiceID": "by-name"}}
+        for name, fields in checks.items():
+            self.tool.put("catalog/register",
+                          external(name, ID=f"{name}-1") | {"Node": "shared", "Check": {"Name": "up", **fields}})
+        self.assertEqual([self.tool.states(name)["up"] for name in checks], ["passing", "critical", "critical"])
+
     def test_a_request_changes_a_limited_number_of_services(self) -> None:
         for number in range(256):
             self.tool.put("catalog/register", external("many", ID=f"m{number}"))
@@ -78,11 +90,11 @@ class Catalog(musterd.DaemonTest):
         self.tool.put("catalog/register", {"Node": "many", "Address": "127.0.0.7"}, 400)
         self.assertEqual(self.tool.addresses("many"), ["127.0.0.6"] * 257)
 
-    def test_a_node_has_an_ip_address_and_keeps_the_host_name_as_its_name(self) -> None:
+    def test_a_node_has_an_ip_address_if_one_is_known_and_keeps_the_host_name_as_its_name(self) -> None:
         self.host.register("named", Address="pod.invalid", Check=PASSING)
         instance = eureka.an_instance("OTHER", "a", hostName="pod.invalid", ipAddr="pod.invalid")
         self.expect(self.daemon.post("/eureka/apps/OTHER", instance), 204)
-        for name, address in ("named", "127.0.0.2"), ("other", "0.0.0.0"):
+        for name, address in ("named", "127.0.0.2"), ("other", "pod.invalid"):
             entry = self.entry(name)
             self.assertEqual([entry["Node"]["Address"], entry["Node"]["Node"], entry["Service"]["Address"]],
                              [address, "pod.invalid", "pod.invalid"])

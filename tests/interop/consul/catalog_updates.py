@@ -31,6 +31,7 @@ STEPS: list[tuple[str, Body]] = [
     ("register", AT_1 | check("ping", "", "critical")),
     ("register", AT_1 | service("d")),
     ("register", AT_2),
+    ("register", AT_3),  # unlike in Consul, the next request would move only its own service
     ("register", AT_3 | service("a") | check("ping", "", "passing")),
     ("register", AT_3 | service("a", Service="cache")),
     ("register", AT_3 | service("a")),
