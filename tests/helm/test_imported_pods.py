@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Goal: a Spring caller outside Kubernetes calls pods that have no client, and loses no call in their rollout.
-Method: the chart with sync.enabled, in a given cluster. The caller runs on this machine, which must reach the pods."""
+Method: the chart with sync.enabled, in a given cluster. The caller runs on your machine, which must reach the pods."""
 import argparse
 import collections
 import contextlib
