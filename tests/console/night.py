@@ -83,8 +83,7 @@ class Night:
                 self.start(f"{service}-{host}", host, "1.9.0")
         self.ports["db-1"] = free_port()
         self.serve("db-1", 9)
-        eventually(PATIENCE_S, lambda: socket.create_connection((address_of(9), self.ports["db-1"])).close(),
-                   passing=(ConnectionRefusedError,))
+        eventually(PATIENCE_S, lambda: socket.create_connection((address_of(9), self.ports["db-1"])).close())
         done(self.nodes[0].put(path_of("db", "db-1"), {
             "address": address_of(9), "port": self.ports["db-1"],
             "metadata": {"version": "15.10", "consul-tags": "primary"},
