@@ -128,11 +128,21 @@ int checkpoint_if_due(void* /*context*/, sqlite3* connection, const char* name, 
   return wal_pages < checkpoint_pages ? SQLITE_OK : sqlite3_wal_checkpoint(connection, name);
 }
 
-/// 0 if the file is missing, or if the system does not tell.
+/// 0 if the file is missing. Throws Inaccessible if the system does not tell.
 ino_t inode_of(const std::string& path) {
   struct stat status {};
-  try_patiently([&] { return ::stat(path.c_str(), &status) == 0 || !is_read_error(errno); });
-  return status.st_ino;
+  if (try_patiently([&] { return ::stat(path.c_str(), &status) == 0 || !is_read_error(errno); })) return status.st_ino;
+  const int error = errno;
+  throw Inaccessible(failure(path, "read", error));
+}
+
+/// SQLite finds no fault in a file whose header has an unknown write version, but never writes it.
+/// Precondition: the database is closed, since closing any descriptor of it would end SQLite's locks.
+bool has_unwritable_header(const std::string& path) {
+  constexpr std::size_t version_offset = 18;
+  constexpr unsigned char version_max = 2;
+  const std::string header = read_patiently(path, version_offset + 1).text;
+  return header.size() > version_offset && static_cast<unsigned char>(header[version_offset]) > version_max;
 }
 
 /// Returns what read_content() does. Throws Inaccessible if the system has failed, whatever SQLite has made of that.
@@ -177,7 +187,7 @@ void compare_with_count(const std::string& counter, std::int64_t commits, Databa
   }
   std::int64_t counted = -1;
   std::from_chars(file.text.data(), file.text.data() + file.text.size(), counted);
-  if (commits < counted || (commits < 0 && inode_of(counter) != 0))
+  if (commits < counted || (commits < 0 && (file.error == 0 || ::access(counter.c_str(), F_OK) == 0)))
     out.damage = "some of its writes are missing";
   else if (commits > 0 && counted < 0)
     out.damage = "the count of its writes is lost, so some may be missing";
@@ -302,17 +312,19 @@ Problem Database::set_aside_if_damaged() {
 }
 
 Problem Database::transact(const std::function<void()>& write) {
-  // Writes to a removed file would succeed.
-  if (open_ && (inode_of(files_.database) != open_->inode || inode_of(files_.wal) != open_->wal_inode))
-    return note_damage("was removed or replaced while the node was running");
-  if (lack_of_room()) open_.reset();  // this frees the room of the WAL, if its pages fit into the database
-  if (Problem problem = lack_of_room()) return problem;
   try {
+    // Writes to a removed file would succeed.
+    if (open_ && (inode_of(files_.database) != open_->inode || inode_of(files_.wal) != open_->wal_inode))
+      return note_damage("was removed or replaced while the node was running");
+    if (lack_of_room()) open_.reset();  // this frees the room of the WAL, if its pages fit into the database
+    if (Problem problem = lack_of_room()) return problem;
     if (Problem problem = open_ ? std::nullopt : open()) return problem;
     open_->connection.execute("BEGIN");
     write();
     open_->count.run(++open_->commits);
     open_->connection.execute("COMMIT");
+  } catch (const Inaccessible& error) {
+    return error.what();
   } catch (const sqlite::Error& error) {
     open_.reset();
     // A page that stays unreadable would stop all writes. The node has the records in memory, so a new file is better.
@@ -324,6 +336,8 @@ Problem Database::transact(const std::function<void()>& write) {
       if (noted.error != 0) return failure(files_.database, "read", noted.error);
     }
     if (noted.error != 0) return failure(noted.is_of_wal ? files_.wal : files_.database, "written", noted.error);
+    if (error.code == SQLITE_READONLY && has_unwritable_header(files_.database))
+      return note_damage("is damaged: its header forbids writes");
     if (error.code == SQLITE_FULL) return failure(files_.database, "written", ENOSPC);
     if (error.code == SQLITE_IOERR && error.system_error != 0)
       return failure(files_.database, "written", error.system_error);

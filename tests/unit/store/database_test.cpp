@@ -49,6 +49,27 @@ TEST_CASE_METHOD(FreshDatabase, "database: it stays locked when a reload checks 
   CHECK(lock.l_type == F_WRLCK);
 }
 
+TEST_CASE_METHOD(FreshDatabase, "database: a volume that fails for a while has not removed it") {
+  if (GENERATE(false, true)) REQUIRE_FALSE(put("first"));
+  {
+    Faults faults;
+    faults.fail_from("stat", 1, ESTALE);
+    CHECK(put("second"));
+  }
+  CHECK_FALSE(put("second"));
+  CHECK_FALSE(database.take_damage());
+}
+
+TEST_CASE_METHOD(FreshDatabase, "database: a damaged header that forbids writes does not stop them for good") {
+  REQUIRE_FALSE(Database(directory.path, /*is_damaged=*/false).put(0, {}));
+  std::string content = content_of(files.database);
+  content.at(18) = 3;
+  put_file(files.database, content);
+  CHECK(put("first"));
+  CHECK(database.take_damage());
+  CHECK_FALSE(put("first"));
+}
+
 TEST_CASE_METHOD(FreshDatabase, "database: a failed checkpoint is reported") {
   REQUIRE_FALSE(put("first"));
   {
