@@ -42,6 +42,11 @@ bool lists_memory_controller(const std::string& list) {
   return ("," + list + ",").find(",memory,") != std::string::npos;
 }
 
+/// That is how a container with its own cgroup namespace sees a mount of its host's groups.
+bool is_outside_namespace(const std::string& group) {
+  return group.starts_with("/..");
+}
+
 /// The limit includes those of the groups above, even if a container hides them.
 CgroupReading read_group_of_version_1(const std::string& folder) {
   const auto [text, error] = read_kernel_file(folder + "/memory.stat");
@@ -90,7 +95,10 @@ Cgroup::Cgroup(std::string root) : root_(std::move(root)) {
     fields >> type >> other >> options;
     // Where both versions are mounted, the controller belongs to version 1 if that lists it.
     const bool is_version_1 = type == "cgroup" && lists_memory_controller(options);
-    if (is_version_1_ || (!is_version_1 && (type != "cgroup2" || !mount_point_.empty()))) continue;
+    if (!is_version_1 && (is_version_1_ || type != "cgroup2")) continue;
+    const bool is_first_of_version = mount_point_.empty() || is_version_1 != is_version_1_;
+    const bool covers_earlier = root_ + point == mount_point_;
+    if (!is_first_of_version && !covers_earlier && !is_outside_namespace(mounted_group_)) continue;
     is_version_1_ = is_version_1;
     mount_point_ = root_ + point;
     mounted_group_ = group == "/" ? "" : group;
@@ -103,7 +111,7 @@ std::string Cgroup::own_folder(const std::string& groups) const {
   for (std::string number, controllers, group;
        std::getline(fields, number, ':') && std::getline(fields, controllers, ':') && std::getline(fields, group);) {
     if (is_version_1_ ? !lists_memory_controller(controllers) : number != "0") continue;
-    if (group.starts_with(mounted_group_ + "/") && group != "/" && !group.starts_with("/.."))
+    if (group.starts_with(mounted_group_ + "/") && group != "/" && !is_outside_namespace(group))
       return mount_point_ + group.substr(mounted_group_.size());
   }
   return mount_point_;
@@ -121,6 +129,8 @@ CgroupReading Cgroup::read_groups() const {
   if (!is_version_1_ && groups.find(":memory:") != std::string::npos)
     return {.problem = "/sys/fs/cgroup/memory is not mounted"};
   CgroupReading out;
+  if (is_outside_namespace(mounted_group_))
+    out.problem = mount_point_ + " is of another cgroup namespace, so the node cannot find its own group there";
   for (std::string folder = own_folder(groups);; folder.resize(folder.rfind('/'))) {
     const CgroupReading group = is_version_1_ ? read_group_of_version_1(folder) : read_group_of_version_2(folder);
     if (out.problem.empty()) out.problem = group.problem;

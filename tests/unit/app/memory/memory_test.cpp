@@ -132,6 +132,16 @@ TEST_CASE("a container that sees only its own cgroup finds its limit") {
   CHECK(System("", "").read() == Use{0, 0});
 }
 
+TEST_CASE("a mount of the host's cgroups in a container does not pass for the absence of a limit") {
+  const System beside(std::string("29 24 0:26 /../.. /host rw - cgroup2 cgroup2 rw\n") + version_2_mount, "0::/\n");
+  beside.group_2("cg", "5000", 100);
+  CHECK(beside.read() == Use{5000, 100});
+  const std::string covered = GENERATE(false, true) ? version_2_mount : "";
+  const System instead(covered + "31 30 0:26 /../.. /cg rw - cgroup2 cgroup2 rw\n", "0::/\n");
+  instead.put("cg/cgroup.procs", "");
+  CHECK_THAT(Cgroup(instead.root.path).read().problem, Catch::Contains("another cgroup namespace"));
+}
+
 TEST_CASE("the watch follows the limit and the use, and keeps its plan while it cannot read them") {
   constexpr std::size_t gib = 1024 * mib, limit = 100 * gib;  // so that the free heap of this test does not matter
   const System system(version_2_mount, "0::/\n");
