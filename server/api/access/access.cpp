@@ -206,6 +206,19 @@ std::vector<std::string> Access::authors_of(std::string_view service) const {
   return out;
 }
 
+bool Access::may_pass_on(std::string_view source, std::string_view target) const {
+  const auto registers = [this](const Roles& roles, std::string_view service) {
+    return roles.allow(Role::register_, service, settings_.matching);
+  };
+  if (!tokens_ || source == target || registers(settings_.anonymous, target)) return true;
+  return !registers(settings_.anonymous, source) &&
+         std::ranges::none_of(tokens_->names(), [&](const std::string& name) {
+           return std::ranges::any_of(tokens_->roles_named(name), [&](const Roles& roles) {
+             return registers(roles, source) && !registers(roles, target);
+           });
+         });
+}
+
 bool Access::is_known_author(std::string_view author) const {
   return tokens_ && !tokens_->roles_named(core::name_of_author(author)).empty();
 }

@@ -118,6 +118,9 @@ class Access {
   bool author_may_change(std::string_view author, std::string_view service) const;
   /// All identities that may change this service. The empty one stands for clients without a token.
   std::vector<std::string> authors_of(std::string_view service) const;
+  /// Whether everybody who may register `source` may register `target` too. A registration does not name its author, so
+  /// only then may a part of it pass to the other service.
+  bool may_pass_on(std::string_view source, std::string_view target) const;
   /// Whether this author has the name of a token.
   bool is_known_author(std::string_view author) const;
   bool has_tokens() const { return tokens_ != nullptr; }

@@ -31,6 +31,7 @@ core::EntryPtr CatalogPlan::find(const std::string& id) const {
     core::EntryPtr entry = registry_.core().instance(key).entry;
     if (!entry || !is_allowed_(key)) continue;
     const wire::Service service = registered_service(*entry);
+    if (!service.node.empty() && update_.defines(id) && !may_inherit_from(key.service)) continue;
     if (service.id == id && (!out || !service.node.empty())) out = std::move(entry);
   }
   return out;
@@ -46,7 +47,7 @@ core::EntryPtr CatalogPlan::any_external() const {
 /// services of the node.
 void CatalogPlan::assign_checks_to(const wire::Service& service) {
   core::EntryPtr known = find(service.id);
-  if (!known) known = any_external();
+  if (!known) known = neighbour_to_inherit_from();
   const auto of_node = known ? registered_service(*known).node_checks : std::vector<std::string>();
   for (wire::CatalogCheck& given : update_.checks) {
     if (given.service_id == service.name && !find(service.name)) given.service_id = service.id;
@@ -56,11 +57,28 @@ void CatalogPlan::assign_checks_to(const wire::Service& service) {
   }
 }
 
+/// An administrator may change all services of a node. Its request must not carry one team's data to another.
+bool CatalogPlan::may_inherit_from(const std::string& service) const {
+  return update_.service && access_.may_pass_on(service, wire::service_key_of(update_.service->name));
+}
+
+/// The instance from which a new one gets the address and the checks of their node, or null.
+core::EntryPtr CatalogPlan::neighbour_to_inherit_from() const {
+  std::string refused_service;
+  for (const core::Key& key : agents_.keys(Agents::By::agent, wire::agent_of_node(update_.node))) {
+    core::EntryPtr entry = registry_.core().instance(key).entry;
+    if (!entry || key.service == refused_service || !is_allowed_(key)) continue;
+    if (may_inherit_from(key.service)) return entry;
+    refused_service = key.service;
+  }
+  return nullptr;
+}
+
 std::optional<CatalogPlan::Step> CatalogPlan::step_for(const std::string& id) const {
   const core::EntryPtr entry = find(id);
   if (!entry) {
     if (!update_.defines(id)) return std::nullopt;
-    const core::EntryPtr other = any_external();
+    const core::EntryPtr other = neighbour_to_inherit_from();
     if (!other) return Step{wire::create_service(update_, nullptr)};
     const wire::Service neighbour = with_known_failure(*other);
     return Step{wire::create_service(update_, &neighbour)};

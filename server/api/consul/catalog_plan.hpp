@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "proto/consul/catalog_update.hpp"
+#include "server/api/access/access.hpp"
 #include "server/api/consul/agents.hpp"
 
 namespace muster::api::consul {
@@ -29,8 +30,13 @@ class CatalogPlan {
   };
 
   /// The references must outlive this object.
-  CatalogPlan(const Registry& registry, const Agents& agents, wire::CatalogUpdate update, Agents::IsAllowed is_allowed)
-      : registry_(registry), agents_(agents), update_(std::move(update)), is_allowed_(std::move(is_allowed)) {}
+  CatalogPlan(const Registry& registry, const Access& access, const Agents& agents, wire::CatalogUpdate update,
+              Agents::IsAllowed is_allowed)
+      : registry_(registry),
+        access_(access),
+        agents_(agents),
+        update_(std::move(update)),
+        is_allowed_(std::move(is_allowed)) {}
 
   /// Finds the steps, and checks all of them, so that a wrong request changes nothing.
   std::optional<Refusal> prepare(const model::InstanceLimits& limits);
@@ -46,6 +52,8 @@ class CatalogPlan {
   core::EntryPtr find(const std::string& id) const;
   core::EntryPtr any_external() const;
   void assign_checks_to(const wire::Service& service);
+  bool may_inherit_from(const std::string& service) const;
+  core::EntryPtr neighbour_to_inherit_from() const;
   std::optional<Step> step_for(const std::string& id) const;
   std::set<std::string> ids_changed_with_node() const;
   std::optional<Refusal> add_step(const std::string& id, const model::InstanceLimits& limits);
@@ -53,6 +61,7 @@ class CatalogPlan {
   Refusal unknown(const std::string& what) const;
 
   const Registry& registry_;
+  const Access& access_;
   const Agents& agents_;
   wire::CatalogUpdate update_;
   const Agents::IsAllowed is_allowed_;

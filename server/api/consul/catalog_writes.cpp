@@ -45,7 +45,7 @@ void Writes::register_in_catalog(const ExchangePtr& exchange) {
   const auto is_allowed = [this, &request = exchange->request](const core::Key& key) {
     return access_.has_role(request, Role::register_, key.service);
   };
-  const auto plan = std::make_shared<CatalogPlan>(registry_, agents_, std::move(update), is_allowed);
+  const auto plan = std::make_shared<CatalogPlan>(registry_, access_, agents_, std::move(update), is_allowed);
   if (const auto refusal = plan->prepare(settings_.instance)) return exchange->fail(refusal->status, refusal->text);
   if (const std::string& warning = plan->warning(); !warning.empty()) {
     access_.warn(*exchange->request.caller, "Consul catalog request not fully honoured", warning);
@@ -83,18 +83,25 @@ void Writes::deregister_in_catalog(const ExchangePtr& exchange) {
   if (!registry_.ready()) return exchange->fail(503, starting);
   const bool of_check = !named.check_id.empty();
   const Agents::Name node{Agents::By::node, model::to_lower(named.node)};
+  const Role role = of_check ? Role::register_ : Role::register_or_operate;
   std::vector<core::Command> commands;
+  std::string foreign_service;
   for (const core::Key& key : of_check ? agents_.keys(Agents::By::check_id, named.check_id, {node})
                               : named.service_id.empty()
                                   ? agents_.keys(node.first, node.second)
                                   : agents_.keys(Agents::By::service_id, named.service_id, {node})) {
     const core::EntryPtr entry = registry_.core().instance(key).entry;
     if (!entry || (!named.service_id.empty() && registered_service(*entry).id != named.service_id)) continue;
-    const Role role = of_check ? Role::register_ : Role::register_or_operate;
-    if (const auto problem = access_.check_found_service(exchange->request, role, key.service))
-      return exchange->fail(*problem);
-    commands.push_back(of_check ? core::Command(removal_of_check(*entry, named.check_id)) : removal_of(key));
+    if (access_.has_role(exchange->request, role, key.service))
+      commands.push_back(of_check ? core::Command(removal_of_check(*entry, named.check_id)) : removal_of(key));
+    else
+      foreign_service = key.service;
   }
+  // A node is not removed in part. But another team must not be able to keep an instance listed by using its id.
+  const bool of_node = !of_check && named.service_id.empty();
+  if (!foreign_service.empty() && (of_node || commands.empty()))
+    if (const auto problem = access_.check_found_service(exchange->request, role, foreign_service))
+      return exchange->fail(*problem);
   if (commands.empty() && !registry_.core().hears_all_peers())
     return exchange->fail(503, "This node knows no such service, but one that cannot be reached may. Try again later.");
   execute_all(exchange, std::move(commands));

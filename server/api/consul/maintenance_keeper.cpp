@@ -115,9 +115,13 @@ MaintenanceKeeper::Inheritance MaintenanceKeeper::inheritance_of(const std::stri
 DatedMaintenance MaintenanceKeeper::inherited(const Inheritance& inheritance, const std::string& agent,
                                               const std::string& service) const {
   if (const auto own = inheritance.by_service.find(service); own != inheritance.by_service.end()) return own->second;
-  for (const auto& [author, maintenance] : inheritance.by_author)
-    if (access_.author_may_change(author, service) && !is_ended_for_host(maintenance, agent, service))
+  for (const auto& [author, maintenance] : inheritance.by_author) {
+    if (!access_.author_may_change(author, service) || is_ended_for_host(maintenance, agent, service)) continue;
+    // A team can give the drain of its instance a later time, by repeating its status. It cannot write these notes.
+    if (!access_.has_tokens() ||
+        noted_ms(agent, service, author, /*begins=*/true) >= noted_ms(agent, service, author, /*begins=*/false))
       return maintenance;
+  }
   return {};
 }
 
