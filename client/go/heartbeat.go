@@ -165,7 +165,7 @@ func (h *Handle) register(returnsAs int64) error {
 	if errors.As(err, &refused) && (refused.Status == http.StatusConflict || refused.Status == http.StatusGone) &&
 		!h.accepted && info.Incarnation != 0 {
 		h.mu.Lock()
-		h.incarnation = 0 // the wall clock was set back, so the node chooses the incarnation
+		h.incarnation = numberOf(objectOf(got.body)["next_incarnation"]) // the wall clock was set back, so the node chooses the incarnation
 		h.mu.Unlock()
 		return nil
 	}
@@ -229,6 +229,9 @@ func (h *Handle) renew() error {
 	got, err := h.ask(q)
 	if err != nil {
 		return err
+	}
+	if h.replacement == "evicted" {
+		return got.refusal(nil) // it must check its port first
 	}
 	if got.status >= 400 {
 		h.mu.Lock()

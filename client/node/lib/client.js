@@ -7,7 +7,7 @@ import { Caller } from './caller.js';
 import { Clock } from './clock.js';
 import { TlsFiles } from './credentials.js';
 import { withOldNodesNames } from './deprecated.js';
-import { ClosedError, LimitError, MusterError, SettingError, UnavailableError } from './errors.js';
+import { ClosedError, LimitError, MusterError, RefusedError, SettingError, UnavailableError } from './errors.js';
 import { fetchByName } from './fetch.js';
 import { Finder } from './finder.js';
 import { Nodes } from './nodes.js';
@@ -147,7 +147,8 @@ export class Client extends EventEmitter {
   async register(options) {
     const made = this.#add(options ?? {});
     await begin(made, this.#finder.ready);
-    if (FINAL.includes(made.state) && made.error) throw made.error;
+    const mayReturn = made.state === 'replaced' && !(made.error instanceof RefusedError);
+    if (FINAL.includes(made.state) && made.error && !mayReturn) throw made.error;
     return made;
   }
 

@@ -12,6 +12,7 @@ const FORGOTTEN = ['unknown-instance', 'cancelled'];
 const GONE = ['unknown-instance', 'stale-incarnation', 'cancelled'];
 const MAY_RETURN = ['registered', 'left', 'evicted']; // what has become of a replacement
 const INTERVAL_MS = 30_000; // used until a response sets the interval
+const LEASE_MS = 90_000; // the default of the nodes
 const SHORTEST_INTERVAL_MS = 1000;
 
 /**
@@ -47,6 +48,7 @@ export class Registration extends EventEmitter {
   #error = null;
   #address = null;
   #workers; // null unless this process is a worker of a cluster
+  #hasJoined = false; // whether it has taken the incarnation of other workers
   #yields = false; // whether other workers serve while this one starts, so that it only renews
   #isLeftToOthers = false; // whether this worker has left, and the others keep the registration
   #waits = false; // whether it is replaced, and may return
@@ -148,7 +150,7 @@ export class Registration extends EventEmitter {
     if (this.#leaving === null) {
       this.#leaving = { drain, at: Infinity, end };
       this.#failures = 0;
-      this.#isLeftToOthers = this.#workers?.leave() ?? false;
+      this.#isLeftToOthers = this.#workers?.leave(this.#incarnation ?? 0) ?? false;
       if (drain > 0 && !this.#isLeftToOthers) this.#wanted = 'OUT_OF_SERVICE';
     }
     this.#leaving.drain = Math.min(this.#leaving.drain, drain);
@@ -217,7 +219,7 @@ export class Registration extends EventEmitter {
 
   #afterRefusal(error) {
     if (this.#adopt(this.#incarnation)) return 0;
-    if (this.#wasAccepted && MAY_RETURN.includes(error.replacement)) {
+    if ((this.#wasAccepted || this.#hasJoined) && MAY_RETURN.includes(error.replacement)) {
       this.#beginToWait('a later process has registered the same id');
       return 0;
     }
@@ -228,6 +230,7 @@ export class Registration extends EventEmitter {
 
   #beginToWait(why) {
     this.#setState('replaced');
+    this.#wasAccepted = true; // perhaps from another worker
     this.#waits = true;
     this.#yields = false;
     this.#freeSince = Infinity;
@@ -249,8 +252,12 @@ export class Registration extends EventEmitter {
     const now = this.#clock.now();
     this.#freeSince = replacement === 'registered' ? Infinity : Math.min(this.#freeSince, now);
     const letsOthersFirst = replacement === 'unknown' || this.#wanted === 'STARTING';
-    if (now < this.#freeSince + (letsOthersFirst ? this.#renewalMs + this.#intervalMs : 0)) return;
-    this.#openAt = await openPort(this.#address, this.#ports, this.#settings.connectTimeoutMs);
+    // A worker that has only renewed was told neither its lease nor its address.
+    const leaseMs = this.#renewalMs === Infinity ? LEASE_MS : this.#renewalMs + this.#intervalMs;
+    if (now < this.#freeSince + (letsOthersFirst ? leaseMs : 0)) return;
+    const { connectTimeoutMs } = this.#settings;
+    const { address } = await choose(this.#address ?? this.#fields.address, this.#caller.nodes.home, connectTimeoutMs);
+    this.#openAt = await openPort(address, this.#ports, connectTimeoutMs);
     if ((this.#openAt || !this.#ports.length) && !this.#leaving) await this.#register(next);
   }
 
@@ -296,6 +303,7 @@ export class Registration extends EventEmitter {
     if (shared <= own) return false;
     this.#workers.share(shared);
     this.#incarnation = shared;
+    this.#hasJoined = true;
     this.#yields = this.#wanted === 'STARTING';
     this.#intervalMs = SHORTEST_INTERVAL_MS; // only the response to a registration has the interval
     this.#setState('registering');
@@ -305,7 +313,7 @@ export class Registration extends EventEmitter {
   /** Only renews, since STARTING would stop the calls to all workers. Ends with another status, or an unknown instance. */
   async #yield() {
     const isStarting = this.#wanted === 'STARTING';
-    this.#yields = isStarting && (await this.#ask('PUT', `/renew${this.#fence()}`, undefined, { kinds: FORGOTTEN })).status < 400;
+    this.#yields = isStarting && (await this.#ask('PUT', `/renew${this.#fence()}`, undefined, { kinds: GONE })).status < 400;
     if (this.#yields) this.#acknowledge('STARTING');
     this.#setState(this.#yields ? 'registered' : 'registering');
   }
@@ -343,12 +351,11 @@ export class Registration extends EventEmitter {
       if (address) document.address = address;
       if (this.#untilCancel() === 0) return;
     }
-    let response;
-    try {
-      response = await this.#ask('PUT', '', document, { read: withLease, ...onlyIfFree });
-    } catch (error) {
-      if (![409, 410].includes(error.status) || this.#wasAccepted || this.#incarnation === null) throw error;
-      if (!this.#adopt(this.#incarnation)) this.#incarnation = null; // the wall clock was set back, so the node chooses the incarnation
+    const isFirst = !this.#wasAccepted && this.#incarnation !== null;
+    const kinds = isFirst ? ['stale-incarnation', 'cancelled'] : [];
+    const response = await this.#ask('PUT', '', document, { read: withLease, kinds, ...onlyIfFree });
+    if (response.status >= 400 && isFirst) {
+      this.#afterStaleStart(response);
       return;
     }
     if (response.status >= 300) return; // another process was quicker
@@ -369,6 +376,14 @@ export class Registration extends EventEmitter {
     this.#setState('registered');
   }
 
+  /** The wall clock was set back, so the node chooses the incarnation. Throws if the other workers are replaced. */
+  #afterStaleStart(response) {
+    if (this.#adopt(this.#incarnation)) return;
+    if (this.#hasJoined && MAY_RETURN.includes(response.document.replacement)) accepted(response);
+    this.#incarnation = response.document.next_incarnation ?? null;
+    if (this.#incarnation && !this.#leaving) this.#workers?.share(this.#incarnation);
+  }
+
   /** Sends the status if no node has accepted it, else a heartbeat. */
   async #renew() {
     if (this.#openAt && this.#wanted === 'UP' && (await this.#withdrawIfClosed())) return;
@@ -377,6 +392,7 @@ export class Registration extends EventEmitter {
     const [part, body] = status === this.#acknowledged ? [`/renew${this.#fence()}`] : ['/status', document];
     const response = await this.#ask('PUT', part, body, { kinds: FORGOTTEN });
     if (response.status >= 400) {
+      if (response.document.replacement === 'evicted') accepted(response); // throws: it must check its port first
       // Register again: only the response to this shows whether the registration has ended.
       this.#setState('registering');
       return;

@@ -9,14 +9,12 @@ const waiting = [];
 let emit = null;
 /** The number of signals that the program's listeners have got. */
 let delivered = 0;
-/** Whether the program has listeners that get the signal before the drain. */
-let hasEarlyListeners = false;
 
 /** While the signal has a listener, it does not end the program. Bun and Deno call it past `process.emit`. */
 function keepSignal() {
   if (!waiting.length) return;
   closeAll(['SIGTERM']);
-  if (process.listenerCount('SIGTERM') || hasEarlyListeners) delivered += 1;
+  if (process.listenerCount('SIGTERM')) delivered += 1;
 }
 
 /**
@@ -26,17 +24,22 @@ function keepSignal() {
  */
 export function closeOnSigterm(leave, log, then) {
   if (!emit && ('Bun' in globalThis || 'Deno' in globalThis)) warnOfEarlyListeners(log);
+  if ('Deno' in globalThis && !then) {
+    const text = 'the drain cannot delay listeners of Deno.addSignalListener; pass your shutdown to closeOnSigterm';
+    log(new MusterError(text, 'ERR_MUSTER_RUNTIME'));
+  }
   if (!emit) intercept();
-  if (!waiting.length) process.on('SIGTERM', keepSignal);
+  if (!waiting.length) process.prependListener('SIGTERM', keepSignal); // so that it counts listeners of `once` too
   waiting.push({ leave, then });
 }
 
 /** @param {(error: Error) => void} log */
 function warnOfEarlyListeners(log) {
+  let hasWarned = false;
   const warn = () => {
     const text = "Bun and Deno give SIGTERM to the program's listeners before the drain; pass them to closeOnSigterm";
-    if (!hasEarlyListeners) log(new MusterError(text, 'ERR_MUSTER_RUNTIME'));
-    hasEarlyListeners = true;
+    if (!hasWarned) log(new MusterError(text, 'ERR_MUSTER_RUNTIME'));
+    hasWarned = true;
   };
   if (process.listenerCount('SIGTERM')) warn();
   process.on('newListener', (event, listener) => event === 'SIGTERM' && listener !== keepSignal && warn());

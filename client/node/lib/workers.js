@@ -65,11 +65,11 @@ class Workers {
     return Math.max(0, ...this.#others());
   }
 
-  /** Returns whether other workers remain. */
-  leave() {
+  /** Returns whether other workers remain. Those with an earlier incarnation could neither renew nor cancel this one. */
+  leave(incarnation = 0) {
     if (!this.#isMember) return false;
     orNull(() => fs.unlinkSync(this.#own));
-    const remain = this.#others().length > 0;
+    const remain = this.#others().some((one) => one === 0 || one >= incarnation);
     orNull(() => fs.rmdirSync(this.#folder)); // only if it is empty
     this.#isMember = false;
     return remain;

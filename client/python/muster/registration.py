@@ -20,6 +20,7 @@ FINAL = ("refused", "replaced", "cancelled")
 FORGOTTEN = ("unknown-instance", "cancelled")
 GONE = (*FORGOTTEN, "stale-incarnation")
 MAY_RETURN = ("registered", "left", "evicted")  # what has become of a replacement
+LEASE_MS = 90_000  # the default of the nodes
 SLACK_S = 0.2  # how much longer `cancel` waits, so that the thread can report that it has given up
 LOG = logging.getLogger("muster")
 
@@ -53,6 +54,7 @@ class Registration:
         self.refusal: Optional[Refused] = None  # why a node ended the registration
         self._pid = os.getpid()
         self._workers: Optional[Workers] = None
+        self._has_joined = False     # whether it began with the incarnation of other workers
         self._yields = False         # whether other workers serve while this one starts, so that it only renews
         self._left_to_others = False  # whether this worker has left, and the others keep the registration
         self._waits = False          # whether it is replaced, and may return
@@ -65,6 +67,7 @@ class Registration:
         self._workers = workers
         shared = workers.join(self.incarnation or 1)
         if shared is not None:
+            self._has_joined = True
             self.incarnation, self._yields = shared, self._wanted == "STARTING"
             self._interval_ms = 1000.0  # the shortest; only the response to a registration has the interval
 
@@ -232,7 +235,7 @@ class Registration:
     def _after_refusal(self, error: Refused) -> Optional[float]:
         if self._follow_workers():
             return 0
-        if self._accepted and error.replacement in MAY_RETURN:
+        if (self._accepted or self._has_joined) and error.replacement in MAY_RETURN:
             self._begin_to_wait("a later process has registered the same id")
             return 0
         state = "replaced" if self._waits else {409: "replaced", 410: "cancelled"}.get(error.status, "refused")
@@ -242,6 +245,8 @@ class Registration:
     def _begin_to_wait(self, why: str) -> None:
         with self._changed:
             self._state, self._waits, self._yields, self._free_since, self.error = "replaced", True, False, NEVER, why
+            self._accepted = True  # perhaps from another worker
+            self._changed.notify_all()
         LOG.warning("muster: %s of %s is replaced: %s. It registers again once the id is free and its port is open",
                     self.instance, self.service, why)
 
@@ -259,9 +264,13 @@ class Registration:
         now = self._clock.now()
         self._free_since = NEVER if replacement == "registered" else min(self._free_since, now)
         lets_others_first = replacement == "unknown" or self._wanted == "STARTING"
-        if now < self._free_since + (self._renewal_ms + self._interval_ms if lets_others_first else 0):
+        # A worker that has only renewed was told neither its lease nor its address.
+        lease_ms = LEASE_MS if self._renewal_ms == NEVER else self._renewal_ms + self._interval_ms
+        if now < self._free_since + (lease_ms if lets_others_first else 0):
             return
-        self._open_at = open_port(self.address, self._ports, self._settings.connect_timeout_ms)
+        address, _ = choose(self.address or self._fields.get("address"), self._caller.nodes.home,
+                            self._settings.connect_timeout_ms)
+        self._open_at = open_port(address, self._ports, self._settings.connect_timeout_ms)
         if (self._open_at or not self._ports) and self._cancel_at == NEVER:
             self._register(response.document.get("next_incarnation", self.incarnation))
 
@@ -308,17 +317,18 @@ class Registration:
 
     def _register(self, returns_as: Optional[int] = None) -> None:
         document = {**self._fields, **self._status_document()}
-        only_if_free: Dict[str, Any] = {}
+        is_first = not self._accepted and self.incarnation is not None
+        how: Dict[str, Any] = {"kinds": ("stale-incarnation", "cancelled") if is_first else ()}
         if returns_as is not None:
-            document["incarnation"], only_if_free = returns_as, {"tag": "*", "kinds": (*GONE, "precondition-failed")}
+            document["incarnation"], how = returns_as, {"tag": "*", "kinds": (*GONE, "precondition-failed")}
         if document.get("address") is None:
             document["address"], _ = choose(None, self._caller.nodes.home, self._settings.connect_timeout_ms)
-        try:
-            response = self._ask("PUT", "", document, read=with_lease, **only_if_free)
-        except Refused as error:
-            if error.status not in (409, 410) or self._accepted or self.incarnation is None:
-                raise
-            self.incarnation = None  # the wall clock was set back, so the node chooses the incarnation
+        response = self._ask("PUT", "", document, read=with_lease, **how)
+        if response.status >= 400 and is_first:
+            if self._has_joined and response.document.get("replacement") in MAY_RETURN:
+                accepted(response, ())  # raises, so that it waits like the other workers
+            # The wall clock was set back, so the node chooses the incarnation.
+            self._set_incarnation(response.document.get("next_incarnation"))
             return
         if response.status >= 300:
             return  # another process was quicker
@@ -338,7 +348,7 @@ class Registration:
     def _yield(self) -> None:
         """Only renews, since the status STARTING would stop the calls to all workers. Registers as soon as this worker has
         another status, or the registry does not know the instance."""
-        self._yields = self._wanted == "STARTING" and self._ask("PUT", "/renew" + self._fence(), kinds=FORGOTTEN).status < 400
+        self._yields = self._wanted == "STARTING" and self._ask("PUT", "/renew" + self._fence(), kinds=GONE).status < 400
         if self._yields:
             self._acknowledge("STARTING")
         else:
@@ -355,6 +365,8 @@ class Registration:
         else:
             response = self._ask("PUT", "/status", document, kinds=FORGOTTEN)
         if response.status >= 400:
+            if response.document.get("replacement") == "evicted":
+                accepted(response, ())  # raises, since it must check its port first
             self._state = "registering"  # only the response to a new registration shows whether this one has ended
             return
         self.renewals += 1

@@ -16,7 +16,6 @@ if TYPE_CHECKING:
 
 Then = Optional[Callable[[], None]]
 IGNORED_S = 1.0  # if the process still runs after this time, the signal was ignored
-HOSTS = ("uwsgi", "mod_wsgi")  # the modules of servers that embed Python, and handle signals in C
 CHECKS_APART_S = 0.5
 LOG = logging.getLogger("muster")
 
@@ -55,7 +54,7 @@ class _Handler:
 
 def close_on_sigterm(client: "Client", then: Then, is_later: bool = False) -> None:
     before = signal.getsignal(signal.SIGTERM)
-    host = next((name for name in HOSTS if name in sys.modules), None)
+    host = _embedding_server()
     if host or before is None:
         _cannot_drain(f"{host or 'the program that embeds Python'} handles the signal itself")
         return
@@ -72,6 +71,13 @@ def close_on_sigterm(client: "Client", then: Then, is_later: bool = False) -> No
         _cannot_drain("the program blocks the signal")
     elif is_new:
         _thread.start_new_thread(_warn_if_displaced, (_native_handler(),))
+
+
+def _embedding_server() -> Optional[str]:
+    """The server that runs this Python, and handles signals in C."""
+    if hasattr(sys.modules.get("mod_wsgi"), "version"):  # without it, this is only the package, which is a Django app too
+        return "mod_wsgi"
+    return "uwsgi" if "uwsgi" in sys.modules else None
 
 
 def _cannot_drain(why: str) -> None:

@@ -51,6 +51,13 @@ for attempt in (threading.Thread(target=hook).start,
     print(warnings.get().message)""")
         self.assertRegex(" ".join(output), "was replaced.*main thread.*blocks the signal.*uwsgi")
 
+    def test_the_package_mod_wsgi_alone_does_not_stop_the_hook(self):
+        output, _ = self.run_program("""
+sys.modules["mod_wsgi"] = type(sys)("mod_wsgi")
+client("a", drain_ms=0).close_on_sigterm()
+end()""")
+        self.assertEqual(output, ["DELETE a None", "PUT a UP"])
+
     def test_the_signal_ends_the_program_after_the_last_client(self):
         output, code = self.run_program("""
 for name, drain_ms in (("a", 10), ("b", 500)):

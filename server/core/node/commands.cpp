@@ -230,8 +230,13 @@ Result Commands::renew(const Renew& command) {
 
 Outcome Commands::execute(const Register& command) {
   Outcome out = registrations_.execute(command, caller_);
-  if (misses_its_instance(out.result)) [[unlikely]]
-    out = with_replacement(std::move(out), records_.find(command.key), command.incarnation);
+  if (misses_its_instance(out.result)) [[unlikely]] {
+    const Slot* slot = records_.find(command.key);
+    out = with_replacement(std::move(out), slot, command.incarnation);
+    // Without an incarnation, a new process would share the registered one, and its leaving would end both for good.
+    if (command.incarnation && slot != nullptr && slot->live && slot->incarnation < model::incarnation_max)
+      out.next_incarnation = slot->incarnation + 1;
+  }
   return out;
 }
 

@@ -28,7 +28,7 @@ if (cluster.isPrimary) {
   process.exit();
 } else {
   const client = new Client({ nodes: [process.argv[3]], drainMs: 100, readyTimeoutMs: 30000 });
-  const me = await client.register({ service: 'shop', instance: 'a', address: '127.0.0.1', port: 1,
+  const me = await client.register({ service: 'shop', instance: 'a', address: '127.0.0.1',
     intervalS: 1, durationS: 600 });
   client.closeOnSigterm();
   process.on('message', (what) => (what === 'up' && me.up(), process.send([me.state, me.incarnation])));
@@ -87,6 +87,26 @@ class WorkersTest(unittest.TestCase):
         (next(self.folder.glob("muster-workers-*")) / str(self.primary.pid)).write_text(str(later))
         self.daemon.put("/v1/services/shop/instances/a", {"incarnation": later})
         eventually(30, lambda: self.assertEqual(self.do("tell(workers[0], 'up')"), ["registered", later]))
+
+    def replace(self, incarnation):
+        """Returns the target of the request with which the replacement leaves."""
+        self.daemon.put("/v1/services/shop/instances/a", {"incarnation": incarnation + 1, "status": "DOWN"})
+        return f"/v1/services/shop/instances/a?incarnation={incarnation + 1}"
+
+    def test_a_worker_that_starts_while_the_others_are_replaced_waits_too(self):
+        leave = self.replace(self.do("start()"))
+        self.do("Promise.race([start(), once(workers[1], 'exit').then(() => process.exit())])")
+        self.assertEqual((self.do("tell(workers[1], 'up')")[0], self.statuses()), ("replaced", ["DOWN"]))
+        self.daemon.delete(leave)
+        self.up(1)
+
+    def test_a_worker_that_has_returned_leaves_nothing_to_one_that_does_not_know_it(self):
+        incarnation = self.do("start()")
+        (next(self.folder.glob("muster-workers-*")) / str(self.primary.pid)).write_text(str(incarnation))
+        self.daemon.delete(self.replace(incarnation))
+        eventually(30, lambda: self.assertGreater(self.do("tell(workers[0], 'up')")[1], incarnation))
+        self.do("stop(workers[0], 'SIGTERM')")
+        self.assertEqual(self.statuses(), [])
 
 
 if __name__ == "__main__":

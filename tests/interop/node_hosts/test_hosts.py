@@ -2,6 +2,7 @@
 """Goal: the packed Node client works under Jest, Bun and Deno and with axios, or says why it cannot.
 Method: runs small programs with a real node. NODE_MODULES names a folder with the packages of packages.txt."""
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -31,6 +32,12 @@ client.closeOnSigterm(() => { console.log(own.acknowledged); process.exit(); });
 process.on('SIGTERM', () => console.log('listener'));
 console.log((await new Promise((warns) => client.once('warning', warns))).code);
 console.log((await client.service('shop').pick()).address);
+"""
+WITHOUT_LISTENER = MODULE + """
+client.on('warning', (error) => console.log(error.message));
+client.closeOnSigterm();
+process.on('SIGTERM', console.log).off('SIGTERM', console.log);
+process.kill(process.pid, 'SIGTERM');
 """
 AXIOS = MODULE + """
 import axios from 'axios';
@@ -86,6 +93,10 @@ class Hosts(unittest.TestCase):
         musterd.eventually(PATIENCE_S, lambda: self.assertEqual(self.node.get(PATH).status, 200))
         process.terminate()
         self.assertEqual(process.communicate(timeout=PATIENCE_S)[0], "listener\nOUT_OF_SERVICE\n")
+        self.assertEqual(self.node.get(PATH).status, 404)
+        process = self.start(WITHOUT_LISTENER, *command, "shop.mjs")
+        self.assertEqual("Deno.addSignalListener" in process.stdout.read(), command[0].name == "deno")
+        self.assertIn(process.wait(), (-signal.SIGTERM, 128 + signal.SIGTERM))
         self.assertEqual(self.node.get(PATH).status, 404)
 
     def test_bun(self):

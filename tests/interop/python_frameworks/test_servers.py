@@ -107,6 +107,16 @@ class ServersTest(unittest.TestCase):
         self.assertEqual(server.wait(PATIENCE_S), 0)
         self.assertEqual(self.causes()[-2:], ["registered", "cancelled"])
 
+    def test_a_worker_that_starts_while_the_server_is_replaced_serves_and_returns(self):
+        self.gunicorn("--max-requests", "1")
+        path = "/v1/services/shop/instances/s1"
+        incarnation = self.node.get(path).json()["incarnation"] + 1
+        self.node.put(path, {"incarnation": incarnation, "status": "STARTING"})
+        self.assertEqual(len({self.worker() for _ in range(2)}), 2)
+        self.soon_status("STARTING")
+        self.node.delete(f"{path}?incarnation={incarnation}")
+        self.soon_status("UP")
+
     def test_the_only_worker_hands_over_when_it_is_recycled(self):
         self.gunicorn("--max-requests", "1", drain_ms=10)
         before = self.causes()

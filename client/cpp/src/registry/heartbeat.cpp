@@ -153,15 +153,16 @@ boost::asio::awaitable<Result<void>> Keeper::register_instance(std::int64_t retu
     question.tag = std::string("*");
     question.problems = {"stale-incarnation", "cancelled", "precondition-failed"};
   }
+  if (!accepted_ && incarnation_ != 0) question.problems = {"stale-incarnation", "cancelled"};
   question.check = check_lease;
   const auto reply = co_await ask(std::move(question));
-  if (reply) {
-    if (reply->status < 400) accepted(*reply, status);  // else another process was quicker
-    co_return Result<void>();
+  if (!reply) co_return reply.error();
+  if (reply->status < 400) {
+    accepted(*reply, status);
+  } else if (!accepted_) {  // else another process has returned first
+    // The wall clock was set back: let the node choose the incarnation.
+    incarnation_ = number_of(member(*reply->document, "next_incarnation"));
   }
-  const bool stale = reply.error().status == 409 || reply.error().status == 410;
-  if (!stale || accepted_ || incarnation_ == 0) co_return reply.error();
-  incarnation_ = 0;  // the wall clock was set back: let the node choose the incarnation
   co_return Result<void>();
 }
 
@@ -209,6 +210,7 @@ boost::asio::awaitable<Result<void>> Keeper::renew() {
   const auto reply = co_await ask(std::move(question));
   if (!reply) co_return reply.error();
   if (reply->status >= 400) {
+    if (replacement_ == "evicted") co_return refusal(*reply);  // it must check its port first
     current_ = RegistrationState::registering;
     co_return Result<void>();
   }

@@ -61,6 +61,26 @@ class Returning(Scenario):
         self.replace(node, lease={"interval_s": 1, "duration_s": 2})
         self.is_listed(node, port)
 
+    def test_an_eviction_between_two_heartbeats_lists_no_closed_port(self):
+        node, port = self.daemon(), self.port(listens=False)
+        shell = self.server(node, port, status="STARTING", interval_s=200)
+        self.replace(node, lease={"interval_s": 1, "duration_s": 2})
+        self.soon_equal(lambda: node.get(PATH).status, 404)
+        shell.ask("status", service="shop", instance="s", status="UP")
+        self.soon_state(shell, "shop", "s", state="replaced")
+        self.assertEqual(node.get(PATH).status, 404)
+
+    def test_it_returns_after_a_second_start_with_an_earlier_incarnation(self):
+        """As when two processes start together, and the node gets the request of the later one first."""
+        node, port = self.daemon(), self.port()
+        self.server(node, port)
+        second = self.agent(node)
+        second.ask("clock", shift_ms=-3_600_000)
+        second.ask("register", service="shop", instance="s")
+        self.soon_state(second, "shop", "s", state="registered")
+        second.ask("cancel", service="shop", instance="s")
+        self.is_listed(node, port)
+
     def test_a_later_start_does_not_hide_an_operators_cancel(self):
         node = self.daemon()
         agent = self.server(node, self.port())
