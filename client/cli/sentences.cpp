@@ -18,8 +18,13 @@ std::string reason_text(const Document& instance, const Document& why) {
   if (cause.is("reported") && is_disabled(instance))
     return "it registered through Nacos as disabled; `muster enable` puts it online";
   if (cause.is("reported") && instance["check"] && instance["reported_status"].is("DOWN") &&
-      api_of(instance) == "Consul")
+      api_of(instance) == "Consul") {
+    if (instance["metadata"]["consul-node"])
+      return joined({"a check was set to critical through Consul's catalog", since}, " ");
     return joined({"its TTL ran out, had no pass yet, or was reported as failed", since}, " ");
+  }
+  if (cause.is("reported") && instance["metadata"]["muster-stale"] && instance["reported_status"].is("OUT_OF_SERVICE"))
+    return "it is a stale copy, which muster-sync keeps out of service while another instance is UP";
   if (cause.is("reported")) return joined({"it reported", instance["reported_status"].text(), since}, " ");
   if (cause.is("check_pending")) return "its check has had no result yet";
   if (cause.is("suspected")) return "it may be dead: a newer instance has its address and port, and the same check";
@@ -162,7 +167,8 @@ std::string details_of(const Document& event) {
     } else if (changed.is("check") || changed.is("other")) {
       parts.emplace_back(changed.is("check") ? "a check has changed" : "other fields have changed");
     } else if (!changed.is("status") && !changed.is("drain")) {
-      parts.push_back(changed.is("incarnation") ? "new process" : "new " + changed.text());
+      // An update through Consul's API starts an incarnation too, so this need not be a new process.
+      parts.push_back(changed.is("incarnation") ? "registered anew" : "new " + changed.text());
     }
   }
   if (event["absent_id"]) parts.emplace_back("while it was not registered");

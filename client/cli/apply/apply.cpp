@@ -114,6 +114,12 @@ std::vector<Document> read_others(Session& session, const std::map<std::string, 
   return others;
 }
 
+/// Many entries may get the same warning, which is shown once.
+void note_warnings(const Admin::Response& response, std::set<std::string>& shown) {
+  for (const Document& warning : Document::parse(response.body)["warnings"].items())
+    if (shown.insert(warning.text()).second) note("warning: " + warning.text());
+}
+
 int run_apply(const Arguments& arguments) {
   const std::string owner = owner_in(arguments);
   std::vector<Document> entries = read_instance_file(arguments.text("FILE"));
@@ -132,9 +138,13 @@ int run_apply(const Arguments& arguments) {
   if (entries.empty() && !batch.instances.empty() && !arguments.has("--force"))
     batch.refusal = "the file has no instance; nothing was changed. Add --force to deregister all";
   batch.before = [](const Document& one) { return one["before"].text(state_before(one)); };
+  std::set<std::string> warnings;
   batch.write = [&](const std::string& service, const std::string& id) {
     const auto entry = wanted.find(service + "/" + id);
-    return entry == wanted.end() ? session.admin().cancel(service, id) : put(session, entry->second, {{"w", "2"}});
+    if (entry == wanted.end()) return session.admin().cancel(service, id);
+    auto response = put(session, entry->second, {{"w", "2"}});
+    if (response) note_warnings(*response, warnings);
+    return response;
   };
   run_batch(session, arguments, batch);
   if (!others.empty() && !prunes)

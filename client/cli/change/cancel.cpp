@@ -1,5 +1,6 @@
 #include "client/cli/change/batch.hpp"
 #include "client/cli/change/commands.hpp"
+#include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/wording.hpp"
@@ -21,13 +22,24 @@ std::string refusal_to_cancel(Session& session, const Document& instance) {
          "; nothing was changed. Add --force to deregister all the same";
 }
 
+/// A process that a second start has replaced returns after that one has left, and no cancel reaches it until then.
+void note_departure(Session& session, const std::string& service, const std::string& id) {
+  const auto page = session.admin().events({{"service", service}, {"id", id}, {"limit", "20"}});
+  if (!page) return;
+  if (const std::string left = departure_text(Document::parse(page->body)["events"].items()); !left.empty())
+    note(id + " " + left + ". A process that still runs with this id may return: stop it, or cancel it then.");
+}
+
 /// A removal takes effect before it is stored, and only its repetition tells whether it still waits for a disk.
 void cancel_unlisted(Session& session, const Arguments& arguments) {
   if (arguments.has("--dry-run")) nothing_selected(session, arguments);
   const std::string service = arguments.text("SERVICE");
   const std::string id = arguments.text("ID");
   auto response = session.admin().cancel(service, id);
-  if (!response && response.error().kind == ErrorKind::refused) nothing_selected(session, arguments);
+  if (!response && response.error().kind == ErrorKind::refused) {
+    note_departure(session, service, id);
+    nothing_selected(session, arguments);
+  }
   run_batch(session, arguments,
             {.participle = "deregistered",
              .instances = std::vector<Document>(1, Document::object({{"service", service}, {"id", id}})),

@@ -96,8 +96,17 @@ void print_totals(Session& session, const Document& status) {
   table.print();
 }
 
+void add_stale_copies(Session& session, std::vector<Trouble>& out) {
+  const auto page = session.admin().instances({{"meta.muster-stale", "true"}, {"limit", "0"}});
+  const std::int64_t count = page ? Document::parse(page->body)["total"].number() : 0;
+  if (count == 0) return;
+  out.push_back({"Stale copies: muster-sync cannot read the source of " + counted(count, "instance"),
+                 "Its log says why. `muster instances --meta muster-stale=true` lists them."});
+}
+
 void print_status(Session& session, const Document& status) {
-  const auto troubles = troubles_in(status);
+  auto troubles = troubles_in(status);
+  add_stale_copies(session, troubles);
   print_totals(session, status);
   if (!troubles.empty()) print_line();
   print_troubles(troubles);

@@ -12,8 +12,18 @@
 namespace muster::cli {
 namespace {
 
+/// The early warning about a node's memory adds nothing once that memory is full.
+bool is_superseded(const Document& alert, const Document& alerts) {
+  return joined(alert["names"]) == "MusterNodeNearLimit" &&
+         alert["detail"].text().find("its memory limit") != std::string::npos &&
+         std::ranges::any_of(alerts.items(), [&](const Document& other) {
+           return joined(other["names"]) == "MusterMemoryFull" && other["node"].is(alert["node"].text());
+         });
+}
+
 void add_alerts(const Document& alerts, std::vector<Trouble>& out) {
   for (const Document& alert : alerts.items()) {
+    if (is_superseded(alert, alerts)) continue;
     const std::string since = alert["since"] ? "last heard " + time_since(alert["since"]) : "";
     const std::string advice = joined({alert["advice"].text(), "[" + joined(alert["names"]) + "]"}, " ");
     out.push_back({joined({joined({alert["summary"].text(), since}), alert["detail"].text()}, ": "), advice,

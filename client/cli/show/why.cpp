@@ -14,6 +14,9 @@
 namespace muster::cli {
 namespace {
 
+/// A check of Consul's catalog that has only a status is stored as a TTL of one year.
+constexpr std::int64_t endless_ttl_s = 31'536'000;
+
 std::string place_of_renewals(const Document& instance) {
   const Document java = instance["renews_at"];
   if (!java) return instance["home_node"].text("its node");
@@ -22,6 +25,8 @@ std::string place_of_renewals(const Document& instance) {
 
 void add_check(Table& table, const Document& check) {
   if (check["kind"].is("none")) return table.add({"Check", "none; it stays until it is deregistered"});
+  if (check["kind"].is("ttl") && check["interval_s"].number() == endless_ttl_s)
+    return table.add({"Check", "it keeps its status until the next one is sent"});
   const std::string port = check["port"] ? "at port " + check["port"].text() : "";
   table.add({"Check", joined({check["kind"].text(), check["path"].text(check["service"].text()), port,
                               "every " + check["interval_s"].text() + "s"},
@@ -66,6 +71,20 @@ std::string patience_text(Session& session, const Document& instance) {
   return text;
 }
 
+void add_notes(Table& table, const Document& instance) {
+  const Document metadata = instance["metadata"];
+  if (metadata["muster-stale"]) {
+    table.add({"Stale", "the link " + metadata["muster-origin"].text("-") +
+                            " cannot read its source, so the original may be gone; see the log of muster-sync"});
+  } else if (const Document blind = instance["not_probed"]) {
+    table.add({"Note", "a crash would not be detected: " + blind["reason"].text()});
+  }
+  if (api_of(instance) == "Consul" && instance["reported_status"].is("DOWN")) {
+    table.add({"Note", "GET /v1/health/checks/" + instance["service"].text() +
+                           " at the port of Consul's API shows the name and output of each check"});
+  }
+}
+
 void add_state(Table& table, Session& session, const Document& instance) {
   table.add({"Status", status_with_state(instance)});
   if (const std::string reason = reason_of(instance); !reason.empty())
@@ -92,9 +111,7 @@ void add_state(Table& table, Session& session, const Document& instance) {
     table.add({"Override", key + " was " + (change["value"] ? "set to " + change["value"].text() : "removed") + ", " +
                                time_since(change["since"]) + "; registered: " + change["registered"].text("nothing")});
   }
-  if (const Document blind = instance["not_probed"]) {
-    table.add({"Note", "a crash would not be detected: " + blind["reason"].text()});
-  }
+  add_notes(table, instance);
 }
 
 void print_why(Session& session, const Document& found, const std::string& service, const std::string& id) {

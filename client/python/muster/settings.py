@@ -82,6 +82,8 @@ class Settings(OldSettingsNames):
     def __post_init__(self) -> None:
         if isinstance(self.nodes, str):
             raise SettingError("nodes is a string; give a list of URLs: nodes=['http://HOST:PORT']")
+        if not isinstance(self.nodes, Iterable):
+            raise SettingError(f"nodes is {self.nodes!r}; give a list of URLs: nodes=['http://HOST:PORT']")
         nodes = tuple(dict.fromkeys(node_url(node) for node in self.nodes))
         if not 1 <= len(nodes) <= NODES_MAX:
             raise SettingError(f"nodes has {len(nodes)} URLs; give 1 to {NODES_MAX}")

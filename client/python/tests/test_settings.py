@@ -30,6 +30,7 @@ class SettingsTest(unittest.TestCase):
     def test_the_error_names_the_setting(self):
         for options, word in (({"nodes": []}, "nodes"), ({"nodes": "http://a"}, "list"), ({"nodes": ["a:1"]}, "http://HOST:PORT"),
                               ({"nodes": [5]}, "http://HOST:PORT"), ({"nodes": [f"http://n{number}" for number in range(65)]}, "65 URLs"),
+                              ({"nodes": None}, "nodes is None"),
                               ({"poll_ms": 0}, "poll_ms"), ({"preserve_ms": "x"}, "preserve_ms"), ({"drain_ms": -1}, "drain_ms"),
                               ({"call_connect_timeout_ms": 0}, "call_connect_timeout_ms"), ({"zone": 1}, "zone"),
                               ({"attempt_timeout_ms": -1}, "attempt_timeout_ms"), ({"warm_up_ms": -1}, "warm_up_ms")):

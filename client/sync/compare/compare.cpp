@@ -196,8 +196,9 @@ class Comparison {
     for (const auto& [key, item] : here_) {
       if (!is_of_other_link(item) || !copied_.contains(copy_id(around_.link.name, item.entry))) continue;
       advise_of_link(item,
-                     " cover the same instances, which are then listed twice; if that is this link with "
-                     "another URL, add --link ");
+                     " cover the same instances, which are then listed twice; links with different sources must keep "
+                     "different names, so divide the services with --service; only if that link reads the same source "
+                     "at another URL, add --link ");
     }
     if (side_ == Side::other) advise_of_future_spelling();
   }

@@ -30,6 +30,16 @@ std::string label_of(const Json& object, const char* name) {
   return text_of(member(member(member(object, "metadata"), "labels"), name));
 }
 
+Error missing_port(const std::string& wanted, const std::vector<const Json*>& ports) {
+  std::string choices;
+  for (const Json* port : ports) {
+    choices += choices.empty() ? "; name a port of the pods, not of the Service: " : ", ";
+    choices += std::to_string(number_of(member(*port, "port")));
+    if (const std::string name = text_of(member(*port, "name")); !name.empty()) choices += " (" + name + ")";
+  }
+  return {ErrorKind::invalid, "it has no port " + wanted + ", which the label muster/port names" + choices};
+}
+
 /// The order of the ports says nothing, since a slice need not have that of its Service.
 Result<void> choose_port(const Json& ports, const std::string& wanted, Entry& entry) {
   std::vector<const Json*> usable;
@@ -47,8 +57,7 @@ Result<void> choose_port(const Json& ports, const std::string& wanted, Entry& en
   for (const char* usual : {"http", "https", "grpc"})
     if (wanted.empty() && chosen == usable.end()) chosen = find(usual);
   if (chosen == usable.end()) {
-    if (!wanted.empty())
-      return Error(ErrorKind::invalid, "it has no port " + wanted + ", which the label muster/port names");
+    if (!wanted.empty()) return missing_port(wanted, usable);
     return Error(ErrorKind::invalid, usable.empty()
                                          ? "its Service has no TCP port"
                                          : "its Service has several ports; name one in the label muster/port");

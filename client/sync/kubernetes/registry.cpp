@@ -85,7 +85,9 @@ Result<std::unique_ptr<Layout>> make_layout(const std::string& path) {
     return Error(ErrorKind::invalid,
                  "the URL's path must be one namespace, or empty for all, not '" + path.substr(1) + "'");
   return std::unique_ptr<Layout>(
-      std::make_unique<EntryLayout>(root, "check the namespace, and give a Service the label muster/import=true"));
+      std::make_unique<EntryLayout>(root,
+                                    "check the namespace, and give a Service the label muster/import=true; "
+                                    "if it has no selector, label its EndpointSlices"));
 }
 
 }  // namespace

@@ -286,7 +286,7 @@ TEST_CASE_METHOD(Compared, "another link with the same instances is named, and a
   other("/shop/muster-sync.old.10.0.0.1:80", "10.0.0.1:80");
   CHECK(advice(Side::other).empty());
   muster(in_muster("shop", "10.0.0.1:80"));
-  CHECK(advice(Side::other).ends_with("another URL, add --link old"));
+  CHECK(advice(Side::other).ends_with("only if that link reads the same source at another URL, add --link old"));
   mirror.set_source(Side::muster, Source::ignored);
   CHECK(advice(Side::other).ends_with("to remove them, add --link old"));
 }

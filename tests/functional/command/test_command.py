@@ -112,12 +112,30 @@ class Reading(WithNode):
         self.muster("drain", "orders", "o1", "--reason", "deploy 42", "--by", "alice")
         self.assertRegex(self.muster("why", "orders", "o1").stdout, r"Why +drained \w+ ago by alice: deploy 42")
         self.muster("cancel", "orders", "o1")
+        self.assertRegex(self.muster("cancel", "orders", "o1", code=1).stderr, "o1 was deregistered .* may return")
         shown = self.muster("why", "Orders", "o1").stdout
         self.assertRegex(shown, r"not registered\nWhy +it was deregistered \w+ ago by 127.0.0.1\n"
                                 r"Last address +10.0.0.7\nIf it returns +it is still dr")
         self.assertEqual([one["cause"] for one in self.json("why", "orders", "o1")["events"]],
                          ["registered", "drained", "cancelled"])
         self.assertIn('did you mean "o2"?', self.muster("why", "orders", "o22", code=1).stderr)
+
+    def test_stale_copies_are_pointed_out(self):
+        for name, status in ("c1", "UP"), ("c2", "OUT_OF_SERVICE"):
+            register(self.node, "orders", name, status=status, address="10.0.0.5", port=80,
+                     metadata={"muster-origin": "west", "muster-stale": "true"})
+            shown = self.muster("why", "orders", name).stdout
+            self.assertIn("the link west cannot read its source", shown)
+            self.assertNotIn("crash", shown)
+        self.assertRegex(shown, "Why +it is a stale copy")
+        self.assertRegex(self.muster("status").stdout, "Stale copies: .* 2 instances")
+
+    def test_full_memory_is_not_also_near_its_limit(self):
+        self.nodes = url(self.enterContext(musterd.Daemon(config='[memory]\nlimit_bytes = "1MiB"\n')))
+        self.soon(lambda: self.assertRegex(self.muster("status", "--json").stdout, "MemoryFull.*NodeNearLimit"))
+        shown = self.muster("status").stdout
+        self.assertIn("MusterMemoryFull", shown)
+        self.assertNotIn("near a limit", shown)
 
     def test_a_status_set_through_eureka_is_explained_and_ended(self):
         instance = {"app": "SHOP", "instanceId": "s1", "hostName": "h", "ipAddr": "10.0.0.7", "status": "UP",

@@ -2,6 +2,7 @@
 """Goal: no registration depends on DNS, and a check tries all allowed addresses of a name, but no others.
 Method: in a network of its own, a real node asks a name server of this process, which can hold its answers back."""
 import contextlib
+import json
 import os
 import socket
 import socketserver
@@ -19,6 +20,7 @@ import cluster
 import musterd
 from check_targets import HttpTarget, Target
 from consul_calls import Consul, consul_port
+from muster_command import CommandTest, url
 from musterd import eventually
 from test_checks import CONFIG, CheckTest
 
@@ -43,7 +45,7 @@ class NameServer(socketserver.ThreadingUDPServer):
             self.socket.sendto(head + question + b"".join(records), client_address)
 
 
-class Names(CheckTest):
+class Names(CheckTest, CommandTest):
     def setUp(self) -> None:
         self.dns = self.enterContext(NameServer())
         threading.Thread(target=self.dns.serve_forever, args=(0.01,)).start()
@@ -68,6 +70,13 @@ class Names(CheckTest):
 
     def await_passing(self, count: int) -> None:
         eventually(60, lambda: self.assertEqual(len(self.consul.addresses("web")), count))
+
+    def test_apply_warns_once_of_a_name_without_an_address(self) -> None:
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "db.json")
+        entry = {"service": "db", "host_name": "db.test", "port": 1, "check": {"kind": "tcp"}}
+        file.write_text(json.dumps([entry | {"id": name} for name in "ab"]), encoding="utf-8")
+        done = self.muster("apply", str(file), MUSTER_NODES=url(self.node))
+        self.assertEqual(done.stderr.count("cannot resolve db.test"), 1)
 
     def test_a_new_instance_fails_until_its_name_has_an_allowed_address(self) -> None:
         self.assertIn("cannot resolve db.test", self.register()["warnings"][0])

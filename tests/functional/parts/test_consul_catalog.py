@@ -12,6 +12,7 @@ import cluster
 import eureka
 import musterd
 from consul_calls import Consul, consul_port
+from muster_command import CommandTest, url
 from test_consul import CONFIG, PASSING, soon, waiting_at
 
 
@@ -19,7 +20,7 @@ def external(name: str, **fields: object) -> dict[str, Any]:
     return {"Node": name, "Address": "127.0.0.5", "Service": {"Service": name, "Port": 1, **fields}}
 
 
-class Catalog(musterd.DaemonTest):
+class Catalog(musterd.DaemonTest, CommandTest):
     config = CONFIG
 
     def setUp(self) -> None:
@@ -45,6 +46,15 @@ class Catalog(musterd.DaemonTest):
             self.assertEqual((listed["Type"], listed["Status"]), ("tcp", "critical"))
         self.tool.put("catalog/deregister", {"Node": "db", "CheckID": "port"})
         self.assertEqual(self.tool.addresses("db"), ["127.0.0.6"])
+
+    def test_why_explains_a_check_that_has_only_a_status(self) -> None:
+        self.tool.put("catalog/register", external("replica"))
+        check = {"CheckID": "lag", "ServiceID": "replica", "Status": "critical", "Output": "too far behind"}
+        self.tool.put("catalog/register", {"Node": "replica", "SkipNodeUpdate": True, "Check": check})
+        shown = self.muster("why", "replica", MUSTER_NODES=url(self.daemon)).stdout
+        self.assertRegex(shown, "(?s)critical through Consul's catalog.*/v1/health/checks/replica")
+        self.assertNotRegex(shown, "TTL|ttl|new process")
+        self.assertEqual(self.tool.get("health/checks/replica").json()[0]["Output"], "too far behind")
 
     def test_a_drain_that_is_written_back_does_not_become_a_check(self) -> None:
         self.tool.put("catalog/register", external("drained"))
