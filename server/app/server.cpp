@@ -362,7 +362,12 @@ api::Apis::Sources Server::api_sources() {
       .documents = {.node = [this](const auto& readable) { return status_->node_document(readable); },
                     .peers = [this](const auto& readable) { return status_->peers_document(readable); },
                     .diff = [this](const auto& readable) { return diff_document(status_->cluster_facts(), readable); },
-                    .events = [this](const auto& query, const auto& done) { events_.history().find(query, done); },
+                    .events =
+                        [this](const auto& query, const auto& done) {
+                          EventHistory& history = events_.history();
+                          const bool refills = registry_.core().refill().phase == peer::RefillPhase::refilling;
+                          history.find(refills ? history.without_stale_removals(query) : query, done);
+                        },
                     .watchers = [this](const api::v1::WatchersQuery& query,
                                        WatcherCensus::Done done) { return census_.ask(query, std::move(done)); },
                     .gone_services = [this] { return status_->gone_services(); },

@@ -82,7 +82,7 @@ sqlite::Connection connect_to_events(const std::string& path) {
 
 EventContext read_event_context(const sqlite::Connection& connection) {
   EventContext out;
-  for (sqlite::Statement row(connection, "SELECT * FROM gaps WHERE reason BETWEEN 0 AND 2 ORDER BY rowid"); row.next();)
+  for (sqlite::Statement row(connection, "SELECT * FROM gaps WHERE reason BETWEEN 0 AND 3 ORDER BY rowid"); row.next();)
     out.gaps.push_back({row.number(0), row.number(1), static_cast<EventGap::Reason>(row.number(2)), count_in(row, 3)});
   for (sqlite::Statement row(connection, "SELECT * FROM nodes"); row.next();)
     out.addresses.emplace(count_in(row, 0), row.bytes(1));
@@ -217,22 +217,26 @@ Problem EventFile::write(const EventBlocks& blocks, const EventMark& mark,
 /// Returns how far the rest reaches. A full file loses a little more than it must, so that this seldom runs.
 EventReach EventFile::drop_oldest(std::uint64_t bytes_max, core::WallMs now_ms) {
   const sqlite::Connection& connection = open_->connection;
-  const std::uint64_t used = pragma_value(connection, "PRAGMA page_count") * event_page_bytes;
-  const std::uint64_t excess = used > bytes_max ? used - bytes_max + bytes_max / 32 : 0;
-  EventReach reach = reach_;
-  open_->oldest_ms = now_ms;
-  std::uint64_t freed = 0;
-  for (sqlite::Statement row(connection, "SELECT last, until_ms, length(events) FROM blocks ORDER BY last"); row.next();
-       freed += count_in(row, 2)) {
-    if (freed >= excess && row.number(1) >= now_ms - event_retention.count()) {
-      open_->oldest_ms = row.number(1);
-      break;
+  for (EventReach reach = reach_;;) {
+    const std::uint64_t pages =
+        pragma_value(connection, "PRAGMA page_count") - pragma_value(connection, "PRAGMA freelist_count");
+    const std::uint64_t used = pages * event_page_bytes;
+    // A block can take twice its size in pages. So each round drops only half of the excess, and measures again.
+    const std::uint64_t wanted = used > bytes_max ? (used - bytes_max) / 2 + bytes_max / 32 : 0;
+    const std::uint64_t first_before = reach.first;
+    open_->oldest_ms = now_ms;
+    std::uint64_t freed = 0;
+    for (sqlite::Statement row(connection, "SELECT last, until_ms, length(events) FROM blocks ORDER BY last");
+         row.next(); freed += count_in(row, 2)) {
+      if (freed >= wanted && row.number(1) >= now_ms - event_retention.count()) {
+        open_->oldest_ms = row.number(1);
+        break;
+      }
+      reach = {count_in(row, 0) + 1, std::max(reach.since_ms, row.number(1))};
     }
-    reach = {count_in(row, 0) + 1, std::max(reach.since_ms, row.number(1))};
-  }
-  if (reach.first != reach_.first)
+    if (reach.first <= first_before) return reach;
     sqlite::Statement(connection, "DELETE FROM blocks WHERE last < ?").run(as_column(reach.first));
-  return reach;
+  }
 }
 
 void EventFile::create() {

@@ -33,7 +33,7 @@ using EventBlocks = std::vector<std::shared_ptr<const EventBlock>>;
 
 /// A time of which the node has no record.
 struct EventGap {
-  enum class Reason : std::uint8_t { stopped, ended, not_stored };
+  enum class Reason : std::uint8_t { stopped, ended, not_stored, paused };
 
   core::WallMs from_ms = 0, until_ms = 0;
   Reason reason = Reason::stopped;

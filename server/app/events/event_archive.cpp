@@ -15,6 +15,8 @@ constexpr std::size_t event_searches_max = 16;
 constexpr std::size_t event_gaps_max = 200, event_addresses_max = 256;
 /// Without events, the node notes this often that it still runs. So the gap after a kill begins at most that early.
 constexpr unsigned event_mark_period_s = 4;
+/// A loop that stands still for longer was frozen or suspended, and not only busy.
+constexpr core::WallMs event_pause_min_ms = 15'000;
 /// Readers may have seen events that a kill has lost. The numbers jump by this, so that none is given twice.
 constexpr std::uint64_t numbers_lost_by_a_kill = 1'000'000;
 
@@ -68,6 +70,7 @@ std::optional<EventArchive::Earlier> EventArchive::load(core::WallMs started_ms)
   if (!found) return std::nullopt;
   const store::EventMark mark = found->mark;
   edit_context() = std::move(found->context);
+  ran_until_ms_ = mark.at_ms;
   last_ = mark.stopped ? mark.last : mark.last + numbers_lost_by_a_kill;
   Earlier out{{std::min(mark.at_ms, started_ms), started_ms, mark.stopped ? GapReason::stopped : GapReason::ended,
                mark.stopped ? 0 : last_},
@@ -147,6 +150,12 @@ void EventArchive::close_block() {
     }
     add_gap(gap);
   }
+}
+
+void EventArchive::note_running(core::WallMs now_ms) {
+  if (std::exchange(is_running_, true) && now_ms - ran_until_ms_ > event_pause_min_ms)
+    add_gap({ran_until_ms_, now_ms, GapReason::paused});
+  ran_until_ms_ = std::max(ran_until_ms_, now_ms);
 }
 
 void EventArchive::write_if_due() {

@@ -47,6 +47,8 @@ class EventArchive {
 
   void add(std::uint64_t number, std::string_view event);
   void set_address(std::uint64_t node, const std::string& address);
+  /// Call it once per second. A long time between two calls becomes a gap.
+  void note_running(core::WallMs now_ms);
   /// Call it once per second.
   void write_if_due();
   /// Writes the rest, and notes that the node has stopped. Call it after the loop has ended.
@@ -78,6 +80,8 @@ class EventArchive {
   std::uint64_t writing_until_ = 0;  ///< the last number of the write that is under way; 0 without one
   bool writing_ = false, failing_ = false, unreadable_ = false;
   unsigned seconds_until_mark_ = 0;
+  core::WallMs ran_until_ms_ = 0;  ///< it never goes back, so a clock that is corrected hides no recorded time
+  bool is_running_ = false;
   Background worker_;  ///< last, so that it ends before the file is closed
 };
 

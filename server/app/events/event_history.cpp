@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/app/events/event_archive.hpp"
+#include "server/app/process/clock.hpp"
 
 namespace muster::app {
 namespace {
@@ -48,7 +49,7 @@ void EventHistory::resume() {
   auto earlier = archive_->load(settings_.started_ms);
   if (!earlier) return;
   ring_.begin_at(earlier->reach);
-  told_.begin_at(earlier->reach.since_ms);
+  told_.set_period(earlier->reach.since_ms, earlier->gap.from_ms);
   for (const store::EventBlock& block : earlier->latest) {
     for (const std::string_view bytes : split_events(block.bytes)) {
       const Event event = decode_event(bytes);
@@ -116,6 +117,7 @@ void EventHistory::each_second() {
     if (error) return;
     if (++seconds_ == failures_found_s) told_.settle();
     store_addresses();
+    archive_->note_running(Clock::wall_ms());
     archive_->write_if_due();
     timer_.expires_after(std::chrono::seconds(1));
     each_second();
@@ -142,6 +144,12 @@ std::string EventHistory::address_of(std::uint64_t node) const {
   if (!archive_ || address != model::node_name(node)) return address;
   const auto stored = archive_->context().addresses.find(node);
   return stored == archive_->context().addresses.end() ? address : stored->second;
+}
+
+api::v1::EventQuery EventHistory::without_stale_removals(api::v1::EventQuery query) const {
+  const bool hides_returns = query.causes.has(core::Cause::cancelled) && !query.causes.has(core::Cause::registered);
+  if (hides_returns && !query.since_ms) query.since_ms = told_.until_ms() + 1;
+  return query;
 }
 
 void EventHistory::find(const api::v1::EventQuery& query, const api::v1::EventsDone& done) {

@@ -48,6 +48,9 @@ class EventHistory {
   std::size_t size() const { return ring_.size(); }
   std::vector<Loss> losses(core::WallMs since_ms) const { return ring_.losses(since_ms); }
 
+  /// For a registry that has lost its data. muster-sync then asks only for removals, and deletes the copies of those
+  /// instances. But one that left in an earlier run may have returned since, and be missing only for the moment.
+  api::v1::EventQuery without_stale_removals(api::v1::EventQuery query) const;
   /// Calls `done` within a second, if need be with only the events in memory.
   void find(const api::v1::EventQuery& query, const api::v1::EventsDone& done);
   /// Forgets the open calls of find(), without a response.

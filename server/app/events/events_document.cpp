@@ -45,7 +45,7 @@ void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& a
 }
 
 void write_gaps(v1::JsonWriter& out, const EventCoverage& coverage, const api::v1::EventQuery& query) {
-  constexpr std::array<std::string_view, 3> reasons{"stopped", "ended", "not_stored"};
+  constexpr std::array<std::string_view, 4> reasons{"stopped", "ended", "not_stored", "paused"};
   out.key("gaps").open_array();
   for (const store::EventGap& gap : coverage.gaps) {
     if (gap.until_ms < std::max(query.since_ms.value_or(0), coverage.reach.since_ms)) continue;

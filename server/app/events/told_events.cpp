@@ -34,6 +34,8 @@ bool ToldEvents::is_away(const Event& of_node) const {
 }
 
 bool ToldEvents::judge(const Event& event, Source source) {
+  // Sending a drain again is no event, but gives it a later clock than the one that was told.
+  if (!settled_ && source == Source::past && event.is(core::Cause::drained) && event.at_ms <= until_ms_) return false;
   const auto found = last_.find(subject_of_event(event));
   if (found == last_.end())
     return settled_ || source == Source::own_write || event.clock == 0 || event.at_ms >= since_ms_;

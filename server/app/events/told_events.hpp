@@ -14,7 +14,12 @@ class ToldEvents {
  public:
   /// Call it for the stored events, the oldest first. Those before `since_ms` count as told without that.
   void remember(const Event& event);
-  void begin_at(core::WallMs since_ms) { since_ms_ = since_ms; }
+  /// `until_ms` is the last record of the earlier run.
+  void set_period(core::WallMs since_ms, core::WallMs until_ms) {
+    since_ms_ = since_ms;
+    until_ms_ = until_ms;
+  }
+  core::WallMs until_ms() const { return until_ms_; }
 
   /// Where a new event comes from.
   enum class Source : std::uint8_t { own_write, past, other };
@@ -39,7 +44,7 @@ class ToldEvents {
   bool repeats(const Last& last, const Event& event, Source source) const;
 
   std::unordered_map<std::uint64_t, Last> last_;  ///< by a hash of the subject; only remember() adds to it
-  core::WallMs since_ms_ = 0;
+  core::WallMs since_ms_ = 0, until_ms_ = 0;
   bool settled_ = false;
 };
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Goal: events outlast a restart and a kill, and trouble with their file harms nothing else.
 Method: a node with few events in memory, on a small disk that the test fills and breaks."""
+import shutil
 import sys
 import tempfile
 import unittest
@@ -69,6 +70,28 @@ class StoredEvents(unittest.TestCase):
         self.assertEqual({one.get("service") for one in page(self.node, authorization=self.team)["events"]},
                          {"shop", None})
         expect_causes(self.node, "host=I&id=i0", "registered registered cancelled")
+
+    def test_a_drain_that_was_sent_twice_is_told_once(self) -> None:
+        for _ in range(2):
+            self.node.put("/v1/services/shop/instances/i0/drain", {})
+        self.restart()
+        expect_causes(self.node, "", FIVE + "drained node_started")
+
+    def test_after_a_loss_of_the_registry_muster_sync_gets_no_old_removal(self) -> None:
+        self.node.delete("/v1/services/shop/instances/i0")
+        self.register("shop", 1)
+        self.node.stop()
+        self.node.close_log()
+        shutil.rmtree(Path(self.node.data_dir) / "checked", ignore_errors=True)
+        for snapshot in Path(self.node.data_dir).glob("snapshot-*"):
+            snapshot.unlink()
+        self.node.restart(wait_ready=False)
+        self.node.put("/v1/services/shop/instances/i1/lease", None)
+        musterd.eventually(30, lambda: self.assertIn("muster-refilling", self.node.get("/v1/services").headers))
+        self.register("shop", 1, "new")
+        self.node.delete("/v1/services/shop/instances/new0")
+        self.assertEqual([one["id"] for one in page(self.node, "cause=cancelled,expired")["events"]], ["new0"])
+        expect_causes(self.node, "id=i0", "registered cancelled registered")
 
     def test_after_a_kill_no_number_is_used_twice(self) -> None:
         self.wait_until_stored()

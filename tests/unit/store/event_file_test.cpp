@@ -54,6 +54,23 @@ TEST_CASE("event file: the oldest blocks make room, also after the limit was low
   }
 }
 
+TEST_CASE("event file: one that must shrink keeps what fits, however its blocks fill the pages") {
+  const testing::TemporaryDirectory directory;
+  const std::size_t bytes = GENERATE(110U, 2100U);
+  EventBlocks blocks;
+  for (std::uint64_t number = 1; number * bytes < 2 << 20; ++number)
+    blocks.push_back(std::make_shared<EventBlock>(EventBlock{{number, number, 1, 1}, std::string(bytes, 'x')}));
+  REQUIRE_FALSE(
+      EventFile(directory.path, 8 << 20, 0).write(blocks, {blocks.size(), 1}, std::make_shared<EventContext>()));
+  constexpr std::uint64_t limit = 512 << 10;
+  EventFile file(directory.path, limit, 0);
+  std::optional<EventFile::Found> found;
+  REQUIRE_FALSE(file.load(found));
+  write_ten_events(file, blocks.size() + 10, 1);
+  CHECK(std::filesystem::file_size(directory / "events.db") <= limit);
+  CHECK(std::filesystem::file_size(directory / "events.db") > limit * 3 / 4);
+}
+
 TEST_CASE("event file: one that is deleted while it is open is begun anew") {
   const testing::TemporaryDirectory directory;
   EventFile file(directory.path, 1 << 20, 0);

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <random>
 
+#include "server/app/events/event_archive.hpp"
 #include "server/app/events/event_history.hpp"
 #include "server/app/process/clock.hpp"
 #include "tests/unit/store/store_support.hpp"
@@ -96,6 +97,22 @@ TEST_CASE("event history: after a restart, only news is told") {
   CHECK(is_told("new", Cause::registered, 1));
   CHECK(is_told("hidden", Cause::reachable_again, 0));
   CHECK(is_told("hidden", Cause::unreachable, 0));
+}
+
+TEST_CASE("event history: a time in which the node stood still is a gap, but a corrected clock is none") {
+  const store::testing::TemporaryDirectory directory;
+  {
+    boost::asio::io_context loop;
+    Log log{"error"};
+    EventArchive archive(loop, log, directory.path, 1 << 20, 0);
+    for (const core::WallMs second : {100, 101, 106, 5, 107, 180, 181}) archive.note_running(second * 1000);
+    archive.finish();
+  }
+  const nlohmann::json gaps = HistoryRun(directory.path, 10).page()["gaps"];
+  REQUIRE(gaps.size() == 2);
+  CHECK(gaps[0]["reason"] == "paused");
+  CHECK(gaps[0]["from"] == "1970-01-01T00:01:47.000Z");
+  CHECK(gaps[0]["until"] == "1970-01-01T00:03:00.000Z");
 }
 
 TEST_CASE("event history: events that the disk does not take in time become one gap") {
