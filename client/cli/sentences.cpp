@@ -92,7 +92,12 @@ std::string reason_of(const Document& instance) {
 Document last_departure(const std::vector<Document>& events) {
   const auto last = std::find_if(events.rbegin(), events.rend(),
                                  [](const Document& event) { return event["old_status"] && !event["new_status"]; });
-  return last == events.rend() ? Document() : *last;
+  if (last == events.rend()) return {};
+  // After a restore, an instance can be missing although its last event is a return.
+  const auto is_return = [&](const Document& event) {
+    return event["id"].is((*last)["id"].text()) && event["new_status"];
+  };
+  return std::any_of(events.rbegin(), last, is_return) ? Document() : *last;
 }
 
 std::string departure_text(const std::vector<Document>& events) {

@@ -67,6 +67,23 @@ CASES = {
     "failing open is no recovery": (
         [event(0, "a", "unreachable", "UP", "DOWN", reason="silent"), event(9, "a", "check_failing", "DOWN", "UP")],
         ["late s: a: its check timed out, but callers still got it; no recovery is recorded"]),
+    "the end of a drain is no recovery": (
+        [event(0, "a", "check_failing", "UP", "UP"), event(5, "a", "drained", "UP", "OUT_OF_SERVICE"),
+         event(9, "a", "undrained", "OUT_OF_SERVICE", "UP"), event(40, "a", "check_passing", "UP", "UP")],
+        ["late s: a: its check timed out, but callers still got it; up again after 40s", "drained s: a",
+         "drain ended s: a"]),
+    "a recovery that the node has missed does not join two outages": (
+        [crashes(90, "a"), *blips(9000)],
+        [f"crashed s: a: {REFUSED}; up again {when}" for when in ("at an unknown time", "after 5s")]),
+    "removals that the node has missed are no failures of a host": (
+        [event(931, name, "expired", "UP", None, reason="it left earlier") for name in "ab"],
+        ["removed s: a, b: it left earlier"]),
+    "a node that is back before it is missed": (
+        [{**node(second, "n2", "back"), "reason": "it has restarted"} for second in (0, 60)],
+        ["node restarted n2: 2 times, and this node recorded no shutdown"]),
+    "a node that may have returned while this one was away": (
+        [node(890, "n2", "left"), node(930, "n1", "started", 900), node(931, "n2", "back")],
+        ["node shut down n2: back after at most 41s", "node lost n1: it ended without a shutdown; back after 30s"]),
     "a drain of an absent instance": (
         [event(0, None, "drained", None, None, absent_id="a", by="alice", reason="disk")],
         ["drained s: a, by alice: disk"]),

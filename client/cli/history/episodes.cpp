@@ -30,7 +30,7 @@ TimedEvents planned_moves(const TimedEvents& events) {
     if (event["old_status"] && !event["new_status"]) {
       if (event["cause"].is("cancelled") && failure_remark(event).empty()) {
         out.push_back(one);
-      } else {
+      } else if (!is_unexplained(event)) {
         failed.insert(name_of(event));
       }
     } else if (!event["old_status"] && event["new_status"] && failed.erase(name_of(event)) == 0) {
@@ -90,10 +90,11 @@ void add_new_processes(TimedEvents events, std::vector<Episode>& out) {
   }
 }
 
-/// Drains and preservations, which state their own reasons.
+/// Drains, preservations and unexplained removals, which state their own reasons.
 void add_decisions(TimedEvents events, std::vector<Episode>& out) {
   std::erase_if(events, [](const TimedEvent& one) {
-    return !is_one_of(one.event["cause"].text(), {"drained", "undrained", "preservation_began"});
+    return !is_one_of(one.event["cause"].text(), {"drained", "undrained", "preservation_began"}) &&
+           !is_unexplained(one.event);
   });
   const auto subject_of = [](const TimedEvent& one) -> std::string {
     if (one.event["kind"].is("all")) return "the whole registry";
@@ -119,6 +120,10 @@ std::string failure_remark(const Document& event) {
   const std::size_t open = by.find(" (");
   if (!event["cause"].is("cancelled") || open == std::string::npos || !by.ends_with(')')) return "";
   return by.substr(open + 2, by.size() - open - 3);
+}
+
+bool is_unexplained(const Document& event) {
+  return event["cause"].is("expired") && event["reason"];
 }
 
 std::string few_names(const std::vector<std::string>& names) {

@@ -37,6 +37,8 @@ void add_node_episodes(const TimedEvents& events, const Document& gaps, std::vec
 
 /// Why the program has ended, if the event deregisters an instance whose program has failed. Empty otherwise.
 std::string failure_remark(const Document& event);
+/// Whether the instance has left while the node was away, at an unknown time and for an unknown cause.
+bool is_unexplained(const Document& event);
 /// Joins the first three distinct names, and counts the others.
 std::string few_names(const std::vector<std::string>& names);
 

@@ -15,6 +15,7 @@ struct Absence {
   bool is_orderly = false;
   bool is_own = false;
   bool is_over = false;
+  bool is_rough = false;  ///< this node was away meanwhile, and may have missed the return
 };
 
 std::vector<Absence> absences_in(const TimedEvents& events, const Document& gaps) {
@@ -29,6 +30,7 @@ std::vector<Absence> absences_in(const TimedEvents& events, const Document& gaps
     const Moment from = moment_of(event["away_since"]).value_or(at);
     if (cause == "node_started" && event["away_since"]) {
       out.push_back({from, at, node, stops.contains(event["away_since"].text()), true, true});
+      for (const auto& other : open) out[other.second].is_rough = true;
     } else if (is_one_of(cause, {"node_left", "node_unreachable"})) {
       if (open.try_emplace(node, out.size()).second) out.push_back({from, from, node, cause == "node_left"});
     } else if (const auto found = open.find(node);
@@ -44,14 +46,28 @@ std::vector<Absence> absences_in(const TimedEvents& events, const Document& gaps
 
 Episode episode_of_absence(const Absence& one) {
   const char* const loss = one.is_own ? "it ended without a shutdown; " : "it died, hung or was cut off; ";
-  const std::string end = one.is_over ? "back after " + duration_text(one.until - one.from) : "no return is recorded";
+  const char* const back = one.is_rough ? "back after at most " : "back after ";
+  const std::string end = one.is_over ? back + duration_text(one.until - one.from) : "no return is recorded";
   return {one.from, one.until, one.is_orderly ? "node shut down" : "node lost", one.node,
           (one.is_orderly ? "" : loss) + end};
+}
+
+/// A node that its supervisor starts again at once is back before the others miss it.
+void add_quick_restarts(TimedEvents events, std::vector<Episode>& out) {
+  std::erase_if(events, [](const TimedEvent& one) {
+    return !one.event["cause"].is("node_back") || !one.event["reason"].is("it has restarted");
+  });
+  const auto node_of = [](const TimedEvent& one) { return one.event["name"].text(); };
+  for (const TimedEvents& burst : bursts_of(events, episode_pause, node_of)) {
+    out.push_back({burst.front().from, burst.back().from, "node restarted", node_of(burst.front()),
+                   counted(std::ssize(burst), "time") + ", and this node recorded no shutdown"});
+  }
 }
 
 }  // namespace
 
 void add_node_episodes(const TimedEvents& events, const Document& gaps, std::vector<Episode>& out) {
+  add_quick_restarts(events, out);
   std::vector<Absence> restarts;
   for (const Absence& one : absences_in(events, gaps)) {
     if (one.is_orderly && one.is_over) {

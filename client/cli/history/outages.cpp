@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "client/cli/duration.hpp"
 #include "client/cli/history/episodes.hpp"
@@ -25,7 +26,9 @@ struct Outage {
   Document event = {};
   std::string kind = {};  ///< empty if it has turned out to be a shutdown
   std::string reason = {};
-  std::string end = {};  ///< `up again`, `evicted`, `deregistered`, or empty
+  std::string end = {};    ///< `up again`, `evicted`, `deregistered`, `removed`, or empty
+  bool is_called = false;  ///< it was UP after its last event
+  bool has_ended_unseen = false;
 };
 using Outages = std::vector<Outage>;
 
@@ -34,12 +37,11 @@ std::optional<Outage> failure_in(const TimedEvent& timed) {
   const auto failure = [&](const char* kind, const std::string& reason) {
     return Outage{timed.from, timed.from, event, kind, reason};
   };
-  if (!event["old_status"]) return std::nullopt;
+  if (!event["old_status"] || is_unexplained(event)) return std::nullopt;
   if (event["cause"].is("check_failing") && event["new_status"].is("UP"))
     return failure("late", "its check timed out, but callers still got it");
   if (const std::string remark = failure_remark(event); !remark.empty()) return failure("crashed", remark);
-  if (!event["new_status"] && !event["cause"].is("cancelled"))
-    return failure("lost", event["reason"].text("its lease ran out"));
+  if (!event["new_status"] && !event["cause"].is("cancelled")) return failure("lost", "its lease ran out");
   if (!event["new_status"].is("DOWN") || event["old_status"].is("DOWN") || event["cause"].is("drained"))
     return std::nullopt;
   return failure(is_crash(event) ? "crashed" : "down", event["reason"].text(reported_down));
@@ -51,6 +53,18 @@ bool fails_open(const Document& event) {
                                                 event["new_status"].is("UP") && event["reason"]);
 }
 
+/// Whether the event shows that the instance had recovered before it, as when the node was away then.
+bool follows_unseen_recovery(const TimedEvent& timed, const Outage& outage) {
+  const bool fails_anew = timed.event["cause"].is("check_failing") && timed.from - outage.from > flap_pause;
+  return timed.event["old_status"].is("UP") && (!outage.is_called || fails_anew);
+}
+
+bool is_recovery(const Document& event, const Outage& outage) {
+  if (event["cause"].is("undrained") && outage.kind == "late") return false;  // its check still times out
+  return event["cause"].is("check_passing") ||
+         (event["new_status"].is("UP") && !event["old_status"].is("UP") && !fails_open(event));
+}
+
 Outages outages_in(const TimedEvents& events) {
   Outages out;
   std::map<std::string, std::size_t> open;
@@ -58,6 +72,11 @@ Outages outages_in(const TimedEvents& events) {
     const Document& event = timed.event;
     if (!event["id"]) continue;
     auto found = open.find(name_of(event));
+    if (found != open.end() && follows_unseen_recovery(timed, out[found->second])) {
+      out[found->second].end = "up again";
+      out[found->second].has_ended_unseen = true;
+      open.erase(std::exchange(found, open.end()));
+    }
     if (const auto failure = failure_in(timed)) {
       if (found == open.end() || !out[found->second].end.empty() || event["old_status"].is("STARTING")) {
         found = open.insert_or_assign(name_of(event), out.size()).first;
@@ -69,13 +88,13 @@ Outages outages_in(const TimedEvents& events) {
     }
     if (found == open.end()) continue;
     Outage& outage = out[found->second];
+    outage.is_called = event["new_status"].is("UP");
     if (!event["new_status"]) {
       outage.until = timed.from;
-      outage.end = event["cause"].is("cancelled") ? "deregistered" : "evicted";
+      outage.end = event["cause"].is("cancelled") ? "deregistered" : is_unexplained(event) ? "removed" : "evicted";
       if (outage.end == "deregistered" && outage.reason == reported_down && outage.until - outage.from <= shutdown_max)
         outage.kind.clear();
-    } else if (event["cause"].is("check_passing") ||
-               (event["new_status"].is("UP") && !event["old_status"].is("UP") && !fails_open(event))) {
+    } else if (is_recovery(event, outage)) {
       outage.until = timed.from;
       outage.end = "up again";
       open.erase(found);
@@ -89,6 +108,7 @@ std::string outcome_of(const Outages& group) {
   const auto back = std::ranges::count(group, "up again", &Outage::end);
   const Outage& last = group.back();
   if (back == 0) return last.end.empty() ? "no recovery is recorded" : last.end + ", and not up since";
+  if (group.size() == 1 && last.has_ended_unseen) return "up again at an unknown time";
   if (group.size() == 1) return "up again after " + duration_text(last.until - last.from);
   return back == std::ssize(group) ? "up again"
                                    : std::to_string(back) + " of " + std::to_string(group.size()) + " up again";

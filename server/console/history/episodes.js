@@ -4,7 +4,7 @@
 /** @import {Episode} from './bursts.js' */
 /** @import {TimedEvent} from './load.js' */
 import { count } from '../lib/text.js';
-import { CAUSES, failureRemark, isNewProcess, scopeText } from '../parts/events.js';
+import { failureRemark, isNewProcess, isUnexplained, lookOfEvent, scopeText } from '../parts/events.js';
 import { aboutService, burstsOf, byTime, fewNames, lastOf, nameOf, PAUSE_MS } from './bursts.js';
 import { nodeEpisodes } from './node_episodes.js';
 import { outageEpisodes } from './outages.js';
@@ -24,7 +24,7 @@ function plannedMoves(events) {
     if (!event.old_status) return event.new_status && !failed.delete(nameOf(event));
     if (event.new_status) return false;
     const planned = event.cause === 'cancelled' && !failureRemark(event);
-    if (!planned) failed.add(nameOf(event));
+    if (!planned && !isUnexplained(event)) failed.add(nameOf(event));
     return planned;
   });
 }
@@ -56,15 +56,17 @@ function moveEpisodes(burst) {
   ].filter((one) => one !== false);
 }
 
-/** Drains and preservations, which state their own reasons. @param {TimedEvent[]} events @returns {Episode[]} */
+/** Drains, preservations and unexplained removals, which state their own reasons.
+ * @param {TimedEvent[]} events @returns {Episode[]} */
 function decisionEpisodes(events) {
-  const decisions = events.filter(({ cause }) => ['drained', 'undrained', 'preservation_began'].includes(cause));
+  const decisions = events.filter((one) =>
+    ['drained', 'undrained', 'preservation_began'].includes(one.cause) || isUnexplained(one));
   const keyOf = (/** @type {TimedEvent} */ one) =>
     [one.cause, one.by, one.kind ? scopeText(one) : [one.service, one.reason]].join('\n');
   return burstsOf(decisions, PAUSE_MS, keyOf).map((burst) => {
-    const [{ cause, by, reason, kind }] = burst;
+    const [{ by, reason, kind }] = burst;
     const who = [idsOf(burst), by && (by.startsWith('via ') ? by : `by ${by}`)].filter(Boolean).join(', ');
-    const episode = episodeOf(burst, CAUSES[cause][2].toLowerCase(), [who, reason].filter(Boolean).join(': '));
+    const episode = episodeOf(burst, lookOfEvent(burst[0])[2].toLowerCase(), [who, reason].filter(Boolean).join(': '));
     return kind ? { ...episode, subject: scopeText(burst[0]), path: ['events'] } : episode;
   });
 }

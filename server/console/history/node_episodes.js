@@ -2,10 +2,11 @@
 /** @import {Gap} from '../lib/documents.js' */
 /** @import {Episode} from './bursts.js' */
 /** @import {TimedEvent} from './load.js' */
-import { duration } from '../lib/text.js';
+import { count, duration } from '../lib/text.js';
 import { burstsOf, byTime, fewNames, lastOf, PAUSE_MS } from './bursts.js';
 
-/** @typedef {{from: number, until: number, node: string, orderly: boolean, own?: boolean, over?: boolean}} Absence */
+/** @typedef {{from: number, until: number, node: string, orderly: boolean, own?: boolean, over?: boolean,
+ *   rough?: boolean}} Absence `rough`: this node was away meanwhile, and may have missed the return. */
 
 /** @param {TimedEvent[]} events @param {Gap[]} gaps */
 function absencesIn(events, gaps) {
@@ -17,6 +18,7 @@ function absencesIn(events, gaps) {
     if (cause === 'node_started' && since) {
       const orderly = gaps.some((gap) => gap.from === since && gap.reason === 'stopped');
       absences.push({ from, until: at, node, orderly, own: true, over: true });
+      for (const other of open.values()) other.rough = true;
     } else if ((cause === 'node_left' || cause === 'node_unreachable') && !open.has(node)) {
       absences.push({ from, until: from, node, orderly: cause === 'node_left' });
       open.set(node, lastOf(absences));
@@ -29,10 +31,21 @@ function absencesIn(events, gaps) {
 }
 
 /** @param {Absence} absence @returns {Episode} */
-function episodeOf({ from, until, node, orderly, own, over }) {
+function episodeOf({ from, until, node, orderly, own, over, rough }) {
   const loss = own ? 'it ended without a shutdown; ' : 'it died, hung or was cut off; ';
-  const text = (orderly ? '' : loss) + (over ? `back after ${duration(until - from)}` : 'no return is recorded');
+  const back = `back after ${rough ? 'at most ' : ''}${duration(until - from)}`;
+  const text = (orderly ? '' : loss) + (over ? back : 'no return is recorded');
   return { from, until, kind: orderly ? 'node shut down' : 'node lost', subject: node, text, path: ['nodes'] };
+}
+
+/** A node that its supervisor starts again at once is back before the others miss it.
+ * @param {TimedEvent[]} events @returns {Episode[]} */
+function quickRestarts(events) {
+  const restarts = events.filter(({ cause, reason }) => cause === 'node_back' && reason === 'it has restarted');
+  return burstsOf(restarts, PAUSE_MS, ({ name }) => name).map((burst) => ({
+    from: burst[0].from, until: lastOf(burst).from, kind: 'node restarted', subject: burst[0].name ?? '',
+    text: `${count(burst.length, 'time')}, and this node recorded no shutdown`, path: ['nodes'],
+  }));
 }
 
 /** @param {TimedEvent[]} events @param {Gap[]} gaps @returns {Episode[]} */
@@ -45,5 +58,5 @@ export function nodeEpisodes(events, gaps) {
     return { from: burst[0].from, until: lastOf(burst).until, kind: 'rolling restart', subject: `${nodes.length} nodes`,
       text: `${fewNames(nodes)} shut down and came back, one after the other`, path: ['nodes'] };
   });
-  return [...absences.filter((one) => !isRestart(one)).map(episodeOf), ...restarts];
+  return [...quickRestarts(events), ...absences.filter((one) => !isRestart(one)).map(episodeOf), ...restarts];
 }

@@ -2,7 +2,7 @@
 /** @import {Episode} from './bursts.js' */
 /** @import {TimedEvent} from './load.js' */
 import { duration } from '../lib/text.js';
-import { failsOpen, failureRemark, isCrash } from '../parts/events.js';
+import { failsOpen, failureRemark, isCrash, isUnexplained } from '../parts/events.js';
 import { aboutService, burstsOf, byTime, fewNames, lastOf, nameOf, PAUSE_MS } from './bursts.js';
 
 const FLAPS_MIN = 3;
@@ -11,18 +11,19 @@ const HOST_PAUSE_MS = 90_000; // the leases of a dead host end within this time,
 const SHUTDOWN_MAX_MS = 60_000; // Spring reports DOWN just before it deregisters
 const REPORTED = 'it reported DOWN';
 
-/** @typedef {{from: number, until: number, event: TimedEvent, kind: string, reason: string, end: string}} Outage
- *   One failure of one instance. `kind` is empty if it has turned out to be a shutdown. */
+/** @typedef {{from: number, until: number, event: TimedEvent, kind: string, reason: string, end: string,
+ *   called?: boolean, endedUnseen?: boolean}} Outage One failure of one instance. `kind` is empty if it has turned out
+ *   to be a shutdown. `called`: it was UP after its last event. */
 
 /** @param {TimedEvent} event */
 function failureIn(event) {
   const { cause, old_status: before, new_status: after } = event;
-  if (!before) return null;
+  if (!before || isUnexplained(event)) return null;
   if (cause === 'check_failing' && after === 'UP') {
     return { kind: 'late', reason: 'its check timed out, but callers still got it' };
   }
   if (failureRemark(event)) return { kind: 'crashed', reason: failureRemark(event) };
-  if (!after && cause !== 'cancelled') return { kind: 'lost', reason: event.reason || 'its lease ran out' };
+  if (!after && cause !== 'cancelled') return { kind: 'lost', reason: 'its lease ran out' };
   if (after !== 'DOWN' || before === 'DOWN' || cause === 'drained') return null;
   return { kind: isCrash(event) ? 'crashed' : 'down', reason: event.reason || REPORTED };
 }
@@ -37,6 +38,13 @@ function outagesIn(events) {
     const { from, cause, old_status: before, new_status: after } = event;
     const failure = failureIn(event);
     let outage = open.get(nameOf(event));
+    const failsAnew = outage && cause === 'check_failing' && from - outage.from > FLAP_PAUSE_MS;
+    if (outage && before === 'UP' && (!outage.called || failsAnew)) {
+      // It had recovered before this event, as when the node was away then.
+      Object.assign(outage, { end: 'up again', endedUnseen: true });
+      open.delete(nameOf(event));
+      outage = undefined;
+    }
     if (failure && (!outage || outage.end || before === 'STARTING')) {
       outage = { from, until: from, event, ...failure, end: '' };
       outages.push(outage);
@@ -44,8 +52,11 @@ function outagesIn(events) {
     }
     if (!outage) continue;
     if (failure?.kind !== 'lost') Object.assign(outage, failure);
+    outage.called = after === 'UP';
+    if (cause === 'undrained' && outage.kind === 'late') continue; // its check still times out
     if (!after) {
-      Object.assign(outage, { until: from, end: cause === 'cancelled' ? 'deregistered' : 'evicted' });
+      const end = cause === 'cancelled' ? 'deregistered' : isUnexplained(event) ? 'removed' : 'evicted';
+      Object.assign(outage, { until: from, end });
       const soon = from - outage.from <= SHUTDOWN_MAX_MS;
       if (cause === 'cancelled' && outage.reason === REPORTED && soon) outage.kind = '';
     } else if (cause === 'check_passing' || (after === 'UP' && before !== 'UP' && !failsOpen(event))) {
@@ -59,9 +70,9 @@ function outagesIn(events) {
 /** @param {Outage[]} group */
 function outcomeOf(group) {
   const back = group.filter(({ end }) => end === 'up again').length;
-  const { from, until, end } = lastOf(group);
+  const { from, until, end, endedUnseen } = lastOf(group);
   if (back === 0) return end ? `${end}, and not up since` : 'no recovery is recorded';
-  if (group.length === 1) return `up again after ${duration(until - from)}`;
+  if (group.length === 1) return `up again ${endedUnseen ? 'at an unknown time' : `after ${duration(until - from)}`}`;
   return back === group.length ? 'up again' : `${back} of ${group.length} up again`;
 }
 

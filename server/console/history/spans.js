@@ -2,7 +2,7 @@
 /** @import {Instance, Key} from '../lib/documents.js' */
 /** @import {History, TimedEvent} from './load.js' */
 import { keyOf } from '../actions/targets.js';
-import { failureRemark, isNewProcess } from '../parts/events.js';
+import { failureRemark, isNewProcess, isUnexplained } from '../parts/events.js';
 import { stateOf } from '../parts/states.js';
 import { lastOf } from './bursts.js';
 
@@ -49,7 +49,8 @@ function changesOf(events, present, gaps) {
     drained = cause === 'drained' || (cause === 'undrained' ? status === 'OUT_OF_SERVICE' : drained);
     late = cause === 'check_failing' || (late && cause !== 'check_passing' && Boolean(status) && status !== 'DOWN');
     if (!status && !event.old_status) continue;
-    const state = stateAt(status) ?? (cause === 'cancelled' && !failureRemark(event) ? 'absent' : 'lost');
+    const failed = cause === 'cancelled' ? failureRemark(event) : !isUnexplained(event);
+    const state = stateAt(status) ?? (failed ? 'lost' : 'absent');
     if (state !== lastOf(changes).state || isNewProcess(event)) changes.push({ from, state, event });
   }
   const [last, state] = [lastOf(changes), present && stateOf(present)];

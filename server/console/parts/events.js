@@ -42,6 +42,9 @@ export const isCrash = ({ cause, reason }) =>
 export const failsOpen = ({ cause, reason, old_status: before, new_status: after }) =>
   cause === 'check_failing' || (cause === 'changed' && before === 'DOWN' && after === 'UP' && Boolean(reason));
 
+/** Whether it has left while the node was away, for an unknown cause. @param {RegistryEvent} event */
+export const isUnexplained = ({ cause, reason }) => cause === 'expired' && Boolean(reason);
+
 /** Whether another process has taken over an id that was UP. @param {RegistryEvent} event */
 export const isNewProcess = ({ old_status: before, new_status: after, changed }) =>
   before === 'UP' && (after === 'UP' || after === 'STARTING') && changed?.includes('incarnation');
@@ -50,9 +53,9 @@ export const isNewProcess = ({ old_status: before, new_status: after, changed })
 export const failureRemark = ({ cause, by }) => (cause === 'cancelled' && by?.match(/ \((.*)\)$/s)?.[1]) || '';
 
 /** @param {RegistryEvent} event @returns {[Tone, string, string]} */
-function lookOfEvent(event) {
+export function lookOfEvent(event) {
   if (isCrash(event)) return ['bad', 'unreachable', 'Crashed'];
-  if (event.cause === 'expired' && event.reason) return ['quiet', 'removed', 'Removed']; // the true cause is unknown
+  if (isUnexplained(event)) return ['quiet', 'removed', 'Removed'];
   const reported = event.cause === 'changed' && event.new_status === 'DOWN' && event.old_status !== 'DOWN';
   return CAUSES[reported ? 'unreachable' : event.cause] ?? ['quiet', 'info', event.cause];
 }
@@ -98,7 +101,7 @@ export const eventSentence = (event) => [lookOfEvent(event)[2], ' at ', at(event
  * @param {RegistryEvent[]} events the newest first */
 export function departureSentence(events) {
   const end = events.find((event) => event.old_status && !event.new_status);
-  if (!end) return null;
+  if (!end || events.find(({ id }) => id === end.id)?.new_status) return null; // or it has returned after that
   const before = events.slice(events.indexOf(end)).find(({ id, cause, new_status: status }) =>
     id === end.id && (status === 'UP' || ['registered', 'reachable_again', 'unreachable'].includes(cause)));
   if (before?.cause === 'unreachable') {

@@ -45,6 +45,8 @@ class History(CommandTest):
                 server.events = events
                 self.assertEqual(histories.lines_of(self.json("history")["episodes"]), expected)
         self.assertIn("this node recorded nothing from", self.muster("history").stderr)
+        server.events = [histories.comes(9, "a"), histories.leaves(0, "a")]
+        self.assertNotIn("Why", self.muster("why", "s", "a").stdout, "a removal before its return explains nothing")
 
 
 class PlainWords(CommandTest):
