@@ -145,8 +145,8 @@ class Night:
     def check_story(self, lines: list[str]) -> None:
         """The lines must tell each act in its order, and nothing else but the first registrations."""
         story = ["deployment orders .*orders-b1, orders-b2, orders-b3 replaced orders-a1, orders-a2, orders-a3",
-                 f"flapping payments .*payments-2 failed {CRASHES} times.*up again",
-                 "late db .*db-1: its check timed out, but callers still got it; up again",
+                 f"flapping payments .*payments-2 crashed {CRASHES} times.*up again",
+                 "late db .*db-1: its check timed out, but it stayed in the lists; up again",
                  f"failures on host {address_of(LOST_HOST)} .*evicted, and not up since",
                  f"node lost {self.nodes[2].address} .*back after", "rolling restart 3 nodes"]
         told = [" ".join(line.lower().split()) for line in lines if not re.search(r"(?i)\bregistered", line)]

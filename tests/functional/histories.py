@@ -46,12 +46,12 @@ CASES = {
     "the shutdown of Spring is no failure": (
         [event(0, "a", "changed", "UP", "DOWN"), leaves(3, "a", "DOWN"), comes(20, "a")],
         ["deployment s: a restarted"]),
-    "a crash loop": (blips(0, 60, 120), [f"flapping s: a failed 3 times. Last cause: {REFUSED}; up again after 5s"]),
+    "a crash loop": (blips(0, 60, 120), [f"flapping s: a crashed 3 times. Last cause: {REFUSED}; up again after 5s"]),
     "rare crashes are no flapping": (blips(0, 4000, 8000), [f"crashed s: a: {REFUSED}; up again after 5s"] * 3),
     "a program that never comes up": (
         [one for second in (0, 10, 20)
          for one in (comes(second, "a", "STARTING"), leaves(second + 1, "a", "STARTING", by="ci (exit 3)"))],
-        ["registered s: a", "flapping s: a failed 3 times. Last cause: exit 3; deregistered, and not up since"]),
+        ["registered s: a", "flapping s: a crashed 3 times. Last cause: exit 3; deregistered, and not up since"]),
     "restarts that no node has seen": (
         [event(second, "a", "changed", "UP", "UP", changed=["incarnation"]) for second in (0, 30)],
         ["new process s: a: 2 times, without a deregistration"]),
@@ -63,14 +63,14 @@ CASES = {
         ["failures on host 10.0.0.1: s a, t b failed. Last cause: its lease ran out; 1 of 2 up again"]),
     "a hang, learned in the wrong order": (
         [event(40, "a", "check_passing", "UP", "UP"), event(0, "a", "check_failing", "UP", "UP")],
-        ["late s: a: its check timed out, but callers still got it; up again after 40s"]),
+        ["late s: a: its check timed out, but it stayed in the lists; up again after 40s"]),
     "failing open is no recovery": (
         [event(0, "a", "unreachable", "UP", "DOWN", reason="silent"), event(9, "a", "check_failing", "DOWN", "UP")],
-        ["late s: a: its check timed out, but callers still got it; no recovery is recorded"]),
+        ["late s: a: its check timed out, but it stayed in the lists; no recovery is recorded"]),
     "the end of a drain is no recovery": (
         [event(0, "a", "check_failing", "UP", "UP"), event(5, "a", "drained", "UP", "OUT_OF_SERVICE"),
          event(9, "a", "undrained", "OUT_OF_SERVICE", "UP"), event(40, "a", "check_passing", "UP", "UP")],
-        ["late s: a: its check timed out, but callers still got it; up again after 40s", "drained s: a",
+        ["late s: a: its check timed out, but it stayed in the lists; up again after 40s", "drained s: a",
          "drain ended s: a"]),
     "a recovery that the node has missed does not join two outages": (
         [crashes(90, "a"), *blips(9000)],

@@ -39,7 +39,7 @@ std::optional<Outage> failure_in(const TimedEvent& timed) {
   };
   if (!event["old_status"] || is_unexplained(event)) return std::nullopt;
   if (event["cause"].is("check_failing") && event["new_status"].is("UP"))
-    return failure("late", "its check timed out, but callers still got it");
+    return failure("late", "its check timed out, but it stayed in the lists");
   if (const std::string remark = failure_remark(event); !remark.empty()) return failure("crashed", remark);
   if (!event["new_status"] && !event["cause"].is("cancelled")) return failure("lost", "its lease ran out");
   if (!event["new_status"].is("DOWN") || event["old_status"].is("DOWN") || event["cause"].is("drained"))
@@ -135,10 +135,12 @@ void add_outages(const TimedEvents& events, std::vector<Episode>& out) {
   Outages silent, rest;
   for (const Outages& group : bursts_of(outages_in(events), flap_pause, instance_of)) {
     if (const Outage& last = group.back(); group.size() >= flaps_min) {
-      out.push_back(episode_of(group, "flapping", service_of(last),
-                               joined({last.event["id"].text(), "failed", std::to_string(group.size()),
-                                       "times. Last cause:", last.reason + ";", outcome_of({last})},
-                                      " ")));
+      const bool crashes = std::ranges::all_of(group, [](const Outage& one) { return one.kind == "crashed"; });
+      out.push_back(
+          episode_of(group, "flapping", service_of(last),
+                     joined({last.event["id"].text(), crashes ? "crashed" : "failed", std::to_string(group.size()),
+                             "times. Last cause:", last.reason + ";", outcome_of({last})},
+                            " ")));
       continue;
     }
     // Only a host that runs can refuse a connection or send a report.

@@ -20,7 +20,7 @@ function failureIn(event) {
   const { cause, old_status: before, new_status: after } = event;
   if (!before || isUnexplained(event)) return null;
   if (cause === 'check_failing' && after === 'UP') {
-    return { kind: 'late', reason: 'its check timed out, but callers still got it' };
+    return { kind: 'late', reason: 'its check timed out, but it stayed in the lists' };
   }
   if (failureRemark(event)) return { kind: 'crashed', reason: failureRemark(event) };
   if (!after && cause !== 'cancelled') return { kind: 'lost', reason: 'its lease ran out' };
@@ -96,8 +96,9 @@ export function outageEpisodes(events) {
   for (const group of burstsOf(outagesIn(events), FLAP_PAUSE_MS, ({ event }) => nameOf(event))) {
     const last = lastOf(group);
     if (group.length >= FLAPS_MIN) {
+      const verb = group.every(({ kind }) => kind === 'crashed') ? 'crashed' : 'failed';
       episodes.push(episodeOf(group, 'flapping',
-        `${last.event.id} failed ${group.length} times. Last cause: ${last.reason}; ${outcomeOf([last])}`));
+        `${last.event.id} ${verb} ${group.length} times. Last cause: ${last.reason}; ${outcomeOf([last])}`));
       continue;
     }
     // Only a host that runs can refuse a connection or send a report.
