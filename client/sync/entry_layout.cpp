@@ -7,8 +7,20 @@
 namespace muster::sync {
 namespace {
 
-// A value never leaves the process. It is a JSON array, or a reason after one of these.
+// A value never leaves the process. It is a JSON array, or `!REASON`, or `?ARRAY` with a reason in the next line.
 constexpr char unusable_mark = '!', unclear_mark = '?';
+
+Entry entry_in_array(const std::string& value) {
+  const auto values = nlohmann::json::parse(value);
+  std::size_t at = 0;
+  const auto take = [&](auto&... fields) { (values.at(at++).get_to(fields), ...); };
+  Entry entry;
+  Details& details = entry.details;
+  take(entry.service, entry.host, entry.port, entry.secure, entry.up, entry.metadata);
+  take(details.zone, details.host_name, details.vip_address, details.secure_vip_address, details.second_port,
+       details.rest);
+  return entry;
+}
 
 }  // namespace
 
@@ -28,25 +40,22 @@ std::string EntryLayout::value_of_unusable(const std::string& why) {
   return unusable_mark + why;
 }
 
-std::string EntryLayout::value_of_unclear(const std::string& why) {
-  return unclear_mark + why;
+std::string EntryLayout::value_of_unclear(const Entry& original, const std::string& why) {
+  return unclear_mark + value_of(original) + '\n' + why;
+}
+
+Entry EntryLayout::unclear_original(const std::string& value) {
+  Entry entry = entry_in_array(value.substr(1, value.find('\n')));
+  entry.port = 0;
+  return entry;
 }
 
 Result<std::optional<Entry>> EntryLayout::read(const std::string& /*key*/, const std::string& value) const {
-  if (!value.starts_with('[')) {
-    Error error(ErrorKind::invalid, value.substr(1));
-    if (value.starts_with(unusable_mark)) error.problem = withdrawn;
-    return error;
-  }
-  const auto values = nlohmann::json::parse(value);
-  std::size_t at = 0;
-  const auto take = [&](auto&... fields) { (values.at(at++).get_to(fields), ...); };
-  Entry entry;
-  Details& details = entry.details;
-  take(entry.service, entry.host, entry.port, entry.secure, entry.up, entry.metadata);
-  take(details.zone, details.host_name, details.vip_address, details.secure_vip_address, details.second_port,
-       details.rest);
-  return std::optional(std::move(entry));
+  if (value.starts_with('[')) return std::optional(entry_in_array(value));
+  const bool is_unclear = value.starts_with(unclear_mark);
+  Error error(ErrorKind::invalid, value.substr(is_unclear ? value.find('\n') + 1 : 1));
+  error.problem = is_unclear ? unclear : withdrawn;
+  return error;
 }
 
 }  // namespace muster::sync

@@ -189,9 +189,15 @@ class Comparison {
     // Of several originals at one address, one that is up counts.
     for (const bool up : {true, false}) {
       if (!up && side_ == Side::other) break;
-      for (const auto& [key, item] : state_.items[opposite(side_)])
-        if (item.is_original() && item.entry.up == up && !is_settled(item) && (knows_all || was_heard_of(item)))
+      for (const auto& [key, item] : state_.items[opposite(side_)]) {
+        if (!item.is_original() || item.entry.up != up || is_settled(item)) continue;
+        if (!knows_all && !was_heard_of(item)) continue;
+        if (side_ == Side::muster && item.entry.port == 0) {
+          copy_with_present_ports(key, item);
+        } else {
           copy(key, item);
+        }
+      }
     }
     for (const auto& [key, item] : here_) {
       if (!is_of_other_link(item) || !copied_.contains(copy_id(around_.link.name, item.entry))) continue;
@@ -250,6 +256,18 @@ class Comparison {
     if (!records || records->empty() || tells_apart(around_.layout, copy, plain)) return;
     plan_.advice.insert(copy.service + " has instances with only a TLS port, which this layout cannot say; its " +
                         "callers in the other registry must be set to use TLS");
+  }
+
+  /// The source does not say which port this original has, so only its copies do. It is reported as unreadable.
+  void copy_with_present_ports(const std::string& source, Item original) {
+    const std::string start = copy_mark(around_.link.name) + original.entry.host + ":";
+    for (auto one = here_.lower_bound(start); one != here_.end() && one->first.starts_with(start); ++one) {
+      const Item& present = one->second;
+      if (!present.own || present.entry.host != original.entry.host) continue;
+      original.entry.port = present.entry.port;
+      original.entry.secure = present.entry.secure;
+      copy(source, original);
+    }
   }
 
   void copy(const std::string& source, const Item& original) {

@@ -3,9 +3,20 @@
 
 #include "client/sync/compare/mirror.hpp"
 #include "client/sync/compare/reading.hpp"
+#include "client/sync/entry_layout.hpp"
+#include "proto/model/ip_address.hpp"
 #include "proto/model/service_name.hpp"
 
 namespace muster::sync {
+namespace {
+
+Item item_without_port(const std::string& value) {
+  Item item{.entry = EntryLayout::unclear_original(value)};
+  if (const auto ip = model::parse_ip_address(item.entry.host)) item.entry.host = model::to_string(*ip);
+  return item;
+}
+
+}  // namespace
 
 void Mirror::other_listed(std::map<std::string, std::string> records, bool data_lost) {
   for (const auto& keys : {keys_of(service_of_key_), keys_of(unreadable_), keys_of(lists_),
@@ -143,6 +154,7 @@ std::optional<Item> Mirror::read(const std::string& key, const std::string& valu
   }
   const std::string& why = item.error().message;
   if (std::exchange(unreadable_[key], why) != why) warn_("skipped " + key + ": " + why);
+  if (service == service_of_key_.end() && item.error().problem == unclear) return item_without_port(value);
   if (service == service_of_key_.end()) return {};
   Item damaged = services_.at(service->second).state.items.other.at(key);
   if (damaged.is_original() && item.error().problem != withdrawn) return damaged;  // its key is still there

@@ -22,19 +22,26 @@ void Catalog::add_shown(const std::string& service, Shown& shown) const {
   const auto found = services_.find(service);
   if (found == services_.end()) return;
   const auto& objects = found->second;
-  if (const auto balancer = objects.find({Kind::balancer, service}); balancer != objects.end()) {
+  bool wants_pods = false;
+  if (const auto place = objects.find({Kind::service, service}); place != objects.end()) {
+    const auto& object = place->second;
     // Without a slice, nothing is known about its pods.
     const bool serves =
         objects.size() == 1 || std::ranges::any_of(objects, [](const auto& one) { return one.second->has_ready_pod; });
-    shown.emplace(balancer->second, serves ? &balancer->second->records : &balancer->second->records_without_pods);
-    return;
+    shown.emplace(object, serves ? &object->records : &object->records_without_pods);
+    if (object->address == Address::balancer) return;
+    wants_pods = object->address == Address::pod;
   }
+  // The label of the Service outranks those of its slices, which change at other times. So a switch is one step.
+  const auto shows_pods = [&](const Object& one) {
+    return one.kind == Kind::slice && (wants_pods || one.address != Address::balancer);
+  };
   Family family = Family::name;
   // Kubernetes keeps an empty slice for a family of the Service in which no pod has an address.
   for (const auto& [name, slice] : objects)
-    if (!slice->records.empty()) family = std::min(family, slice->family);
+    if (shows_pods(*slice) && !slice->records.empty()) family = std::min(family, slice->family);
   for (const auto& [name, slice] : objects)
-    if (slice->family == family) shown.emplace(slice, &slice->records);
+    if (shows_pods(*slice) && slice->family == family) shown.emplace(slice, &slice->records);
 }
 
 void Catalog::listed(Kind kind, std::vector<Object> objects) {

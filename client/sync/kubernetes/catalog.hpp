@@ -12,8 +12,8 @@
 
 namespace muster::sync::kubernetes {
 
-/// Joins the objects of each Service. It shows the records of the balancer if there is one, and otherwise those of the
-/// slices of one address family. A pod that is in two slices has two keys, of which the comparison makes one copy.
+/// Joins the objects of each Service. It shows the records of the balancer if that is chosen, and otherwise those of
+/// the slices of one address family. A pod that is in two slices has two keys, of which the comparison makes one copy.
 class Catalog {
  public:
   /// Keys with their new values. Those that are gone have none, and come last.

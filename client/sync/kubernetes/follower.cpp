@@ -13,7 +13,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds watch_length(15);
-constexpr std::chrono::seconds watch_early_max(1), watch_late_max(5);
+constexpr std::chrono::seconds watch_late_max(5);
+constexpr std::chrono::milliseconds idle_watch_min(500);
 constexpr std::chrono::minutes between_lists(3);
 constexpr int objects_of_a_page = 200;  // a slice may have 1,000 endpoints of some 300 bytes
 
@@ -68,10 +69,11 @@ boost::asio::awaitable<Result<void>> Follower::list() {
 boost::asio::awaitable<Result<void>> Follower::watch() {
   const std::string route = route_of(kind_, root_) + "&watch=true&allowWatchBookmarks=true&timeoutSeconds=" +
                             std::to_string(watch_length.count()) + "&resourceVersion=" + registry::escaped(version_);
-  const auto earliest_end = Clock::now() + watch_length - watch_early_max;
+  const std::string first_version = version_;
   const auto response = co_await server_.get(route, ApiServer::Body::stream, stop_);
   if (!response) co_return response.error();
-  const auto latest_end = Clock::now() + watch_length + watch_late_max;
+  const auto start = Clock::now();
+  const auto latest_end = start + watch_length + watch_late_max;
   http::Stream& stream = *response->stream;
   const http::Stop::Waiting ends(stop_, [&stream] { stream.close(); });
   const http::Stop::Waiting ends_for_list(end_watch_, [&stream] { stream.close(); });
@@ -79,13 +81,14 @@ boost::asio::awaitable<Result<void>> Follower::watch() {
   while (!stop_.requested() && !version_.empty()) {
     const auto error = co_await stream.read(piece, latest_end - Clock::now());
     if (Clock::now() >= latest_end) co_return Error(ErrorKind::unavailable, "the watch has gone silent");
-    if (error || (piece.empty() && Clock::now() < earliest_end)) version_.clear();
     if (error || piece.empty()) break;
     text += piece;
     if (text.size() > document_bytes_max) co_return Error(ErrorKind::limit, "an event is larger than 128 MiB");
     if (piece.find('\n') == std::string::npos) continue;
     if (auto taken = take_lines(text); !taken) co_return taken;
   }
+  // If watches end at once, or within their first event, only lists bring changes.
+  if (version_ == first_version && (!text.empty() || Clock::now() < start + idle_watch_min)) version_.clear();
   co_return Result<void>();
 }
 

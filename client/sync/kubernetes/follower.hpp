@@ -14,14 +14,14 @@ struct Findings {
   Catalog catalog = {};
   std::set<Kind> current = {};
 
-  bool are_complete() const { return current.contains(Kind::slice) && current.contains(Kind::balancer); }
+  bool are_complete() const { return current.contains(Kind::slice) && current.contains(Kind::service); }
 };
 
 /// Lists and then watches the objects of one kind. Runs on the registry's loop.
 ///
-/// Kubernetes promises no sign of life in a watch. So each is short, and the server's ending it on time is that sign.
-/// After any other end, and every few minutes, it lists again: a restored server may accept a version that it has not
-/// reached yet, and then stay silent.
+/// Kubernetes promises no sign of life in a watch. So each is short, and its end is that sign. The next one continues
+/// from the last version, also if a proxy has ended it early. After a failed request, and every few minutes, it lists
+/// again: a restored server may accept a version that it has not reached yet, and then stay silent.
 class Follower {
  public:
   /// The references outlive the follower.

@@ -40,6 +40,12 @@ Error missing_port(const std::string& wanted, const std::vector<const Json*>& po
   return {ErrorKind::invalid, "it has no port " + wanted + ", which the label muster/port names" + choices};
 }
 
+Address address_label_of(const Json& object) {
+  const std::string label = label_of(object, "muster/address");
+  if (label.empty() || label == "pod") return Address::pod;
+  return label == "load-balancer" ? Address::balancer : Address::invalid;
+}
+
 /// The order of the ports says nothing, since a slice need not have that of its Service.
 Result<void> choose_port(const Json& ports, const std::string& wanted, Entry& entry) {
   std::vector<const Json*> usable;
@@ -80,9 +86,8 @@ class Instances {
     prefix_ = root + "/" + shared_.service + "/" + metadata_of(object, "name") + "." + space + "/";
     if (const auto chosen = choose_port(ports, label_of(object, "muster/port"), shared_); !chosen)
       fault_ = chosen.error().message;
-    if (const std::string mode = label_of(object, "muster/address");
-        !mode.empty() && mode != "pod" && mode != "load-balancer")
-      fault_ = "the label muster/address must be pod or load-balancer, not " + mode;
+    if (address_label_of(object) == Address::invalid)
+      fault_ = "the label muster/address must be pod or load-balancer, not " + label_of(object, "muster/address");
   }
 
   Entry at(const std::string& host, bool up) const {
@@ -99,7 +104,7 @@ class Instances {
     if (fault_.empty()) {
       value = EntryLayout::value_of(entry);
     } else {
-      value = entry.up ? EntryLayout::value_of_unclear(fault_) : EntryLayout::value_of_unusable(fault_);
+      value = entry.up ? EntryLayout::value_of_unclear(entry, fault_) : EntryLayout::value_of_unusable(fault_);
     }
   }
 
@@ -120,7 +125,6 @@ bool takes_calls(const Json& conditions) {
 void read_slice(const Json& slice, const Instances& instances, Object& out) {
   const std::string type = text_of(member(slice, "addressType"));
   out.family = type == "IPv4" ? Family::ipv4 : type == "IPv6" ? Family::ipv6 : Family::name;
-  const bool is_behind_balancer = label_of(slice, "muster/address") == "load-balancer";
   for (const Json& endpoint : member(slice, "endpoints")) {
     const auto addresses = registry::texts_of(member(endpoint, "addresses"));
     if (addresses.empty()) continue;
@@ -129,7 +133,7 @@ void read_slice(const Json& slice, const Instances& instances, Object& out) {
     if (std::string zone = text_of(member(endpoint, "zone")); !zone.empty()) entry.metadata["zone"] = std::move(zone);
     if (const Json& target = member(endpoint, "targetRef"); text_of(member(target, "kind")) == "Pod")
       entry.metadata["kubernetes-pod"] = text_of(member(target, "name"));
-    if (!is_behind_balancer) instances.add(entry, out.records);
+    instances.add(entry, out.records);
   }
 }
 
@@ -141,6 +145,7 @@ void read_balancer(const Json& service, const Instances& instances, Object& out)
     if (!name.empty()) hosts[Family::name].push_back(name);
   }
   if (hosts.empty()) {
+    if (out.address == Address::invalid) return;  // its slices report that
     out.records = out.records_without_pods =
         instances.only_a_reason("its Service has no load balancer with an address");
     return;
@@ -154,11 +159,12 @@ void read_balancer(const Json& service, const Instances& instances, Object& out)
 Object object_of(Kind kind, const std::string& root, const Json& object) {
   const std::string space = metadata_of(object, "namespace"), name = metadata_of(object, "name");
   const std::string service = kind == Kind::slice ? label_of(object, "kubernetes.io/service-name") : name;
-  Object out{.kind = kind, .name = space + "/" + name, .service = space + "/" + service};
+  Object out{
+      .kind = kind, .name = space + "/" + name, .service = space + "/" + service, .address = address_label_of(object)};
   if (service.empty()) return out;
   if (kind == Kind::slice) {
     read_slice(object, Instances(object, service, member(object, "ports"), root), out);
-  } else {
+  } else if (out.address != Address::pod) {
     read_balancer(object, Instances(object, service, member(member(object, "spec"), "ports"), root), out);
   }
   return out;
@@ -171,8 +177,7 @@ std::string route_of(Kind kind, const std::string& root) {
   if (kind == Kind::slice)
     return "/apis/discovery.k8s.io/v1" + scope +
            "/endpointslices?labelSelector=" + registry::escaped("muster/import=true");
-  return "/api/v1" + scope +
-         "/services?labelSelector=" + registry::escaped("muster/import=true,muster/address=load-balancer");
+  return "/api/v1" + scope + "/services?labelSelector=" + registry::escaped("muster/import=true");
 }
 
 Result<Page> read_page(Kind kind, const std::string& root, const std::string& body) {

@@ -13,9 +13,12 @@ namespace muster::sync::kubernetes {
 inline constexpr const char* all_namespaces = "/*";
 
 enum class Kind {
-  slice,     ///< An EndpointSlice. Kubernetes gives it the labels of its Service.
-  balancer,  ///< A Service whose load balancer is imported in place of its pods.
+  slice,    ///< An EndpointSlice. Kubernetes gives it the labels of its Service.
+  service,  ///< Its records are those of its load balancer.
 };
+
+/// What the label `muster/address` says.
+enum class Address { pod, balancer, invalid };
 
 /// In the order of preference.
 enum class Family { ipv4, ipv6, name };
@@ -28,10 +31,11 @@ struct Object {
   Kind kind = Kind::slice;
   std::string name = {};     ///< `NAMESPACE/NAME`.
   std::string service = {};  ///< `NAMESPACE/NAME` of its Service.
+  Address address = Address::pod;
   Records records = {};
   Family family = Family::ipv4;       ///< Of a slice.
   bool has_ready_pod = false;         ///< Of a slice.
-  Records records_without_pods = {};  ///< Of a balancer, for the time in which no pod is ready.
+  Records records_without_pods = {};  ///< Of a Service, for the time in which no pod is ready.
 };
 
 struct Page {

@@ -36,7 +36,7 @@ class KubernetesRegistry final : public ReadOnlyRegistry {
       if (error) std::rethrow_exception(error);
     };
     Findings& findings = findings_.emplace(Findings{observer});
-    for (const Kind kind : {Kind::slice, Kind::balancer})
+    for (const Kind kind : {Kind::slice, Kind::service})
       boost::asio::co_spawn(loop_, followers_.emplace_back(loop_, target_, kind, findings).run(), rethrow);
     thread_ = std::thread([this] { loop_.run(); });
   }

@@ -77,10 +77,29 @@ TEST_CASE_METHOD(Watched, "a load balancer replaces the pods, and is up while on
   labels = R"("muster/address": "load-balancer",)";
   const std::string spec = R"("spec": {"ports": [{"port": 8000}]})";
   CHECK(pod().empty());
-  CHECK(take(Kind::balancer, "ADDED", "web", spec).starts_with("its Service has no load balancer"));
-  CHECK(take(Kind::balancer, "MODIFIED", "web",
+  CHECK(take(Kind::service, "ADDED", "web", spec).starts_with("its Service has no load balancer"));
+  CHECK(take(Kind::service, "MODIFIED", "web",
              spec + R"(, "status": {"loadBalancer": {"ingress": [{"hostname": "lb"}]}})") == "lb:8000");
   CHECK(pod(R"({"ready": false})") == "lb:8000 out");
+}
+
+TEST_CASE_METHOD(Watched, "a switch between pods and load balancer leaves no gap, whichever object changes first") {
+  const auto service = [this](const char* type = "MODIFIED") {
+    return take(
+        Kind::service, type, "web",
+        R"("spec": {"ports": [{"port": 8000}]}, "status": {"loadBalancer": {"ingress": [{"ip": "10.1.0.1"}]}})");
+  };
+  const bool slice_is_first = GENERATE(true, false);
+  service();
+  std::string shown = pod();
+  for (const bool balanced : {true, false, true}) {
+    labels = balanced ? R"("muster/address": "load-balancer",)" : "";
+    if (slice_is_first) CHECK(pod() == shown);
+    shown = balanced ? "10.1.0.1:8000" : "10.0.0.1:80";
+    CHECK(service() == shown);
+    CHECK(pod() == shown);
+  }
+  CHECK(service("DELETED").empty());
 }
 
 TEST_CASE("a foreign or broken response is no empty list") {

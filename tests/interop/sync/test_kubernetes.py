@@ -49,6 +49,28 @@ class OldVersions(http.server.BaseHTTPRequestHandler):
                 self.wfile.write(line)
 
 
+class ShortWatches(http.server.BaseHTTPRequestHandler):
+    """Forwards requests to the API server, and ends each watch after 2 s: without the last chunk if `server.cuts`."""
+    protocol_version = "HTTP/1.1"
+
+    def do_GET(self):
+        is_watch = "watch=true" in self.path
+        self.server.requests.append("watch" if is_watch else "list")
+        path = re.sub(r"timeoutSeconds=\d+", "timeoutSeconds=2", self.path)
+        connection = http.client.HTTPSConnection("127.0.0.1", PORT, context=KubernetesTest.api.context)
+        with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
+            connection.request("GET", path, headers={"Authorization": self.headers["Authorization"]})
+            response = connection.getresponse()
+            self.send_response_only(response.status)
+            self.send_header("Transfer-Encoding", "chunked")
+            self.send_header("Connection", "close")
+            self.end_headers()
+            for line in response:
+                self.wfile.write(b"%x\r\n%b\r\n" % (len(line), line))
+            if not (is_watch and self.server.cuts):
+                self.wfile.write(b"0\r\n\r\n")
+
+
 class KubernetesTest(ImportTest):
     def setUp(self):
         super().setUp()
@@ -94,6 +116,19 @@ class Pods(KubernetesTest):
         self.expect(self.muster, "orders", f"{A}:9090")
         self.web_is({})
 
+    def test_a_restart_with_a_wrong_label_removes_only_the_pods_that_are_gone(self):
+        for labels in ({"muster/port": "typo"}, {"muster/address": "typo"}):
+            self.space.put("web", pod(A), pod(B), pod(C))
+            self.link().start().stop(at_once=True)
+            self.space.put("web", pod(A), pod(B), pod(MACHINE), labels=labels)
+            sync = self.link().start()
+            self.expect_output(sync, "typo")
+            self.web_is({A: UP, B: UP})
+            self.space.put("web", pod(A), labels=labels)
+            self.expect(self.muster, "web", f"{A}:8080")
+            self.was_always_up(self.muster, "web", A)
+            sync.stop(at_once=True)
+
     def test_equal_names_in_two_namespaces_stay_apart(self):
         Namespace(self.api, "pay").put("web", pod(C))
         replace(self.token, self.api.token)
@@ -127,6 +162,16 @@ class Pods(KubernetesTest):
             self.expect(self.muster, "web", f"{address}:80")
         self.space.put("web", pod(A, ready=False), labels=labels)
         self.web_is({C: OUT})
+        self.space.put("web", pod(A), labels=labels)
+        self.web_is({C: UP})
+        service = f"{self.space.core}/services/web"
+        self.api.request("PATCH", service, {"metadata": {"labels": {"muster/address": "typo"}}})
+        self.expect_output(sync, "not typo")
+        sync.stop(at_once=True)
+        self.assertEqual(self.link().start().metrics()[WRITES], 0)
+        self.web_is({C: UP})
+        self.api.request("PATCH", service, {"metadata": {"labels": {"muster/address": "pod"}}})
+        self.web_is({A: UP})
 
     def test_wrong_arguments_are_explained(self):
         url = f"kubernetes://127.0.0.1:{PORT}"
@@ -199,6 +244,18 @@ class Faults(KubernetesTest):
                         "--password-file", self.token).start()
         self.wait(lambda: self.assertGreater(proxy.expiries, 3))
         proxy.rewinds = False
+        self.heals()
+
+    def test_a_watch_that_a_proxy_ends_early_continues_without_a_list(self):
+        proxy = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), ShortWatches))
+        proxy.cuts, proxy.requests = False, []
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        self.addCleanup(proxy.shutdown)
+        self.new_import(self.muster, f"kubernetes://127.0.0.1:{proxy.server_port}/{self.space.name}",
+                        "--password-file", self.token).start()
+        for cuts in (False, True):
+            proxy.cuts, proxy.requests = cuts, []
+            self.wait(lambda: self.assertEqual(proxy.requests[-6:], ["watch"] * 6))
         self.heals()
 
     def test_the_token_of_a_pod_rotates(self):
