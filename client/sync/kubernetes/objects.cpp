@@ -33,7 +33,7 @@ std::string label_of(const Json& object, const char* name) {
 Error missing_port(const std::string& wanted, const std::vector<const Json*>& ports) {
   std::string choices;
   for (const Json* port : ports) {
-    choices += choices.empty() ? "; name a port of the pods, not of the Service: " : ", ";
+    choices += choices.empty() ? "; the ports to choose from are " : ", ";
     choices += std::to_string(number_of(member(*port, "port")));
     if (const std::string name = text_of(member(*port, "name")); !name.empty()) choices += " (" + name + ")";
   }
