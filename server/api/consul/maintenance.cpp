@@ -7,6 +7,7 @@
 #include "server/api/consul/listed.hpp"
 #include "server/api/consul/writes.hpp"
 #include "server/core/values/drains/owned_drains.hpp"
+#include "server/core/values/failure_notes.hpp"
 #include "server/core/values/status_rules.hpp"
 
 // The maintenance of a service or of a host. Both are drains, whose reasons tell them from those of operators.
@@ -35,6 +36,11 @@ std::string maintenance_reason(const Exchange& exchange, std::string_view prefix
 bool operator_decides(const core::Record& record, bool enables) {
   const std::optional<core::Status> set = core::override_value(core::without_owned_drains(record));
   return set && !DatedMaintenance::of(record) && (!enables || set != core::Status::up);
+}
+
+/// Any team can name any host in its metadata, but only a process on that host can call from its address.
+bool has_called_from(const core::Record& record, const std::string& host) {
+  return core::has_own_address(record) && model::addresses_in(*record.registration->payload).address == host;
 }
 
 }  // namespace
@@ -85,6 +91,7 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   if (*enable) asked.of_host.reason = maintenance_reason(*exchange, host_maintenance_prefix);
   std::vector<core::Command> commands;
   std::set<std::string> services, foreign_services;
+  bool is_surely_shared = false;
   const auto may_change = [&](const core::Key& key) {
     return access_.has_role(request, Role::register_or_operate, key.service);
   };
@@ -100,6 +107,7 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
       if (!entry) continue;
       if (!may_change(key)) {
         foreign_services.insert(key.service);
+        is_surely_shared = is_surely_shared || has_called_from(entry->record, agent);
         continue;
       }
       services.insert(key.service);
@@ -113,9 +121,10 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   }
   // A maintenance does not begin in part, since the caller would take the host for drained. But it ends in part, since
   // another team must not be able to keep the caller's instances drained.
-  if (!foreign_services.empty() && (*enable || services.empty()))
+  if (!foreign_services.empty() && ((*enable && is_surely_shared) || services.empty()))
     if (const auto problem = access_.check_found_service(request, Role::register_or_operate, *foreign_services.begin()))
       return exchange->fail(*problem);
+  if (!foreign_services.empty()) exchange->warnings = "The services that this token may not change stay as they are.";
   if (*enable && services.empty())
     return exchange->fail(
         404, "The host " + exchange->host + " has registered nothing. For other instances, use `muster drain`.");

@@ -70,6 +70,15 @@ TEST_CASE_METHOD(TwoTeams, "a team cannot begin the maintenance of a host on whi
   CHECK_FALSE(is_drained(cart));
 }
 
+TEST_CASE_METHOD(TwoTeams, "metadata does not keep another team from its maintenance") {
+  add(0, api);
+  Client other_host(site, "10.0.1.2");
+  other_host.send(lookalike_of(cart), [](const Reply& reply) { CHECK(reply.ok()); });
+  run_for(1s);
+  set(0, api, Part::host_maintenance);
+  CHECK(is_drained(api));
+}
+
 TEST_CASE_METHOD(TwoTeams, "metadata and a reason drain no other team") {
   REQUIRE(send(0, lookalike_of(cart)).ok());
   REQUIRE(send(0, drain_like_maintenance(cart)).ok());
