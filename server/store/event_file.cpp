@@ -67,6 +67,12 @@ struct stat file_status(const std::string& path) {
   return status;
 }
 
+/// False if the disk does not tell.
+bool is_gone_or_replaced(const std::string& path, ino_t inode) {
+  struct stat status {};
+  return ::stat(path.c_str(), &status) == 0 ? status.st_ino != inode : errno == ENOENT;
+}
+
 bool is_damage(const sqlite::Error& error) {
   if (sqlite::take_file_error().error != 0) return false;
   return error.code == SQLITE_CORRUPT || error.code == SQLITE_NOTADB || error.code == SQLITE_ERROR;
@@ -180,7 +186,7 @@ Problem EventFile::write(const EventBlocks& blocks, const EventMark& mark,
     return "the disk of " + directory_ + " is nearly full";
   }
   try {
-    if (!open_ || open_->inode != file_status(path_).st_ino || open_->wal_inode != file_status(path_ + "-wal").st_ino)
+    if (!open_ || is_gone_or_replaced(path_, open_->inode) || is_gone_or_replaced(path_ + "-wal", open_->wal_inode))
       create();
     const std::uint64_t allowed = std::min(bytes_max_, room / 4);
     std::uint64_t size_after = size_before;
