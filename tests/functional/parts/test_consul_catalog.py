@@ -20,7 +20,7 @@ def external(name: str, **fields: object) -> dict[str, Any]:
     return {"Node": name, "Address": "127.0.0.5", "Service": {"Service": name, "Port": 1, **fields}}
 
 
-class Catalog(musterd.DaemonTest, CommandTest):
+class Catalog(musterd.DaemonTest):
     config = CONFIG
 
     def setUp(self) -> None:
@@ -46,15 +46,6 @@ class Catalog(musterd.DaemonTest, CommandTest):
             self.assertEqual((listed["Type"], listed["Status"]), ("tcp", "critical"))
         self.tool.put("catalog/deregister", {"Node": "db", "CheckID": "port"})
         self.assertEqual(self.tool.addresses("db"), ["127.0.0.6"])
-
-    def test_why_explains_a_check_that_has_only_a_status(self) -> None:
-        self.tool.put("catalog/register", external("replica"))
-        check = {"CheckID": "lag", "ServiceID": "replica", "Status": "critical", "Output": "too far behind"}
-        self.tool.put("catalog/register", {"Node": "replica", "SkipNodeUpdate": True, "Check": check})
-        shown = self.muster("why", "replica", MUSTER_NODES=url(self.daemon)).stdout
-        self.assertRegex(shown, "(?s)critical through Consul's catalog.*/v1/health/checks/replica")
-        self.assertNotRegex(shown, "TTL|ttl|new process")
-        self.assertEqual(self.tool.get("health/checks/replica").json()[0]["Output"], "too far behind")
 
     def test_a_drain_that_is_written_back_does_not_become_a_check(self) -> None:
         self.tool.put("catalog/register", external("drained"))
@@ -149,6 +140,19 @@ class TwoNodes(unittest.TestCase):
             one.put(f"agent/check/fail/service:job?note={number}")
             stored.add(one.get("health/checks/job").text)
         self.assertLess(len(stored), 10)
+
+
+class Explained(CommandTest):
+    def test_why_explains_a_check_that_has_only_a_status(self) -> None:
+        node = self.enterContext(musterd.Daemon(config=CONFIG))
+        tool = Consul(consul_port(node))
+        tool.put("catalog/register", external("replica"))
+        check = {"CheckID": "lag", "ServiceID": "replica", "Status": "critical", "Output": "too far behind"}
+        tool.put("catalog/register", {"Node": "replica", "SkipNodeUpdate": True, "Check": check})
+        shown = self.muster("why", "replica", MUSTER_NODES=url(node)).stdout
+        self.assertRegex(shown, "(?s)critical through Consul's catalog.*/v1/health/checks/replica")
+        self.assertNotRegex(shown, "TTL|ttl|new process")
+        self.assertEqual(tool.get("health/checks/replica").json()[0]["Output"], "too far behind")
 
 
 if __name__ == "__main__":
