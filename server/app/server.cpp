@@ -365,7 +365,7 @@ api::Apis::Sources Server::api_sources() {
                     .events =
                         [this](const auto& query, const auto& done) {
                           EventHistory& history = events_.history();
-                          const bool refills = registry_.core().refill().phase == peer::RefillPhase::refilling;
+                          const bool refills = registry_.core().refill().may_lack;
                           history.find(refills ? history.without_stale_removals(query) : query, done);
                         },
                     .watchers = [this](const api::v1::WatchersQuery& query,

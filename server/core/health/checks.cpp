@@ -118,7 +118,8 @@ void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message)
       const Monotonic told = std::max(time_.running() - std::chrono::seconds(note.silent_s - 1), state->responded_at);
       set_silent(*state, state->silence_confirmed ? std::min(told, state->silent_since.value_or(told)) : told);
       state->silence_confirmed = true;
-      report_silence(*state);
+      // No check can have timed out so soon after a pass: the note has crossed it, as when the owner changes.
+      if (state->responded_at + state->target.timeout() <= time_.running()) report_silence(*state);
     }
   }
   conclude_rounds();

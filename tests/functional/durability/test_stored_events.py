@@ -86,7 +86,6 @@ class StoredEvents(unittest.TestCase):
         for snapshot in Path(self.node.data_dir).glob("snapshot-*"):
             snapshot.unlink()
         self.node.restart(wait_ready=False)
-        self.node.put("/v1/services/shop/instances/i1/lease", None)
         musterd.eventually(30, lambda: self.assertIn("muster-refilling", self.node.get("/v1/services").headers))
         self.register("shop", 1, "new")
         self.node.delete("/v1/services/shop/instances/new0")
