@@ -61,7 +61,7 @@ TEST_CASE_METHOD(Watched, "the port is that of the label, the only one, or one w
   labels = GENERATE(R"("muster/port": "b",)", R"("muster/port": "2",)");
   CHECK(pod() == "10.0.0.1:2");
   ports = R"([{"name": "web", "port": 8080}, {"port": 9}])";
-  CHECK(pod().find("not of the Service: 8080 (web), 9") != std::string::npos);
+  CHECK(pod().find("to choose from are 8080 (web), 9") != std::string::npos);
   ports = "null";
   CHECK(pod().starts_with("it has no port"));
 }
