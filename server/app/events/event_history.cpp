@@ -38,8 +38,9 @@ EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t 
                                             settings_.started_ms);
   resize(events_max);
   resume();
-  // Nothing is written before the loop runs, so a start that fails leaves no trace.
-  timer_.expires_after(std::chrono::seconds(0));
+  // Nothing is written before the loop runs, so a start that fails leaves no trace. The delay is not 0, since
+  // libfaketime makes Asio lose all timers if the first one is already due.
+  timer_.expires_after(std::chrono::milliseconds(20));
   each_second();
 }
 
