@@ -197,6 +197,8 @@ WRITES: dict[str, Writes] = {
         "v3/admin/ns/instance/partial": "PUT",
         "v3/admin/ns/instance/metadata/batch": "PUT DELETE",
     }.items() for method in methods.split()},
+    **{f"{method} /nacos/{version}/ns/service": lambda at: [at.request(query={"serviceName": at.new})]
+       for method in ("POST", "PUT", "DELETE") for version in ("{version}", "v3/admin")},
     **{f"PUT /nacos/{version}/ns/cluster": nacos_checker for version in ("v1", "v3/admin")},
     **{f"PUT /nacos/{path}": nacos_health
        for path in ("{version}/ns/health", "{version}/ns/health/instance", "v3/admin/ns/health/instance")},
