@@ -61,7 +61,7 @@ class Observer {
   /// `stale_after` may also report, while it is unreachable, the changes that it is sure of.
   virtual void changed(std::string key, std::optional<std::string> value) = 0;
   /// The instance at this `HOST:PORT` was removed before the first list. That is evidence in spite of `data_lost`.
-  virtual void ended(std::string /*service*/, std::string /*address*/) {}
+  virtual void ended(const std::string& /*service*/, const std::string& /*address*/) {}
   /// Changes may be missed from now on. Call it after each failed attempt, with the server and the cause: the log
   /// leaves out repetitions.
   virtual void unreachable(std::string why) = 0;

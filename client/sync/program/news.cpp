@@ -129,8 +129,8 @@ void News::changed(std::string key, std::optional<std::string> value) {
   });
 }
 
-void News::ended(std::string service, std::string address) {
-  post([this, name = std::move(service), at = std::move(address)] { mirror_.ended(Side::other, name, at); });
+void News::ended(const std::string& service, const std::string& address) {
+  post([this, service, address] { mirror_.ended(Side::other, service, address); });
 }
 
 void News::unreachable(std::string why) {

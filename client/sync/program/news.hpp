@@ -49,7 +49,7 @@ class News final : public Observer, public MusterWatcher::Listener {
   void hidden(std::set<std::string> keys, std::string why) override;
   void abandoned() override;
   void changed(std::string key, std::optional<std::string> value) override;
-  void ended(std::string service, std::string address) override;
+  void ended(const std::string& service, const std::string& address) override;
   void unreachable(std::string why) override;
   void muster_listed(MusterEvent event) override;
   void muster_changed(MusterEvent event) override;

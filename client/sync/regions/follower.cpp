@@ -115,7 +115,7 @@ void Follower::muster_synced(std::optional<std::set<std::string>> services, bool
 
 void Follower::muster_first_read(NodeSettings /*settings*/, bool refilling, Removals ends) {
   first_list_may_lack_ = refilling;
-  for (auto& [service, address] : ends) observer_.ended(std::move(service), std::move(address));
+  for (const auto& [service, address] : ends) observer_.ended(service, address);
 }
 
 void Follower::muster_unreachable(std::string why) {

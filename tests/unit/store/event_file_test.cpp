@@ -13,7 +13,7 @@ using Lasts = std::vector<std::uint64_t>;
 
 void write_ten_events(EventFile& file, std::uint64_t last, core::WallMs at_ms, std::size_t bytes = 100) {
   const auto block = std::make_shared<EventBlock>(EventBlock{{last - 9, last, at_ms, at_ms}, std::string(bytes, 'x')});
-  REQUIRE(file.write({block}, {last, at_ms}, std::make_shared<EventContext>()).value_or("") == std::string());
+  REQUIRE_FALSE(file.write({block}, {last, at_ms}, std::make_shared<EventContext>()));
 }
 
 Lasts lasts_in(EventFile& file, const EventFile::Range& range = {}) {
