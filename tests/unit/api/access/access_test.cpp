@@ -69,7 +69,7 @@ struct Guarded {
             {.node = text,
              .peers = text,
              .diff = text,
-             .events = text,
+             .events = [](auto&&, auto&& done) { done("private"); },
              .alerts = text,
              .retire = retire,
              .recovery = recovery},
