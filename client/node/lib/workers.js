@@ -65,7 +65,7 @@ class Workers {
     return Math.max(0, ...this.#others());
   }
 
-  /** Returns whether other workers remain. Those with an earlier incarnation could neither renew nor cancel this one. */
+  /** Returns whether other workers remain. Those with an earlier incarnation cannot renew or cancel this one. */
   leave(incarnation = 0) {
     if (!this.#isMember) return false;
     orNull(() => fs.unlinkSync(this.#own));
