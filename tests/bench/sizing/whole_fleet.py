@@ -1,4 +1,4 @@
-"""Three nodes with TLS and tokens serve a whole fleet, and one of them is killed. Called by `tests/bench/run fleet`.
+"""Three nodes serve a whole fleet, and one of them is killed. Called by `tests/bench/run fleet`.
 A size takes six minutes. Exits with 1 if a request fails, or an instance expires, is DOWN or is wrongly listed.
 With --busy, requests may fail."""
 import argparse
@@ -21,23 +21,29 @@ import nodes
 import surroundings
 from cluster_report import number
 from credentials import Credentials
+from fleet_node import FleetNode
 from load import LoadFailed
 from phase import FAILED, LEASES_ENDED, LOOP, UNSERVED, Phase, Row
-from secure_node import SecureNode
 
 # The seconds of each phase. The instances register for 30 s, and stay in Eureka's delta for 180 s more. The node is
 # killed at the beginning of KILL. A lease of 90 s that was last renewed there ends before the run does.
-KILL, SURVIVORS = "kill", "two nodes"
+KILL, SURVIVORS, RETURN = "kill", "two nodes", "return"
 PHASES = {"start": 215, "steady": 30, KILL: 30, SURVIVORS: 75}
 QUICK_PHASES = {"start": 60, "steady": 5, KILL: 5, SURVIVORS: 5}
+# At the beginning of RETURN, the killed node starts again without its data. A steady phase has whole snapshot periods.
+LARGE_PHASES = {"start": 70, "steady": 60, KILL: 40, SURVIVORS: 60, RETURN: 30, "three nodes": 30}
+QUICK_LARGE_PHASES = {"start": 70, "steady": 60}
 LOAD_PARTS = ("instances", "watchers", "eureka")
 SIZE_MIN = 1_000
 SPARE_FILES = 1_000  # for the probes of the nodes
 METRICS_PERIOD_S = 5
 
 
-def plan_for(size, spring):
-    if spring:
+def plan_for(size, options):
+    if options.large:
+        return {"Large": True, "Instances": size, "Connections": 600, "Services": size // 10,
+                "Watchers": min(size // 10, 15_000), "ReplacementsPerSecond": size / 1_000}
+    if options.spring:
         return {"Spring": True, "Instances": size, "Connections": size, "Services": size // 20, "Watchers": size // 3,
                 "ReplacementsPerSecond": size / 1_000}
     return {"Instances": size, "Connections": size // 20, "Services": size // 100, "Watchers": size // 50,
@@ -51,6 +57,11 @@ def follow_phases(cluster, phases, begin, say):
     for name, seconds in phases.items():
         if name == KILL:
             running.pop(0).stop(at_once=True)
+        if name == RETURN:
+            cluster[0].start_empty()
+            say(f"    the empty node is ready after {cluster[0].start_seconds:.1f} s")
+            running.append(cluster[0])
+            samples[cluster[0]] = {}
         say(f"    {name}: {seconds} s")
         end, resident, between, read_at = end + seconds, 0, [], time.time()
         while (left := end - time.time()) > 0:
@@ -68,9 +79,10 @@ def follow_phases(cluster, phases, begin, say):
 def run(size, options, work, say, program=None):
     """Returns the rows of each phase."""
     shutil.rmtree(work, ignore_errors=True)
-    credentials = Credentials(work)
-    token = credentials.token("fleet", "read", "register:service-*")  # one identity, the worst case for the limits
-    cluster = [SecureNode(work / f"node-{index}", credentials, program) for index in range(3)]
+    credentials = None if options.large else Credentials(work)
+    # One identity is the worst case for the limits.
+    token = credentials.token("fleet", "read", "register:service-*") if credentials else ""
+    cluster = [FleetNode(work / f"node-{index}", credentials, program) for index in range(3)]
     with contextlib.ExitStack() as stack:
         log = stack.enter_context(open(work / "load.log", "w", encoding="utf-8"))
         for node in cluster:
@@ -78,7 +90,7 @@ def run(size, options, work, say, program=None):
             stack.callback(node.stop, at_once=True)
         nodes.start_all(cluster)
         begin, ends = time.time() + 1, list(itertools.accumulate(options.phases.values()))
-        plan = json.dumps({**plan_for(size, options.spring), "Nodes": [f"127.0.0.1:{node.port}" for node in cluster],
+        plan = json.dumps({**plan_for(size, options), "Nodes": [f"127.0.0.1:{node.port}" for node in cluster],
                            "Token": token, "Begin": int(begin * 1000), "PhaseEnds": ends})
         # Linux may divide the cores among sessions, and each node has its own.
         start = functools.partial(subprocess.Popen, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
@@ -96,8 +108,9 @@ def run(size, options, work, say, program=None):
     rows = [phase.rows(*seen) for phase, *seen in zip(phases, *(part["phases"] for part in parts), strict=True)]
     lists = instances["lists"] | watchers["lists"]
     rows[-1] += [Row("wrong entries in the last lists of nodes", lists["nodes"], fault=True),
-                 Row("wrong entries in the last lists of watchers", lists["watchers"], fault=True),
-                 Row("instances whose port was never probed, %", 100 * lists["never_probed"] / size)]
+                 Row("wrong entries in the last lists of watchers", lists["watchers"], fault=True)]
+    if not options.large:
+        rows[-1].append(Row("instances whose port was never probed, %", 100 * lists["never_probed"] / size))
     return dict(zip(options.phases, rows, strict=True))
 
 
@@ -115,9 +128,10 @@ def combine(rounds):
 
 def text(title, values):
     """`values` has the value in each phase, for each row."""
-    lines = [f"| {title} | {' | '.join(PHASES)} |", "|---" * (1 + len(PHASES)) + "|"]
+    names = list(next(iter(values.values())))
+    lines = [f"| {title} | {' | '.join(names)} |", "|---" * (1 + len(names)) + "|"]
     for what, phases in values.items():
-        cells = (number(phases[name]) if name in phases else "" for name in PHASES)
+        cells = (number(phases[name]) if name in phases else "" for name in names)
         lines.append(f"| {what} | {' | '.join(cells)} |")
     return "\n".join(lines)
 
@@ -136,7 +150,7 @@ def report(tables):
     unserved, ended = (tables[large][what]["phases"].values() for what in (UNSERVED, LEASES_ENDED))
     parts.append(f"At {large:,} instances, the longest time without a successful registration is "
                  f"{max(unserved):.1f} s, and {sum(ended):.0f} leases ended.")
-    if busy := tables[large][LOOP]["phases"][SURVIVORS]:
+    if busy := tables[large][LOOP]["phases"].get(SURVIVORS):
         room = 100 / busy
         parts.append(f"With two nodes, an event loop is full between {large * room ** 0.5:,.0f} instances (if all its "
                      f"work grows with the square of the fleet) and {large * room:,.0f} (if none does).")
@@ -155,23 +169,29 @@ def publish(tables, options):
 def main():
     parser = argparse.ArgumentParser(prog="tests/bench/run fleet", description=__doc__)
     parser.add_argument("--size", type=int, action="append", help="the instances; may be repeated (10000 and 100000)")
-    parser.add_argument("--quick", action="store_true", help="a trial of 80 s at one size, too short for evictions")
-    parser.add_argument("--spring", action="store_true", help="each instance is a Spring program (5000 and 15000)")
+    parser.add_argument("--quick", action="store_true", help="a trial at one size, too short for evictions")
+    shape = parser.add_mutually_exclusive_group()
+    shape.add_argument("--large", action="store_true",
+                       help="small instances on 600 connections without TLS, and 15,000 watchers (250000 and 500000)")
+    shape.add_argument("--spring", action="store_true", help="each instance is a Spring program (5000 and 15000)")
     parser.add_argument("--busy", action="store_true", help="runs a program beside it that takes one core")
     parser.add_argument("--against", metavar="COMMIT|PROGRAM", help="compares the costs with another musterd")
     parser.add_argument("--rounds", type=int, default=1, help="the runs of each size (1)")
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "bench", help="where the results go")
     parser.add_argument("--program", help=argparse.SUPPRESS)
     options = parser.parse_args()
-    sizes = options.size or ([5_000, 15_000] if options.spring else [10_000, 100_000])[:1 if options.quick else 2]
+    usual_sizes = [250_000, 500_000] if options.large else [5_000, 15_000] if options.spring else [10_000, 100_000]
+    sizes = options.size or usual_sizes[:1 if options.quick else 2]
     if min(sizes) < SIZE_MIN or options.rounds < 1:
         parser.error(f"--size must be at least {SIZE_MIN}, and --rounds at least 1")
-    largest = plan_for(max(sizes), options.spring)
-    files = largest["Connections"] + SPARE_FILES
+    largest = plan_for(max(sizes), options)
+    files = max(largest["Connections"], largest["Watchers"]) + SPARE_FILES
     if files > resource.getrlimit(resource.RLIMIT_NOFILE)[1]:
         parser.error(f"the load needs {files:,} open files; raise `ulimit -Hn`, or lower --size")
     options.phases = QUICK_PHASES if options.quick else PHASES
-    options.name = "fleet" + "-spring" * options.spring + "-busy" * options.busy
+    if options.large:
+        options.phases = QUICK_LARGE_PHASES if options.quick else LARGE_PHASES
+    options.name = "fleet" + "-large" * options.large + "-spring" * options.spring + "-busy" * options.busy
     say, tables, faults = surroundings.Progress(), {}, []
     for size in sizes:
         rounds, other_rounds = [], []
@@ -183,7 +203,9 @@ def main():
                 publish(tables, options)
                 if options.against:
                     other_rounds.append(run(size, options, options.out / f"work-other-{size}", say, options.against))
-                    ratios = ratios_of(tables[size], combine(other_rounds))
+                    other = combine(other_rounds)
+                    print(f"The other musterd:\n\n{report({size: other})}\n")
+                    ratios = ratios_of(tables[size], other)
                     print(text(f"{size:,} instances, over the other musterd", ratios))
     if tables:
         print(f"\n{publish(tables, options)}\nwritten: {options.out}/{options.name}.json, {options.name}.md")

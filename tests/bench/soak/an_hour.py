@@ -20,7 +20,7 @@ sys.path[1:1] = [str(ROOT / "tests" / folder) for folder in ("bench", "bench/siz
 
 import nodes
 from credentials import Credentials
-from secure_node import SecureNode
+from fleet_node import FleetNode
 from traffic import Traffic
 
 JOBS_PER_SECOND, SAMPLE_S, RESTART_S = 4, 10, 180
@@ -28,7 +28,7 @@ GROWTH_MAX = 1.1
 FIGURES = ("memory, MB", "file descriptors", "data directory, MB")
 
 
-class SoakedNode(SecureNode):
+class SoakedNode(FleetNode):
     def __init__(self, directory, credentials):
         super().__init__(directory, credentials)
         self.options += [word for api in ("consul", "nacos", "dns") for word in (f"--{api}-listen", "127.0.0.1:0")]

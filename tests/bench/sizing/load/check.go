@@ -18,11 +18,15 @@ func (f *Fleet) checkWatchers(watchers []*Watcher) map[string]int {
 	return wrong
 }
 
-// checkNodes compares the lists of all nodes but the killed one with the instances that run. It also counts the
+// checkNodes compares the lists of all running nodes with the instances that run. It also counts the
 // instances to whose port no node has connected, since their crash would not be detected.
 func (f *Fleet) checkNodes() map[string]int {
 	wrong := map[string]int{"nodes": 0, "never_probed": 0}
-	for _, node := range plan.Nodes[1:] {
+	running := plan.Nodes[1:]
+	if plan.Large {
+		running = plan.Nodes
+	}
+	for _, node := range running {
 		client := &Client{kind: "check", nodes: []string{node}}
 		for service := 0; service < plan.Services; service++ {
 			list := read(client, "/v1/services/"+serviceName(service)+"?status=UP")

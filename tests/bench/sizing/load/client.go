@@ -10,7 +10,7 @@ import (
 	"math/rand"
 	"net"
 	"net/http"
-	"strings"
+	"strconv"
 	"time"
 )
 
@@ -78,6 +78,7 @@ type Client struct {
 	nodes      []string // the first one is in use
 	conn       net.Conn
 	reader     *bufio.Reader
+	request    []byte
 	failures   int // in a row
 	hasStarter bool
 	cookie     string        // as in Spring's default transport, it ends with the connection
@@ -104,31 +105,38 @@ func addressOf(host int) net.IP {
 }
 
 // send sends a request to the node in use, and reads the head of the response.
-func (c *Client) send(method, path, headers, body string) (*http.Response, error) {
+func (c *Client) send(method, path, headers, body string) (Response, error) {
 	deadline := time.Now().Add(c.requestTimeout())
 	if c.conn == nil {
 		dialer := net.Dialer{Deadline: deadline, LocalAddr: &net.TCPAddr{IP: c.from}, KeepAlive: -1}
 		socket, err := dialer.Dial("tcp4", c.nodes[0])
 		if err != nil {
-			return nil, err
+			return Response{}, err
 		}
-		c.conn = tls.Client(countedConn{socket, c.kind + "_bytes"}, tlsConfig)
+		if c.conn = (countedConn{socket, c.kind + "_bytes"}); !plan.Large {
+			c.conn = tls.Client(c.conn, tlsConfig)
+		}
 		c.reader = bufio.NewReader(c.conn)
 	}
 	c.conn.SetDeadline(deadline)
 	if c.cookie != "" {
 		headers += "Cookie: " + c.cookie + "\r\n"
 	}
-	_, err := fmt.Fprintf(c.conn,
-		"%s %s HTTP/1.1\r\nHost: %s\r\nAuthorization: Bearer %s\r\n%sContent-Length: %d\r\n\r\n%s",
-		method, path, c.nodes[0], plan.Token, headers, len(body), body)
-	if err != nil {
-		return nil, err
+	if plan.Token != "" {
+		headers += "Authorization: Bearer " + plan.Token + "\r\n"
+	}
+	c.request = c.request[:0]
+	for _, part := range [...]string{method, " ", path, " HTTP/1.1\r\nHost: ", c.nodes[0], "\r\n", headers,
+		"Content-Length: ", strconv.Itoa(len(body)), "\r\n\r\n", body} {
+		c.request = append(c.request, part...)
+	}
+	if _, err := c.conn.Write(c.request); err != nil {
+		return Response{}, err
 	}
 	c.sentAt = now()
-	response, err := http.ReadResponse(c.reader, nil)
-	if err == nil && response.Header.Get("Set-Cookie") != "" {
-		c.cookie, _, _ = strings.Cut(response.Header.Get("Set-Cookie"), ";")
+	response, err := readResponse(c.reader)
+	if response.cookie != "" {
+		c.cookie = response.cookie
 	}
 	return response, err
 }
@@ -168,18 +176,17 @@ func (c *Client) ask(method, path, headers, body string, out io.Writer) int {
 		wasConnected := c.conn != nil
 		response, err := c.send(method, path, headers, body)
 		if err == nil {
-			var size int64
-			size, err = io.Copy(out, response.Body)
+			err = response.copyBody(out)
 			if path == "/eureka/apps/delta" {
-				tally.add("delta_bytes", now(), float64(size))
+				tally.add("delta_bytes", now(), float64(response.length))
 			}
 		}
-		if err == nil && (response.StatusCode == http.StatusTooManyRequests || response.StatusCode >= 500) {
-			err = fmt.Errorf("%s %s: %s", method, path, response.Status)
+		if err == nil && (response.status == http.StatusTooManyRequests || response.status >= 500) {
+			err = fmt.Errorf("%s %s: status %d", method, path, response.status)
 		}
 		if err == nil {
 			c.failures = 0
-			return response.StatusCode
+			return response.status
 		}
 		if c.kind == "eureka" && wasConnected {
 			c.disconnect() // Netflix's client spends its second attempt on the same node

@@ -16,12 +16,16 @@ import (
 // Each service of a rolling deployment replaces this many instances a second. A faster deployment has more services.
 const replacementsPerService = 10
 
+// Its multiples visit all places once, each far from the last, so that no cache of a node has it easy.
+const scatteringPrime = 2654435761
+
 // Place is where one instance after another runs. Place N is on host N % Connections.
 // The places of a service are neighbours.
 type Place struct {
 	generation atomic.Int64 // how often its instance was replaced
 	replacedAt atomic.Int64 // when the last replacement was due
 	registered bool
+	renewPath  string
 	sentAt     time.Duration // of its last request that was written to a socket
 }
 
@@ -63,16 +67,19 @@ func (f *Fleet) instanceAt(place int) Instance {
 }
 
 func (f *Fleet) endpointOf(place int) string {
+	if plan.Large {
+		return ""
+	}
 	return fmt.Sprintf("%s:%d", addressOf(place%plan.Connections), f.ports[place/plan.Connections])
 }
 
 func startFleet() *Fleet {
 	fleet := &Fleet{places: make([]Place, plan.Instances)}
-	for len(fleet.ports)*plan.Connections < plan.Instances {
+	for !plan.Large && len(fleet.ports)*plan.Connections < plan.Instances {
 		fleet.ports = append(fleet.ports, fleet.acceptProbes())
 	}
 	for host := 0; host < plan.Connections; host++ {
-		jobs := make(chan job, 10*len(fleet.ports))
+		jobs := make(chan job, 10*(1+plan.Instances/plan.Connections))
 		fleet.hosts = append(fleet.hosts, jobs)
 		if plan.Spring {
 			go (&Program{fleet: fleet, client: newClient("eureka", host)}).run(jobs)
@@ -146,7 +153,11 @@ func (f *Fleet) hand(next job) {
 
 func (f *Fleet) renewAll() {
 	for turn := 0; ; turn++ {
-		f.hand(job{place: turn % plan.Instances, due: spread(turn, plan.Instances, interval)})
+		place := turn
+		if plan.Large {
+			place *= scatteringPrime
+		}
+		f.hand(job{place: place % plan.Instances, due: spread(turn, plan.Instances, interval)})
 	}
 }
 
@@ -158,7 +169,11 @@ func deploy(replace func(job)) {
 		if due >= end() {
 			return
 		}
-		replace(job{place: (turn%lanes*plan.Instances/lanes + turn/lanes) % plan.Instances, due: due, replace: true})
+		place := turn%lanes*plan.Instances/lanes + turn/lanes
+		if plan.Large {
+			place = turn * scatteringPrime
+		}
+		replace(job{place: place % plan.Instances, due: due, replace: true})
 	}
 }
 
@@ -169,8 +184,7 @@ func (f *Fleet) runHost(client *Client, jobs chan job) {
 		case next.replace:
 			f.replace(client, next)
 		case f.places[next.place].registered:
-			path := f.instanceAt(next.place).path() + "/renew"
-			if client.measure("heartbeat", next.due, "PUT", path, "", "") == http.StatusNotFound {
+			if client.measure("heartbeat", next.due, "PUT", f.places[next.place].renewPath, "", "") == http.StatusNotFound {
 				f.register(client, next)
 			}
 		default:
@@ -199,9 +213,18 @@ func cancel(client *Client, path string, due time.Duration) {
 	client.measure("cancel", due, "DELETE", path, "", "")
 }
 
-// register sends the fields that Spring's client sends.
+// register sends the fields that Spring's client sends, or fewer for a large fleet.
 func (f *Fleet) register(client *Client, next job) {
 	instance, host := f.instanceAt(next.place), next.place%plan.Connections
+	f.places[next.place].renewPath = instance.path() + "/renew"
+	if plan.Large {
+		// Nodes do not probe an address that is not the caller's.
+		body := fmt.Sprintf(`{"address":"%s","port":%d,"zone":"zone-%d","metadata":{"version":"1.%d.0","sent":"%d"}}`,
+			addressOf(plan.Connections+next.place), 1000+instance.generation, next.place%3, instance.generation,
+			next.due.Microseconds())
+		f.sendRegistration(client, next, "PUT", instance.path(), "", body)
+		return
+	}
 	name, port := fmt.Sprintf("host-%05d.example.net", host), f.ports[next.place/plan.Connections]
 	body := fmt.Sprintf(`{"address":"%s","host_name":"%s","port":%d,"incarnation":%d,`+
 		`"home_page_url":"http://%[2]s:%[3]d/",`+

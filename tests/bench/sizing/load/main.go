@@ -25,6 +25,7 @@ type Plan struct {
 	Watchers              int
 	ReplacementsPerSecond float64
 	Spring                bool // each instance is a Spring program; see spring.go
+	Large                 bool // no TLS, small instances that are not probed, and replacements in all services at once
 	EurekaClients         int
 	EagerEurekaClients    int // these fetch the delta every second
 }

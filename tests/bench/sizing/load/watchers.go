@@ -3,7 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"errors"
+	"fmt"
 	"math/rand"
 	"strconv"
 	"sync"
@@ -12,10 +12,16 @@ import (
 
 const (
 	servicesPerWatcher = 5
-	// The settings of the starter and of muster's other clients.
-	aliveEvery = 2 * time.Second
-	silenceMax = 3500 * time.Millisecond
+	alivePatience      = 1500 * time.Millisecond
 )
+
+// aliveEvery returns how often a stream gets a sign of life: the API's default, or what muster's own clients ask for.
+func aliveEvery() time.Duration {
+	if plan.Large {
+		return 15 * time.Second
+	}
+	return 2 * time.Second
+}
 
 // List has the instances of one service.
 type List map[Instance]struct{}
@@ -35,9 +41,11 @@ func startWatchers(fleet *Fleet) (watchers []*Watcher) {
 	}
 	for number := 0; number < plan.Watchers; number++ {
 		watcher := &Watcher{fleet: fleet, lists: map[int]List{}}
-		path := "/v1/watch?alive_ms=" + strconv.FormatInt(aliveEvery.Milliseconds(), 10)
-		for _, service := range rand.Perm(plan.Services)[:servicesPerWatcher] {
-			watcher.lists[service] = List{}
+		path := "/v1/watch?alive_ms=" + strconv.FormatInt(aliveEvery().Milliseconds(), 10)
+		for len(watcher.lists) < servicesPerWatcher {
+			watcher.lists[rand.Intn(plan.Services)] = List{}
+		}
+		for service := range watcher.lists {
 			path += "&" + parameter + "=" + serviceName(service)
 		}
 		watchers = append(watchers, watcher)
@@ -64,11 +72,11 @@ func (w *Watcher) follow(client *Client, path string) error {
 	if err != nil {
 		return err
 	}
-	if response.StatusCode != 200 {
+	if response.status != 200 {
 		tally.add("failed", now(), 1)
-		return errors.New(response.Status)
+		return fmt.Errorf("status %d", response.status)
 	}
-	for reader, event := bufio.NewReader(response.Body), ""; ; {
+	for reader, event := bufio.NewReader(response.stream()), ""; ; {
 		line, err := reader.ReadBytes('\n')
 		if err != nil {
 			return err
@@ -81,7 +89,7 @@ func (w *Watcher) follow(client *Client, path string) error {
 			w.apply(event, value)
 		case "id":
 			w.cursor, client.failures = string(value), 0
-			client.conn.SetDeadline(time.Now().Add(silenceMax))
+			client.conn.SetDeadline(time.Now().Add(aliveEvery() + alivePatience))
 		}
 	}
 }

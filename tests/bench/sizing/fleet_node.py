@@ -1,17 +1,21 @@
-"""A node with TLS and tokens, and what can be measured of it from outside."""
+"""A node of the fleet, and what can be measured of it from outside."""
 import http.client
 import json
+import shutil
+import time
 from pathlib import Path
 
 import nodes
 from load import LoadFailed
 
 
-class SecureNode(nodes.Node):
+class FleetNode(nodes.Node):
+    """It has TLS and tokens, unless `credentials` is None."""
+
     def __init__(self, directory, credentials, program=None):
         super().__init__(directory)
         self.credentials, self.program = credentials, program
-        self.options += credentials.options()
+        self.options += credentials.options() if credentials else []
 
     def command(self):
         usual, *arguments = super().command()
@@ -21,11 +25,18 @@ class SecureNode(nodes.Node):
         peers = json.dumps([f"127.0.0.1:{port}" for port in ports])
         self.settings.write_text(f'[cluster]\nsecret = "{nodes.SECRET}"\npeers = {peers}\n', encoding="utf-8")
 
+    def start_empty(self):
+        shutil.rmtree(self.directory / "data")
+        self.start()
+
     def metrics(self):
+        if not self.credentials:
+            return nodes.metrics(http.client.HTTPConnection("127.0.0.1", self.port, timeout=30))
         connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=30, context=self.credentials.context)
         return nodes.metrics(connection, {"Authorization": f"Bearer {self.credentials.admin}"})
 
     def ready(self):
+        time.sleep(0.1)  # a node that copies the registry has better things to do
         try:
             metrics = self.metrics()
         except (OSError, LoadFailed):

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"io"
+	"net/http/httputil"
+)
+
+// Response has what the clients need of a head. http.ReadResponse costs more than the node that wrote it.
+type Response struct {
+	status  int
+	length  int
+	chunked bool
+	cookie  string
+	rest    *bufio.Reader
+}
+
+// readResponse reads a head, with the names of headers as musterd spells them.
+func readResponse(from *bufio.Reader) (Response, error) {
+	response := Response{rest: from}
+	line, err := from.ReadSlice('\n')
+	if response.status, _ = numberAfter(line, "HTTP/1.1 "); err == nil && response.status == 0 {
+		return response, fmt.Errorf("%q is no status line", line)
+	}
+	for err == nil && len(line) > len("\r\n") {
+		line, err = from.ReadSlice('\n')
+		switch name, value, _ := bytes.Cut(line, []byte(": ")); string(name) {
+		case "Content-Length":
+			response.length, _ = numberAfter(value, "")
+		case "Transfer-Encoding":
+			response.chunked = true
+		case "Set-Cookie":
+			cookie, _, _ := bytes.Cut(bytes.TrimSpace(value), []byte(";"))
+			response.cookie = string(cookie)
+		}
+	}
+	return response, err
+}
+
+// stream returns the body of a response without a length.
+func (r Response) stream() io.Reader {
+	if r.chunked {
+		return httputil.NewChunkedReader(r.rest)
+	}
+	return r.rest
+}
+
+// copyBody reads the body of a response with a length.
+func (r Response) copyBody(out io.Writer) error {
+	_, err := io.CopyN(out, r.rest, int64(r.length))
+	return err
+}
