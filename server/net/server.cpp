@@ -165,9 +165,12 @@ void Server::Impl::tick() {
 void Server::Impl::check_sessions_and_queues() {
   bool overloaded = check_resumed();
   overloaded |= departures.check();
-  for_each_session([&overloaded](Session& session) {
-    overloaded |= session.handshake_waits_too_long();
-    session.check_deadline();
+  deadline_checks.run(clock.now(), [&](DeadlineChecks::Checked& checked) {
+    const SessionPtr session(&static_cast<Session&>(checked));
+    if (!session->is_open()) return;
+    overloaded |= session->handshake_waits_too_long();
+    session->check_deadline();
+    if (session->is_open()) deadline_checks.at(*session, session->next_check());
   });
   for (Poller* one : pollers()) overloaded |= one->check(clock);
   for (OpenPort* port : ports_) overloaded |= port->listener().check();

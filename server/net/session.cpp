@@ -16,6 +16,8 @@ constexpr std::chrono::microseconds requests_turn{200};
 constexpr std::chrono::milliseconds linger_time{2'000};
 /// How long a full server waits for the request of a connection that it refuses.
 constexpr std::chrono::milliseconds refused_request_time{500};
+/// Even a connection without a deadline is checked this often, since a step of the clock can end its certificate.
+constexpr std::chrono::seconds unchecked_max{10};
 
 /// Whether a request is worth executing although its client has left: a cancel, or a heartbeat of any API. These change
 /// what others see, and cost little.
@@ -68,6 +70,7 @@ Share Session::share(std::size_t size) const {
 
 void Session::enter(Phase phase) {
   phase_ = phase;
+  server_->deadline_checks.at_next_tick(*this);
   const Limits& limits = server_->limits;
   const CoarseClock& clock = server_->clock;
   switch (phase) {
@@ -157,6 +160,7 @@ void Session::resume() {
 bool Session::receive() {
   const std::size_t memory = reader_.buffer_bytes();
   const std::span<char> room = reader_.room();
+  server_->deadline_checks.at_next_tick(*this);  // which frees the buffer again
   if (reader_.buffer_bytes() > memory && server_->request_bytes > server_->limits.request_bytes)
     server_->refuse_requests(*this);
   const ByteStream::Input input = stream_->read(room);
@@ -379,6 +383,15 @@ void Session::check_deadline() {
     case Phase::closed:
       return;
   }
+}
+
+CoarseClock::Duration Session::next_check() const {
+  const CoarseClock::Duration now = server_->clock.now();
+  const bool certificate_ends_soon = server_->clock.wall_time() + 2 * unchecked_max >= certificate_expiry_;
+  const bool is_grpc_newcomer = grpc_ && poller_ == server_->newcomer_poller.get();
+  if (phase_ == Phase::handshake || phase_ == Phase::probing || !counted_ || certificate_ends_soon || is_grpc_newcomer)
+    return now;
+  return std::min(grpc_ ? grpc_->next_deadline() : deadline_, now + unchecked_max);
 }
 
 void Session::drain() {

@@ -19,6 +19,7 @@
 #include "server/net/http/response_writer.hpp"
 #include "server/net/io/byte_stream.hpp"
 #include "server/net/io/coarse_clock.hpp"
+#include "server/net/io/deadline_checks.hpp"
 #include "server/net/io/limits.hpp"
 #include "server/net/io/poller.hpp"
 #include "server/net/io/upgrade.hpp"
@@ -78,6 +79,7 @@ struct ServerContext {
   BodyFiles body_files;
   std::size_t request_bytes = 0;  ///< memory of all requests in progress
   CoarseClock clock;
+  DeadlineChecks deadline_checks;
   bool draining = false;
   Upgrades* upgrades = nullptr;   ///< accepts the links of other nodes; may be null
   std::string_view upgrade_path;  ///< where other nodes request links; empty before `upgrades` is first set
@@ -110,6 +112,7 @@ struct ServerContext {
 class Session final : public api::Responder,
                       public api::ResponseStream,
                       public Poller::Watched,
+                      public DeadlineChecks::Checked,
                       public Throttle::Waiting,
                       public HandshakeTurns::Waiting,
                       public boost::intrusive_ref_counter<Session, boost::thread_unsafe_counter>,
@@ -142,9 +145,11 @@ class Session final : public api::Responder,
   /// Continues with the input that was left at the end of a turn.
   void resume();
 
-  /// Called each tick. If the deadline has passed, closes the connection; an incomplete request gets a 408 before.
+  /// If the deadline has passed, closes the connection; an incomplete request gets a 408 before.
   void check_deadline();
   bool handshake_waits_too_long() const;
+  /// When the next call of those two is due, unless the session asks for an earlier one. It must be open.
+  CoarseClock::Duration next_check() const;
   bool is_open() const { return phase_ != Phase::closed; }
   /// Whether it has a stream, or a request that waits for an event.
   bool is_watching() const { return long_request_ != nullptr; }

@@ -40,6 +40,7 @@ void Session::serve_grpc() {
   const SessionPtr self(this);
   if (is_abandoned()) return close();
   if (!grpc_) begin_grpc();
+  server_->deadline_checks.at_next_tick(*this);
   if (server_->draining) grpc_->drain();
   const auto until = std::chrono::steady_clock::now() + grpc_turn;
   inside_handler_ = true;  // what the API sends meanwhile needs no further turn

@@ -116,6 +116,7 @@ void Session::write_stream() {
     last_active_ = server_->clock.now();
     if (deadline_ == no_deadline) {
       acknowledged_ = before;
+      server_->deadline_checks.at_next_tick(*this);
       deadline_ = server_->clock.deadline(server_->limits.stream_timeout);
     }
   }

@@ -229,6 +229,13 @@ void Channel::tell(api::grpc::CallId id, const std::function<void()>& action) {
   if (Call* const call = find(id)) abort(*call, Status::internal, "the server failed to handle this call; see its log");
 }
 
+CoarseClock::Duration Channel::next_deadline() const {
+  CoarseClock::Duration out = std::min(output_deadline_, !greeted_ || calls_.empty() ? deadline_ : never);
+  for (const auto& [id, call] : calls_)
+    out = std::min({out, call.deadline, call.outgoing.empty() ? never : call.outgoing.front().deadline});
+  return out;
+}
+
 void Channel::check_deadlines() {
   const CoarseClock::Duration now = around_.clock.now();
   if (deadline_ < now && !greeted_) return close();

@@ -71,6 +71,8 @@ class Channel final : public api::grpc::Channel {
 
   /// Call it each tick. Ends calls whose input is late, and the connection if it is idle.
   void check_deadlines();
+  /// The earliest time after which check_deadlines() or reads_too_slowly() may find something.
+  CoarseClock::Duration next_deadline() const;
   bool reads_too_slowly() const;
   /// Accepts no more calls, and closes when the unary ones have their responses.
   void drain();
