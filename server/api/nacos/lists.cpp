@@ -109,7 +109,9 @@ void Lists::report_on_services(const ServiceSearch& search, ServicesPage page, R
   const auto write_page = [this, wanted, tell](const ListResult& found) {
     if (!found.list) return (*tell)(found);
     const auto prepare_page = [&] { return encoding_of(*wanted, found.as<ServiceList>(), registry_.registry()); };
-    cache_.at(wanted->key)->read({found.list}, prepare_page, *tell);
+    const ListState state =
+        wanted->reads_hosts ? ListState{found.list} : ListState{.numbers = {found.as<ServiceList>()->hash()}};
+    cache_.at(wanted->key)->read(state, prepare_page, *tell);
   };
   cache_.at(search.key)->read({registry_.registry()}, prepare, write_page);
 }

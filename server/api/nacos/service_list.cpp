@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include <xxhash.h>
+
 #include "proto/model/service_name.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/lists/list_cache.hpp"
@@ -20,6 +22,12 @@ bool contains_pattern(std::string_view text, std::string_view pattern) {
     text.remove_prefix(at + part.size());
   }
   return true;
+}
+
+/// It is a sum, so that it does not depend on how the names are divided among segments.
+void set_hash(FoundServices& found) {
+  for (const wire::ServiceName& name : found.names) found.hash += XXH3_64bits(name.spelled.data(), name.spelled.size());
+  for (const std::string& name : found.namespaces) found.hash += XXH3_64bits_withSeed(name.data(), name.size(), 1);
 }
 
 }  // namespace
@@ -73,12 +81,14 @@ ServiceList::ServiceList(const Segments& segments, const ServiceSearch& search, 
         Part part{services.front(), services.back(), {}};
         for (std::size_t at = 1; at + 1 < services.size(); ++at)
           search.add(services[at].key, services[at].spellings, part.between);
+        set_hash(part.between);
         return part;
       }) {
   Service open;
   const auto go_on_with = [&](const Service& next) {
     if (next.key == open.key) return open.spellings.insert(next.spellings.begin(), next.spellings.end());
     search.add(open.key, open.spellings, at_borders_.emplace_back());
+    set_hash(at_borders_.back());
     in_order_.push_back(&at_borders_.back());
     open = next;
   };
@@ -88,7 +98,10 @@ ServiceList::ServiceList(const Segments& segments, const ServiceSearch& search, 
     in_order_.push_back(&part->between);
   }
   go_on_with({});
-  for (const FoundServices* found : in_order_) size_ += found->names.size();
+  for (const FoundServices* found : in_order_) {
+    size_ += found->names.size();
+    hash_ += found->hash;
+  }
   bytes = 2 * (parts_.bytes() + size_ * sizeof(wire::ServiceName));
 }
 

@@ -17,6 +17,7 @@ namespace muster::api::nacos {
 struct FoundServices {
   std::vector<wire::ServiceName> names;
   std::set<std::string> namespaces;  ///< that were searched, if the response names them
+  std::uint64_t hash = 0;            ///< of both; ServiceList sets it
 };
 /// Of the instances of one service. An empty one stands for those of other APIs.
 using Spellings = std::set<std::string>;
@@ -48,6 +49,8 @@ class ServiceList : public EncodedList {
   ServiceList& operator=(const ServiceList&) = delete;
 
   std::uint64_t size() const { return size_; }
+  /// Of the names and the namespaces, which change far less often than the instances.
+  std::uint64_t hash() const { return hash_; }
   void for_each(wire::Page page, const std::function<void(const wire::ServiceName&)>& visit) const;
   std::set<std::string> namespaces() const;
 
@@ -65,7 +68,7 @@ class ServiceList : public EncodedList {
   SegmentParts<Part> parts_;
   std::deque<FoundServices> at_borders_;
   std::vector<const FoundServices*> in_order_;
-  std::uint64_t size_ = 0;
+  std::uint64_t size_ = 0, hash_ = 0;
 };
 
 }  // namespace muster::api::nacos
