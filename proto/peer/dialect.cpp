@@ -13,7 +13,7 @@ namespace {
 
 bool is_ascii_service(std::string_view name) {
   const auto allowed = [](char c) {
-    return c >= ' ' && c <= '~' && std::string_view("/\\?#%").find(c) == std::string_view::npos;
+    return c >= ' ' && c <= '~' && c != '/' && c != '\\' && c != '?' && c != '#' && c != '%';
   };
   return std::all_of(name.begin(), name.end(), allowed) && !name.starts_with(' ') && !name.ends_with(' ');
 }

@@ -6,6 +6,7 @@ add_library(muster_core STATIC
   catalog/catalog.cpp
   catalog/change_log.cpp
   catalog/content_tree.cpp
+  catalog/entry_table.cpp
   catalog/ordered_leaves.cpp
   catalog/other_hosts.cpp
   catalog/port_index.cpp

@@ -102,7 +102,7 @@ Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
       records(settings.origin, settings.clock_mark, seed, time, replication),
       leases(settings, time, wheel, membership, outbox, records),
       overrides(time, membership, records),
-      tombstones(time, wheel, replication),
+      tombstones(time, wheel, replication, seed),
       confirmations(settings.origin, time, membership, replication, outbox),
       anti_entropy(outbox, membership),
       startup(settings.served_before, now.monotonic),
@@ -489,7 +489,11 @@ const VersionVector& Node::known() const {
   return impl_->replication.known();
 }
 Snapshot Node::snapshot() {
-  return {impl_->replica.cut(), impl_->replication.known(), impl_->replication.floors()};
+  const Catalog& catalog = impl_->records.catalog();
+  return {catalog.live_entries(), catalog.dead_entries(), impl_->replication.known(), impl_->replication.floors()};
+}
+NameHash Node::name_hash() const {
+  return impl_->records.catalog().name_hash();
 }
 std::uint64_t Node::clock() const {
   return impl_->records.clock().last();
@@ -511,7 +515,7 @@ void Node::restored(const VersionVector& known, const VersionVector& floors) {
   impl_->replica.restored(known, floors);
   impl_->readiness.restored();
 }
-std::vector<KnownPort> Node::known_ports() const {
+KnownPorts Node::known_ports() const {
   return impl_->ports.known();
 }
 

@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "proto/peer/message.hpp"
+#include "server/core/base/name_hash.hpp"
 #include "server/core/base/settings.hpp"
 #include "server/core/base/time.hpp"
+#include "server/core/catalog/entry_table.hpp"
 #include "server/core/cluster/anti_entropy.hpp"
 #include "server/core/cluster/peer_view.hpp"
 #include "server/core/cluster/replication.hpp"
@@ -87,7 +89,8 @@ struct DeltaReach {
 
 /// Everything that a node keeps on disk, at one moment. Immutable, for any thread.
 struct Snapshot {
-  StateCut state;
+  EntryPages live;
+  EntryPages dead;  ///< tombstones and orphaned overrides
   model::VersionVector known;
   model::VersionVector floors;
 };
@@ -175,6 +178,8 @@ class Node {
   /// keeps.
   const VersionVector& known() const;
   Snapshot snapshot();
+  /// For tables of names that clients choose.
+  NameHash name_hash() const;
   /// The clock of the latest version that this node has created or received. Keep Settings::clock_mark ahead of it.
   std::uint64_t clock() const;
   /// The time that a version would have now.
@@ -188,7 +193,7 @@ class Node {
   void restore(const KeyedRecord& item);
   void restored(const VersionVector& known, const VersionVector& floors);
   /// Store these beside the snapshot, and pass each to restore_port() after restored(). Losing them does no damage.
-  std::vector<KnownPort> known_ports() const;
+  KnownPorts known_ports() const;
   void restore_port(const KnownPort& port);
   /// Damages the record, so that tests can check that anti-entropy repairs it.
   void corrupt(const Key& key);

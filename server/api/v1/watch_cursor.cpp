@@ -16,11 +16,19 @@ namespace {
 constexpr std::string_view format = "1.";
 constexpr char knows_more_mark = 'm';
 constexpr std::size_t entries_max = 128;  // about 4 KiB
+constexpr std::size_t entry_bytes_max = 51;
 constexpr std::size_t check_digits = 8;
 
 std::string hex(std::uint64_t number) {
   char digits[16];
   return {digits, std::to_chars(digits, digits + sizeof digits, number, 16).ptr};
+}
+
+void append_number(std::string& out, std::uint64_t number, char end) {
+  char text[17];
+  char* const last = std::to_chars(text, text + sizeof text - 1, number, 16).ptr;
+  *last = end;
+  out.append(text, static_cast<std::size_t>(last + 1 - text));
 }
 
 std::string check_of(std::string_view text) {
@@ -49,9 +57,15 @@ std::string write_cursor(const model::VersionVector& known, bool knows_more) {
     entries.erase(last, entries.end());
   }
   std::string out(format);
+  out.reserve((entries.size() + 1) * entry_bytes_max);
   if (knows_more) out += knows_more_mark;
-  for (const auto& [origin, clock] : entries) out += hex(origin.node) + '-' + hex(origin.boot) + '-' + hex(clock) + '_';
-  return out + '.' + check_of(out);
+  for (const auto& [origin, clock] : entries) {
+    append_number(out, origin.node, '-');
+    append_number(out, origin.boot, '-');
+    append_number(out, clock, '_');
+  }
+  out += '.' + check_of(out);
+  return out;
 }
 
 std::optional<core::Position> read_cursor(std::string_view text) {

@@ -16,7 +16,8 @@ std::size_t bytes_in(const WatchPart& part) {
 }
 
 std::string change_event(const core::InstanceChange& change) {
-  std::string text = "event: change\ndata: ";
+  thread_local std::string text;  // it keeps its memory, and the result is a copy of the right size
+  text = "event: change\ndata: ";
   const core::Entry& entry = *change.entry;
   muster::v1::JsonWriter out(text);
   out.open_object().text("service", *entry.service).text("id", entry.id);
@@ -36,7 +37,7 @@ std::string change_event(const core::InstanceChange& change) {
 }  // namespace
 
 std::shared_ptr<const std::string> ChangeEvents::of(const core::InstanceChange& change) {
-  if (bytes_ > bytes_max) {
+  if (bytes_ > bytes_max || events_.size() >= events_max) {
     events_.clear();
     bytes_ = 0;
   }
@@ -64,6 +65,7 @@ WatchPart::WatchPart(const WatchUpdate& update, ChangeEvents& changes, bool is_l
   }
   for (const core::InstanceChange& change : update.changes)
     pieces_.emplace_back(*shared_.emplace_back(changes.of(change)));
+  end_.reserve(cursor.size() + std::string_view("id: \n\n").size());
   if (synced) {
     end_ = "event: synced\ndata: ";
     muster::v1::JsonWriter out(end_);

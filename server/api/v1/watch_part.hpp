@@ -4,13 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
 #include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "server/api/v1/watch_content.hpp"
 
@@ -33,8 +34,12 @@ class ChangeEvents {
 
  private:
   static constexpr std::size_t bytes_max = 4 << 20;
+  /// Watchers need an event at about the same time, and freeing many old ones at once would hold up the loop.
+  static constexpr std::size_t events_max = 1024;
 
-  std::map<std::tuple<core::EntryPtr, core::Cause, core::LeaseState, bool>, std::shared_ptr<const std::string>> events_;
+  boost::unordered_flat_map<std::tuple<core::EntryPtr, core::Cause, core::LeaseState, bool>,
+                            std::shared_ptr<const std::string>>
+      events_;
   std::size_t bytes_ = 0;
 };
 

@@ -132,8 +132,10 @@ WatchPartPtr WatchUpdates::encode(const WatchUpdate& update, std::optional<Synce
   const bool needs_lists = core.shows_more_than_known() || content_.is_filtered();
   auto part = std::make_shared<const WatchPart>(update, shared_.changes, update.revision == revision_, synced,
                                                 write_cursor(core.known(), needs_lists));
-  shared_.parts.add(part);
-  known = part;
+  if (is_shared_) {
+    shared_.parts.add(part);
+    known = part;
+  }
   if (!update.lists.empty() || update.complete) stop_waiting();
   return part;
 }
@@ -173,7 +175,8 @@ WatchPartPtr WatchUpdates::first(bool isolated, std::uint64_t oldest) {
 
 WatchPartPtr WatchUpdates::next(const WatchProgress& progress, const Synced& synced, bool wanted) {
   drop_old();
-  WeakPart& known = next_[{progress, wanted, synced}];
+  WeakPart unshared;
+  WeakPart& known = is_shared_ ? next_[{progress, wanted, synced}] : unshared;
   if (auto part = known.lock()) return part;
   WatchUpdate update = content_.since(progress);
   const bool full = is_full(update);

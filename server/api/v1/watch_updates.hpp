@@ -67,6 +67,8 @@ class WatchUpdates {
 
   /// Call it for each new watcher. Returns false if it needs a VIP list, and too many groups wait for one.
   bool admit();
+  /// Call it when a second stream joins. Until then, no part is kept for others.
+  void share() { is_shared_ = true; }
   /// For a watcher that knows nothing yet. If a long list was encoded a moment ago, the part may not be the last one.
   /// Lists from before the revision `oldest` are not used.
   WatchPartPtr first(bool isolated, std::uint64_t oldest = 0);
@@ -103,6 +105,7 @@ class WatchUpdates {
   std::map<std::tuple<WatchProgress, bool, Synced>, WeakPart> next_;
   std::map<std::tuple<std::string, bool>, WeakPart> resumed_;
 
+  bool is_shared_ = false;
   bool waits_for_vip_list_ = false;
   std::shared_ptr<Lists> long_lists_;  ///< the last ones; null if they are too old
 };

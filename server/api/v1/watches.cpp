@@ -19,6 +19,8 @@ constexpr core::Monotonic catch_up_max{1'000'000};
 /// Writes that have not arrived after this time were lost with their node, unless this node is isolated.
 constexpr core::Monotonic lost_after{10'000'000};
 constexpr core::Monotonic check_period{50'000};
+/// Signs of life come up to this much early, so that many share one wake-up of the loop.
+constexpr core::Monotonic sign_of_life_grid{50'000};
 
 }  // namespace
 
@@ -42,7 +44,10 @@ WatchStream::WatchStream(Watches& all, const Request& request, WatchQuery query)
   if (client_->second.count++ == 0) client_->second.since_ms = all.registry_.wall_ms();
   query.names = {};  // the group has them
   if (!query.cursor.empty()) start_ = std::make_unique<WatchQuery>(std::move(query));
-  if (group_->updates) return;
+  if (group_->updates) {
+    updates().share();
+    return;
+  }
   group_->updates =
       std::make_shared<WatchUpdates>(all.registry_, all.background_, all.shared_, group_->topics, group_->readable,
                                      [group = group_.get()] { group->schedule.wake(*group); });
@@ -104,7 +109,7 @@ void WatchStream::serve() {
       send(part);
       if (blocked_) return;
       if (!part->last) return all_.hub_.schedule.wake(*this);
-      sign_of_life_ = now + alive_;
+      sign_of_life_ = now + alive_ - (now + alive_) % sign_of_life_grid;
     }
   }
   if (!has_time()) all_.hub_.schedule.wake_at(*this, sign_of_life_);

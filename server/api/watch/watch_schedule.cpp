@@ -34,7 +34,7 @@ bool WatchSchedule::ByTopics::operator()(const GroupKey& a, const GroupKey& b) c
 }
 
 WatchSchedule::WatchSchedule(Registry& registry)
-    : registry_(registry), subscription_(registry.subscribe(*this, nullptr)) {}
+    : registry_(registry), topics_(registry.core().name_hash()), subscription_(registry.subscribe(*this, nullptr)) {}
 
 WatchSchedule::~WatchSchedule() = default;
 

@@ -79,6 +79,7 @@ void WatchTopics::note(const core::Change& change) {
 
 /// Returns null if nobody follows this.
 WatchTopic* WatchTopics::note(WatchTopic::Kind kind, std::string_view name, std::uint64_t revision) {
+  if (of(kind).empty()) return nullptr;
   const auto place = of(kind).find(name);
   if (place == of(kind).end()) return nullptr;
   WatchTopic& topic = place->second;

@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -56,7 +57,9 @@ class WatchTopics {
   /// For how many services a VIP address remembers the last change. A reader that has missed more gets full lists.
   static constexpr std::size_t vip_services_max = 256;
 
-  using ByName = std::map<std::string, WatchTopic, std::less<>>;
+  explicit WatchTopics(core::NameHash hash) { topics_.fill(ByName(0, hash)); }
+
+  using ByName = std::unordered_map<std::string, WatchTopic, core::NameHash, std::equal_to<>>;
   const ByName& of(WatchTopic::Kind kind) const { return topics_[static_cast<std::size_t>(kind)]; }
 
   /// Each topic must get a group at once. `revision` is the present one.

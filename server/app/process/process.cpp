@@ -4,6 +4,7 @@
 #include <malloc.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -29,6 +30,9 @@ std::size_t resident_bytes(bool with_files = true) {
 }
 
 std::size_t open_files() {
+  // Since Linux 6.2, the size of the directory is their number. Reading it takes a microsecond for each connection.
+  if (struct stat status{}; ::stat("/proc/self/fd", &status) == 0 && status.st_size > 0)
+    return static_cast<std::size_t>(status.st_size);
   std::error_code error;
   std::size_t count = 0;
   for (std::filesystem::directory_iterator file("/proc/self/fd", error), end; !error && file != end;

@@ -25,10 +25,11 @@ constexpr std::size_t temporary_rows_max = 10'000;       ///< more of them bring
 
 std::vector<core::EntryPtr> durable_entries(const core::Snapshot& snapshot) {
   std::vector<core::EntryPtr> out;
-  const auto is_durable = [](const core::EntryPtr& entry) { return core::is_durable(entry->record); };
-  for (const core::SegmentPtr& segment : snapshot.state.live->segments)
-    std::ranges::copy_if(segment->entries, std::back_inserter(out), is_durable);
-  std::ranges::copy_if(snapshot.state.dead, std::back_inserter(out), is_durable);
+  const auto add_if_durable = [&](const core::EntryPtr& entry) {
+    if (core::is_durable(entry->record)) out.push_back(entry);
+  };
+  snapshot.live.for_each(add_if_durable);
+  snapshot.dead.for_each(add_if_durable);
   return out;
 }
 

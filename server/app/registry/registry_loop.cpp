@@ -51,16 +51,37 @@ class RegistryLoop::Subscriber final : public api::Subscription {
   Subscriber(const Subscriber&) = delete;
   Subscriber& operator=(const Subscriber&) = delete;
 
+  /// Setting the kernel's timer is slow, above all in a virtual machine. A follower of many changes keeps asking for
+  /// "now", and then for the same later time again, and neither needs it.
   void wake_at(core::Monotonic time) override {
-    alarm_.set(net::Alarm::Clock::time_point(time), [this] { follower.on_time(); });
+    wanted_ = time;
+    if (time <= Clock::monotonic()) {
+      boost::asio::post(registry_.loop_, [weak = std::weak_ptr(self_), call = ++posted_calls_] {
+        if (const auto self = weak.lock(); self && (*self)->posted_calls_ == call) (*self)->call_if_due();
+      });
+    } else if (std::exchange(armed_, time) != time) {
+      alarm_.set(net::Alarm::Clock::time_point(time), [this] {
+        armed_ = core::Monotonic::max();
+        call_if_due();
+      });
+    }
   }
 
   api::Follower& follower;
   api::CommandFollower* const commands;
 
  private:
+  void call_if_due() {
+    if (wanted_ > Clock::monotonic()) return;
+    wanted_ = core::Monotonic::max();
+    follower.on_time();
+  }
+
   RegistryLoop& registry_;
   net::Alarm alarm_;
+  core::Monotonic wanted_ = core::Monotonic::max(), armed_ = core::Monotonic::max();
+  std::uint64_t posted_calls_ = 0;  ///< only the last one counts, so that it gets one turn in each round of the loop
+  const std::shared_ptr<Subscriber*> self_ = std::make_shared<Subscriber*>(this);  ///< a posted call may outlive it
 };
 
 RegistryLoop::RegistryLoop(boost::asio::io_context& loop, const core::Settings& settings, std::uint64_t seed,
@@ -228,7 +249,7 @@ void RegistryLoop::drop_caches() {
 }
 
 core::Monotonic RegistryLoop::monotonic() const {
-  return Clock::now().monotonic;
+  return Clock::monotonic();
 }
 
 core::WallMs RegistryLoop::wall_ms() const {

@@ -176,9 +176,11 @@ class ChunkWriter {
  private:
   bool flush_records() {
     if (records_.empty()) return true;
-    const std::vector<peer::KeyedRecord> run = std::exchange(records_, {});
-    return add(records_chunk, peer::encode_records(run)) && add(removed_by_chunk, peer::encode_removed_by(run)) &&
-           add(unreachable_chunk, peer::encode_unreachable(run));
+    const bool is_written = add(records_chunk, peer::encode_records(records_)) &&
+                            add(removed_by_chunk, peer::encode_removed_by(records_)) &&
+                            add(unreachable_chunk, peer::encode_unreachable(records_));
+    records_.clear();
+    return is_written;
   }
 
   store::SnapshotOutput& file_;
@@ -287,9 +289,9 @@ std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotO
   bool good = writer.add(known_chunk, peer::encode_vector(snapshot.known)) &&
               writer.add(floors_chunk, peer::encode_vector(snapshot.floors));
   if (!retirements.empty()) good = good && writer.add(notices_chunk, peer::encode_notices({{}, retirements}));
-  for (const core::SegmentPtr& segment : snapshot.state.live->segments)
-    for (const core::EntryPtr& entry : segment->entries) good = good && writer.add(entry);
-  for (const core::EntryPtr& entry : snapshot.state.dead) good = good && writer.add(entry);
+  const auto add = [&](const core::EntryPtr& entry) { good = good && writer.add(entry); };
+  snapshot.live.for_each(add);
+  snapshot.dead.for_each(add);
   if (good) writer.flush();
   return writer.bytes_written();
 }

@@ -53,7 +53,7 @@ std::uint64_t Snapshots::mark_wanted() const {
 
 bool Snapshots::changed_since(const core::Snapshot& snapshot) const {
   return figures_.written == 0 || !(snapshot.known == known_written_) || registry_.content_root() != content_written_ ||
-         snapshot.state.dead.size() != dead_written_ || retirements_.revision() != retirements_written_;
+         snapshot.dead.size != dead_written_ || retirements_.revision() != retirements_written_;
 }
 
 /// Whether the registry has grown by a quarter since the last snapshot. Returns false while the node copies the
@@ -66,34 +66,34 @@ void Snapshots::write() {
   if (under_way_) return;  // the disk is slow: skip this turn
   next_ = Clock::monotonic() + period_;
   instances_then_ = registry_.gauges().instances;
-  auto snapshot = std::make_shared<const core::Snapshot>(registry_.snapshot());
+  under_way_ = std::make_shared<const core::Snapshot>(registry_.snapshot());
   // Only a write shows that a problem has ended.
-  const bool changed = changed_since(*snapshot) || !problem_.empty();
+  const bool changed = changed_since(*under_way_) || !problem_.empty();
   const std::uint64_t mark = mark_wanted();
-  under_way_ = true;
-  const auto job = [this, snapshot, mark, changed, ports = registry_.core().known_ports(),
+  const auto job = [this, snapshot = under_way_, mark, changed, ports = registry_.core().known_ports(),
                     retirements = retirements_.list(Clock::wall_ms())] {
     Result result = changed ? write_file(*snapshot, retirements) : Result{};
-    write_ports(ports);
+    write_ports(ports.list());
     if (auto problem = mark_.set(mark); problem && !result.problem) result.problem = std::move(problem);
     return result;
   };
-  const auto done = [this, snapshot, changed, content = registry_.content_root(),
-                     revision = registry_.core().revision(),
+  const auto done = [this, changed, content = registry_.content_root(), revision = registry_.core().revision(),
                      retirements = retirements_.revision()](std::optional<Result> result) {
     if (!result) result = Result{directory_ + ": the snapshot cannot be written: " + job_failure_text};
-    under_way_ = false;
+    auto snapshot = std::exchange(under_way_, nullptr);
     if (changed && !result->problem) {
       known_written_ = snapshot->known;
       content_written_ = content;
       revision_written_ = revision;
       if (written_) written_(snapshot);
       retirements_written_ = retirements;
-      dead_written_ = snapshot->state.dead.size();
+      dead_written_ = snapshot->dead.size;
     }
     if (changed || result->problem) finished(*result);
+    // It may be the last owner of many entries, which take long to free.
+    background_.submit([written = std::move(snapshot)] { return true; }, [](std::optional<bool>) {});
   };
-  if (!background_.submit(job, done)) under_way_ = false;
+  if (!background_.submit(job, done)) under_way_ = nullptr;
 }
 
 Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot,
@@ -134,7 +134,7 @@ bool Snapshots::write_last() {
   const core::Snapshot snapshot = registry_.snapshot();
   const std::uint64_t failed_before = figures_.failed;
   if (changed_since(snapshot)) finished(write_file(snapshot, retirements_.list(Clock::wall_ms())));
-  write_ports(registry_.core().known_ports());
+  write_ports(registry_.core().known_ports().list());
   const auto problem = mark_.set(mark_wanted());
   if (problem) log_->error("{}", *problem);
   return !problem && figures_.failed == failed_before;

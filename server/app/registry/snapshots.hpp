@@ -84,7 +84,7 @@ class Snapshots final : public parts::Reporter {
   model::VersionVector known_written_;
   std::uint64_t ports_written_ = 0;  ///< a sum over them; only the thread that writes uses it
   std::string problem_;
-  bool under_way_ = false;
+  std::shared_ptr<const core::Snapshot> under_way_;  ///< the one that is being written, or null
   boost::asio::steady_timer timer_;
   Background background_;
 };

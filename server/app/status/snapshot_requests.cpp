@@ -22,7 +22,7 @@ void SnapshotRequests::encode(const core::Caller& caller, const api::v1::Snapsho
               live_bytes = registry_.gauges().instance_bytes] {
     // A buffer that grows needs up to three times its size, which a node near its memory limit does not have.
     std::size_t size = live_bytes;
-    for (const core::EntryPtr& entry : snapshot.state.dead) size += core::memory_of(*entry);
+    snapshot.dead.for_each([&](const core::EntryPtr& entry) { size += core::memory_of(*entry); });
     store::SnapshotBytes output;
     output.reserve(size);
     write_saved_state(snapshot, output, retirements);

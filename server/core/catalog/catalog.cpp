@@ -83,7 +83,7 @@ bool Catalog::Equal::operator()(const Wanted& a, const Place& b) const {
   return a.hash == b.hash && a.id == b.slot->entry->id && a.service == *b.slot->service->name;
 }
 
-Catalog::Catalog(std::uint64_t seed) : seed_(seed) {}
+Catalog::Catalog(std::uint64_t seed) : seed_(seed), services_(0, NameHash{seed}) {}
 
 Catalog::Wanted Catalog::wanted(std::string_view service, std::string_view id) const {
   const auto of_service = XXH3_64bits_withSeed(service.data(), service.size(), seed_);
@@ -106,24 +106,28 @@ const Service* Catalog::find_service(std::string_view name) const {
   return place == services_.end() ? nullptr : place->second.get();
 }
 
+Service& Catalog::add_service(const std::string& name) {
+  auto service = std::make_unique<Service>();
+  service->name = std::make_shared<const std::string>(name);
+  service->group = XXH3_64bits(name.data(), name.size()) % groups_.size();
+  SummaryGroup& group = groups_[service->group];
+  service->place = group.services.size();
+  group.services.push_back(service.get());
+  group.summaries.write().push_back({service->name, 0, {}, 0, {}});
+  const std::string_view key = *service->name;
+  return *services_.emplace(key, std::move(service)).first->second;
+}
+
 Slot& Catalog::slot(const Key& key) {
   if (Slot* found = find(key.service, key.id)) return *found;
-  auto& service = services_[key.service];
-  if (!service) {
-    service = std::make_unique<Service>();
-    service->name = std::make_shared<const std::string>(key.service);
-    service->group = XXH3_64bits(key.service.data(), key.service.size()) % groups_.size();
-    SummaryGroup& group = groups_[service->group];
-    service->place = group.services.size();
-    group.services.push_back(service.get());
-    own_summaries(group).push_back({service->name, 0, {}, 0, {}});
-  }
+  const auto known = services_.find(key.service);
+  Service* const service = known != services_.end() ? known->second.get() : &add_service(key.service);
   ++service->slots;
   auto entry = std::make_shared<Entry>();
   entry->service = service->name;
   entry->id = key.id;
   auto made = std::make_unique<Slot>();
-  made->service = service.get();
+  made->service = service;
   made->entry = std::move(entry);
   return *slots_.insert(Place{wanted(key.service, key.id).hash, std::move(made)}).first->slot;
 }
@@ -137,7 +141,7 @@ std::vector<Slot*> Catalog::slots_where(const std::function<bool(const Slot&)>& 
 }
 
 void Catalog::forget(Slot& slot) {
-  assert(!slot.live && !slot.scopes.all);
+  assert(!slot.live && !slot.scopes.all && !newest(slot.entry->record));
   Service& service = *slot.service;
   --service.slots;
   slots_.erase(slots_.find(wanted(*service.name, slot.entry->id)));
@@ -150,7 +154,7 @@ void Catalog::drop_if_unused(Service& service) {
   group.services.back()->place = service.place;
   std::swap(group.services[service.place], group.services.back());
   group.services.pop_back();
-  auto& summaries = own_summaries(group);
+  auto& summaries = group.summaries.write();
   std::swap(summaries[service.place], summaries.back());
   summaries.pop_back();
   if (summaries.size() < summaries.capacity() / 4) summaries.shrink_to_fit();
@@ -239,6 +243,25 @@ void Catalog::index_vips(Service& service, const Entry& entry, bool add) {
   index(view.secure_vip_address, service.secure_vips);
 }
 
+/// Null for an empty record.
+EntryTable* Catalog::table_of(const Entry& entry, bool live) {
+  if (live) return &live_entries_;
+  return newest(entry.record) ? &dead_entries_ : nullptr;
+}
+
+void Catalog::set_entry(Slot& slot, EntryPtr entry, bool live) {
+  EntryTable* const from = table_of(*slot.entry, slot.live);
+  EntryTable* const to = table_of(*entry, live);
+  if (from != to) {
+    if (from != nullptr) from->remove(slot.row);
+    if (to != nullptr) slot.row = to->add(entry);
+  } else if (to != nullptr && entry != slot.entry) {
+    to->set(slot.row, entry);
+  }
+  slot.entry = std::move(entry);
+  slot.live = live;
+}
+
 void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   const bool same_addresses = slot.live && live && have_same_addresses(*slot.entry, *entry);
   const bool has_crashed = live && seems_crashed(slot, *entry);
@@ -265,8 +288,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
     registry_.reset();
     services_view_.reset();
   }
-  slot.entry = std::move(entry);
-  slot.live = live;
+  set_entry(slot, std::move(entry), live);
   if (!live) return;
   if (!was_live) tree_.insert(slot);
   count_in(slot);
@@ -326,14 +348,14 @@ ServiceViewPtr Catalog::service_view(std::string_view name) const {
   return service.view;
 }
 
+RegistryView Catalog::totals() const {
+  return {.revision = revision_, .hash = hash_, .segments = {}, .size = live_, .counts = counts_};
+}
+
 RegistryViewPtr Catalog::registry_view() const {
   if (!registry_) {
-    auto view = std::make_shared<RegistryView>();
-    view->revision = revision_;
-    view->hash = hash_;
+    auto view = std::make_shared<RegistryView>(totals());
     view->segments = leaves_.segments();
-    view->size = live_;
-    view->counts = counts_;
     registry_ = std::move(view);
   }
   return registry_;
@@ -342,27 +364,18 @@ RegistryViewPtr Catalog::registry_view() const {
 ServicesViewPtr Catalog::services_view() const {
   if (!services_view_) {
     auto view = std::make_shared<ServicesView>();
-    view->registry = registry_view();
+    view->registry = std::make_shared<const RegistryView>(totals());
     view->size = live_services_;
     view->names_hash = names_hash_;
-    for (SummaryGroup& group : groups_) {
-      if (group.services.empty()) continue;
-      group.in_view = true;
-      view->groups.push_back(group.summaries);
-    }
+    for (const SummaryGroup& group : groups_)
+      if (!group.services.empty()) view->groups.push_back(group.summaries.share());
     services_view_ = std::move(view);
   }
   return services_view_;
 }
 
-std::vector<ServiceSummary>& Catalog::own_summaries(SummaryGroup& group) {
-  if (std::exchange(group.in_view, false))
-    group.summaries = std::make_shared<std::vector<ServiceSummary>>(*group.summaries);
-  return *group.summaries;
-}
-
 void Catalog::summarise(const Service& service) {
-  ServiceSummary& summary = own_summaries(groups_[service.group])[service.place];
+  ServiceSummary& summary = groups_[service.group].summaries.write()[service.place];
   summary.revision = service.revision;
   summary.hash = service.hash;
   summary.size = service.size;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <functional>
@@ -11,8 +12,11 @@
 #include <string_view>
 #include <vector>
 
+#include "server/core/base/copy_on_write.hpp"
+#include "server/core/base/name_hash.hpp"
 #include "server/core/catalog/change_log.hpp"
 #include "server/core/catalog/content_tree.hpp"
+#include "server/core/catalog/entry_table.hpp"
 #include "server/core/catalog/ordered_leaves.hpp"
 #include "server/core/catalog/port_index.hpp"
 #include "server/core/catalog/slot.hpp"
@@ -52,12 +56,16 @@ class Catalog {
   ServiceViewPtr service_view(std::string_view name) const;
   RegistryViewPtr registry_view() const;
   std::vector<LeasedSegment> leased_segments() const { return leaves_.leased_segments(); }
+  EntryPages live_entries() const { return live_entries_.share(); }
+  /// Tombstones and orphaned overrides.
+  EntryPages dead_entries() const { return dead_entries_.share(); }
   ServicesViewPtr services_view() const;
   DeltaViewPtr delta_view(std::vector<EntryPtr> changed) const;
   std::vector<ServiceViewPtr> services_of_vip(std::string_view name, bool secure) const;
   std::vector<std::string> services_of_vip_key(std::string_view key, std::size_t count_max = SIZE_MAX) const;
   bool has_vip_key(std::string_view service, std::string_view key) const;
 
+  NameHash name_hash() const { return {seed_}; }
   const ContentTree& tree() const { return tree_; }
   void track(Dialect dialect) { tree_.track(dialect); }  ///< see ContentTree::track()
   std::size_t live() const { return live_; }
@@ -113,16 +121,17 @@ class Catalog {
     bool operator()(const Place& a, const Wanted& b) const { return (*this)(b, a); }
   };
 
-  /// Services and their summaries, at the same indexes. Summaries are changed in place, but copied first if a view
-  /// shares them.
+  /// Services and their summaries, at the same indexes.
   struct SummaryGroup {
     std::vector<Service*> services;
-    std::shared_ptr<std::vector<ServiceSummary>> summaries = std::make_shared<std::vector<ServiceSummary>>();
-    bool in_view = false;
+    CopyOnWrite<std::vector<ServiceSummary>> summaries;
   };
 
   Wanted wanted(std::string_view service, std::string_view id) const;
-  static std::vector<ServiceSummary>& own_summaries(SummaryGroup& group);
+  Service& add_service(const std::string& name);
+  EntryTable* table_of(const Entry& entry, bool live);
+  void set_entry(Slot& slot, EntryPtr entry, bool live);
+  RegistryView totals() const;
   void summarise(const Service& service);
   void count_in(Slot& slot);
   void count_extensions(Slot& slot, bool add);
@@ -131,13 +140,15 @@ class Catalog {
 
   std::uint64_t seed_;
   boost::unordered_flat_set<Place, Hash, Equal> slots_;
-  std::map<std::string, std::unique_ptr<Service>, std::less<>> services_;
+  /// The keys refer to the names of the services.
+  boost::unordered_flat_map<std::string_view, std::unique_ptr<Service>, NameHash> services_;
   /// By model::service_key() of a VIP address: the services, each with the number of its `vips` and `secure_vips` that
   /// have this key.
   std::map<std::string, std::map<std::string_view, std::size_t>, std::less<>> vips_;
   ContentTree tree_;
+  EntryTable live_entries_, dead_entries_;
+  std::array<SummaryGroup, 512> groups_;  ///< with 100,000 services, about 200 in each
   // Mutable, because views are built when a reader needs them.
-  mutable std::array<SummaryGroup, 512> groups_;  ///< with 100,000 services, about 200 in each
   mutable OrderedLeaves leaves_;
   mutable RegistryViewPtr registry_;       ///< null until a reader needs it
   mutable ServicesViewPtr services_view_;  ///< null until a reader needs it

@@ -17,8 +17,8 @@ KeyView key_of(const Slot& slot) {
   return {*slot.service->name, slot.entry->id};
 }
 
-bool before(const Slot* slot, const KeyView& key) {
-  return key_of(*slot) < key;
+bool before(const Slot* a, const Slot* b) {
+  return a->service == b->service ? a->entry->id < b->entry->id : *a->service->name < *b->service->name;
 }
 
 SegmentPtr segment_with(std::span<Slot* const> slots) {
@@ -32,21 +32,22 @@ SegmentPtr segment_with(std::span<Slot* const> slots) {
 
 OrderedLeaves::Leaves::iterator OrderedLeaves::leaf_for(std::string_view service, std::string_view id) {
   const KeyView key(service, id);
-  auto after = std::upper_bound(leaves_.begin(), leaves_.end(), key, [](const KeyView& wanted, const auto& leaf) {
-    return wanted < key_of(*leaf->slots.front());
-  });
-  return after == leaves_.begin() ? after : after - 1;
+  const auto is_before = [](const KeyView& wanted, const auto& leaf) {
+    return wanted < KeyView(leaf->start.service, leaf->start.id);
+  };
+  return std::upper_bound(leaves_.begin() + 1, leaves_.end(), key, is_before) - 1;
 }
 
 void OrderedLeaves::insert(Slot& slot) {
   if (leaves_.empty()) leaves_.push_back(std::make_unique<Leaf>());
   const KeyView key = key_of(slot);
-  auto leaf = leaves_.size() == 1 ? leaves_.begin() : leaf_for(key.first, key.second);
+  auto leaf = leaf_for(key.first, key.second);
   auto& slots = (*leaf)->slots;
-  const auto place = std::lower_bound(slots.begin(), slots.end(), key, before);
+  const auto place = std::lower_bound(slots.begin(), slots.end(), &slot, before);
   assert(place == slots.end() || key_of(**place) != key);
   if (place == slots.end() && slots.size() == full && leaf + 1 == leaves_.end()) {
     leaves_.push_back(std::make_unique<Leaf>());  // keys that arrive in ascending order fill their leaves
+    leaves_.back()->start = slot.key();
     leaves_.back()->slots.push_back(&slot);
     return;
   }
@@ -59,8 +60,10 @@ void OrderedLeaves::split(Leaves::iterator leaf) {
   auto right = std::make_unique<Leaf>();
   auto& slots = (*leaf)->slots;
   const auto middle = slots.begin() + static_cast<std::ptrdiff_t>(slots.size() / 2);
+  right->start = (*middle)->key();
   right->slots.assign(middle, slots.end());
   slots.erase(middle, slots.end());
+  slots.shrink_to_fit();
   leaves_.insert(leaf + 1, std::move(right));
 }
 
@@ -68,8 +71,8 @@ void OrderedLeaves::erase(const Slot& slot) {
   const KeyView key = key_of(slot);
   const auto leaf = leaf_for(key.first, key.second);
   auto& slots = (*leaf)->slots;
-  const auto place = std::lower_bound(slots.begin(), slots.end(), key, before);
-  assert(place != slots.end() && *place == &slot);
+  const auto place = std::find(slots.begin(), slots.end(), &slot);
+  assert(place != slots.end());
   slots.erase(place);
   (*leaf)->drop_segments();
   if (slots.empty())

@@ -31,6 +31,8 @@ class OrderedLeaves {
 
  private:
   struct Leaf {
+    /// The border to the leaf before, so that a search need not read any slot. The first leaf does not use it.
+    Key start;
     std::vector<Slot*> slots;
     SegmentPtr segment;                                   ///< null until a reader needs it
     std::shared_ptr<const std::vector<LeaseMark>> marks;  ///< of `segment`; null until a reader needs them

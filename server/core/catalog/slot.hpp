@@ -129,7 +129,7 @@ struct Slot : TimerHook {
   /// that the caller of Node::handle() uses, not running time.
   Monotonic renewed_here = never;
   std::uint64_t forwarded_by = 0;           ///< the node that forwarded the last renewal; 0 if it came from the client
-  unsigned forwards = 0;                    ///< how many renewals in a row `forwarded_by` has forwarded
+  std::uint32_t row = 0;                    ///< in one of the catalog's tables of entries, unless its record is empty
   std::uint32_t caller = 0;                 ///< hash of the address that registered it; 0 if it is unknown
   std::unique_ptr<OtherHosts> other_hosts;  ///< null for most instances
   Monotonic extended{0};                    ///< added to the lease when its scope recovered from a preservation
@@ -140,6 +140,7 @@ struct Slot : TimerHook {
   Monotonic dirty_received{0};      ///< running time when `dirty_ms` arrived
   Monotonic fenced_at{0};           ///< running time of the last cancel
   bool answered_unknown = false;    ///< a heartbeat since that cancel was answered with "not registered"
+  std::uint8_t forwards = 0;        ///< how many renewals in a row `forwarded_by` has forwarded
   bool via_gateway = false;         ///< it is live, and gateway_of() its record is not empty
   bool roams = false;               ///< its client has renewed at several nodes, or has left out a renewal here
   bool archived = false;            ///< see Tombstones
@@ -167,7 +168,7 @@ struct Slot : TimerHook {
  private:
   friend class Tombstones;  // its map is ordered by this time, so nothing else may change it
   Monotonic ended_{0};
-  std::size_t ended_bytes_ = 0;  ///< what it adds to the sums of Tombstones
+  std::size_t ended_bytes_ = 0;  ///< what it adds to the sums of Tombstones; 0 unless it is one of them
 };
 
 }  // namespace muster::core

@@ -50,18 +50,20 @@ void PortWatch::connected(Slot& slot, peer::OpenPort port) {
 
 void PortWatch::remember(const Slot& slot) {
   const PortEvidence& evidence = slot.evidence;
-  fingerprints_[slot.key_hash] = fingerprint_of(
+  fingerprints_[shard_of(slot)].write()[slot.key_hash] = fingerprint_of(
       slot, (evidence.second_port ? second_port_flag : 0) | (evidence.own_address ? own_address_flag : 0));
 }
 
-std::vector<KnownPort> PortWatch::known() const {
-  std::vector<KnownPort> out;
-  out.reserve(fingerprints_.size());
-  for (const auto& [key_hash, fingerprint] : fingerprints_) out.push_back({key_hash, fingerprint});
-  for (const Slot* slot : records_.catalog().overdue())
-    if (const auto place = fingerprints_.find(slot->key_hash);
-        slot->evidence.hidden_earlier && place != fingerprints_.end())
-      out.push_back({slot->key_hash, fingerprint_of(*slot, (place->second & all_port_flags) | found_dead_flag)});
+KnownPorts PortWatch::known() const {
+  KnownPorts out;
+  for (const auto& shard : fingerprints_) out.shards.push_back(shard.share());
+  for (const Slot* slot : records_.catalog().overdue()) {
+    if (!slot->evidence.hidden_earlier) continue;
+    const KnownPorts::Fingerprints& shard = fingerprints_[shard_of(*slot)].read();
+    if (const auto place = shard.find(slot->key_hash); place != shard.end())
+      out.found_dead.push_back(
+          {slot->key_hash, fingerprint_of(*slot, (place->second & all_port_flags) | found_dead_flag)});
+  }
   return out;
 }
 

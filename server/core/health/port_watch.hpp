@@ -1,13 +1,14 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
 #include <vector>
 
-#include <boost/unordered/unordered_flat_map.hpp>
-
+#include "server/core/base/copy_on_write.hpp"
 #include "server/core/base/outbox.hpp"
 #include "server/core/cluster/membership.hpp"
 #include "server/core/health/probes.hpp"
@@ -56,9 +57,9 @@ class PortWatch {
   /// Call it after PortEvidence::hidden_earlier was set.
   void found_dead(const Slot& slot);
   /// Call it when an instance has ended.
-  void forget(const Slot& slot) { fingerprints_.erase(slot.key_hash); }
+  void forget(const Slot& slot) { fingerprints_[shard_of(slot)].write().erase(slot.key_hash); }
 
-  std::vector<KnownPort> known() const;
+  KnownPorts known() const;
   /// Call it at the start, after the records were restored.
   void restore(const KnownPort& port);
 
@@ -69,6 +70,9 @@ class PortWatch {
   void pass_time();
 
  private:
+  static constexpr std::size_t shards = 128;
+
+  static std::size_t shard_of(const Slot& slot) { return slot.key_hash % shards; }
   std::optional<ProbeTarget> allowed_target(const Slot& slot) const;
   void note_open_to_peer(Slot& slot);
   void remember(const Slot& slot);
@@ -85,7 +89,7 @@ class PortWatch {
   Records& records_;
   Leases& leases_;
   Probes& probes_;
-  boost::unordered_flat_map<std::uint64_t, std::uint64_t> fingerprints_;  ///< see KnownPort
+  std::array<CopyOnWrite<KnownPorts::Fingerprints>, shards> fingerprints_;
   std::deque<std::uint64_t> first_contacts_, overdue_;            ///< Slot::key_hash of the instances whose probe waits
   std::map<std::uint64_t, std::pair<Key, ProbeTarget>> running_;  ///< by the id of the probe
   std::map<Key, bool> to_tell_;                                   ///< with peer::OpenPort::open_now

@@ -36,7 +36,7 @@ void LeaseStates::set_of_other_home(Slot& slot, LeaseState state, bool home_sile
 
 bool LeaseStates::reported(const Slot& slot) const {
   const auto of_home = reported_.find(slot.entry->record.home.node);
-  return of_home != reported_.end() && of_home->second.contains(slot.key());
+  return of_home != reported_.end() && !of_home->second.empty() && of_home->second.contains(slot.key());
 }
 
 void LeaseStates::receive(const model::Origin& peer, const peer::LeaseStates& message) {

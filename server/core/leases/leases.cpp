@@ -37,7 +37,7 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
       membership_(membership),
       outbox_(outbox),
       records_(records),
-      self_preservation_(settings.self_preservation, wheel),
+      self_preservation_(settings.self_preservation, wheel, records.catalog().name_hash()),
       states_(time, membership, outbox, records, self_preservation_) {}
 
 // --- leases of which this node is the home
@@ -270,13 +270,13 @@ void Leases::receive(const model::Origin& peer, const Renewals& message) {
     if (!slot || !slot->live || !is_home(*slot) || is_checked(slot->entry->record)) continue;
     const Monotonic at = time_.running() - age;
     if (at <= slot->renewed) continue;
-    const unsigned forwards = slot->forwarded_by == peer.node ? slot->forwards + 1 : 1;
+    const unsigned forwards = slot->forwarded_by == peer.node ? slot->forwards + 1U : 1U;
     slot->renewed_once = true;
     renew(*slot);
     slot->renewed = at;
     slot->renewed_here = time_.monotonic() - age;
     slot->forwarded_by = peer.node;
-    slot->forwards = forwards;
+    slot->forwards = static_cast<std::uint8_t>(std::min<unsigned>(forwards, forwards_max));
     slot->roams = true;
     if (forwards < forwards_max || !membership_.linked(peer)) {
       schedule(*slot);

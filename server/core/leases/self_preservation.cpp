@@ -62,13 +62,13 @@ void AddressCounts::add(std::uint32_t address, int instances, int failing) {
 }
 
 Scope& SelfPreservation::scope(ScopeKind kind, std::string_view name) {
-  auto& place = scopes_[ScopeKey(kind, name)];
-  if (!place) {
-    place = std::make_unique<Scope>();
-    place->kind = kind;
-    place->name = name;
-  }
-  return *place;
+  ScopesByName& scopes = scopes_of(kind);
+  if (const auto known = scopes.find(name); known != scopes.end()) return *known->second;
+  auto made = std::make_unique<Scope>();
+  made->kind = kind;
+  made->name = name;
+  const std::string_view key = made->name;
+  return *scopes.emplace(key, std::move(made)).first->second;
 }
 
 void SelfPreservation::join(Slot& slot, std::string_view address, std::string_view zone, NodeChoice choice) {
@@ -114,7 +114,8 @@ void SelfPreservation::count_out(Scope*& scope, std::uint32_t address) {
 
 void SelfPreservation::drop_if_unused(Scope* scope) {
   if (scope->members > 0 || scope->preserved) return;
-  scopes_.erase(ScopeKey(scope->kind, scope->name));
+  ScopesByName& scopes = scopes_of(scope->kind);
+  scopes.erase(scopes.find(scope->name));
 }
 
 void SelfPreservation::set_failing(Slot& slot, bool failing, bool home_silent) {
@@ -162,9 +163,8 @@ void SelfPreservation::set_home(Slot& slot, std::string_view home) {
 }
 
 void SelfPreservation::update_homes(const std::function<HomeState(const std::string& home)>& state_of, Monotonic now) {
-  for (auto place = scopes_.lower_bound(ScopeKey(ScopeKind::home, {})); place != scopes_.end(); ++place) {
-    Scope& scope = *place->second;
-    if (scope.kind != ScopeKind::home) break;
+  for (const auto& [name, home] : scopes_of(ScopeKind::home)) {
+    Scope& scope = *home;
     const HomeState state = state_of(scope.name);
     // Clients that still wait since an earlier failure must not shorten the preservation for this one.
     if (scope.preserved && !scope.silent && state != HomeState::explained && !isolated_) scope.since = now;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,6 +15,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
+#include "server/core/base/name_hash.hpp"
 #include "server/core/base/settings.hpp"
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/catalog/scopes.hpp"
@@ -107,7 +109,10 @@ struct Scope {
 class SelfPreservation {
  public:
   /// `wheel` has the timers of the leases, and must outlive this object.
-  SelfPreservation(const SelfPreservationSettings& settings, TimerWheel& wheel) : settings_(settings), wheel_(wheel) {}
+  SelfPreservation(const SelfPreservationSettings& settings, TimerWheel& wheel, NameHash hash = {})
+      : settings_(settings), wheel_(wheel) {
+    for (ScopesByName& scopes : scopes_) scopes = ScopesByName(0, hash);
+  }
 
   void reconfigure(const SelfPreservationSettings& settings) { settings_ = settings; }
 
@@ -166,8 +171,10 @@ class SelfPreservation {
   std::size_t preserved_instances() const { return preserved_instances_; }
 
  private:
-  using ScopeKey = std::pair<ScopeKind, std::string>;
+  /// The keys refer to the names of the scopes.
+  using ScopesByName = boost::unordered_flat_map<std::string_view, std::unique_ptr<Scope>, NameHash>;
 
+  ScopesByName& scopes_of(ScopeKind kind) { return scopes_[static_cast<std::size_t>(kind)]; }
   Scope& scope(ScopeKind kind, std::string_view name);
   void count_out(Scope*& scope, std::uint32_t address);
   void drop_if_unused(Scope* scope);
@@ -187,7 +194,7 @@ class SelfPreservation {
 
   SelfPreservationSettings settings_;
   TimerWheel& wheel_;
-  std::map<ScopeKey, std::unique_ptr<Scope>> scopes_;
+  std::array<ScopesByName, scope_kinds.size()> scopes_;
   std::vector<Scope*> preserving_;   ///< scopes that are preserved, in the order in which that began
   std::vector<Preservation> began_;  ///< since the last advance()
   std::size_t preserved_instances_ = 0;

@@ -11,6 +11,10 @@
 namespace muster::core {
 namespace {
 
+/// A commit costs far more than a record in it. So while many records change for which no client waits, they are saved
+/// less often, but still well within the second that the manual promises.
+constexpr Monotonic rest_per_record{10'000}, rest_max{400'000};
+
 bool only_removes_checks(const Register& command) {
   if (!command.check_edit || !command.check_edit->only_checks) return false;
   model::PayloadView payload;
@@ -120,7 +124,7 @@ void DurableWrites::receive(DiskReport report) {
 }
 
 void DurableWrites::pass_time() {
-  begin_save();
+  if (time_.awake() >= rest_until_ || !writes_.empty() || !peers_writes_.empty()) begin_save();
   review();
 }
 
@@ -131,6 +135,7 @@ void DurableWrites::begin_save() {
   next_save_ = under_way_ = std::make_shared<const std::vector<EntryPtr>>(std::move(entries));
   ++saves_begun_;
   save_began_ = time_.awake();
+  rest_until_ = save_began_ + std::min(rest_max, rest_per_record * std::ssize(*under_way_));
 }
 
 void DurableWrites::set_failing(bool fails) {

@@ -92,6 +92,7 @@ class DurableWrites {
   std::uint64_t saves_begun_ = 0;
   std::uint64_t last_synced_save_ = 0;
   Monotonic save_began_{0};
+  Monotonic rest_until_{0};  ///< until then, a save begins only if somebody waits for it
   bool disk_fails_ = false;
   std::map<RequestId, Write> writes_;
   std::deque<PeersWrite> peers_writes_;

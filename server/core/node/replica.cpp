@@ -21,7 +21,7 @@ Version written(const std::optional<Registration>& registration) {
   return registration ? registration->version : Version{};
 }
 
-/// Readers cache their encoded lists in the segments of a view. A cut is kept for as long as a disk or a peer needs.
+/// Readers cache their encoded lists in the segments of a view. A cut is kept for as long as a peer needs.
 /// If it shared those segments, a node that is short of memory could not free the caches meanwhile.
 RegistryViewPtr with_own_segments(RegistryView view) {
   for (SegmentPtr& segment : view.segments) {

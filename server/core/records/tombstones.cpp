@@ -29,8 +29,8 @@ bool was_ever_registered(const Record& record) {
 void Tombstones::keep(Slot& slot, Monotonic span) {
   drop(slot);
   slot.ended_ = time_.running();
-  slots_.emplace(place_of(slot), &slot);
-  by_key_.insert(&slot);
+  slots_.emplace_hint(slots_.end(), place_of(slot), &slot);
+  by_service_[*slot.service->name].insert(&slot);
   slot.ended_bytes_ = memory_of_ended(slot);
   bytes_ += slot.ended_bytes_;
   schedule(slot, span);
@@ -43,12 +43,16 @@ void Tombstones::count_again(Slot& slot) {
 }
 
 void Tombstones::drop(Slot& slot) {
+  if (!has(slot)) return;
   const Place place = place_of(slot);
   (slot.archived ? archive_bytes_ : bytes_) -= std::exchange(slot.ended_bytes_, 0);
-  const std::size_t erased = std::exchange(slot.archived, false)
-                                 ? archived_.erase(place) + archived_unknown_.erase(place)
-                                 : slots_.erase(place);
-  if (erased > 0) by_key_.erase(&slot);
+  if (!std::exchange(slot.archived, false))
+    slots_.erase(place);
+  else if (archived_.erase(place) == 0)
+    archived_unknown_.erase(place);
+  const auto of_service = by_service_.find(*slot.service->name);
+  of_service->second.erase(&slot);
+  if (of_service->second.empty()) by_service_.erase(of_service);
 }
 
 bool Tombstones::archive(Slot& slot) {
@@ -103,8 +107,9 @@ std::vector<EntryPtr> Tombstones::entries() const {
 
 std::vector<EntryPtr> Tombstones::with_registration(const std::string& service, std::size_t count_max) const {
   std::vector<EntryPtr> out;
-  const auto end = by_key_.upper_bound(service);
-  for (auto place = by_key_.lower_bound(service); place != end && out.size() < count_max; ++place)
+  const auto found = by_service_.find(service);
+  if (found == by_service_.end()) return out;
+  for (auto place = found->second.begin(); place != found->second.end() && out.size() < count_max; ++place)
     if (const EntryPtr& entry = (*place)->entry; entry->record.registration) out.push_back(entry);
   return out;
 }

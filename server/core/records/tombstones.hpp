@@ -4,10 +4,13 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include "server/core/base/name_hash.hpp"
 #include "server/core/base/running_time.hpp"
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/catalog/slot.hpp"
@@ -25,8 +28,8 @@ namespace muster::core {
 class Tombstones {
  public:
   /// The references must outlive this object.
-  Tombstones(const RunningTime& time, TimerWheel& wheel, const Replication& replication)
-      : time_(time), wheel_(wheel), replication_(replication) {}
+  Tombstones(const RunningTime& time, TimerWheel& wheel, const Replication& replication, std::uint64_t seed)
+      : time_(time), wheel_(wheel), replication_(replication), by_service_(0, NameHash{seed}) {}
 
   /// Call it when the record of the slot has ended, or has changed after its end. The timer of the slot fires after
   /// `span`.
@@ -58,7 +61,7 @@ class Tombstones {
   std::size_t archived() const { return archived_.size() + archived_unknown_.size(); }
   void append_archived(std::vector<EntryPtr>& entries) const;
 
-  bool has(const Slot& slot) const { return slot.archived || slots_.contains(place_of(slot)); }
+  bool has(const Slot& slot) const { return slot.ended_bytes_ != 0; }
   /// Precondition: there is a tombstone.
   Slot& oldest() const { return *slots_.begin()->second; }
   std::size_t size() const { return slots_.size(); }
@@ -68,8 +71,10 @@ class Tombstones {
   /// Calls `f` with the records of a service, or of all services if the name is empty.
   template <class F>
   void for_each(const std::string& service, F&& f) const {
-    const auto end = service.empty() ? by_key_.end() : by_key_.upper_bound(service);
-    for (auto place = by_key_.lower_bound(service); place != end; ++place) f((*place)->entry);
+    const auto [begin, end] =
+        service.empty() ? std::pair(by_service_.begin(), by_service_.end()) : by_service_.equal_range(service);
+    for (auto place = begin; place != end; ++place)
+      for (const Slot* slot : place->second) f(slot->entry);
   }
   /// The records that are not archived, the oldest first.
   std::vector<EntryPtr> entries() const;
@@ -77,13 +82,8 @@ class Tombstones {
   std::vector<EntryPtr> with_registration(const std::string& service, std::size_t count_max) const;
 
  private:
-  struct ByKey {
-    using is_transparent = void;
-    bool operator()(const Slot* a, const Slot* b) const {
-      return std::tie(*a->entry->service, a->entry->id) < std::tie(*b->entry->service, b->entry->id);
-    }
-    bool operator()(const Slot* slot, const std::string& service) const { return *slot->entry->service < service; }
-    bool operator()(const std::string& service, const Slot* slot) const { return service < *slot->entry->service; }
+  struct ById {
+    bool operator()(const Slot* a, const Slot* b) const { return a->entry->id < b->entry->id; }
   };
   using Place = std::pair<Monotonic, Key>;
   static Place place_of(const Slot& slot) { return {slot.ended_, slot.key()}; }
@@ -93,7 +93,8 @@ class Tombstones {
   const Replication& replication_;
   std::map<Place, Slot*> slots_;
   std::map<Place, Slot*> archived_, archived_unknown_;
-  std::set<const Slot*, ByKey> by_key_;  ///< the slots of all three
+  /// The slots of all three. The keys refer to the names of the services.
+  boost::unordered_flat_map<std::string_view, std::set<const Slot*, ById>, NameHash> by_service_;
   std::size_t bytes_ = 0, archive_bytes_ = 0;
 };
 

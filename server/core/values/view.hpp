@@ -158,7 +158,7 @@ using RegistryViewPtr = std::shared_ptr<const RegistryView>;
 struct ServicesView {
   using Group = std::shared_ptr<const std::vector<ServiceSummary>>;
 
-  RegistryViewPtr registry;  ///< the registry at the same moment
+  RegistryViewPtr registry;  ///< the totals of the registry at the same moment, without segments
   std::vector<Group> groups;
   std::size_t size = 0;    ///< number of services with live instances
   ContentHash names_hash;  ///< of their names alone

@@ -21,14 +21,13 @@ constexpr std::uint64_t reserved_ahead = std::uint64_t{10'000} << 16;
 
 void Disk::save(core::Node& node) {
   const core::Snapshot snapshot = node.snapshot();
-  known_ports_ = node.known_ports();
+  known_ports_ = node.known_ports().list();
   std::vector<peer::KeyedRecord> records;
   const auto add = [&](const core::EntryPtr& entry) {
     records.push_back({{*entry->service, entry->id}, entry->record});
   };
-  for (const core::SegmentPtr& segment : snapshot.state.live->segments)
-    for (const core::EntryPtr& entry : segment->entries) add(entry);
-  for (const core::EntryPtr& entry : snapshot.state.dead) add(entry);
+  snapshot.live.for_each(add);
+  snapshot.dead.for_each(add);
   Generation generation;
   const std::span<const peer::KeyedRecord> all(records);
   for (std::size_t i = 0; i < all.size(); i += records_per_run) {

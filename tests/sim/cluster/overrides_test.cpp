@@ -121,7 +121,7 @@ TEST_CASE("a cancel and the end of a drain leave nothing behind, whichever a nod
     const auto g = fleet.cluster.node(i).gauges();
     CHECK(g.orphaned_overrides == 0);
     CHECK(g.tombstones == 0);
-    CHECK(fleet.cluster.node(i).snapshot().state.dead.empty());
+    CHECK(fleet.cluster.node(i).snapshot().dead.list().empty());
   }
 }
 

@@ -135,7 +135,7 @@ TEST_CASE("renewals through a balancer keep a lease whose home is another node")
     CHECK(outcome->result == core::Result::unchanged);
   }
   CHECK(fleet.cluster.evictions() == 0);
-  CHECK(fleet.cluster.node(0).snapshot().state.live->segments.front()->entries.front()->record.home.node.node == 1);
+  CHECK(fleet.cluster.node(0).registry()->segments.front()->entries.front()->record.home.node.node == 1);
 }
 
 TEST_CASE("a lease does not move between nodes behind a balancer, but follows a client that changes its node") {

@@ -75,8 +75,8 @@ TEST_CASE("a cleared override is remembered, even when its change has left the l
   world.send(ClearOverride{{"orders", "a"}});
   world.pass(40s);  // the change has left the log
   const Snapshot snapshot = world.node.snapshot();
-  REQUIRE(snapshot.state.dead.size() == 1);
-  CHECK(snapshot.state.dead.front()->record.override_);
+  REQUIRE(snapshot.dead.size == 1);
+  CHECK(snapshot.dead.list().front()->record.override_);
   world.send(registration("a"));
   CHECK(world.read("a").result == Result::ok);
 }
@@ -378,7 +378,7 @@ TEST_CASE("a cancel after a dirty timestamp of the far future is a write that pe
     registered.dirty_ms = std::numeric_limits<std::int64_t>::max();
   }
   REQUIRE(world.send(Cancel{{"orders", "a"}}).result == Result::ok);
-  CHECK(world.node.snapshot().state.dead.at(0)->record.tombstone->fenced <= model::incarnation_max);
+  CHECK(world.node.snapshot().dead.list().at(0)->record.tombstone->fenced <= model::incarnation_max);
 }
 
 TEST_CASE("a command waits for a peer only if it was executed") {

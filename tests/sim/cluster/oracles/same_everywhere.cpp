@@ -10,16 +10,14 @@ using Records = std::map<core::Key, core::EntryPtr>;
 
 Records records_of(core::Node& node, bool forgets) {
   Records out;
-  const core::StateCut cut = node.snapshot().state;
-  for (const core::SegmentPtr& segment : cut.live->segments) {
-    for (const core::EntryPtr& entry : segment->entries) {
-      auto kept = std::make_shared<core::Entry>(*entry);
-      if (forgets) kept->record.tombstone.reset();
-      out[{*entry->service, entry->id}] = std::move(kept);
-    }
+  const core::Snapshot cut = node.snapshot();
+  for (const core::EntryPtr& entry : cut.live.list()) {
+    auto kept = std::make_shared<core::Entry>(*entry);
+    if (forgets) kept->record.tombstone.reset();
+    out[{*entry->service, entry->id}] = std::move(kept);
   }
   if (forgets) return out;
-  for (const core::EntryPtr& entry : cut.dead) out[{*entry->service, entry->id}] = entry;
+  for (const core::EntryPtr& entry : cut.dead.list()) out[{*entry->service, entry->id}] = entry;
   return out;
 }
 

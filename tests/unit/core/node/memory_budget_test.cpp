@@ -277,7 +277,7 @@ TEST_CASE("cached lists can be freed while a snapshot is written") {
   REQUIRE_FALSE(cached.expired());
   world.node.drop_views();
   CHECK(cached.expired());
-  CHECK(snapshot.state.live->size == 100);
+  CHECK(snapshot.live.size == 100);
 }
 
 TEST_CASE("a node restores more than it would accept, and all services can still roll out") {

@@ -11,7 +11,7 @@ namespace muster::core::test {
 struct OverridesWorld : RecordsWorld {
   Overrides overrides{time, membership, records};
   TimerWheel wheel{now.monotonic};
-  Tombstones tombstones{time, wheel, replication};
+  Tombstones tombstones{time, wheel, replication, 1};
 
   bool drain(Slot& slot, std::chrono::milliseconds ttl = 0ms, model::Origin node = here) {
     auto override_ = std::make_shared<Override>();

@@ -9,7 +9,7 @@ namespace muster::core::test {
 
 struct TombstonesWorld : RecordsWorld {
   TimerWheel wheel{now.monotonic};
-  Tombstones tombstones{time, wheel, replication};
+  Tombstones tombstones{time, wheel, replication, 1};
 
   Slot& ended(const std::string& id) {
     Slot& slot = add(id);
