@@ -270,6 +270,7 @@ void Node::Impl::on(PeerUp up) {
 
 void Node::Impl::on(PeerDown down) {
   const model::Origin& peer = down.peer;
+  peer_report.down(peer, down.left);
   membership.down(peer, down.left, time.running());
   replication.down(peer);
   anti_entropy.down(peer);

@@ -91,7 +91,12 @@ void EventHistory::add(const core::PreservationChange& change, core::WallMs at_m
 }
 
 void EventHistory::add(const core::NodeChange& change, core::WallMs at_ms) {
-  Event event = EventMaker::of(change, at_ms);
+  core::NodeChange seen = change;
+  if (change.reach == core::Reach::left || change.reach == core::Reach::unreachable)
+    present_nodes_.erase(change.node);
+  else if (!present_nodes_.insert(change.node).second)
+    seen.known = true;  // a node that restarts without its data has another id
+  Event event = EventMaker::of(seen, at_ms);
   event.node = settings_.self.node;
   if (event.cause == api::v1::node_joined) {
     if (told_.is_away(event))

@@ -80,7 +80,8 @@ class EventHistory {
   std::set<std::shared_ptr<OpenSearch>> searches_;
   boost::asio::steady_timer timer_;
   std::uint64_t seconds_ = 0;
-  bool has_missed_a_node_ = false;  ///< in this run; one without a data directory then returns as a new node
+  std::set<std::string> present_nodes_;  ///< the addresses of those that have connected, and were not missed since
+  bool has_missed_a_node_ = false;       ///< in this run; one without a data directory then returns as a new node
 };
 
 }  // namespace muster::app

@@ -18,6 +18,11 @@ std::string_view to_string(Reach reach) {
   return "unreachable";
 }
 
+bool NodeWatch::knows(const model::Origin& origin) const {
+  const auto place = reported_.find(origin.node);
+  return place != reported_.end() && place->second.boot == origin.boot;
+}
+
 std::optional<NodeWatch::News> NodeWatch::update(const model::Origin& origin, Reach reach, Monotonic last_message,
                                                  Monotonic now) {
   const auto place = reported_.find(origin.node);

@@ -27,6 +27,8 @@ class NodeWatch {
   /// Call it at every tick with the state of a node and the time of its last message. Returns a report if there is
   /// something new.
   std::optional<News> update(const model::Origin& origin, Reach reach, Monotonic last_message, Monotonic now);
+  /// Whether this boot of the node was reported.
+  bool knows(const model::Origin& origin) const;
   /// Forgets nodes that are no longer members.
   template <class Members>
   void keep(const Members& members) {

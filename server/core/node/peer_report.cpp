@@ -9,7 +9,21 @@
 
 namespace muster::core {
 
+void PeerReport::down(const model::Origin& peer, bool left) {
+  if (const Membership::Member* member = membership_.find(peer); member != nullptr && member->linked)
+    ended_links_.push_back({peer, names_.name(peer.node), left, time_.running(), member->leases.count});
+}
+
 void PeerReport::watch_nodes(std::vector<NodeChange>& changes) {
+  for (const EndedLink& link : ended_links_) {
+    const auto report = [&](Reach reach) {
+      if (const auto news = node_watch_.update(link.peer, reach, link.at, time_.running()))
+        changes.push_back({link.name, reach, news->known, news->away, link.leases});
+    };
+    if (!node_watch_.knows(link.peer)) report(Reach::linked);
+    if (link.left) report(Reach::left);
+  }
+  ended_links_.clear();
   node_watch_.keep(membership_.members());
   for (const auto& [node, member] : membership_.members()) {
     if (!member.linked && names_.replaced(node)) continue;

@@ -33,6 +33,9 @@ class PeerReport {
         anti_entropy_(anti_entropy),
         names_(names) {}
 
+  /// Keeps the end of a link for watch_nodes(), since the peer may be back by then. Call it before Membership::down().
+  /// It reports nothing itself, because a node that shuts down ends its own links with `left` too.
+  void down(const model::Origin& peer, bool left);
   /// Reports which nodes came and went.
   void watch_nodes(std::vector<NodeChange>& changes);
   std::vector<PeerView> peers(Now now) const;
@@ -48,6 +51,14 @@ class PeerReport {
   std::uint32_t hash_of_reachable() const;
 
  private:
+  struct EndedLink {
+    model::Origin peer;
+    std::string name;
+    bool left = false;
+    Monotonic at{0};
+    std::uint64_t leases = 0;
+  };
+
   Reach reach_of(const Membership::Member& member, Monotonic running) const;
   Withheld withheld_from(Dialect dialect) const;
 
@@ -60,6 +71,7 @@ class PeerReport {
   const AntiEntropy& anti_entropy_;
   const NodeNames& names_;
   NodeWatch node_watch_;
+  std::vector<EndedLink> ended_links_;  ///< since the last watch_nodes()
 };
 
 }  // namespace muster::core

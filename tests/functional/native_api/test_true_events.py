@@ -103,6 +103,30 @@ class TrueEvents(unittest.TestCase):
         lost = expect_causes(stays, of_nodes, "node_left node_back node_unreachable")[-1]
         self.assertLess(lost["away_since"], lost["at"])
 
+    def test_a_shutdown_is_told_however_soon_the_node_is_back(self) -> None:
+        stays, goes = self.nodes
+        for wipe in (False, True):
+            goes.stop()
+            goes.close_log()
+            goes.restart(wipe=wipe)
+            self.nodes.wait_linked()
+            self.assertEqual(page(goes, "cause=node_left")["events"], [], "its own shutdown is not its peer's")
+        events = expect_causes(stays, "", "node_left node_back node_left node_joined")
+        self.assertEqual({one["name"] for one in events}, {goes.address})
+
+    def test_a_kill_is_told_however_soon_the_node_is_back(self) -> None:
+        stays, goes = self.nodes
+        for wipe in (False, True):
+            goes.crash()
+            goes.restart(wipe=wipe)
+            self.nodes.wait_linked()
+
+        def told() -> str:
+            return "".join(f"{one['cause']}: {one['reason']}\n" for one in page(stays)["events"])
+        # On a slow machine, the node is missed before it is back.
+        restart = "node_back: it has restarted\n|node_unreachable: .*\nnode_(back|joined): .*\n"
+        musterd.eventually(60, lambda: self.assertRegex(told(), rf"\A({restart}){{2}}\Z"))
+
 
 if __name__ == "__main__":
     musterd.main()
