@@ -44,6 +44,16 @@ Document Session::read(const Result<Admin::Response>& result) {
   return Document::parse(result->body);
 }
 
+Result<Admin::Response> Session::ask_events(const Admin::Query& query, bool with_absent, const std::string& node) {
+  if (with_absent) {
+    Admin::Query wider = query;
+    wider.emplace_back("absent", "true");
+    auto response = admin_.request({.path = "/v1/events", .query = wider, .node = node});
+    if (response || !is_of_earlier_release(response.error())) return response;
+  }
+  return admin_.request({.path = "/v1/events", .query = query, .node = node});
+}
+
 void Session::heard(const std::string& node, bool isolated) {
   if (isolated && !isolated_) {
     note("warning: " + node + " is isolated from the other nodes, and no better one responds; what it says may be old");

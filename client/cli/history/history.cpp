@@ -27,8 +27,7 @@ EventHistory read_history(Session& session, const Arguments& arguments) {
     Admin::Query query{{"since", time_text(out.since)}, {"order", "newest"}, {"limit", "1000"}};
     if (arguments.has("SERVICE")) query.emplace_back("service", arguments.text("SERVICE"));
     if (out.page) query.emplace_back("before", out.page["previous"].text());
-    const Document page = session.read(
-        session.admin().request({.path = "/v1/events", .query = query, .node = out.page ? session.node() : ""}));
+    const Document page = session.read(session.ask_events(query, /*with_absent=*/true, out.page ? session.node() : ""));
     if (out.page && !page["boot"].is(out.page["boot"].text()))
       throw Failure(exit_failed, "the node has restarted meanwhile; try again");
     out.page = page;

@@ -74,7 +74,7 @@ class EventReader {
 Result<Admin::Response> EventReader::ask(Admin::Query query, const std::string& node) {
   query.insert(query.end(), filter_.begin(), filter_.end());
   if (since_) query.emplace_back("since", time_text(*since_));
-  return session_.admin().request({.path = "/v1/events", .query = query, .node = node});
+  return session_.ask_events(query, /*with_absent=*/!session_.json(), node);
 }
 
 std::vector<Document> EventReader::last(std::int64_t count) {

@@ -175,7 +175,8 @@ int show_why(const Arguments& arguments) {
   const std::string service = arguments.text("SERVICE");
   const std::string id = arguments.has("ID") ? arguments.text("ID") : id_to_explain(session, service);
   const Document page = session.read(session.admin().instances({{"service", service}, {"id", id}}));
-  const Document events = session.read(session.admin().events({{"service", service}, {"id", id}, {"limit", "20"}}));
+  const Document events = session.read(
+      session.ask_events({{"service", service}, {"id", id}, {"limit", "20"}}, /*with_absent=*/!session.json()));
   Document instance;
   Document orphaned;
   if (const auto rows = page["instances"].items(); !rows.empty()) {

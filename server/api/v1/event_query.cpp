@@ -12,9 +12,9 @@
 namespace muster::api::v1 {
 namespace {
 
-constexpr std::array<std::string_view, 14> event_parameters{"after",   "before",  "limit", "order", "service",
+constexpr std::array<std::string_view, 15> event_parameters{"after",   "before",  "limit", "order", "service",
                                                             "id",      "address", "host",  "by",    "cause",
-                                                            "changed", "kind",    "since", "until"};
+                                                            "changed", "kind",    "since", "until", "absent"};
 
 /// Returns the names of the first `count` values of an enum.
 std::vector<std::string_view> names_of_values(std::size_t count, std::string_view (*name_of)(std::uint8_t)) {
@@ -67,6 +67,7 @@ std::optional<Problem> read_event_parameter(const std::string& name, const std::
   }
   if (name == "address") return read_network(value, out.address.emplace());
   if (name == "order") return read_either(name, value, "oldest", "newest", out.newest_first);
+  if (name == "absent") return read_either(name, value, "false", "true", out.with_absent);
   return unknown_parameter(name, event_parameters);
 }
 

@@ -48,6 +48,7 @@ struct EventQuery {
   std::optional<std::uint64_t> before;
   std::size_t limit = 100;
   bool newest_first = false;
+  bool with_absent = false;            ///< also the drains of instances that were not registered
   std::optional<std::string> service;  ///< canonical
   std::optional<std::string> id;
   std::optional<model::IpNetwork> address;

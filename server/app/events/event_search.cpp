@@ -38,6 +38,7 @@ bool EventSearch::passes(const Event& event) const {
   if (event.number < range_.first || event.number > range_.last || !query.causes.passes(event.cause)) return false;
   if ((query.since_ms && event.at_ms < *query.since_ms) || (query.until_ms && event.at_ms >= *query.until_ms))
     return false;
+  if (event.is_drain_of_absent() && !query.with_absent) return false;  // readers may rely on the `id` of a drain
   if (query.by && !core::is_author_named(event.by, *query.by)) return false;
   // A filter by service includes the preservations of that service, but no wider ones.
   const bool is_of_service = event.is_of_instance() || event.scope == core::ScopeKind::service;

@@ -59,7 +59,7 @@ export async function loadHistory(scope, range) {
   if (!Object.hasOwn(RANGES, range)) range = 'day';
   const key = JSON.stringify([scope, range, session.who]);
   const start = now() - RANGES[range];
-  const query = { ...scope, since: new Date(start).toISOString(), limit: PAGE };
+  const query = { ...scope, since: new Date(start).toISOString(), limit: PAGE, absent: 'true' };
   const [known, pages] = await readPages(query, kept?.key === key ? kept : null);
   const [{ next, gaps = [], kept_since: keptSince }] = pages;
   let { previous } = pages[pages.length - 1];

@@ -41,7 +41,7 @@ function filterForm(query) {
 export async function events({ query }) {
   const filters = Object.fromEntries(FILTERS.map((name) => [name, query[name]]));
   /** @type {EventPage | string} a wrong filter must leave the form on the page */
-  const page = await read('events', { ...filters, before: query.before, order: 'newest', limit: 100 })
+  const page = await read('events', { ...filters, before: query.before, order: 'newest', limit: 100, absent: 'true' })
     .catch((error) => (hasStatus(error, 400) ? messageOf(error) : Promise.reject(error)));
   const view = () => [
     heading({

@@ -23,7 +23,7 @@ export async function host(place) {
    *   Awaited<ReturnType<typeof loadHistoryCard>>]} */
   const [list, history, { overrides }, historyCard] = await Promise.all([
     loadList(filter, place),
-    read('events', { ...filter, order: 'newest', limit: 10 }),
+    read('events', { ...filter, order: 'newest', limit: 10, absent: 'true' }),
     read('overrides', filter),
     loadHistoryCard(filter, place),
   ]);

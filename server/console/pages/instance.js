@@ -120,7 +120,7 @@ export async function instance(place) {
   const key = { service, id: parts.join('/') };
   /** @type {[Instance | null, EventPage, OwnNode, Awaited<ReturnType<typeof loadHistoryCard>>]} */
   const [found, history, own, historyCard] = await Promise.all([
-    loadInstance(key), read('events', { ...key, order: 'newest', limit: 50, before }), read('node'),
+    loadInstance(key), read('events', { ...key, order: 'newest', limit: 50, before, absent: 'true' }), read('node'),
     loadHistoryCard(key, place),
   ]);
   /** @type {[Preservations | null, Overrides | null]} */

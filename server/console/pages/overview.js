@@ -103,7 +103,7 @@ export async function overview({ query }) {
     read('summary'), read('instances', { health: 'failing', limit: 100 }),
     read('instances', { drained: true, limit: ROWS }), read('overrides', { limit: ROWS }),
     read('services', { limit: 8, details: true }), loadCluster(), read('self-preservation'),
-    read('events', { order: 'newest', limit: ROWS }), loadHistory({}, query.range),
+    read('events', { order: 'newest', limit: ROWS, absent: 'true' }), loadHistory({}, query.range),
   ]);
   const [worst, states] = await Promise.all([worstServices(summary), countStates(summary, {})]);
   const { problems, cutShort } = await loadProblems({ summary, worst, failing, scopes, cluster });

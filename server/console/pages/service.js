@@ -47,7 +47,7 @@ export async function service(place) {
    *   Awaited<ReturnType<typeof loadHistoryCard>>]} */
   const [list, watchers, { events }, { scopes }, historyCard] = await Promise.all([
     loadList({ service: asked }, place), read('watchers', { service: asked, limit: 50 }).catch(messageOf),
-    read('events', { service: asked, order: 'newest', limit: 8 }), read('self-preservation'),
+    read('events', { service: asked, order: 'newest', limit: 8, absent: 'true' }), read('self-preservation'),
     loadHistoryCard({ service: asked }, place),
   ]);
   const [name, state] = Object.entries(list.page.services)[0] ?? [asked, null];

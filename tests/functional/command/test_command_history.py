@@ -93,6 +93,18 @@ class PlainWords(CommandTest):
         self.assertEqual({name: n for name, n in states.items() if n}, {"up": 1, "late": 1, "down": 1, "drained": 1})
         self.assertRegex(self.muster("wait", "orders", "--up=3", "--timeout=0", code=1).stderr, "drained .*new disk")
 
+    def test_tables_show_the_drain_of_an_absent_instance_and_json_always_has_an_id(self):
+        node = self.start_node()
+        register(node, "db", "a")
+        node.put(path("db", "a") + "/drain", {"owner": "bob"})
+        node.delete(path("db", "a"))
+        node.put(path("db", "a") + "/drain", {"owner": "alice", "reason": "new disk"})
+        for words in ("events db", "why db a", "history"):
+            self.assertRegex(self.muster(*words.split()).stdout, "drained .*new disk")
+        lines = self.muster("events", "--json").stdout.splitlines()
+        for events in (map(json.loads, lines), self.json("why", "db", "a")["events"]):
+            self.assertEqual([one["id"] for one in events], ["a"] * 3)
+
     def test_only_a_page_with_details_has_versions_and_tags(self):
         node = self.start_node()
         register(node, "db", "d1", metadata={"version": "15", "consul-tags": "primary,eu"})

@@ -73,12 +73,14 @@ class TrueEvents(unittest.TestCase):
                    node.delete(DB + "a/drain?owner=bob"), node.delete(DB + "a/drain?owner=alice")]
         self.assertEqual([one.text for one in replies if one.status >= 300], [])
         for each in self.nodes:
-            events = expect_causes(each, "id=a", "registered drained cancelled drained undrained undrained")
+            events = expect_causes(each, "id=a&absent=true", "registered drained cancelled drained undrained undrained")
             self.assertIn("alice", events[3]["by"])
             self.assertIn("new disk", events[3]["reason"])
             self.assertEqual((events[3]["absent_id"], events[3]["old_status"]), ("a", None))
             as_libraries_read_them = {one.get("id"): one["cause"] for one in events}
             self.assertEqual(as_libraries_read_them["a"], "cancelled")
+            unasked = expect_causes(each, "service=db", "registered drained cancelled")
+            self.assertEqual({one["id"] for one in unasked}, {"a"})
 
     def test_a_node_that_was_away_learns_the_true_times_and_repeats_nothing(self) -> None:
         stays, goes = self.nodes
