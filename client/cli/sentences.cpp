@@ -136,6 +136,7 @@ std::string event_words(const Document& event) {
   if (cause.is("check_failing")) return "check times out";
   if (cause.is("check_passing")) return "check passes again";
   if (cause.is("undrained")) return "drain ended";
+  if (cause.is("node_left")) return "node shut down";
   if (cause.is("conflict")) return "id in conflict";
   if (cause.is("expired")) return event["reason"] ? "removed" : "evicted";  // with a reason, the true cause is unknown
   if (cause.is("preservation_expired")) return "evicted after preservation";

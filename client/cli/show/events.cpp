@@ -60,7 +60,7 @@ class EventReader {
 
   Session session_;
   const Admin::Query filter_;
-  Table table_{{"TIME", "CAUSE", "SERVICE", "ID", "BY", "DETAILS"}};
+  Table table_{{"TIME", "EVENT", "SERVICE", "ID", "BY", "DETAILS"}};
   std::optional<Moment> since_;
   std::optional<Moment> newest_;
   std::string numbering_;
@@ -155,7 +155,7 @@ void EventReader::print(const std::vector<Document>& events) {
       continue;
     }
     const std::string scope = joined({event["kind"].text(), event["name"].text()}, " ");
-    table_.add({event["at"].text(), event["cause"].text(), shown_service(event["service"].text(scope)),
+    table_.add({event["at"].text(), event_words(event), shown_service(event["service"].text(scope)),
                 event["id"].text(event["absent_id"].text("-")), event["by"].text("-"), details_of(event)});
   }
   table_.print();

@@ -114,8 +114,9 @@ void print_status(Session& session, const Document& status) {
   Table table({"SERVICE", "HEALTH", "UP", "WHY"});
   const auto services = status["troubled"].items();
   for (const Document& service : services) {
-    table.add({shown_service(service["name"].text()), service["health"].text(),
-               service["statuses"]["UP"].text("0") + "/" + service["instances"].text(),
+    const std::string name = service["name"].text();
+    const std::int64_t up = count_states(session, service, {{"service", name}}).up;
+    table.add({shown_service(name), service["health"].text(), std::to_string(up) + "/" + service["instances"].text(),
                shortened(service["why"].text(), trouble_columns_max)});
   }
   if (troubles.empty() || !services.empty()) print_line();

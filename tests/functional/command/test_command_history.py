@@ -89,6 +89,7 @@ class PlainWords(CommandTest):
         self.soon(lambda: self.assertEqual(node.get("/v1/summary").json()["late"], 3))
         for command in ("status", "services"):
             self.assertIn(" 1 up, 1 late, 1 down, 1 drained\n", self.muster(command).stdout)
+        self.assertRegex(self.muster("status").stdout, "orders +degraded +1/4")
         states = node.get("/v1/services?details=true").json()["services"][0]["states"]
         self.assertEqual({name: n for name, n in states.items() if n}, {"up": 1, "late": 1, "down": 1, "drained": 1})
         self.assertRegex(self.muster("wait", "orders", "--up=3", "--timeout=0", code=1).stderr, "drained .*new disk")

@@ -68,7 +68,7 @@ class Status(AlertTest):
         node = self.enterContext(musterd.Daemon())
         for number in range(12):
             register(node, "orders", f"o{number}", address=f"10.{number}.0.1", lease={"interval_s": 1, "duration_s": 2})
-        self.assertRegex(self.says(node, "1 down"), r"orders +down +12/12")
+        self.assertRegex(self.says(node, "1 down"), r"orders +down +0/12")
         self.assertIn('muster_service_only_preserved{service="orders"} 1', node.get("/metrics").text)
         register(node, "orders", "new")
         self.says(node, "1 degraded", absent=["MusterServiceDown"])
@@ -140,7 +140,7 @@ class Incidents(AlertTest):
         self.says(self.node, "Host 10.0.0.7 (app-7) has lost 2 instances", "mail m7, orders o7",
                   absent=["Nothing needs"])
         self.assertRegex(self.muster("why", "orders", "o7").stdout, "Last address +10.0.0.7, app-7")
-        self.assertRegex(self.muster("events", "--host", "APP-7").stdout, "expired +mail +m7")
+        self.assertRegex(self.muster("events", "--host", "APP-7").stdout, "evicted +mail +m7")
         register(self.node, "orders", "o7", address="10.0.0.9")
         register(self.node, "mail", "new", address="10.0.0.7")
         self.node.delete(path("mail", "m7") + "/drain")
