@@ -54,7 +54,7 @@ CASES = {
         ["registered s: a", "flapping s: a crashed 3 times. Last cause: exit 3; deregistered, and not up since"]),
     "restarts that no node has seen": (
         [event(second, "a", "changed", "UP", "UP", changed=["incarnation"]) for second in (0, 30)],
-        ["new process s: a: 2 times, without a deregistration"]),
+        ["registered anew s: a: 2 times, without a deregistration"]),
     "crashes are not blamed on their host, and a removal is no recovery": (
         [crashes(0, "a"), crashes(1, "b"), *(event(90, name, "expired", "DOWN", None) for name in "ab")],
         [f"crashed s: a, b failed. Last cause: {REFUSED}; evicted, and not up since"]),

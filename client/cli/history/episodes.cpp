@@ -78,14 +78,14 @@ void add_moves(const TimedEvents& burst, std::vector<Episode>& out) {
                  after + (before == after ? " restarted" : " replaced " + before)});
 }
 
-/// Another process has taken over an id that was UP, so the end of the earlier one went unseen.
-void add_new_processes(TimedEvents events, std::vector<Episode>& out) {
+/// An id that was UP has a new incarnation: its process has restarted unseen, or has only registered again.
+void add_new_incarnations(TimedEvents events, std::vector<Episode>& out) {
   std::erase_if(events, [](const TimedEvent& one) {
     return !one.event["old_status"].is("UP") || !is_one_of(one.event["new_status"].text(), {"UP", "STARTING"}) ||
            joined(one.event["changed"]).find("incarnation") == std::string::npos;
   });
   for (const TimedEvents& burst : bursts_of(events, episode_pause, service_in)) {
-    out.push_back({burst.front().from, burst.back().from, "new process", service_in(burst.front()),
+    out.push_back({burst.front().from, burst.back().from, "registered anew", service_in(burst.front()),
                    ids_of(burst) + ": " + counted(std::ssize(burst), "time") + ", without a deregistration"});
   }
 }
@@ -142,7 +142,7 @@ std::vector<Episode> episodes_of(const std::vector<Document>& events, const Docu
   std::ranges::stable_sort(timed, {}, &TimedEvent::from);
   std::vector<Episode> out;
   for (const TimedEvents& burst : bursts_of(planned_moves(timed), episode_pause, service_in)) add_moves(burst, out);
-  add_new_processes(timed, out);
+  add_new_incarnations(timed, out);
   add_decisions(timed, out);
   add_outages(timed, out);
   add_node_episodes(timed, gaps, out);

@@ -9,6 +9,7 @@ namespace {
 using api::v1::Aspect;
 
 constexpr std::string_view weight_key = "weight";
+constexpr std::string_view catalog_node_key = "consul-node";
 
 const model::Override* drain_of(const core::Record& record) {
   return core::override_value(record) ? record.override_.get() : nullptr;
@@ -70,7 +71,9 @@ ChangeDetails ChangeReader::read(const core::Change& change) {
   }
   if (!same_metadata(before_, after_)) out.changed.add(Aspect::metadata);
   if (!same_endpoint(before_.payload(), after_.payload())) out.changed.add(Aspect::endpoint);
-  if (change.earlier->record.registration->incarnation != record.registration->incarnation)
+  // Each update through Consul's catalog starts an incarnation, although no process registers there.
+  if (change.earlier->record.registration->incarnation != record.registration->incarnation &&
+      !after_.metadata(catalog_node_key))
     out.changed.add(Aspect::incarnation);
   if (before_.payload().check != after_.payload().check) out.changed.add(Aspect::check);
   if (change.cause == core::Cause::changed && out.changed.empty()) out.changed.add(Aspect::other);

@@ -4,7 +4,7 @@
 /** @import {Episode} from './bursts.js' */
 /** @import {TimedEvent} from './load.js' */
 import { count } from '../lib/text.js';
-import { failureRemark, isNewProcess, isUnexplained, lookOfEvent, scopeText } from '../parts/events.js';
+import { failureRemark, isRegisteredAnew, isUnexplained, lookOfEvent, scopeText } from '../parts/events.js';
 import { aboutService, burstsOf, byTime, fewNames, lastOf, nameOf, PAUSE_MS } from './bursts.js';
 import { nodeEpisodes } from './node_episodes.js';
 import { outageEpisodes } from './outages.js';
@@ -75,8 +75,9 @@ function decisionEpisodes(events) {
 export function episodesOf(events, gaps) {
   return [
     ...burstsOf(plannedMoves(events), PAUSE_MS, ({ service }) => service).flatMap(moveEpisodes),
-    ...burstsOf(events.filter(isNewProcess), PAUSE_MS, ({ service }) => service).map((burst) =>
-      episodeOf(burst, 'new process', `${idsOf(burst)}: ${count(burst.length, 'time')}, without a deregistration`)),
+    ...burstsOf(events.filter(isRegisteredAnew), PAUSE_MS, ({ service }) => service).map((burst) =>
+      episodeOf(burst, 'registered anew',
+        `${idsOf(burst)}: ${count(burst.length, 'time')}, without a deregistration`)),
     ...decisionEpisodes(events), ...outageEpisodes(events), ...nodeEpisodes(events, gaps),
   ].sort(byTime);
 }

@@ -2,7 +2,7 @@
 /** @import {Instance, Key} from '../lib/documents.js' */
 /** @import {History, TimedEvent} from './load.js' */
 import { keyOf } from '../actions/targets.js';
-import { failureRemark, isNewProcess, isUnexplained } from '../parts/events.js';
+import { failureRemark, isRegisteredAnew, isUnexplained } from '../parts/events.js';
 import { stateOf } from '../parts/states.js';
 import { lastOf } from './bursts.js';
 
@@ -51,7 +51,7 @@ function changesOf(events, present, gaps) {
     if (!status && !event.old_status) continue;
     const failed = cause === 'cancelled' ? failureRemark(event) : !isUnexplained(event);
     const state = stateAt(status) ?? (failed ? 'lost' : 'absent');
-    if (state !== lastOf(changes).state || isNewProcess(event)) changes.push({ from, state, event });
+    if (state !== lastOf(changes).state || isRegisteredAnew(event)) changes.push({ from, state, event });
   }
   const [last, state] = [lastOf(changes), present && stateOf(present)];
   // A late heartbeat is no event, so only the present one is known.

@@ -20,7 +20,7 @@ const KINDS = {
   'failures on host': ['bad', 'host'], late: ['warn', 'late'], 'preservation began': ['warn', 'preserved'],
   'node lost': ['warn', 'unreachable'], 'node shut down': ['paused', 'gone'], 'rolling restart': ['paused', 'changed'],
   'node restarted': ['warn', 'changed'], removed: ['quiet', 'removed'],
-  deployment: ['paused', 'starting'], 'new process': ['paused', 'starting'], drained: ['paused', 'paused'],
+  deployment: ['paused', 'starting'], 'registered anew': ['paused', 'starting'], drained: ['paused', 'paused'],
 };
 
 /** @param {Episode} episode */

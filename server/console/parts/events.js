@@ -45,8 +45,8 @@ export const failsOpen = ({ cause, reason, old_status: before, new_status: after
 /** Whether it has left while the node was away, for an unknown cause. @param {RegistryEvent} event */
 export const isUnexplained = ({ cause, reason }) => cause === 'expired' && Boolean(reason);
 
-/** Whether another process has taken over an id that was UP. @param {RegistryEvent} event */
-export const isNewProcess = ({ old_status: before, new_status: after, changed }) =>
+/** Whether an id that was UP has a new incarnation, as after a restart. @param {RegistryEvent} event */
+export const isRegisteredAnew = ({ old_status: before, new_status: after, changed }) =>
   before === 'UP' && (after === 'UP' || after === 'STARTING') && changed?.includes('incarnation');
 
 /** Why the program has ended, if an instance was deregistered because it failed. @param {RegistryEvent} event */
@@ -71,7 +71,7 @@ function changesOf({ old_status: before, new_status: after, changed = [], old_we
     changed.includes('weight') && `Weight ${weightOf(old_weight)} → ${weightOf(new_weight)}`,
     changed.includes('metadata') && 'New metadata',
     changed.includes('endpoint') && 'New address or port',
-    changed.includes('incarnation') && 'New process',
+    changed.includes('incarnation') && 'Registered anew',
     changed.includes('check') && 'A check has changed',
     changed.includes('other') && 'Other fields have changed',
   ].map((text) => text && `${text}. `);

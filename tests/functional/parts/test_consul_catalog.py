@@ -151,7 +151,7 @@ class Explained(CommandTest):
         tool.put("catalog/register", {"Node": "replica", "SkipNodeUpdate": True, "Check": check})
         shown = self.muster("why", "replica", MUSTER_NODES=url(node)).stdout
         self.assertRegex(shown, "(?s)critical through Consul's catalog.*/v1/health/checks/replica")
-        self.assertNotRegex(shown, "TTL|ttl|new process")
+        self.assertNotRegex(shown, "TTL|ttl|new process|registered anew")
         self.assertEqual(tool.get("health/checks/replica").json()[0]["Output"], "too far behind")
 
 
