@@ -179,6 +179,7 @@ std::string details_of(const Document& event) {
   }
   if (event["absent_id"]) parts.emplace_back("while it was not registered");
   parts.push_back(event["reason"].text());
+  if (event["away_since"]) parts.push_back("away since " + event["away_since"].text());
   if (event["until"]) parts.push_back("until " + event["until"].text());
   std::string details = joined(parts, "; ");
   if (!details.empty() || !event["cause"].is("changed")) return details;

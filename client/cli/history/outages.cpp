@@ -41,7 +41,8 @@ std::optional<Outage> failure_in(const TimedEvent& timed) {
   if (event["cause"].is("check_failing") && event["new_status"].is("UP"))
     return failure("late", "its check timed out, but it stayed in the lists");
   if (const std::string remark = failure_remark(event); !remark.empty()) return failure("crashed", remark);
-  if (!event["new_status"] && !event["cause"].is("cancelled")) return failure("lost", "its lease ran out");
+  if (!event["new_status"] && !event["cause"].is("cancelled"))
+    return failure("lost", "it had fallen silent earlier, and its lease ran out");
   if (!event["new_status"].is("DOWN") || event["old_status"].is("DOWN") || event["cause"].is("drained"))
     return std::nullopt;
   return failure(is_crash(event) ? "crashed" : "down", event["reason"].text(reported_down));

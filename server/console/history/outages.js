@@ -23,7 +23,9 @@ function failureIn(event) {
     return { kind: 'late', reason: 'its check timed out, but it stayed in the lists' };
   }
   if (failureRemark(event)) return { kind: 'crashed', reason: failureRemark(event) };
-  if (!after && cause !== 'cancelled') return { kind: 'lost', reason: 'its lease ran out' };
+  if (!after && cause !== 'cancelled') {
+    return { kind: 'lost', reason: 'it had fallen silent earlier, and its lease ran out' };
+  }
   if (after !== 'DOWN' || before === 'DOWN' || cause === 'drained') return null;
   return { kind: isCrash(event) ? 'crashed' : 'down', reason: event.reason || REPORTED };
 }

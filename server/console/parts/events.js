@@ -89,6 +89,7 @@ function detailsOf(event, brief) {
     cause === 'expired' && !reason &&
       (event.old_status === 'DOWN' ? 'It was down, and its lease ran out. ' : 'No heartbeats. '),
     reason && (drain ? [quoted(reason), '. '] : `${sentence(reason)} `),
+    event.away_since && ['Away since ', at(event.away_since), '. '],
     until && ['Until ', at(until), '. '],
     by ? ['By ', h('b', null, by), node && ` at node ${node}`, '.'] : node && `At node ${node}.`,
   ];

@@ -128,6 +128,10 @@ class PlainWords(CommandTest):
             self.muster("status").stdout,
             r"(?s)\ANodes .*\ncritical +No instance is UP.*\nwarning +Node \S+ is unreach"))
         self.soon(lambda: self.assertNotIn("cannot use", self.muster("status").stdout))
+        self.nodes = url(nodes[0])
+        self.soon(lambda: self.assertIn("node lost", self.muster("history").stdout))
+        lost = [one["from"] for one in self.json("history")["episodes"] if one["kind"] == "node lost"]
+        self.assertRegex(self.muster("events").stdout, f"node unreachable .*away since {lost[-1]}")
 
 
 if __name__ == "__main__":
