@@ -7,6 +7,7 @@
 #include "client/cli/credential_files.hpp"
 #include "client/cli/failure.hpp"
 #include "client/cli/sentences.hpp"
+#include "client/cli/terminal_text.hpp"
 #include "client/cli/wording.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/model/text_file.hpp"
@@ -39,6 +40,20 @@ std::string fault_of(const Document& entry) {
   return "";
 }
 
+/// A version such as 15.10 loses its last digit as a number. One warning for each key is enough.
+void warn_of_fractions(const std::vector<Document>& entries) {
+  std::set<std::string> keys;
+  for (const Document& entry : entries) {
+    for (const auto& [key, value] : entry["metadata"].members()) {
+      const bool is_fraction = value.text() == value.json() && value.text().find('.') != std::string::npos;
+      if (is_fraction && keys.insert(key).second)
+        note(joined({"warning: the metadata", key, "of", name_of(entry), "is a number, and is stored as",
+                     value.text() + "; put it in quotes to keep it as written"},
+                    " "));
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<Document> read_instance_file(const std::string& path) {
@@ -57,6 +72,7 @@ std::vector<Document> read_instance_file(const std::string& path) {
       throw Failure(exit_usage, joined({path + ": entry", std::to_string(entries.size() + 1), fault}, " "));
     entries.push_back(entry.with("service", service).with("id", entry["id"].text()));
   }
+  warn_of_fractions(entries);
   return entries;
 }
 

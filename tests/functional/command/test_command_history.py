@@ -5,6 +5,7 @@ import contextlib
 import http.server
 import json
 import sys
+import tempfile
 import threading
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
@@ -105,6 +106,15 @@ class PlainWords(CommandTest):
         lines = self.muster("events", "--json").stdout.splitlines()
         for events in (map(json.loads, lines), self.json("why", "db", "a")["events"]):
             self.assertEqual([one["id"] for one in events], ["a"] * 3)
+
+    def test_apply_warns_of_a_version_that_is_a_number(self):
+        self.start_node()
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "db.json"
+        file.write_text('[{"service": "db", "id": "a", "address": "127.0.0.1", "port": 1, "check": {"kind": "none"},'
+                        ' "metadata": {"version": 15.10, "schema": "2.10", "shards": 10}}]', encoding="utf-8")
+        warnings = self.muster("apply", str(file)).stderr
+        self.assertIn("version of db a is a number, and is stored as 15.1;", warnings)
+        self.assertNotRegex(warnings, "schema|shards")
 
     def test_only_a_page_with_details_has_versions_and_tags(self):
         node = self.start_node()
