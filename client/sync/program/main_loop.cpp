@@ -146,7 +146,8 @@ void MainLoop::compare_next(BySide<std::vector<Task>>& tasks, Time now) {
     for (const Side side : sides) {
       if (!link_.writes[side]) continue;
       Plan plan = mirror.plan(side, *service);
-      if (side == Side::muster) to_renew_[*service] = renewed_ids(plan);
+      // Until muster is read, no copy is written, so nothing has shown which of them it refuses.
+      if (side == Side::muster && (both_read_ || news_.reachable(side))) to_renew_[*service] = renewed_ids(plan);
       for (const std::string& text : plan.advice) log_warning(text);
       if (!news_.reachable(side)) continue;
       forget_refusals(side, *service, plan);
