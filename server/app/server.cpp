@@ -450,7 +450,10 @@ void Server::on_stop(int signal) {
   data_wait_->stop();
   // Drain the clients first, so that their last writes still reach the peers.
   net_.drain(deadline, [this] {
-    parts_.drain(farewell_deadline, [this] { cluster_->drain(farewell_deadline, [this] { finish(); }); });
+    parts_.drain(farewell_deadline, [this] {
+      events_.ignore_nodes();
+      cluster_->drain(farewell_deadline, [this] { finish(); });
+    });
   });
 }
 

@@ -129,6 +129,7 @@ void EventLog::add(const core::PreservationChange& change, core::WallMs at_ms) {
 }
 
 void EventLog::add(const core::NodeChange& change, core::WallMs at_ms) {
+  if (ignores_nodes_) return;
   events_.add(change, at_ms);
   const std::chrono::duration<double> away = change.away;
   switch (change.reach) {

@@ -27,6 +27,8 @@ class EventLog {
   void add(const core::Change& change);
   void add(const core::PreservationChange& change, core::WallMs at_ms);
   void add(const core::NodeChange& change, core::WallMs at_ms);
+  /// Call it before this node closes its links, which looks as if its peers had left.
+  void ignore_nodes() { ignores_nodes_ = true; }
 
   /// Logs the pending summary, if any. Call it at the end of the program.
   void flush();
@@ -58,6 +60,7 @@ class EventLog {
   std::uint64_t silent_checks_ = 0;  ///< since the last summary
   std::string status_changed_;
   std::uint64_t status_changes_ = 0;  ///< since the last summary, without crashes
+  bool ignores_nodes_ = false;
 };
 
 }  // namespace muster::app

@@ -34,7 +34,6 @@ class PeerReport {
         names_(names) {}
 
   /// Keeps the end of a link for watch_nodes(), since the peer may be back by then. Call it before Membership::down().
-  /// It reports nothing itself, because a node that shuts down ends its own links with `left` too.
   void down(const model::Origin& peer, bool left);
   /// Reports which nodes came and went.
   void watch_nodes(std::vector<NodeChange>& changes);

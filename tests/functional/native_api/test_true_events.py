@@ -130,5 +130,20 @@ class TrueEvents(unittest.TestCase):
         musterd.eventually(60, lambda: self.assertRegex(told(), rf"\A({restart}){{2}}\Z"))
 
 
+class OwnShutdown(unittest.TestCase):
+    def test_no_peer_has_left_while_a_node_waits_for_one_that_hangs(self) -> None:
+        goes, stays, hangs = self.enterContext(cluster.Cluster(3))
+        goes.wait_for_log(f"node joined address={stays.address}")
+        with hangs.frozen():
+            for number in range(1000):  # more than the buffers of the link's sockets hold
+                metadata = {key: f"{number:04}" * 250 for key in "abcdef"}
+                self.assertLess(goes.put(DB + "a", {"address": "192.0.2.5", "metadata": metadata}).status, 300)
+            goes.stop()
+        goes.close_log()
+        goes.restart()
+        expect_causes(goes, "cause=node_started", "node_started")
+        self.assertEqual(page(goes, "cause=node_left")["events"], [])
+
+
 if __name__ == "__main__":
     musterd.main()
