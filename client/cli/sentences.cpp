@@ -136,6 +136,7 @@ std::string event_words(const Document& event) {
   if (cause.is("check_failing")) return "check times out";
   if (cause.is("check_passing")) return "check passes again";
   if (cause.is("undrained")) return "drain ended";
+  if (cause.is("node_left")) return "node shut down";
   if (cause.is("conflict")) return "id in conflict";
   if (cause.is("expired")) return event["reason"] ? "removed" : "evicted";  // with a reason, the true cause is unknown
   if (cause.is("preservation_expired")) return "evicted after preservation";
@@ -178,6 +179,7 @@ std::string details_of(const Document& event) {
   }
   if (event["absent_id"]) parts.emplace_back("while it was not registered");
   parts.push_back(event["reason"].text());
+  if (event["away_since"]) parts.push_back("away since " + event["away_since"].text());
   if (event["until"]) parts.push_back("until " + event["until"].text());
   std::string details = joined(parts, "; ");
   if (!details.empty() || !event["cause"].is("changed")) return details;

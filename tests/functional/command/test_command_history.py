@@ -5,6 +5,7 @@ import contextlib
 import http.server
 import json
 import sys
+import tempfile
 import threading
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
@@ -89,9 +90,31 @@ class PlainWords(CommandTest):
         self.soon(lambda: self.assertEqual(node.get("/v1/summary").json()["late"], 3))
         for command in ("status", "services"):
             self.assertIn(" 1 up, 1 late, 1 down, 1 drained\n", self.muster(command).stdout)
+        self.assertRegex(self.muster("status").stdout, "orders +degraded +1/4")
         states = node.get("/v1/services?details=true").json()["services"][0]["states"]
         self.assertEqual({name: n for name, n in states.items() if n}, {"up": 1, "late": 1, "down": 1, "drained": 1})
         self.assertRegex(self.muster("wait", "orders", "--up=3", "--timeout=0", code=1).stderr, "drained .*new disk")
+
+    def test_tables_show_the_drain_of_an_absent_instance_and_json_always_has_an_id(self):
+        node = self.start_node()
+        register(node, "db", "a")
+        node.put(path("db", "a") + "/drain", {"owner": "bob"})
+        node.delete(path("db", "a"))
+        node.put(path("db", "a") + "/drain", {"owner": "alice", "reason": "new disk"})
+        for words in ("events db", "why db a", "history"):
+            self.assertRegex(self.muster(*words.split()).stdout, "drained .*new disk")
+        lines = self.muster("events", "--json").stdout.splitlines()
+        for events in (map(json.loads, lines), self.json("why", "db", "a")["events"]):
+            self.assertEqual([one["id"] for one in events], ["a"] * 3)
+
+    def test_apply_warns_of_a_version_that_is_a_number(self):
+        self.start_node()
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "db.json"
+        file.write_text('[{"service": "db", "id": "a", "address": "127.0.0.1", "port": 1, "check": {"kind": "none"},'
+                        ' "metadata": {"version": 15.10, "schema": "2.10", "shards": 10}}]', encoding="utf-8")
+        warnings = self.muster("apply", str(file)).stderr
+        self.assertIn("version of db a is a number, and is stored as 15.1;", warnings)
+        self.assertNotRegex(warnings, "schema|shards")
 
     def test_only_a_page_with_details_has_versions_and_tags(self):
         node = self.start_node()
@@ -115,6 +138,10 @@ class PlainWords(CommandTest):
             self.muster("status").stdout,
             r"(?s)\ANodes .*\ncritical +No instance is UP.*\nwarning +Node \S+ is unreach"))
         self.soon(lambda: self.assertNotIn("cannot use", self.muster("status").stdout))
+        self.nodes = url(nodes[0])
+        self.soon(lambda: self.assertIn("node lost", self.muster("history").stdout))
+        lost = [one["from"] for one in self.json("history")["episodes"] if one["kind"] == "node lost"]
+        self.assertRegex(self.muster("events").stdout, f"node unreachable .*away since {lost[-1]}")
 
 
 if __name__ == "__main__":

@@ -73,12 +73,14 @@ class TrueEvents(unittest.TestCase):
                    node.delete(DB + "a/drain?owner=bob"), node.delete(DB + "a/drain?owner=alice")]
         self.assertEqual([one.text for one in replies if one.status >= 300], [])
         for each in self.nodes:
-            events = expect_causes(each, "id=a", "registered drained cancelled drained undrained undrained")
+            events = expect_causes(each, "id=a&absent=true", "registered drained cancelled drained undrained undrained")
             self.assertIn("alice", events[3]["by"])
             self.assertIn("new disk", events[3]["reason"])
             self.assertEqual((events[3]["absent_id"], events[3]["old_status"]), ("a", None))
             as_libraries_read_them = {one.get("id"): one["cause"] for one in events}
             self.assertEqual(as_libraries_read_them["a"], "cancelled")
+            unasked = expect_causes(each, "service=db", "registered drained cancelled")
+            self.assertEqual({one["id"] for one in unasked}, {"a"})
 
     def test_a_node_that_was_away_learns_the_true_times_and_repeats_nothing(self) -> None:
         stays, goes = self.nodes
@@ -102,6 +104,45 @@ class TrueEvents(unittest.TestCase):
         goes.crash()
         lost = expect_causes(stays, of_nodes, "node_left node_back node_unreachable")[-1]
         self.assertLess(lost["away_since"], lost["at"])
+
+    def test_a_shutdown_is_told_however_soon_the_node_is_back(self) -> None:
+        stays, goes = self.nodes
+        for wipe in (False, True):
+            goes.stop()
+            goes.close_log()
+            goes.restart(wipe=wipe)
+            self.nodes.wait_linked()
+            self.assertEqual(page(goes, "cause=node_left")["events"], [], "its own shutdown is not its peer's")
+        events = expect_causes(stays, "", "node_left node_back node_left node_joined")
+        self.assertEqual({one["name"] for one in events}, {goes.address})
+
+    def test_a_kill_is_told_however_soon_the_node_is_back(self) -> None:
+        stays, goes = self.nodes
+        for wipe in (False, True):
+            goes.crash()
+            goes.restart(wipe=wipe)
+            self.nodes.wait_linked()
+
+        def told() -> str:
+            return "".join(f"{one['cause']}: {one['reason']}\n" for one in page(stays)["events"])
+        # On a slow machine, the node is missed before it is back.
+        restart = "node_back: it has restarted\n|node_unreachable: .*\nnode_(back|joined): .*\n"
+        musterd.eventually(60, lambda: self.assertRegex(told(), rf"\A({restart}){{2}}\Z"))
+
+
+class OwnShutdown(unittest.TestCase):
+    def test_no_peer_has_left_while_a_node_waits_for_one_that_hangs(self) -> None:
+        goes, stays, hangs = self.enterContext(cluster.Cluster(3))
+        goes.wait_for_log(f"node joined address={stays.address}")
+        with hangs.frozen():
+            for number in range(1000):  # more than the buffers of the link's sockets hold
+                metadata = {key: f"{number:04}" * 250 for key in "abcdef"}
+                self.assertLess(goes.put(DB + "a", {"address": "192.0.2.5", "metadata": metadata}).status, 300)
+            goes.stop()
+        goes.close_log()
+        goes.restart()
+        expect_causes(goes, "cause=node_started", "node_started")
+        self.assertEqual(page(goes, "cause=node_left")["events"], [])
 
 
 if __name__ == "__main__":
