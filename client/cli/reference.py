@@ -22,6 +22,8 @@ COMMANDS_BY_ROLES = {
     "`read` and `operate`": ["drain", "undrain", "enable", "preservation release", "snapshot save"],
     "`operate`": ["retire", "stop-waiting"],
 }
+FILTERS = ("--address", "--host", "--zone", "--status", "--meta", "--renews-at", "--drained")
+OPTION = re.compile(r"^  (--[\w-]+).*\n(?: {3,}.*\n)*", re.MULTILINE)
 
 
 def help_of(muster: str, command: str = "") -> str:
@@ -29,17 +31,27 @@ def help_of(muster: str, command: str = "") -> str:
                           check=True).stdout
 
 
+def without_repetition(details: str, general: str, filters: str) -> str:
+    """The help of a command, less the options that the page shows once for all."""
+    shared = [option[0].split() for option in OPTION.finditer(general)]
+    details = OPTION.sub(lambda option: "" if option[0].split() in shared else option[0], details)
+    return details.replace(filters, '  FILTER...         See "Filters" above\n').replace("Arguments:\n\n", "")
+
+
 def updated_page(muster: str) -> str:
     roles = {command: needed for needed, commands in COMMANDS_BY_ROLES.items() for command in commands}
     listed, _, general = help_of(muster).partition("Commands:\n")[2].partition("\n\n")
+    filters = "".join(one[0] for one in OPTION.finditer(help_of(muster, "instances")) if one[1] in FILTERS)
     rows, sections = ["| command | purpose |", "|---|---|"], []
     for command in re.findall(r"^  ([\w-]+(?: \w+)?)  ", listed, re.MULTILINE):
         if command not in roles:
             raise SystemExit(f"Add the command {command} to COMMANDS_BY_ROLES in {__file__}.")
         summary, _, details = help_of(muster, command).partition("\n\n")
+        details = without_repetition(details, general, filters)
         rows.append(f"| [`{command}`](#muster-{command.replace(' ', '-')}) | {' '.join(summary.split())} |")
         sections += [f"## muster {command}", f"{summary}\nRoles: {roles[command]}.", f"```text\n{details}```"]
-    return "\n\n".join([HEAD, "\n".join(rows), "## For all commands", f"```text\n{general}```", *sections]) + "\n"
+    return "\n\n".join([HEAD, "\n".join(rows), "## For all commands", f"```text\n{general}```",
+                        "## Filters", f"```text\n{filters}```", *sections]) + "\n"
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ Each operation needs two extensions. `x-roles` lists the sets of roles of which 
 the `target` of a request, and its `body` if it takes one."""
 import json
 import shlex
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -31,6 +32,10 @@ present in a response, wherever the object around it is.
 {GENERATED}"""
 # Nearly every operation can get these, so they would only bury its own errors.
 GENERAL_ERRORS = {"400", "401", "403", "405", "408", "412", "413", "415", "417", "429", "431", "500", "503"}
+# Many operations return an instance. Only these show it in their example.
+SHOW_THE_INSTANCE = {"PUT /v1/services/{service}/instances/{id}", "PUT /v1/services/{service}/instances/{id}/drain"}
+# A schema that repeats many fields of another one only names those.
+RESEMBLES = {"InstanceRow": "Instance"}
 
 
 def resolved(item: Json) -> Json:
@@ -89,8 +94,9 @@ def fields(schema: Json, path: str = "") -> Iterator[list[str]]:
         yield [f"**`{full}`**" if name in schema.get("required", []) else f"`{full}`", type_of(field),
                meaning(field, field)]
         yield from fields(field, full)
-    for alternative in alternatives(schema):
-        yield from fields(alternative, path)
+    variants = [list(fields(alternative, path)) for alternative in alternatives(schema)]
+    for number, rows in enumerate(variants):
+        yield from (row for row in rows if number == 0 or not all(row in other for other in variants))
     for key, suffix in (("items", "[]"), ("additionalProperties", ".KEY")):
         if isinstance(schema.get(key), dict):
             yield from fields(schema[key], path + suffix)
@@ -123,13 +129,17 @@ def response_examples(operation: Json) -> list[Any]:
             for content in response.get("content", {}).values() if "example" in content]
 
 
-def example(method: str, operation: Json) -> str:
+def example(method: str, path: str, operation: Json) -> str:
     request = operation["x-example"]
     words = ["curl", *(["-X", method] if method != "GET" else []), "localhost:8761" + request["target"]]
     if "application/octet-stream" in operation["responses"].get("200", {}).get("content", {}):
         words += ["-o", "FILE"]
     body = f" \\\n       -d {shlex.quote(json.dumps(request['body']))}" if "body" in request else ""
     shown = [one.strip() if isinstance(one, str) else compact(one) for one in response_examples(operation)]
+    if (body_of(resolved(operation["responses"].get("200", {}))).startswith("[Instance]")
+            and f"{method} {path}" not in SHOW_THE_INSTANCE):
+        shown = [json.dumps({key: one[key] for key in ("service", "id", "status")})[:-1] + ", …}"
+                 for one in response_examples(operation)]
     return "\n".join(["```console", f"$ {shlex.join(words)}{body}", *shown, "```"])
 
 
@@ -143,6 +153,19 @@ def parameter_table(parameters: list[Json]) -> str:
                    type_of(one["schema"]), meaning(one, one["schema"])] for one in parameters])
 
 
+def response_rows(operation: Json) -> list[tuple[str, str, str]]:
+    return [(status, body_of(resolved(response)), resolved(response)["description"])
+            for status, response in operation["responses"].items()
+            if status not in GENERAL_ERRORS or "$ref" not in response]
+
+
+def common_responses() -> list[tuple[str, str, str]]:
+    """For each status from 300, its most frequent meaning, if several operations have that."""
+    counts = Counter(row for _, _, operation in operations() for row in response_rows(operation))
+    by_status = {row[0]: row for row, count in reversed(counts.most_common()) if count > 2 and row[0] >= "300"}
+    return sorted(by_status.values())
+
+
 def section(method: str, path: str, operation: Json) -> Iterator[str]:
     yield f"### `{method} {path}`"
     yield f"{operation['summary']}. {operation.get('description', '')}".strip()
@@ -151,14 +174,16 @@ def section(method: str, path: str, operation: Json) -> Iterator[str]:
         facts.append(f"* Request body: {body_of(operation['requestBody'])}")
     if shared := [f"`{resolved(one)['name']}`" for one in operation["parameters"] if "$ref" in one]:
         facts.append(f"* [Common parameters](#common-parameters): {', '.join(shared)}")
+    common = common_responses()
+    responses = response_rows(operation)
+    facts += [f"* Response {status}: {text} {body and f'Body: {body}'}".strip()
+              for status, body, text in responses if (status, body, text) not in common]
+    if statuses := [row[0] for row in responses if row in common]:
+        facts.append(f"* [Common responses](#common-responses): {', '.join(statuses)}")
     yield "\n".join(facts)
     if own := [one for one in operation["parameters"] if "$ref" not in one]:
         yield parameter_table(own)
-    yield table(["response", "body", "meaning"],
-                [[status, body_of(resolved(response)), resolved(response)["description"]]
-                 for status, response in operation["responses"].items()
-                 if status not in GENERAL_ERRORS or "$ref" not in response])
-    yield example(method, operation)
+    yield example(method, path, operation)
 
 
 def operations_page() -> Iterator[str]:
@@ -173,6 +198,8 @@ def operations_page() -> Iterator[str]:
             yield from section(*one)
     yield "## Common parameters"
     yield parameter_table(list(DOCUMENT["components"]["parameters"].values()))
+    yield "## Common responses"
+    yield table(["response", "body", "meaning"], [list(row) for row in common_responses()])
 
 
 def schemas_page() -> Iterator[str]:
@@ -180,7 +207,13 @@ def schemas_page() -> Iterator[str]:
     for name, schema in sorted(DOCUMENT["components"]["schemas"].items()):
         yield f"## {name}"
         yield f"{schema.get('description', '')} Type: {type_of(schema)}.".strip()
-        if rows := list(fields(schema)):
+        rows = list(fields(schema))
+        if other := RESEMBLES.get(name):
+            known = list(fields(DOCUMENT["components"]["schemas"][other]))
+            names = ", ".join(row[0] for row in rows if row in known)
+            yield f"These fields are as in [{other}](#{other.lower()}): {names}."
+            rows = [row for row in rows if row not in known]
+        if rows:
             yield table(["field", "type", "meaning"], rows)
 
 
