@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Draws docs/reference/benchmarks-balancing.svg from benchmarks.md: how much worse each policy is than the best one."""
+"""Draws policies.svg from README.md: how much worse each policy is than the best one."""
 import html
 import math
 import os
 
-DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "docs", "reference")
+HERE = os.path.dirname(os.path.abspath(__file__))
 ROW, LABEL, SCALE, WIDTH = 34, 290, 150, 780  # pixels: a row's height, the labels' width, a factor of ten, the picture
 ONE_CALL = 0.002                              # in percent of a run; less cannot be measured
 TENS_MAX = 3                                  # worse values are drawn at the edge
@@ -41,9 +41,9 @@ def draw(measured):
 
 
 def main():
-    with open(os.path.join(DOCS, "benchmarks.md"), encoding="utf-8") as file:
+    with open(os.path.join(HERE, "README.md"), encoding="utf-8") as file:
         picture = draw(file.read())
-    with open(os.path.join(DOCS, "benchmarks-balancing.svg"), "w", encoding="utf-8") as file:
+    with open(os.path.join(HERE, "policies.svg"), "w", encoding="utf-8") as file:
         file.write(picture)
 
 

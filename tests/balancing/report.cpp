@@ -1,7 +1,7 @@
 //   balancing            checks the quick goals with three seeds, the cells with up to five servers, and a short search
 //   balancing search N   looks in N scenarios for those in which `automatic` loses to `round_robin`;
 //                        a second number skips so many scenarios first
-//   balancing SEEDS      checks all goals, and compares all policies; prints figures for docs/reference/benchmarks.md
+//   balancing SEEDS      checks all goals, and compares all policies; prints figures for tests/balancing/README.md
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>

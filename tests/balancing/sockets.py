@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Measures how many calls fail, and how long they take, while real callees fail one after the other.
-Prints figures for docs/reference/benchmarks.md.
+Prints figures for tests/balancing/README.md.
 MUSTERD has the path of a musterd; the program balancing_calls must be in the same folder."""
 import functools
 import os
@@ -24,7 +24,7 @@ CALL_SECONDS = 3.5  # the longest call has three attempts of a second
 
 HEAD = """# Calls over real sockets
 
-docs/reference/benchmarks.md explains the method.
+tests/balancing/README.md explains the method.
 
 {date}, {machine}
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Draws docs/reference/benchmarks-overload.svg from the table of `tests/bench/run overload` in benchmarks.md.
+"""Draws served.svg from the table of `tests/bench/run overload` in ../RESULTS.md.
 
 The picture has a panel for each kind of load that both servers got: requests served against requests offered, both
 relative to the server's own capacity."""
@@ -7,7 +7,7 @@ import html
 import math
 from pathlib import Path
 
-DOCS = Path(__file__).resolve().parents[3] / "docs" / "reference"
+HERE = Path(__file__).resolve().parent
 HEAD = "| served, % of capacity |"
 TITLE = "Requests served within 2 s against requests offered, relative to each server's capacity"
 COLOURS = {"nginx": "#999999", "musterd": "#2f6fab"}
@@ -63,5 +63,5 @@ def draw(page):
 
 
 if __name__ == "__main__":
-    picture = draw((DOCS / "benchmarks.md").read_text(encoding="utf-8"))
-    (DOCS / "benchmarks-overload.svg").write_text(picture, encoding="utf-8")
+    picture = draw((HERE.parent / "RESULTS.md").read_text(encoding="utf-8"))
+    (HERE / "served.svg").write_text(picture, encoding="utf-8")

@@ -4,7 +4,7 @@ One node is restarted every three minutes, by SIGTERM and SIGKILL in turn. Exits
 and the memory, the file descriptors and the data directories of the others level off: their medians in the last quarter
 of the run must be at most a tenth above those in the quarter before. Removed instances are remembered for ten minutes,
 so a run of less than half an hour is only a trial. The last 50,000 removals of checked instances stay for a week, so
-the data directory grows for a day: see docs/reference/benchmarks.md."""
+the data directory grows for a day: see tests/bench/RESULTS.md."""
 import argparse
 import contextlib
 import json

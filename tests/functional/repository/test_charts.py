@@ -24,19 +24,20 @@ def load(module):
 
 
 class Charts(unittest.TestCase):
-    def assert_current(self, chart, script):
-        figures = (ROOT / "docs/reference/benchmarks.md").read_text(encoding="utf-8")
+    def assert_current(self, chart, script, page):
+        figures = (ROOT / page).read_text(encoding="utf-8")
         drawn = runpy.run_path(str(ROOT / script))["draw"](figures)
         self.assertEqual((ROOT / chart).read_text(encoding="utf-8"), drawn, f"run {script}")
 
     def test_the_chart_of_throughput_shows_the_measured_figures(self):
-        self.assert_current("docs/reference/benchmarks.svg", "tests/bench/chart.py")
+        self.assert_current("docs/reference/benchmarks.svg", "tests/bench/chart.py", "docs/reference/benchmarks.md")
 
     def test_the_chart_of_overload_shows_the_measured_figures(self):
-        self.assert_current("docs/reference/benchmarks-overload.svg", "tests/bench/overload/served_chart.py")
+        self.assert_current("tests/bench/overload/served.svg", "tests/bench/overload/served_chart.py",
+                            "tests/bench/RESULTS.md")
 
     def test_the_chart_of_policies_shows_the_measured_figures(self):
-        self.assert_current("docs/reference/benchmarks-balancing.svg", "tests/balancing/chart.py")
+        self.assert_current("tests/balancing/policies.svg", "tests/balancing/chart.py", "tests/balancing/README.md")
 
 
 class ApOrCp(unittest.TestCase):
