@@ -58,7 +58,7 @@ group eureka-programs 'tests/interop/programs' \
 group native 'proto/v1/ server/api/v1/ client/python/ client/node/ client/go/ tests/interop/install tests/interop/node_hosts/
     tests/interop/proxies tests/interop/python_frameworks/ tests/interop/requests tests/interop/schemathesis/' \
   'tests/run interop schemathesis requests python-frameworks node-hosts proxies install java'
-group dns 'proto/dns/ server/api/dns/ server/net/dns/ server/parts/dns/ tests/interop/dns/ docs/guides/finding-by-dns.md' \
+group dns 'proto/dns/ server/api/dns/ server/net/dns/ server/parts/dns/ tests/interop/dns/ docs/guides/finding-by-dns.md docs/reference/dns.md' \
   'tests/run interop dns'
 group starter 'client/spring/ tests/interop/spring/' \
   'tests/run interop starter-all'

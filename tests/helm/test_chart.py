@@ -331,7 +331,7 @@ class Usual(UnderCalls):
         """Runs the commands of the manual."""
         say("adding a token")
         page = (ROOT / "docs/guides/kubernetes.md").read_text(encoding="utf-8")
-        commands = re.search(r"^    musterd token new .*?\n\n", page, re.MULTILINE | re.DOTALL)[0]
+        commands = re.search(r"^ {4,}musterd token new .*?\n\n", page, re.MULTILINE | re.DOTALL)[0]
         run("env", f"PATH={Path(MUSTERD).parent}:{os.environ['PATH']}", "bash", "-ec",
             commands.replace("-n registry", f"-n {self.namespace}"))
         token = Path("orders.token").read_text(encoding="ascii").strip()

@@ -30,7 +30,7 @@ OF_OTHERS = re.compile(r"(/etc/(passwd|group|shadow|gshadow|subuid|subgid)-|/var
 
 
 def documented_exposure():
-    text = (packages.ROOT / "docs" / "guides" / "install.md").read_text(encoding="utf-8")
+    text = (packages.ROOT / "deploy" / "README.md").read_text(encoding="utf-8")
     return float(re.search(r"exposure level (\d+\.\d)", text).group(1))
 
 

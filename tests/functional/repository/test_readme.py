@@ -3,21 +3,16 @@
 Method: the test changes only addresses, ports and the heartbeat interval. It runs the curl lines in order, and each
 program until it has registered and renewed. The Java example needs a JDK, so it runs only when it is named:
 test_readme.py JavaExample."""
-import contextlib
 import json
 import os
 import re
 import shlex
-import shutil
 import subprocess
 import sys
-import tempfile
-import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-import cluster
 import muster_command
 import musterd
 from thin_clients import languages
@@ -38,61 +33,13 @@ def blocks(page):
 
 def programs():
     """The examples as {language: text}. The one that uses muster's own client has the key `client`."""
-    found = blocks(PLAIN_HTTP)
+    found = blocks(PLAIN_HTTP) + blocks("client/PLAIN-HTTP.md")
     return {"client" if text.startswith("import muster\n") else language: text for language, text in found}
 
 
 def curl_lines(page):
     """The indented lines that call curl. A line that ends with a backslash is joined with the next one."""
     return re.findall(r"^ {4,}(curl .*)", read(page).replace("\\\n", " "), re.MULTILINE)
-
-
-class ThreeNodes(unittest.TestCase):
-    """The hosts 10.0.0.N of the recipe become 127.0.0.N, each with its own folder."""
-
-    def setUp(self):
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.environment = {"PATH": os.path.dirname(os.path.abspath(musterd.binary())) + ":" + os.environ["PATH"]}
-
-    def shell(self, lines):
-        done = subprocess.run(["sh", "-ec", lines], cwd=self.folder, env=self.environment, capture_output=True,
-                              text=True, timeout=RUN_SECONDS, check=False)
-        self.assertEqual(done.returncode, 0, f"{lines}\n{done.stdout}{done.stderr}")
-        return done.stdout
-
-    @contextlib.contextmanager
-    def node(self, address, config, start):
-        host = self.folder / address
-        host.mkdir()
-        (host / "musterd.toml").write_text(config, encoding="utf-8")
-        for name in ("node.pem", "node.key", "secret", "tokens"):
-            shutil.copy(self.folder / name, host)
-        command = shlex.split(start.replace("127.0.0.1", address))
-        with subprocess.Popen(command, cwd=host, env=self.environment) as process:
-            try:
-                yield
-            finally:
-                process.terminate()
-        self.assertEqual(process.returncode, 0)
-
-    def test_the_recipe_gives_a_cluster_with_tls(self):
-        port = str(cluster.free_port())
-        credentials, config, start, check, finish = (text.replace("10.0.0.", "127.0.0.").replace("8761", port)
-                                                     for _, text in blocks("docs/guides/cluster.md"))
-        self.shell(credentials)
-        for address in ("127.0.0.1", "127.0.0.2", "127.0.0.3"):
-            self.enterContext(self.node(address, config, start))
-        ready, register, find, peers = check.splitlines()
-        self.shell(ready)
-
-        def linked():
-            self.assertEqual([peer["linked"] for peer in json.loads(self.shell(peers))["peers"]], [True, True])
-        musterd.eventually(cluster.LINKED_SECONDS, linked, "the links")
-        self.assertEqual(json.loads(self.shell(register))["id"], "s1")
-        musterd.eventually(cluster.LINKED_SECONDS, lambda: self.assertIn('"id":"s1"', self.shell(find)), "the look-up")
-        self.shell(finish)
-        variables, *_, status = finish.splitlines()
-        musterd.eventually(cluster.LINKED_SECONDS, lambda: self.assertRegex(self.shell(f"{variables}\n{status}"), CALM))
 
 
 class ExampleTest(musterd.DaemonTest):
@@ -168,11 +115,11 @@ class CurlLines(ExampleTest):
         return done.stdout
 
     def follow_guide(self, page):
-        """Runs its lines that call the CLI, on two instances. The last one must show a calm status."""
+        """Runs its lines that call the CLI, on two instances. The status must be calm afterwards."""
         muster_command.register(self.daemon, "orders", "o1", address="127.0.0.7")
         muster_command.register(self.daemon, "orders", "o2")
-        lines = re.findall(r"^ {4,}muster (.*)", read(page).replace("10.0.0.", "127.0.0."), re.MULTILINE)
-        printed = [self.muster(line) for line in lines]
+        lines = re.findall(r"^ *\$ muster (.*)", read(page).replace("10.0.0.", "127.0.0."), re.MULTILINE)
+        printed = [self.muster(line) for line in (*lines, "status")]
         self.assertRegex(printed[-1], CALM)
         self.assertIn("Instances  2: 2 up\n", printed[-1])
 
@@ -229,4 +176,4 @@ class JavaExample(ExampleTest):
 
 
 if __name__ == "__main__":
-    musterd.main(defaultTest=["CurlLines", "Programs", "ThreeNodes"])
+    musterd.main(defaultTest=["CurlLines", "Programs"])

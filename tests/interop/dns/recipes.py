@@ -29,8 +29,9 @@ SOON_S = 90
 
 
 def recipe(language):
-    page = (ROOT / "docs" / "guides" / "finding-by-dns.md").read_text(encoding="utf-8")
-    return re.search(rf"```{language}\n(.*?)```", page, re.DOTALL)[1]
+    pages = "".join((ROOT / "docs" / name).read_text(encoding="utf-8")
+                    for name in ("guides/finding-by-dns.md", "reference/dns.md"))
+    return re.search(rf"```{language}\n(.*?)```", pages, re.DOTALL)[1]
 
 
 class Node(servers.Musterd):
