@@ -24,14 +24,7 @@ from credentials import Credentials
 from java_server import JavaServer
 
 FENCED_BLOCK = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
-# Messages, manual pages and files of releases name these pages of docs/, so each stays, and leads to its new place.
-MOVED = {"clients.md", "command.md", "configuration.md", "kubernetes.md", "load-balancing.md", "monitoring.md",
-         "nacos-api.md", "security.md", "sizing.md"}
-# The alerts of releases link to these sections of docs/troubleshooting.md.
-SHIPPED_RUNBOOKS = {"what-if-a-certificate-expires", "why-are-requests-refused", "why-can-a-node-not-use-a-file",
-                    "why-do-nodes-differ", "why-does-a-java-server-get-no-changes", "why-has-a-service-no-instance-up",
-                    "why-is-a-dead-instance-still-listed", "why-is-a-node-full", "why-is-a-node-slow",
-                    "why-is-a-node-not-ready-or-not-linked"}
+SHIPPED = re.findall(r"^\w\S*", Path(__file__).with_name("shipped_links.txt").read_text(encoding="utf-8"), re.MULTILINE)
 
 
 def read(path):
@@ -156,12 +149,17 @@ class Links(unittest.TestCase):
         self.assertIn("](docs/README.md)", read("README.md"))
         linked = set(re.findall(r"\]\(([\w/-]+\.md)\)", read("docs/README.md")))
         pages = {str(page.relative_to(ROOT / "docs")) for page in (ROOT / "docs").rglob("*.md")}
-        self.assertEqual(pages - linked, {"README.md", *MOVED})
+        moved = {page for page in pages if "This page has moved to [" in read(f"docs/{page}")}
+        self.assertEqual(pages - linked, {"README.md", *moved})
+        self.assertLessEqual({f"docs/{page}" for page in moved}, set(SHIPPED), "no release links to this stub")
 
     def test_the_links_that_releases_have_shipped_still_work(self):
-        for name in MOVED:
-            self.assertIn("This page has moved to [", read(f"docs/{name}"))
-        self.assertLessEqual(SHIPPED_RUNBOOKS, anchors("docs/troubleshooting.md"))
+        self.assertIn("docs/troubleshooting.md#why-is-a-node-slow", SHIPPED)
+        for link in SHIPPED:
+            page, _, anchor = link.partition("#")
+            with self.subTest(link):
+                self.assertTrue((ROOT / page).is_file())
+                self.assertIn(anchor, {"", *anchors(page)})
         self.assertIn("upgrading-older-releases.md", read("docs/upgrading.md"))
 
 
