@@ -27,6 +27,8 @@ constexpr std::chrono::seconds report_interval{1};
 constexpr std::chrono::seconds rare_report_interval{10};
 /// How long the server stays behind after the last sign. Dropped clients pause before they return.
 constexpr milliseconds catch_up_time{3'000};
+/// Longer than a burst, and well below the time after which a usual lease is late.
+constexpr milliseconds heartbeats_crowded_max{5'000};
 
 /// Returns a quarter of the shortest time-out. Deadlines are up to two ticks late.
 milliseconds tick_for(const Limits& limits) {
@@ -115,6 +117,7 @@ void Server::Impl::post_resume() {
       self->to_resume_.pop_front();
       if (self->resume_mark_.is_set() && --self->before_resume_mark_ == 0) self->resume_mark_.clear();
     } while (!self->to_resume_.empty() && std::chrono::steady_clock::now() < until);
+    self->precedence->note_turn(until - resume_turn);
     self->precedence->set_crowded(Work::resumed, !self->to_resume_.empty());
     if (!self->to_resume_.empty()) self->post_resume();
   });
@@ -165,6 +168,7 @@ void Server::Impl::tick() {
 void Server::Impl::check_sessions_and_queues() {
   bool overloaded = check_resumed();
   overloaded |= departures.check();
+  overloaded |= check_heartbeats();
   deadline_checks.run(clock.now(), [&](DeadlineChecks::Checked& checked) {
     const SessionPtr session(&static_cast<Session&>(checked));
     if (!session->is_open()) return;
@@ -176,6 +180,14 @@ void Server::Impl::check_sessions_and_queues() {
   for (OpenPort* port : ports_) overloaded |= port->listener().check();
   if (overloaded) behind_until_ = clock.now() + catch_up_time;
   set_behind(clock.now() < behind_until_);
+}
+
+/// Where many instances share a connection, each heartbeat waits at the client for the response to the last one. The
+/// wait here then stays short however late they are, and only a queue that never empties shows the overload.
+bool Server::Impl::check_heartbeats() {
+  const milliseconds step = precedence->crowded(Work::heartbeats) ? clock.period() : -clock.period();
+  heartbeats_crowded_for_ = std::clamp(heartbeats_crowded_for_ + step, milliseconds(0), heartbeats_crowded_max);
+  return heartbeats_crowded_for_ == heartbeats_crowded_max;
 }
 
 bool Server::Impl::check_resumed() {
@@ -240,6 +252,7 @@ Server::~Server() {
 void Server::set_upgrades(Upgrades* upgrades) {
   if (upgrades) impl_->upgrade_path = upgrades->path();
   impl_->upgrades = upgrades;
+  impl_->precedence->count_peer_messages([upgrades] { return upgrades ? upgrades->messages_received() : 0; });
 }
 
 void Server::on_closed(Closed closed) {

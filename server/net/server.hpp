@@ -36,8 +36,8 @@ class Server {
   void on_closed(Closed closed);
 
   /// Calls `changed` when the server falls behind, and when it has caught up for 3 s. It is behind if connections,
-  /// handshakes or requests wait for more than half a second while the loop runs, or if the kernel drops connections.
-  /// Never called during a request.
+  /// handshakes or requests wait for more than half a second while the loop runs, if heartbeats queue for 5 s,
+  /// or if the kernel drops connections. Never called during a request.
   void on_behind(std::function<void(bool behind)> changed);
   /// Callers that request one of these paths become ReservedCallers.
   void set_health_paths(std::vector<std::string> paths);

@@ -61,6 +61,7 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
   void tick();
   void check_sessions_and_queues();
   bool check_resumed();
+  bool check_heartbeats();
   void set_behind(bool behind);
   std::array<Poller*, 3> pollers() const { return {poller.get(), heartbeat_poller.get(), newcomer_poller.get()}; }
   void finish_draining_if_empty();
@@ -93,7 +94,8 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
   std::size_t before_resume_mark_ = 0;  ///< how many of `to_resume_`
   std::function<void(bool)> behind_changed_;
   std::chrono::milliseconds behind_until_{0};
-  std::vector<ReservedCallers::Key> steered_;  ///< the callers that have their own queue now
+  std::chrono::milliseconds heartbeats_crowded_for_{0};  ///< less the time in which they were not
+  std::vector<ReservedCallers::Key> steered_;            ///< the callers that have their own queue now
   std::uint64_t accepted_at_tick_ = 0;
   std::size_t refused_open_ = 0;
   boost::asio::steady_timer tick_;

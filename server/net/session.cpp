@@ -354,7 +354,8 @@ void Session::check_deadline() {
   if (server_->clock.wall_time() >= certificate_expiry_) return close();
   if (grpc_) return check_grpc();
   if (phase_ == Phase::probing) return probe_sender();
-  if (phase_ == Phase::idle) reader_.release_buffer();  // Idle connections need no buffers.
+  const bool was_just_used = server_->clock.now() - last_active_ < 2 * server_->clock.period();
+  if (phase_ == Phase::idle && !was_just_used) reader_.release_buffer();  // Idle connections need no buffers.
   if (!counted_ && wants_input() && server_->clock.now() - accepted_at_ > refused_request_time) return refuse_as_full();
   if (deadline_ >= server_->clock.now()) return;
   switch (phase_) {
@@ -391,6 +392,7 @@ CoarseClock::Duration Session::next_check() const {
   const bool is_grpc_newcomer = grpc_ && poller_ == server_->newcomer_poller.get();
   if (phase_ == Phase::handshake || phase_ == Phase::probing || !counted_ || certificate_ends_soon || is_grpc_newcomer)
     return now;
+  if (phase_ == Phase::idle && reader_.buffer_bytes() > 0) return now;
   return std::min(grpc_ ? grpc_->next_deadline() : deadline_, now + unchecked_max);
 }
 

@@ -2,6 +2,31 @@
 
 namespace muster::net {
 
+bool Precedence::has_new_peer_messages() {
+  const std::uint64_t count = count_peer_messages_ ? count_peer_messages_() : 0;
+  if (std::exchange(peer_messages_, count) == count) return false;
+  waited_ = {};
+  return true;
+}
+
+void Precedence::note_turn(std::chrono::steady_clock::time_point began) {
+  // A longer turn was probably interrupted by another process.
+  constexpr std::chrono::nanoseconds long_turn = std::chrono::microseconds(100),
+                                     turn_max = std::chrono::milliseconds(1);
+  if (!has_new_peer_messages()) return;
+  const auto now = std::chrono::steady_clock::now();
+  if (now - began >= long_turn)
+    peers_first_until_ = now + 3 * std::min<std::chrono::nanoseconds>(now - began, turn_max);
+}
+
+bool Precedence::waits_for_peers(Work work) {
+  constexpr unsigned rounds_per_message_max = 4;
+  const bool peers_go_on =
+      has_new_peer_messages() || ++waited_[static_cast<std::size_t>(work)] <= rounds_per_message_max;
+  if (!peers_go_on || std::chrono::steady_clock::now() >= peers_first_until_) peers_first_until_.reset();
+  return peers_first_until_.has_value();
+}
+
 bool Precedence::count_round(Work work) {
   unsigned& rounds = rounds_[static_cast<std::size_t>(work)];
   if (++rounds < rounds_per_turn(work)) return true;

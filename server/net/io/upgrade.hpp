@@ -33,6 +33,8 @@ class Upgrades {
   /// Called before each accept(). If it returns false, the peer gets a 503.
   virtual bool has_room() const = 0;
   virtual void accept(UpgradedConnection connection) = 0;
+  /// How many messages have arrived on all of its connections.
+  virtual std::uint64_t messages_received() const = 0;
 
  protected:
   ~Upgrades() = default;

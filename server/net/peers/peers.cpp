@@ -69,6 +69,7 @@ class Peers::Impl final : public PeerLink::Owner, public std::enable_shared_from
   void accept(UpgradedConnection connection);
   PeerLink* find(model::Origin origin) const { return links_.up(origin); }
   PeersStatus status() const;
+  std::uint64_t messages_received() const { return messages_received_; }
   void drain(milliseconds deadline, std::function<void()> done);
   void cut();
 
@@ -109,6 +110,7 @@ class Peers::Impl final : public PeerLink::Owner, public std::enable_shared_from
   Links links_;
   std::function<void()> drained_;
   std::uint64_t accepted_ = 0;  ///< number of accepted connections since start
+  std::uint64_t messages_received_ = 0;
   bool leaving_ = false;
   bool maintenance_due_ = false;
   bool list_changed_ = false;
@@ -281,6 +283,7 @@ void Peers::Impl::replace(PeerLink& old, const std::string& reason) {
 }
 
 void Peers::Impl::link_received(PeerLink& link, std::string_view message) {
+  ++messages_received_;
   owner_.on_message(link.other().origin, message);
 }
 
@@ -383,6 +386,10 @@ void Peers::set_addresses(std::vector<std::string> addresses, bool keep_links) {
 
 void Peers::set_secrets(std::string secret, std::vector<std::string> other_secrets) {
   impl_->set_secrets(std::move(secret), std::move(other_secrets));
+}
+
+std::uint64_t Peers::messages_received() const {
+  return impl_->messages_received();
 }
 
 bool Peers::has_room() const {

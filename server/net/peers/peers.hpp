@@ -91,6 +91,7 @@ class Peers final : public Upgrades {
   // Connections that arrive at the server.
   std::string_view path() const override { return peer_path; }
   bool has_room() const override;
+  std::uint64_t messages_received() const override;
   void accept(UpgradedConnection connection) override;
 
   /// Refuses the message that on_message() is handling. Sends the reason to the peer and ends the link; peer_down()
