@@ -19,10 +19,11 @@ inline constexpr std::size_t service_v1_gzip = 1;
 inline constexpr std::size_t service_v1_filtered = 2;
 inline constexpr std::size_t service_v1_segments = 3;
 inline constexpr std::size_t service_v1_tag = 4;
+inline constexpr std::size_t service_v1_was_streamed = 5;
 
 /// The rest is for the APIs of optional parts: see Apis::new_slot().
 inline constexpr std::size_t first_free_slot = 12;
 
-static_assert(segment_readable_parts < first_free_slot && service_v1_tag < first_free_slot);
+static_assert(segment_readable_parts < first_free_slot && service_v1_was_streamed < first_free_slot);
 
 }  // namespace muster::api

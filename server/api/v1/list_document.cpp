@@ -119,6 +119,15 @@ std::shared_ptr<const std::string> shared_list(const core::ServiceView& view, co
   return list;
 }
 
+std::shared_ptr<const std::string> list_for_stream(const core::ServiceView& view, const Selection& selection) {
+  constexpr std::size_t short_list_max = 32;
+  static const auto mark = std::make_shared<const bool>(true);
+  if (view.size > short_list_max || view.bodies.find(service_v1_was_streamed))
+    return shared_list(view, selection, /*compressed=*/false);
+  view.bodies.put(service_v1_was_streamed, mark);
+  return std::make_shared<const std::string>(encode_list(view, selection));
+}
+
 std::string encode(const std::vector<core::OrphanedOverride>& overrides, std::size_t total) {
   std::string text;
   muster::v1::JsonWriter out(text);

@@ -21,6 +21,10 @@ std::string etag_of(const core::ServiceView& view);
 std::shared_ptr<const std::string> shared_list(const core::ServiceView& view, const Selection& selection,
                                                bool compressed);
 
+/// The same for a stream, which needs it only once. So a short list is kept only once a second stream needs it, or many
+/// small services with one watcher each would fill the memory with lists that nobody reads.
+std::shared_ptr<const std::string> list_for_stream(const core::ServiceView& view, const Selection& selection);
+
 /// The same list if it is encoded already, else null.
 std::shared_ptr<const std::string> find_shared_list(const core::ServiceView& view, const Selection& selection,
                                                     bool compressed);

@@ -60,7 +60,7 @@ WatchPart::WatchPart(const WatchUpdate& update, ChangeEvents& changes, bool is_l
   pieces_.reserve(3 * update.lists.size() + update.changes.size() + 1);
   for (std::size_t at = 0; at < update.lists.size(); ++at) {
     const core::ServiceView& view = *update.lists[at];
-    shared_.push_back(shared_list(view, update.selector_of(at).select(view), /*compressed=*/false));
+    shared_.push_back(list_for_stream(view, update.selector_of(at).select(view)));
     pieces_.insert(pieces_.end(), {"event: service\ndata: ", *shared_.back(), "\n\n"});
   }
   for (const core::InstanceChange& change : update.changes)
