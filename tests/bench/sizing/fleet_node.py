@@ -43,8 +43,12 @@ class FleetNode(nodes.Node):
             return False
         return metrics.get("muster_ready") == 1 and metrics["muster_peers_linked"] == metrics["muster_peers_expected"]
 
-    def sample(self):
-        """Its metrics, and what the kernel knows. The event loop runs on the first thread of the process."""
+    def loop_seconds(self):
+        """How long the event loop has run, and has waited for a core. It is the first thread of the process."""
         running_ns, waiting_ns, _ = Path(f"/proc/{self.pid()}/schedstat").read_text().split()
-        return {"cpu_s": self.cpu_seconds(), "loop_s": int(running_ns) / 1e9, "loop_waiting_s": int(waiting_ns) / 1e9,
-                **self.metrics()}
+        return int(running_ns) / 1e9, int(waiting_ns) / 1e9
+
+    def sample(self):
+        """Its metrics, and what the kernel knows."""
+        running, waiting = self.loop_seconds()
+        return {"cpu_s": self.cpu_seconds(), "loop_s": running, "loop_waiting_s": waiting, **self.metrics()}

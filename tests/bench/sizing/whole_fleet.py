@@ -31,8 +31,8 @@ KILL, SURVIVORS, RETURN = "kill", "two nodes", "return"
 PHASES = {"start": 215, "steady": 30, KILL: 30, SURVIVORS: 75}
 QUICK_PHASES = {"start": 60, "steady": 5, KILL: 5, SURVIVORS: 5}
 # At the beginning of RETURN, the killed node starts again without its data. A steady phase has whole snapshot periods.
-LARGE_PHASES = {"start": 70, "steady": 60, KILL: 40, SURVIVORS: 60, RETURN: 30, "three nodes": 30}
-QUICK_LARGE_PHASES = {"start": 70, "steady": 60}
+LARGE_PHASES = {"start": 100, "steady": 60, KILL: 40, SURVIVORS: 60, RETURN: 30, "three nodes": 30}
+QUICK_LARGE_PHASES = {"start": 100, "steady": 60}
 LOAD_PARTS = ("instances", "watchers", "eureka")
 SIZE_MIN = 1_000
 SPARE_FILES = 1_000  # for the probes of the nodes

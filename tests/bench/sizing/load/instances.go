@@ -19,6 +19,9 @@ const replacementsPerService = 10
 // Its multiples visit all places once, each far from the last, so that no cache of a node has it easy.
 const scatteringPrime = 2654435761
 
+// A large fleet sends in steps, since a wake-up costs this program more than a request. The wait counts as delay.
+const largeFleetStep = 5 * time.Millisecond
+
 // Place is where one instance after another runs. Place N is on host N % Connections.
 // The places of a service are neighbours.
 type Place struct {
@@ -146,6 +149,9 @@ func (f *Fleet) acceptProbes() int {
 
 // hand gives a job to its host when it is due. How late that happens is the fault of this program, not of a node.
 func (f *Fleet) hand(next job) {
+	if plan.Large {
+		sleepUntil(next.due.Truncate(largeFleetStep) + largeFleetStep)
+	}
 	sleepUntil(next.due)
 	tally.delay("lateness", next.due)
 	f.hosts[next.place%plan.Connections] <- next
@@ -153,6 +159,9 @@ func (f *Fleet) hand(next job) {
 
 func (f *Fleet) renewAll() {
 	for turn := 0; ; turn++ {
+		if turn%plan.Instances%startIntervals() > turn/plan.Instances {
+			continue // it has not started yet
+		}
 		place := turn
 		if plan.Large {
 			place *= scatteringPrime
@@ -165,7 +174,7 @@ func (f *Fleet) renewAll() {
 func deploy(replace func(job)) {
 	lanes := int(math.Ceil(plan.ReplacementsPerSecond / replacementsPerService))
 	for turn := 0; ; turn++ {
-		due := interval + seconds(float64(turn)/plan.ReplacementsPerSecond)
+		due := allStarted() + seconds(float64(turn)/plan.ReplacementsPerSecond)
 		if due >= end() {
 			return
 		}

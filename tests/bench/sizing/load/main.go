@@ -30,8 +30,7 @@ type Plan struct {
 	EagerEurekaClients    int // these fetch the delta every second
 }
 
-// How often an instance renews, and a Eureka client fetches. The instances register during the first interval, and
-// all readers connect during the second.
+// How often an instance renews, and a Eureka client fetches.
 const interval = 30 * time.Second
 
 var (
@@ -44,6 +43,16 @@ func now() time.Duration { return time.Since(begin) }
 func sleepUntil(due time.Duration) { time.Sleep(due - now()) }
 
 func seconds(count float64) time.Duration { return time.Duration(count * float64(time.Second)) }
+
+// startIntervals returns for how many intervals the instances register. The readers connect during the next one.
+func startIntervals() int {
+	if plan.Large {
+		return 2
+	}
+	return 1
+}
+
+func allStarted() time.Duration { return time.Duration(startIntervals()) * interval }
 
 func end() time.Duration { return seconds(plan.PhaseEnds[len(plan.PhaseEnds)-1]) }
 

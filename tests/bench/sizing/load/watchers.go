@@ -49,7 +49,7 @@ func startWatchers(fleet *Fleet) (watchers []*Watcher) {
 			path += "&" + parameter + "=" + serviceName(service)
 		}
 		watchers = append(watchers, watcher)
-		go watcher.run(newClient("watcher", number), path, interval+spread(number, plan.Watchers, interval))
+		go watcher.run(newClient("watcher", number), path, allStarted()+spread(number, plan.Watchers, interval))
 	}
 	return watchers
 }
