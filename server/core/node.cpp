@@ -461,6 +461,12 @@ DeltaViewPtr Node::delta() {
 std::vector<LeasedSegment> Node::leased_segments() const {
   return impl_->records.catalog().leased_segments();
 }
+std::vector<EntryPtr> Node::preserved_instances() const {
+  std::vector<EntryPtr> out;
+  for (const Slot* slot : impl_->records.catalog().overdue())
+    if (slot->lease == LeaseState::preserved) out.push_back(slot->entry);
+  return out;
+}
 ServicesViewPtr Node::services() const {
   return impl_->records.catalog().services_view();
 }

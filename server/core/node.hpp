@@ -132,6 +132,8 @@ class Node {
   void drop_views_of(const Key& key);
   /// The segments of registry(), with the lease states.
   std::vector<LeasedSegment> leased_segments() const;
+  /// In no particular order.
+  std::vector<EntryPtr> preserved_instances() const;
   ServicesViewPtr services() const;
   DeltaViewPtr delta();
   /// The part of delta() that a reader of this revision lacks. Null if the revision is too old.

@@ -42,14 +42,10 @@ std::vector<Starting> starting_instances(const RegistryLoop& registry, const cor
   return out;
 }
 
-/// Reads only the segments with overdue leases.
 std::size_t count_preserved(const core::Node& node, const api::ServiceFilter& readable) {
   std::size_t count = 0;
-  for (const core::LeasedSegment& leased : node.leased_segments())
-    for (std::size_t row = 0; row < leased.marks->size(); ++row)
-      if (leased.mark(row).state == core::LeaseState::preserved &&
-          readable.shows(*leased.segment->entries[row]->service))
-        ++count;
+  for (const core::EntryPtr& entry : node.preserved_instances())
+    if (readable.shows(*entry->service)) ++count;
   return count;
 }
 

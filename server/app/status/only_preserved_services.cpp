@@ -9,15 +9,9 @@ namespace muster::app {
 std::vector<std::string> only_preserved_services(const core::Node& node) {
   std::vector<std::string> out;
   if (const core::Gauges gauges = node.gauges(); gauges.preserved == 0 || gauges.isolated) return out;
-  const std::vector<core::LeasedSegment> segments = node.leased_segments();
   std::map<std::string_view, std::size_t> preserved_up;
-  for (const core::LeasedSegment& leased : segments) {
-    for (std::size_t row = 0; row < leased.marks->size(); ++row) {
-      if (leased.mark(row).state != core::LeaseState::preserved) continue;
-      const core::Entry& entry = *leased.segment->entries[row];
-      if (entry.visible == core::Status::up) ++preserved_up[*entry.service];
-    }
-  }
+  for (const core::EntryPtr& entry : node.preserved_instances())
+    if (entry->visible == core::Status::up) ++preserved_up[*entry->service];
   for (const auto& [name, count] : preserved_up)
     if (const auto service = node.service(name);
         service && service->counts[static_cast<std::size_t>(core::Status::up)] == count)

@@ -75,12 +75,8 @@ ContentHash hash_without_presumption(Entry entry) {
 
 }  // namespace
 
-bool Catalog::ByKey::operator()(const Slot* a, const Slot* b) const {
-  return a->service == b->service ? a->entry->id < b->entry->id : *a->service->name < *b->service->name;
-}
-
 bool Catalog::Equal::operator()(const Wanted& a, const Place& b) const {
-  return a.hash == b.hash && a.id == b.slot->entry->id && a.service == *b.slot->service->name;
+  return a.hash == b.hash && a.id == b.slot->entry->id && a.service == *b.slot->entry->service;
 }
 
 Catalog::Catalog(std::uint64_t seed) : seed_(seed), services_(0, NameHash{seed}) {}
@@ -136,7 +132,7 @@ std::vector<Slot*> Catalog::slots_where(const std::function<bool(const Slot&)>& 
   std::vector<Slot*> out;
   for (const Place& place : slots_)
     if (wanted(*place.slot)) out.push_back(place.slot.get());
-  std::sort(out.begin(), out.end(), ByKey{});
+  std::sort(out.begin(), out.end(), has_earlier_key);
   return out;
 }
 
@@ -298,7 +294,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   }
   if (slot.lease_has_failed || (slot.may_share_port && (!same_addresses || may_have_own_address(slot))))
     ports_.mark_changed(slot);
-  was_live ? leaves_.touch(slot) : leaves_.insert(slot);
+  was_live ? OrderedLeaves::touch(slot) : leaves_.insert(slot);
 }
 
 void Catalog::changed(Service& service, std::uint64_t revision) {
@@ -313,18 +309,36 @@ void Catalog::set_lease_state(Slot& slot, LeaseState state) {
   ++by_lease_state_[static_cast<std::size_t>(state)];
   if (state == LeaseState::ok) {
     slot.service->lease_states.erase(slot.entry->id);
-    overdue_.erase(&slot);
+    overdue_.back()->overdue_place = slot.overdue_place;
+    overdue_[slot.overdue_place] = overdue_.back();
+    overdue_.pop_back();
+    slot.is_overdue_here = false;
     slot.evidence.forget_results();
   } else {
     slot.service->lease_states[slot.entry->id] = state;
-    overdue_.insert(&slot);
+    if (slot.lease == LeaseState::ok) {
+      slot.overdue_place = static_cast<std::uint32_t>(overdue_.size());
+      overdue_.push_back(&slot);
+    }
     if (state == LeaseState::preserved) slot.evidence.expired = true;
   }
   slot.lease = state;
-  if (slot.live) leaves_.touch_lease(slot);
+  if (slot.live) OrderedLeaves::touch_lease(slot);
   ++slot.service->lease_states_revision;
   slot.service->lease_states_of_views.reset();
   slot.service->view.reset();
+}
+
+std::vector<Slot*> Catalog::overdue_by_service() const {
+  std::vector<Slot*> out(overdue_.size());
+  boost::unordered_flat_map<const Service*, std::size_t> next_places;
+  std::size_t reserved = 0;
+  for (Slot* slot : overdue_) {
+    const auto [next, is_first] = next_places.try_emplace(slot->service, reserved);
+    if (is_first) reserved += slot->service->lease_states.size();
+    out[next->second++] = slot;
+  }
+  return out;
 }
 
 ServiceViewPtr Catalog::service_view(std::string_view name) const {

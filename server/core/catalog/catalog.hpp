@@ -27,10 +27,6 @@ namespace muster::core {
 /// and time. Only Records changes it. Runs on the registry loop.
 class Catalog {
  public:
-  struct ByKey {
-    bool operator()(const Slot* a, const Slot* b) const;
-  };
-
   /// `seed` is the key of the hash function, so that clients cannot choose ids that collide.
   explicit Catalog(std::uint64_t seed);
 
@@ -85,8 +81,10 @@ class Catalog {
   /// The number of instances that are shown as UP, and of those that would be if they were not presumed dead.
   std::size_t up() const { return counts_[static_cast<std::size_t>(Status::up)]; }
   std::size_t presumed_dead() const { return presumed_dead_; }
-  /// The instances whose lease is late or preserved.
-  const std::set<Slot*, ByKey>& overdue() const { return overdue_; }
+  /// The instances whose lease is late or preserved, in no particular order.
+  const std::vector<Slot*>& overdue() const { return overdue_; }
+  /// The same, with those of each service next to each other.
+  std::vector<Slot*> overdue_by_service() const;
   /// The number of instances that are UP, and renew, pass their checks or have an open port.
   std::size_t serving(const Service& service) const;
   const PortIndex& ports() const { return ports_; }
@@ -162,7 +160,7 @@ class Catalog {
   std::size_t live_services_ = 0;
   std::size_t noted_obstacles_ = 0;
   std::size_t presumed_dead_ = 0;
-  std::set<Slot*, ByKey> overdue_;
+  std::vector<Slot*> overdue_;
   PortIndex ports_;
   std::map<std::string, std::set<Key>, std::less<>> by_gateway_;
   /// Number of instances by lease state; those that are ok are not counted.

@@ -29,13 +29,12 @@ struct EntryPages {
     }
   }
   std::vector<EntryPtr> list() const;
-
- private:
+  /// Call it before reading the entries of a page.
   static void prefetch(const Page& page);
 };
 
-/// Keeps entries so that a snapshot can take all of them without holding up the loop. It takes only a pointer to each
-/// page, and later writes copy the pages one by one.
+/// Keeps entries so that a snapshot or a peer can take all of them without holding up the loop. It takes only a pointer
+/// to each page, and later writes copy the pages one by one.
 class EntryTable {
  public:
   using Row = std::uint32_t;

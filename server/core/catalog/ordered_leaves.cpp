@@ -17,10 +17,6 @@ KeyView key_of(const Slot& slot) {
   return {*slot.service->name, slot.entry->id};
 }
 
-bool before(const Slot* a, const Slot* b) {
-  return a->service == b->service ? a->entry->id < b->entry->id : *a->service->name < *b->service->name;
-}
-
 SegmentPtr segment_with(std::span<Slot* const> slots) {
   auto made = std::make_shared<Segment>();
   made->entries.reserve(slots.size());
@@ -43,15 +39,17 @@ void OrderedLeaves::insert(Slot& slot) {
   const KeyView key = key_of(slot);
   auto leaf = leaf_for(key.first, key.second);
   auto& slots = (*leaf)->slots;
-  const auto place = std::lower_bound(slots.begin(), slots.end(), &slot, before);
+  const auto place = std::lower_bound(slots.begin(), slots.end(), &slot, has_earlier_key);
   assert(place == slots.end() || key_of(**place) != key);
   if (place == slots.end() && slots.size() == full && leaf + 1 == leaves_.end()) {
     leaves_.push_back(std::make_unique<Leaf>());  // keys that arrive in ascending order fill their leaves
+    slot.leaf = leaves_.back().get();
     leaves_.back()->start = slot.key();
     leaves_.back()->slots.push_back(&slot);
     return;
   }
   slots.insert(place, &slot);
+  slot.leaf = leaf->get();
   (*leaf)->drop_segments();
   if (slots.size() > full) split(leaf);
 }
@@ -62,22 +60,23 @@ void OrderedLeaves::split(Leaves::iterator leaf) {
   const auto middle = slots.begin() + static_cast<std::ptrdiff_t>(slots.size() / 2);
   right->start = (*middle)->key();
   right->slots.assign(middle, slots.end());
+  for (Slot* slot : right->slots) slot->leaf = right.get();
   slots.erase(middle, slots.end());
   slots.shrink_to_fit();
   leaves_.insert(leaf + 1, std::move(right));
 }
 
 void OrderedLeaves::erase(const Slot& slot) {
-  const KeyView key = key_of(slot);
-  const auto leaf = leaf_for(key.first, key.second);
-  auto& slots = (*leaf)->slots;
+  auto& slots = slot.leaf->slots;
   const auto place = std::find(slots.begin(), slots.end(), &slot);
   assert(place != slots.end());
   slots.erase(place);
-  (*leaf)->drop_segments();
+  slot.leaf->drop_segments();
+  if (slots.size() >= small) return;
+  const auto leaf = leaf_for(*slot.service->name, slot.entry->id);
   if (slots.empty())
     leaves_.erase(leaf);
-  else if (slots.size() < small)
+  else
     join_small(leaf);
 }
 
@@ -91,19 +90,10 @@ void OrderedLeaves::join_small(Leaves::iterator leaf) {
     left = leaf - 1;
   }
   const auto right = left + 1;
+  for (Slot* slot : (*right)->slots) slot->leaf = left->get();
   (*left)->slots.insert((*left)->slots.end(), (*right)->slots.begin(), (*right)->slots.end());
   (*left)->drop_segments();
   leaves_.erase(right);
-}
-
-void OrderedLeaves::touch(const Slot& slot) {
-  const KeyView key = key_of(slot);
-  (*leaf_for(key.first, key.second))->drop_segments();
-}
-
-void OrderedLeaves::touch_lease(const Slot& slot) {
-  const KeyView key = key_of(slot);
-  (*leaf_for(key.first, key.second))->marks.reset();
 }
 
 const SegmentPtr& OrderedLeaves::segment(Leaf& leaf) {

@@ -9,6 +9,18 @@
 
 namespace muster::core {
 
+struct OrderedLeaf {
+  /// The border to the leaf before, so that a search need not read any slot. The first leaf does not use it.
+  Key start;
+  std::vector<Slot*> slots;
+  SegmentPtr segment;                                   ///< null until a reader needs it
+  std::shared_ptr<const std::vector<LeaseMark>> marks;  ///< of `segment`; null until a reader needs them
+  /// Of its first and its last service, which may continue in other leaves, and change there.
+  SegmentPtr first_service, last_service;
+
+  void drop_segments() { segment = first_service = last_service = nullptr; }
+};
+
 /// All live slots in the order (service, id), in leaves of at most Segment::instances_max. The immutable Segment of a
 /// leaf is built when a reader needs it, and kept until an instance of the leaf changes. So a full view costs
 /// O(leaves), and a change rebuilds one segment. Runs on the registry loop. Erase a slot here before it is destroyed.
@@ -17,9 +29,9 @@ class OrderedLeaves {
   void insert(Slot& slot);
   void erase(const Slot& slot);
   /// Call it when the entry of a slot was replaced.
-  void touch(const Slot& slot);
+  static void touch(const Slot& slot) { slot.leaf->drop_segments(); }
   /// Call it when the lease state of a slot has changed. Its segment stays.
-  void touch_lease(const Slot& slot);
+  static void touch_lease(const Slot& slot) { slot.leaf->marks.reset(); }
 
   std::vector<SegmentPtr> segments();
   std::vector<LeasedSegment> leased_segments();
@@ -30,17 +42,7 @@ class OrderedLeaves {
   std::size_t leaves() const { return leaves_.size(); }
 
  private:
-  struct Leaf {
-    /// The border to the leaf before, so that a search need not read any slot. The first leaf does not use it.
-    Key start;
-    std::vector<Slot*> slots;
-    SegmentPtr segment;                                   ///< null until a reader needs it
-    std::shared_ptr<const std::vector<LeaseMark>> marks;  ///< of `segment`; null until a reader needs them
-    /// Of its first and its last service, which may continue in other leaves, and change there.
-    SegmentPtr first_service, last_service;
-
-    void drop_segments() { segment = first_service = last_service = nullptr; }
-  };
+  using Leaf = OrderedLeaf;
   using Leaves = std::vector<std::unique_ptr<Leaf>>;
 
   Leaves::iterator leaf_for(std::string_view service, std::string_view id);

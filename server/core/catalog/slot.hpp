@@ -112,6 +112,8 @@ struct PortEvidence {
   }
 };
 
+struct OrderedLeaf;
+
 /// What a node knows about one instance: a live record with its lease, a tombstone, an orphaned override, or only a
 /// recent change. The timer fires when the lease must be evaluated. After the record has ended, it fires when the
 /// tombstone may be forgotten. While the lease is preserved, the slot has no timer: its hook is in the list of its
@@ -119,6 +121,7 @@ struct PortEvidence {
 struct Slot : TimerHook {
   EntryPtr entry;
   Service* service = nullptr;
+  OrderedLeaf* leaf = nullptr;  ///< while it is live
   bool live = false;
   LeaseState lease = LeaseState::ok;
   bool renewed_once = false;        ///< Eureka doubles a lease after its first renewal
@@ -141,6 +144,7 @@ struct Slot : TimerHook {
   Monotonic fenced_at{0};           ///< running time of the last cancel
   bool answered_unknown = false;    ///< a heartbeat since that cancel was answered with "not registered"
   std::uint8_t forwards = 0;        ///< how many renewals in a row `forwarded_by` has forwarded
+  bool is_overdue_here = false;     ///< this node has found the lease overdue as its home, and tells its peers so
   bool via_gateway = false;         ///< it is live, and gateway_of() its record is not empty
   bool roams = false;               ///< its client has renewed at several nodes, or has left out a renewal here
   bool archived = false;            ///< see Tombstones
@@ -158,6 +162,7 @@ struct Slot : TimerHook {
   PortEvidence evidence;
   /// Self-preservation counts the lease in these scopes while it is live, and for one lease duration after it expired.
   Scopes scopes;
+  std::uint32_t overdue_place = 0;  ///< in Catalog::overdue(), unless the lease is ok
 
   Key key() const { return entry->key(); }
   /// Whether the port is open, and no other instance explains that.
@@ -166,9 +171,13 @@ struct Slot : TimerHook {
   Monotonic ended() const { return ended_; }
 
  private:
-  friend class Tombstones;  // its map is ordered by this time, so nothing else may change it
+  friend class Tombstones;         // its map is ordered by `ended_`, so nothing else may change it
+  std::uint32_t ended_bytes_ = 0;  ///< what it adds to the sums of Tombstones; 0 unless it is one of them
   Monotonic ended_{0};
-  std::size_t ended_bytes_ = 0;  ///< what it adds to the sums of Tombstones; 0 unless it is one of them
 };
+
+inline bool has_earlier_key(const Slot* a, const Slot* b) {
+  return a->service == b->service ? a->entry->id < b->entry->id : *a->service->name < *b->service->name;
+}
 
 }  // namespace muster::core

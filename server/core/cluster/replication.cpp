@@ -257,7 +257,11 @@ void Replication::receive(const model::Origin& peer, const Pull& message, Monoto
   if (member && theirs.clocks().size() >= model::vector_entries_per_message) theirs.raise(member->known);
   const bool full = !theirs.covers(floors()) && applies(Rule::floors);
   transfer.heads = heads_of(known(), floors(), full);
-  if (full || !theirs.covers(known()) || has_unnamed_writes()) transfer.cut = store_->cut();
+  if (full || !theirs.covers(known()) || has_unnamed_writes()) {
+    const StateCut cut = store_->cut();
+    for (const EntryPages* part : {&cut.live, &cut.dead})
+      transfer.pages.insert(transfer.pages.end(), part->pages.begin(), part->pages.end());
+  }
   if (!full) transfer.asked = std::move(theirs);
   transfers_[peer] = std::move(transfer);
   for (std::uint64_t i = 0; i < chunks_under_way && transfers_.contains(peer); ++i) send_chunk(peer);
@@ -282,15 +286,14 @@ void Replication::send_chunk(const model::Origin& peer) {
   const auto full = [&] {
     return chunk.records.size() >= records_per_chunk || examined >= entries_per_chunk || bytes >= message_bytes_max;
   };
-  const std::size_t segments = transfer.cut.live ? transfer.cut.live->segments.size() : 0;
-  while (transfer.segment < segments && !full()) {
-    const std::vector<EntryPtr>& entries = transfer.cut.live->segments[transfer.segment]->entries;
-    add_missing(entries[transfer.entry]);
-    if (++transfer.entry == entries.size()) ++transfer.segment, transfer.entry = 0;
+  while (!transfer.pages.empty()) {
+    const EntryPages::Page& page = *transfer.pages.front();
+    if (page[transfer.row] && full()) break;
+    if (transfer.row == 0) EntryPages::prefetch(page);
+    if (page[transfer.row]) add_missing(page[transfer.row]);
+    if (++transfer.row == page.size()) transfer.pages.pop_front(), transfer.row = 0;
   }
-  for (; transfer.dead < transfer.cut.dead.size() && !full(); ++transfer.dead)
-    add_missing(transfer.cut.dead[transfer.dead]);
-  chunk.last = transfer.segment == segments && transfer.dead == transfer.cut.dead.size();
+  chunk.last = transfer.pages.empty();
   if (chunk.last) transfers_.erase(peer);
   outbox_.send(peer, std::move(chunk));
 }

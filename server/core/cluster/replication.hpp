@@ -11,6 +11,7 @@
 
 #include "proto/peer/message.hpp"
 #include "server/core/base/outbox.hpp"
+#include "server/core/catalog/entry_table.hpp"
 #include "server/core/cluster/knowledge.hpp"
 #include "server/core/cluster/membership.hpp"
 #include "server/core/values/view.hpp"
@@ -42,8 +43,8 @@ bool written_after(const Record& record, const VersionVector& cover, std::uint64
 
 /// All records of a node at one moment. Immutable, so a long transfer needs no lock and sees no changes.
 struct StateCut {
-  RegistryViewPtr live;
-  std::vector<EntryPtr> dead;  ///< records that are not live: tombstones, orphaned overrides
+  EntryPages live;
+  EntryPages dead;  ///< records that are not live: tombstones, orphaned overrides
 };
 
 /// Replicates writes: pushes the writes of this node to its peers, and pulls writes that are missing here.
@@ -136,11 +137,9 @@ class Replication {
     std::uint64_t pull = 0;
     std::uint64_t next_index = 0;
     VersionVector asked;
-    StateCut cut;
-    std::deque<StateChunk::Head> heads;  ///< parts of the head that were not sent yet
-    std::size_t segment = 0;             ///< index in cut.live
-    std::size_t entry = 0;               ///< index in the segment
-    std::size_t dead = 0;                ///< index in cut.dead
+    std::deque<std::shared_ptr<const EntryPages::Page>> pages;  ///< that were not sent yet
+    std::deque<StateChunk::Head> heads;                         ///< parts of the head that were not sent yet
+    std::size_t row = 0;                                        ///< the next one in the first of the pages
     Monotonic progress{0};
   };
   /// A state that this node requested. It requests only one at a time: with two full states at once, it could not tell

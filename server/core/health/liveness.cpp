@@ -95,7 +95,7 @@ FailOpen Liveness::fail_open_after(const Shortage& shortage, const Census& now, 
 
 void Liveness::review() {
   const Catalog& catalog = records_.catalog();
-  const std::vector<Slot*> overdue(catalog.overdue().begin(), catalog.overdue().end());
+  const std::vector<Slot*> overdue = catalog.overdue_by_service();
   const Monotonic now = time_.running();
   next_review_ = now + std::max(review_pause_min, review_pause_per_lease * static_cast<int>(overdue.size()));
   for (Slot* slot : overdue) watch(*slot, /*at_once=*/false);

@@ -1,6 +1,8 @@
 #include "server/core/leases/lease_states.hpp"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "server/core/values/checked_record.hpp"
 
@@ -13,18 +15,13 @@ constexpr Monotonic send_all_period{10'000'000};
 
 void LeaseStates::set(Slot& slot, LeaseState state) {
   if (slot.lease == state) return;
-  const Key key = slot.key();
-  if (state == LeaseState::ok)
-    own_.erase(key);
-  else
-    own_[key] = state;
-  if (membership_.any_linked()) to_send_[key] = state;
+  slot.is_overdue_here = state != LeaseState::ok;
+  if (membership_.any_linked()) to_send_[slot.key()] = state;
   records_.set_lease_state(slot, state);
 }
 
 void LeaseStates::drop(const Slot& slot) {
   if (slot.lease == LeaseState::ok) return;
-  own_.erase(slot.key());
   if (membership_.any_linked()) to_send_[slot.key()] = LeaseState::ok;
 }
 
@@ -36,30 +33,37 @@ void LeaseStates::set_of_other_home(Slot& slot, LeaseState state, bool home_sile
 
 bool LeaseStates::reported(const Slot& slot) const {
   const auto of_home = reported_.find(slot.entry->record.home.node);
-  return of_home != reported_.end() && !of_home->second.empty() && of_home->second.contains(slot.key());
+  return of_home != reported_.end() && of_home->second.contains(slot.key_hash);
 }
 
 void LeaseStates::receive(const model::Origin& peer, const peer::LeaseStates& message) {
-  std::set<Key>& listed = reported_[peer];
-  const std::set<Key> before = message.full ? std::exchange(listed, {}) : std::set<Key>{};
-  const auto put = [&](const Key& key, LeaseState state) {
-    Slot* slot = records_.find(key);
+  auto& listed = reported_[peer];
+  std::vector<std::uint64_t> before;
+  if (message.full) {
+    before.assign(listed.begin(), listed.end());
+    std::ranges::sort(before);
+    listed = {};
+  }
+  const auto put = [&](Slot* slot, LeaseState state) {
     if (slot && slot->live && slot->entry->record.home.node == peer && !is_checked(slot->entry->record))
       set_of_other_home(*slot, state);
   };
   for (const auto& [key, state] : message.lease_states) {
     if (state == LeaseState::ok)
-      listed.erase(key);
+      listed.erase(hash_of(key.service, key.id));
     else
-      listed.insert(key);
-    put(key, state);
+      listed.insert(hash_of(key.service, key.id));
+    put(records_.find(key), state);
   }
-  for (const Key& key : before)
-    if (!listed.contains(key)) put(key, LeaseState::ok);
+  for (const std::uint64_t key_hash : before)
+    if (!listed.contains(key_hash)) put(records_.catalog().find_live(key_hash), LeaseState::ok);
 }
 
 void LeaseStates::send_all(const model::Origin& peer) {
-  auto parts = in_parts(own_);
+  std::vector<std::pair<Key, LeaseState>> own;
+  for (const Slot* slot : records_.catalog().overdue())
+    if (slot->is_overdue_here) own.emplace_back(slot->key(), slot->lease);
+  auto parts = in_parts(own);
   if (parts.empty()) parts.emplace_back();
   // If they need several messages, none of them is the full list, and leases that became ok are reported one by one.
   const bool full = parts.size() == 1;

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
-#include <set>
+
+#include <boost/unordered/unordered_flat_set.hpp>
 
 #include "server/core/base/outbox.hpp"
 #include "server/core/base/running_time.hpp"
@@ -49,9 +51,9 @@ class LeaseStates {
   Outbox& outbox_;
   Records& records_;
   SelfPreservation& self_preservation_;
-  std::map<Key, LeaseState> own_;                    ///< late and preserved leases of which this node is the home
-  std::map<Key, LeaseState> to_send_;                ///< states that have changed since they were last sent
-  std::map<model::Origin, std::set<Key>> reported_;  ///< late and preserved leases, as their home nodes report them
+  std::map<Key, LeaseState> to_send_;  ///< states that have changed since they were last sent
+  /// Slot::key_hash of the late and preserved leases, as their home nodes report them.
+  std::map<model::Origin, boost::unordered_flat_set<std::uint64_t>> reported_;
   Monotonic next_all_{0};
 };
 

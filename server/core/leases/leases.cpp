@@ -15,7 +15,8 @@ constexpr Monotonic doubt{1'000'000};
 /// After this many renewals in a row through the same other node, the client has moved there. A load balancer that
 /// picks one of three nodes at random does this once in 30,000 times.
 constexpr std::uint8_t forwards_max = 10;
-constexpr Monotonic lease_review_period{1'000'000};
+/// The period grows with the overdue leases, or their review would make an overloaded node fall further behind.
+constexpr Monotonic lease_review_period{1'000'000}, lease_review_period_per_lease{20};
 
 Monotonic seconds(std::uint64_t s) {
   return std::chrono::seconds(s);
@@ -224,9 +225,9 @@ bool Leases::has_outlasted_preservations(const Slot& slot) const {
 /// Renews the overdue leases of home nodes that send beacons again, and ends those that were preserved for too long.
 void Leases::review_overdue(std::vector<SelfPreservation::Eviction>& expired) {
   if (time_.running() < next_review_) return;
-  next_review_ = time_.running() + lease_review_period;
-  const auto& overdue = records_.catalog().overdue();
-  for (Slot* slot : std::vector<Slot*>(overdue.begin(), overdue.end())) {
+  const std::vector<Slot*> overdue = records_.catalog().overdue();
+  next_review_ = time_.running() + std::max(lease_review_period, lease_review_period_per_lease * std::ssize(overdue));
+  for (Slot* slot : overdue) {
     if (is_checked(slot->entry->record)) continue;
     if (!is_home(*slot) && membership_.confirmed(slot->entry->record.home.node) > slot->renewed) {
       self_preservation_.stop_preserving(*slot);

@@ -140,7 +140,7 @@ void SelfPreservation::count_failing(Scope& scope, const Slot& slot, bool failin
   if (scope.kind == ScopeKind::home) return;
   scope.addresses.add(slot.scopes.address, 0, change);
   if (!infrastructure(scope)) return;
-  const std::string_view service = *slot.service->name;
+  const Service* const service = slot.service;
   if (failing) {
     ++scope.failing_services[service];
   } else if (const auto place = scope.failing_services.find(service); --place->second == 0) {
@@ -201,7 +201,7 @@ bool SelfPreservation::too_many_fail(const Scope& scope) const {
 bool SelfPreservation::several_services_fail(const Scope& scope) const {
   if (scope.failing_services.size() < services_min) return false;
   std::size_t biggest = 0, total = 0;
-  for (const auto& [name, count] : scope.failing_services) {
+  for (const auto& [service, count] : scope.failing_services) {
     biggest = std::max(biggest, count);
     total += count;
     // The other services must have enough failing leases, too. One crashed service and two others with a late instance

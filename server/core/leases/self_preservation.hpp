@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +22,7 @@
 
 namespace muster::core {
 
+struct Service;
 struct Slot;
 
 /// Counts the addresses whose instances renew, and those whose instances do not. An address counts once, however many
@@ -61,8 +61,8 @@ struct Scope {
   std::size_t members = 0;  ///< live leases, and those that expired less than one lease duration ago
   std::size_t failing = 0;  ///< the members that are late, preserved or expired
   AddressCounts addresses;  ///< not used for a home node
-  /// The number of failing leases of each service. Only for subnets, zones and all. The keys point into the services.
-  std::map<std::string_view, std::size_t> failing_services;
+  /// The number of failing leases of each service. Only for subnets, zones and all.
+  boost::unordered_flat_map<const Service*, std::size_t> failing_services;
 
   bool silent = false;  ///< the scope is a home node, and no messages arrive from it
   bool ended = false;   ///< it has closed its link, as the process of a node does when it ends

@@ -21,17 +21,6 @@ Version written(const std::optional<Registration>& registration) {
   return registration ? registration->version : Version{};
 }
 
-/// Readers cache their encoded lists in the segments of a view. A cut is kept for as long as a peer needs.
-/// If it shared those segments, a node that is short of memory could not free the caches meanwhile.
-RegistryViewPtr with_own_segments(RegistryView view) {
-  for (SegmentPtr& segment : view.segments) {
-    auto copy = std::make_shared<Segment>();
-    copy->entries = segment->entries;
-    segment = std::move(copy);
-  }
-  return std::make_shared<const RegistryView>(std::move(view));
-}
-
 /// Whether `news` registers the instance anew at the node that cancelled it, and that node has forgotten the cancel.
 /// Otherwise it would have superseded the cancel, which ends the earlier metadata overrides.
 bool follows_forgotten_cancel(const Record& ended, const Record& news) {
@@ -134,13 +123,7 @@ void Replica::apply(const KeyedRecord& item, const std::string& by) {
 }
 
 StateCut Replica::cut() {
-  StateCut out;
-  out.live = with_own_segments(*records_.catalog().registry_view());
-  out.dead = tombstones_.entries();
-  tombstones_.append_archived(out.dead);
-  for (const auto& [key, slot] : overrides_.orphaned())
-    if (!tombstones_.has(*slot)) out.dead.push_back(slot->entry);
-  return out;
+  return {records_.catalog().live_entries(), records_.catalog().dead_entries()};
 }
 
 void Replica::begin_full_state(const model::Origin& peer, const VersionVector& floors) {

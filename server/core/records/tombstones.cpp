@@ -12,11 +12,12 @@ namespace {
 
 constexpr Monotonic check_period{60'000'000};  ///< how often a node checks whether all peers know of a delete
 
-std::size_t memory_of_ended(const Slot& slot) {
+std::uint32_t memory_of_ended(const Slot& slot) {
   constexpr std::size_t tombstone_bytes = 250;
   const std::size_t name_bytes = slot.service->name->size();
   const std::size_t of_service = slot.service->slots == 1 ? service_overhead_bytes + 2 * name_bytes : 0;
-  return memory_of(*slot.entry) + tombstone_bytes + slot.entry->id.size() + name_bytes + of_service;
+  return static_cast<std::uint32_t>(memory_of(*slot.entry) + tombstone_bytes + slot.entry->id.size() + name_bytes +
+                                    of_service);
 }
 
 /// A bare removal has lost its registration, but still names the home.
@@ -83,11 +84,6 @@ Monotonic Tombstones::age(const Slot& slot) const {
   const Version end = record.tombstone ? record.tombstone->version() : newest(record);
   return std::chrono::milliseconds(
       std::max<WallMs>(time_.trusted().ms() - static_cast<WallMs>(HybridClock::physical_ms(end)), 0));
-}
-
-void Tombstones::append_archived(std::vector<EntryPtr>& entries) const {
-  for (const auto* slots : {&archived_, &archived_unknown_})
-    for (const auto& [place, slot] : *slots) entries.push_back(slot->entry);
 }
 
 bool Tombstones::may_forget(Slot& slot, std::size_t peers) {

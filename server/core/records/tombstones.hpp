@@ -59,7 +59,6 @@ class Tombstones {
   /// kind leaves half of the archive's places to the other. Precondition: the archive is not empty.
   Slot& next_archived_to_forget() const;
   std::size_t archived() const { return archived_.size() + archived_unknown_.size(); }
-  void append_archived(std::vector<EntryPtr>& entries) const;
 
   bool has(const Slot& slot) const { return slot.ended_bytes_ != 0; }
   /// Precondition: there is a tombstone.

@@ -110,7 +110,7 @@ TEST_CASE("a change rebuilds the segment of its leaf and shares the others") {
   for (unsigned i = 0; i < 1024; ++i) world.add("s", number(i));
   const auto before = world.leaves.segments();
   REQUIRE(before.size() == 4);
-  world.leaves.touch(*world.slots.at({"s", number(300)}));
+  OrderedLeaves::touch(*world.slots.at({"s", number(300)}));
   const auto after = world.leaves.segments();
   CHECK(after[0] == before[0]);
   CHECK(after[1] != before[1]);

@@ -22,9 +22,9 @@ struct Store final : Replication::Store {
     callers.push_back(by);
   }
   StateCut cut() override {
-    StateCut out;
-    for (const auto& [id, record] : records) out.dead.push_back(entry(id, record));
-    return out;
+    EntryTable table;
+    for (const auto& [id, record] : records) table.add(entry(id, record));
+    return {{}, table.share()};
   }
   void begin_full_state(const model::Origin&, const VersionVector&) override { in_full_state.clear(); }
   void apply_full_state(const KeyedRecord& item, const VersionVector&) override {
