@@ -183,4 +183,29 @@ TEST_CASE("the kernel gives the connections of reserved and of flooding callers 
   }
 }
 
+TEST_CASE("after a long turn, clients wait for peers, but only while their messages keep coming") {
+  net::Precedence precedence;
+  std::uint64_t messages = 0;
+  precedence.count_peer_messages([&] { return messages; });
+  const auto waits_after_long_turn = [&] {
+    precedence.note_turn(std::chrono::steady_clock::now() - 1h);
+    return precedence.sits_out(Work::requests);
+  };
+  CHECK_FALSE(waits_after_long_turn());
+  bool waits = false;
+  for (int attempt = 0; attempt < 1000 && !waits; ++attempt) {  // the wait may pass while this process is interrupted
+    ++messages;
+    waits = waits_after_long_turn();
+  }
+  REQUIRE(waits);
+  SECTION("the peers fall silent") {
+    for (int round = 0; round < 3; ++round) precedence.sits_out(Work::requests);
+  }
+  SECTION("the peers never stop") {
+    while (messages < 100'000'000 && precedence.sits_out(Work::requests)) ++messages;
+  }
+  CHECK_FALSE(precedence.sits_out(Work::requests));
+  CHECK_FALSE(precedence.sits_out(Work::heartbeats));
+}
+
 }  // namespace muster::test

@@ -75,6 +75,7 @@ TEST_CASE("a link ends when the client certificate of its connection has expired
     explicit WithExpiredCertificate(net::Upgrades& real) : peers(real) {}
     std::string_view path() const override { return peers.path(); }
     bool has_room() const override { return true; }
+    std::uint64_t messages_received() const override { return peers.messages_received(); }
     void accept(net::UpgradedConnection connection) override {
       connection.certificate_expiry = {};
       peers.accept(std::move(connection));

@@ -13,9 +13,12 @@ constexpr std::string_view name = "counts";
 void Counts::poll(SimNode& node, const Poll& poll) {
   if (!poll.changed) return;
   const core::ServicesViewPtr services = node.core().services();
-  if (services->registry != node.core().registry())
+  const core::RegistryViewPtr registry = node.core().registry();
+  const core::RegistryView& totals = *services->registry;
+  if (totals.revision != registry->revision || !(totals.hash == registry->hash) || totals.size != registry->size ||
+      totals.counts != registry->counts)
     violated(node, name, "the list of services and the registry's view are of different times");
-  check_segments(node, *services->registry);
+  check_segments(node, *registry);
   check_services(node, *services, poll.snapshot);
   check_gauges(node, *services, poll.snapshot);
 }

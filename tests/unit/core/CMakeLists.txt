@@ -7,6 +7,7 @@ muster_test_program(unit_core TEST unit_core LABELS unit
     base/timer_wheel_test.cpp
     catalog/change_log_test.cpp
     catalog/content_tree_test.cpp
+    catalog/entry_table_test.cpp
     cluster/confirmations_test.cpp
     cluster/membership_test.cpp
     cluster/node_names_test.cpp

@@ -444,3 +444,43 @@ TEST_CASE("a reader that returns learns nothing new if an override ends after it
   world.send(ClearOverride{{"orders", "a"}});
   CHECK(world.node.update({"orders"}, Position{known, {}}).empty());
 }
+
+TEST_CASE("after a large save, the next one waits for less than a second, and not at all if a client waits") {
+  Settings with_disk;
+  with_disk.has_disk = true;
+  World world(with_disk);
+  const auto saves_within = [&](Monotonic span) {
+    for (; span > 0ms; span -= 50ms) {
+      world.now.monotonic += 50ms;
+      world.now.wall_ms += 50;
+      if (world.node.handle(Timer{}, world.now).save) return true;
+    }
+    return false;
+  };
+  for (int i = 0; i < 202; ++i) world.send(registration(std::to_string(i)));
+  for (int i = 0; i < 200; ++i) world.send(Cancel{{"orders", std::to_string(i)}});
+  REQUIRE(saves_within(50ms));
+  world.node.handle(DiskReport::saved, world.now);
+  world.send(Cancel{{"orders", "200"}});
+  CHECK_FALSE(saves_within(200ms));
+  SECTION("nobody waits") {
+    CHECK(saves_within(300ms));
+  }
+  SECTION("a drain waits") {
+    CHECK(world.node.handle(Request{2, nullptr, drain("201")}, world.now).save != nullptr);
+  }
+}
+
+TEST_CASE("a peer that leaves and returns between two ticks is reported both times") {
+  World world;
+  world.node.handle(PeerUp{{2, 20}}, world.now);
+  world.pass(100ms);
+  world.node.handle(PeerDown{{2, 20}, /*left=*/true}, world.now);
+  world.node.handle(PeerUp{{2, 21}}, world.now);
+  const std::vector<NodeChange> reported = world.node.handle(Timer{}, world.now).nodes;
+  REQUIRE(reported.size() == 2);
+  CHECK(reported[0].reach == Reach::left);
+  CHECK(reported[1].reach == Reach::linked);
+  CHECK(reported[1].known);
+  CHECK(world.node.handle(Timer{}, world.now).nodes.empty());
+}

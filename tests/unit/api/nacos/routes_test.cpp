@@ -156,4 +156,22 @@ TEST_CASE("a service can be created without settings, and removed without instan
   CHECK(node.http("DELETE", path).status == 400);
 }
 
+TEST_CASE("pages of services follow new names and new instances, also while the number of services stays") {
+  Script script;
+  const std::string instance = "/v2/ns/instance?port=80&serviceName=";
+  const auto names = [&] { return script.ask("GET", "/v2/ns/service/list").at("services").dump(); };
+  const auto hosts = [&] {
+    return script.ask("GET", "/v1/ns/catalog/services?pageNo=1&pageSize=10")["serviceList"][0]["ipCount"].get<int>();
+  };
+  script.ask("POST", instance + "carts&ip=10.0.0.1");
+  CHECK(names() == R"(["carts"])");
+  script.ask("DELETE", instance + "carts&ip=10.0.0.1");
+  script.ask("POST", instance + "orders&ip=10.0.0.2");
+  CHECK(names() == R"(["orders"])");
+  CHECK(hosts() == 1);
+  script.ask("POST", instance + "orders&ip=10.0.0.3");
+  CHECK(names() == R"(["orders"])");
+  CHECK(hosts() == 2);
+}
+
 }  // namespace muster::test::nacos

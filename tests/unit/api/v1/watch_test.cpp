@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "server/api/v1/list_document.hpp"
 #include "server/api/v1/watch_cursor.hpp"
 #include "tests/unit/api/v1/watcher.hpp"
 
@@ -413,6 +414,7 @@ TEST_CASE("the parts for only a few cursors are kept") {
   const api::FollowedTopics all;
   api::v1::SharedByStreams shared;
   api::v1::WatchUpdates updates(fixture.registry, fixture.background, shared, all, {}, [] {});
+  updates.share();
   const auto first = updates.resume({}, "first", false, 0);
   CHECK(updates.resume({}, "first", false, 0) == first);
   for (int i = 0; i < 5; ++i) updates.resume({}, std::to_string(i), false, 0);
@@ -427,6 +429,7 @@ TEST_CASE("a part that was sent is freed when other streams need many parts, or 
   const api::FollowedTopics all;
   api::v1::SharedByStreams shared;
   api::v1::WatchUpdates updates(fixture.registry, fixture.background, shared, all, {}, [] {});
+  updates.share();
   const std::weak_ptr<const api::v1::WatchPart> sent = updates.resume({}, "cursor", false, 0);
   for (std::size_t i = 0; i < parts; ++i) {
     REQUIRE_FALSE(sent.expired());
@@ -435,6 +438,51 @@ TEST_CASE("a part that was sent is freed when other streams need many parts, or 
   }
   CHECK(sent.expired());
   CHECK(updates.resume({}, "cursor", false, 0) != nullptr);
+}
+
+TEST_CASE("parts are kept only once a second stream has joined") {
+  Fixture fixture;
+  const api::FollowedTopics all;
+  api::v1::SharedByStreams shared;
+  api::v1::WatchUpdates updates(fixture.registry, fixture.background, shared, all, {}, [] {});
+  const std::weak_ptr<const api::v1::WatchPart> of_one = updates.first(false);
+  CHECK(of_one.expired());
+  updates.share();
+  const std::weak_ptr<const api::v1::WatchPart> of_two = updates.first(false);
+  REQUIRE_FALSE(of_two.expired());
+  CHECK(updates.first(false) == of_two.lock());
+}
+
+TEST_CASE("a short list is kept once a second stream needs it, and a long one at once") {
+  const int size = GENERATE(32, 33);
+  Fixture fixture;
+  for (int i = 0; i < size; ++i) register_instance(fixture, "orders", std::to_string(i), 1000 + i);
+  const core::ServiceViewPtr view = fixture.registry.service("orders");
+  const api::v1::Selection all = api::v1::Selector().select(*view);
+  const auto first = api::v1::list_for_stream(*view, all);
+  CHECK((api::v1::find_shared_list(*view, all, /*compressed=*/false) != nullptr) == (size == 33));
+  const auto second = api::v1::list_for_stream(*view, all);
+  CHECK(*second == *first);
+  CHECK(api::v1::find_shared_list(*view, all, /*compressed=*/false) == second);
+}
+
+TEST_CASE("the event of a change is encoded once, and freed after many others") {
+  Fixture fixture;
+  register_instance(fixture, "orders", "a");
+  const core::EntryPtr entry = fixture.registry.node().instance({"orders", "a"}).entry;
+  api::v1::ChangeEvents encoded;
+  const auto first = encoded.of({.entry = entry});
+  CHECK(encoded.of({.entry = entry}) == first);
+  for (int i = 0; i < 1024; ++i) encoded.of({.entry = std::make_shared<const core::Entry>(*entry)});
+  CHECK(first.use_count() == 1);
+  CHECK(*encoded.of({.entry = entry}) == *first);
+}
+
+TEST_CASE("a cursor holds ids of any length") {
+  model::VersionVector known;
+  known.raise({.node = 1, .boot = 1}, 1);
+  known.raise({.node = UINT64_MAX, .boot = UINT64_MAX}, 2);
+  CHECK(api::v1::read_cursor(api::v1::write_cursor(known)).value().known == known);
 }
 
 }  // namespace muster::test

@@ -1,7 +1,10 @@
 // Goal: the core is woken at the time that it requested, and callers get their responses. Method: the test uses a real
 // event loop and a lease of two seconds.
+#include <functional>
 #include <memory>
+#include <vector>
 
+#include <boost/asio/post.hpp>
 #include <catch2/catch.hpp>
 
 #include "server/app/registry/registry_loop.hpp"
@@ -39,6 +42,12 @@ struct World {
   }
 };
 
+struct WokenFollower final : api::Follower {
+  void on_changes(const std::vector<core::Change>& /*changes*/) override {}
+  void on_time() override { ++calls; }
+  int calls = 0;
+};
+
 }  // namespace
 
 TEST_CASE("commands complete within the call, and views show them") {
@@ -69,4 +78,45 @@ TEST_CASE("the timer evicts an instance that does not renew, without any request
   CHECK(expired() == 1);
   CHECK(std::chrono::steady_clock::now() - began >= 1900ms);
   CHECK(world.registry.services()->registry->size == 0);
+}
+
+TEST_CASE("a follower is woken once, in a later turn, and only for its last request") {
+  World world;
+  WokenFollower follower;
+  auto subscription = world.registry.subscribe(follower, nullptr);
+  const core::Monotonic now = world.registry.monotonic();
+  subscription->wake_at(now + 1h);
+  subscription->wake_at(now);
+  subscription->wake_at(now);
+  CHECK(follower.calls == 0);
+  world.loop.poll();
+  CHECK(follower.calls == 1);
+
+  subscription->wake_at(now);
+  subscription->wake_at(now + 1h);
+  world.loop.poll();
+  CHECK(follower.calls == 1);
+
+  subscription->wake_at(now);
+  subscription.reset();
+  world.loop.poll();
+  CHECK(follower.calls == 1);
+}
+
+TEST_CASE("a follower is woken although two busy writers ask for that again in each round") {
+  World world;
+  WokenFollower follower;
+  const auto subscription = world.registry.subscribe(follower, nullptr);
+  int turns = 0;
+  std::function<void()> take_turn;
+  take_turn = [&] {
+    if (follower.calls > 0 || ++turns > 100) return;
+    subscription->wake_at(world.registry.monotonic());
+    boost::asio::post(world.loop, take_turn);
+  };
+  take_turn();
+  take_turn();
+  world.loop.poll();
+  CHECK(follower.calls > 0);
+  CHECK(turns < 10);
 }

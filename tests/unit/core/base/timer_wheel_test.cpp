@@ -102,3 +102,15 @@ TEST_CASE("random sets, moves and cancels agree with a sorted map") {
     for (const auto& [left, when] : due) REQUIRE(when + 2 * TimerWheel::tick > now);
   }
 }
+
+TEST_CASE("timers that are whole turns of the wheel apart fire each in its own turn") {
+  constexpr Monotonic whole_turn = 8192 * TimerWheel::tick;
+  TimerWheel wheel(0s);
+  Named early, late;
+  late.name = 1;
+  wheel.set(late, 2 * whole_turn);
+  wheel.set(early, whole_turn);
+  CHECK(fired(wheel, whole_turn) == std::vector<int>{0});
+  CHECK(fired(wheel, 2 * whole_turn - 1us).empty());
+  CHECK(fired(wheel, 2 * whole_turn) == std::vector<int>{1});
+}

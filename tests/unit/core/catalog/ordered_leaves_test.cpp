@@ -2,6 +2,7 @@
 // reused. Method: compare random inserts and removals with a sorted set, and check which segments are the same objects.
 #include "server/core/catalog/ordered_leaves.hpp"
 
+#include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
 #include <random>
@@ -116,4 +117,15 @@ TEST_CASE("a change rebuilds the segment of its leaf and shares the others") {
   CHECK(after[1] != before[1]);
   CHECK(after[2] == before[2]);
   CHECK(after[3] == before[3]);
+}
+
+TEST_CASE("keys find their leaves after the slots at the borders have gone") {
+  const unsigned first = GENERATE(0u, 200u, 256u, 724u);
+  World world;
+  for (unsigned i = 0; i < 1024; ++i) world.add(number(i / 10), number(i));
+  for (unsigned i = first; i < first + 300; ++i) world.remove(number(i / 10), number(i));
+  for (unsigned service = 0; service < 104; ++service) world.check_service(number(service));
+  for (unsigned i = first; i < first + 300; ++i) world.add(number(i / 10), number(i));
+  world.check();
+  for (const auto& [key, slot] : world.slots) REQUIRE(std::ranges::count(slot->leaf->slots, slot.get()) == 1);
 }

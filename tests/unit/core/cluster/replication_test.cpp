@@ -24,6 +24,10 @@ struct Store final : Replication::Store {
   StateCut cut() override {
     EntryTable table;
     for (const auto& [id, record] : records) table.add(entry(id, record));
+    // Free rows, as forgotten records leave them.
+    std::vector<EntryTable::Row> rows(EntryPages::page_rows);
+    for (EntryTable::Row& row : rows) row = table.add(entry("forgotten", {}));
+    for (const EntryTable::Row row : rows) table.remove(row);
     return {{}, table.share()};
   }
   void begin_full_state(const model::Origin&, const VersionVector&) override { in_full_state.clear(); }
@@ -181,6 +185,15 @@ TEST_CASE("a node does not accept writes of one node from another") {
   nodes.right.replication.receive(nodes.left.origin, Changes{third, 0, 5, false, {{{"orders", "a"}, record}}, {}},
                                   nodes.right.now);
   CHECK_FALSE(nodes.right.has("a"));
+}
+
+TEST_CASE("a transfer has all records, wherever its pages and chunks end") {
+  const unsigned count = GENERATE(255u, 256u, 257u, 2048u);
+  Pair nodes;
+  for (unsigned i = 0; i < count; ++i) nodes.left.write(std::to_string(i));
+  nodes.link();
+  CHECK(nodes.right.store.records.size() == count);
+  CHECK(nodes.right.replication.merged(nodes.left.origin));
 }
 
 }  // namespace muster::core

@@ -73,4 +73,38 @@ TEST_CASE("the states that a home node reports apply to its own leases, and leas
   CHECK(world.records.catalog().service_view("orders")->revision == revision);
 }
 
+TEST_CASE("the full list of lease states has neither those of other homes nor those of earlier lives") {
+  LeaseStatesWorld world;
+  Slot &moved = world.add("moved"), &own = world.add("own");
+  world.states.set(moved, LeaseState::late);
+  world.states.set(own, LeaseState::late);
+  world.states.set(own, LeaseState::preserved);
+  world.states.drop(moved);
+  world.cancel(moved);
+  world.add("moved", "10.0.0.1", there);
+  world.states.receive(there, {true, {{moved.key(), LeaseState::late}}});
+  REQUIRE(moved.lease == LeaseState::late);
+  world.sent();
+  world.pass(10s);
+  CHECK(world.sent() == std::vector{std::pair(std::string("own"), LeaseState::preserved)});
+}
+
+TEST_CASE("each overdue lease is listed once, beside the others of its service") {
+  LeaseStatesWorld world;
+  const Record record = world.add("ok").entry->record;
+  std::vector<Slot*> slots(9);
+  for (std::size_t i = 0; i < slots.size(); ++i) {
+    slots[i] = &world.records.slot({std::to_string(i % 3), std::to_string(i)});
+    world.records.commit(*slots[i], record, {}, Cause::registered, Action::added);
+    world.states.set(*slots[i], LeaseState::late);
+  }
+  world.states.set(*slots[4], LeaseState::preserved);
+  world.states.set(*slots[0], LeaseState::ok);
+  world.cancel(*slots[8]);
+  world.states.set(*slots[7], LeaseState::ok);
+  const std::vector<Slot*> listed = world.records.catalog().overdue_by_service();
+  REQUIRE(std::is_permutation(listed.begin(), listed.end(), slots.begin() + 1, slots.begin() + 7));
+  for (std::size_t i = 0; i < listed.size(); i += 2) CHECK(listed[i]->service == listed[i + 1]->service);
+}
+
 }  // namespace muster::core::test

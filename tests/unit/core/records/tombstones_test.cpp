@@ -53,4 +53,22 @@ TEST_CASE("a delete is remembered until every peer knows of it, but for a day at
   CHECK(world.tombstones.may_forget(slot, /*peers=*/1));
 }
 
+TEST_CASE("the tombstones of a service are found by its name, in the order of their ids") {
+  TombstonesWorld world;
+  const auto ids_of = [&](const std::string& service) {
+    std::string out;
+    world.tombstones.for_each(service, [&](const EntryPtr& entry) { out += entry->id; });
+    return out;
+  };
+  Slot &b = world.ended("b"), &a = world.ended("a");
+  CHECK(ids_of("orders") == "ab");
+  CHECK(ids_of("") == "ab");
+  CHECK(ids_of("carts").empty());
+  CHECK(world.tombstones.with_registration("orders", 1) == std::vector<EntryPtr>{a.entry});
+  for (Slot* slot : {&a, &b, &b}) world.tombstones.drop(*slot);
+  CHECK(ids_of("").empty());
+  CHECK(world.tombstones.with_registration("orders", 1).empty());
+  CHECK(world.tombstones.bytes() == 0);
+}
+
 }  // namespace muster::core::test
