@@ -183,9 +183,9 @@ void Server::Impl::check_sessions_and_queues() {
 }
 
 /// Where many instances share a connection, each heartbeat waits at the client for the response to the last one. The
-/// wait here then stays short however late they are, and only a queue that never empties shows the overload.
+/// wait here then stays short however late they are, and only a queue that hardly ever empties shows the overload.
 bool Server::Impl::check_heartbeats() {
-  const milliseconds step = precedence->crowded(Work::heartbeats) ? clock.period() : -clock.period();
+  const milliseconds step = precedence->crowded(Work::heartbeats) ? clock.period() : -4 * clock.period();
   heartbeats_crowded_for_ = std::clamp(heartbeats_crowded_for_ + step, milliseconds(0), heartbeats_crowded_max);
   return heartbeats_crowded_for_ == heartbeats_crowded_max;
 }

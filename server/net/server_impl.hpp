@@ -94,7 +94,7 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
   std::size_t before_resume_mark_ = 0;  ///< how many of `to_resume_`
   std::function<void(bool)> behind_changed_;
   std::chrono::milliseconds behind_until_{0};
-  std::chrono::milliseconds heartbeats_crowded_for_{0};  ///< less the time in which they were not
+  std::chrono::milliseconds heartbeats_crowded_for_{0};  ///< grows while they queue, and otherwise shrinks faster
   std::vector<ReservedCallers::Key> steered_;            ///< the callers that have their own queue now
   std::uint64_t accepted_at_tick_ = 0;
   std::size_t refused_open_ = 0;

@@ -148,7 +148,7 @@ class Session final : public api::Responder,
   /// If the deadline has passed, closes the connection; an incomplete request gets a 408 before.
   void check_deadline();
   bool handshake_waits_too_long() const;
-  /// When the next call of those two is due, unless the session asks for an earlier one. It must be open.
+  /// When check_deadline() and handshake_waits_too_long() are due again. The session must be open.
   CoarseClock::Duration next_check() const;
   bool is_open() const { return phase_ != Phase::closed; }
   /// Whether it has a stream, or a request that waits for an event.

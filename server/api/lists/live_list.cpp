@@ -37,7 +37,7 @@ ListResult LiveList::last() const {
 void LiveList::read(const ListState& state, const Prepare& prepare, Done done) {
   if (find(state)) return done({list_});
   for (std::optional<Job>* job : {&running_, &next_})
-    if (*job && (*job)->state == state) return (*job)->readers.push_back(std::move(done));
+    if (*job && (*job)->state == state && (*job)->number > number_) return (*job)->readers.push_back(std::move(done));
   Job job = job_for(state, prepare);
   if (encode_on_loop(job)) {
     const ListResult result{list_};

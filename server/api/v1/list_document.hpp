@@ -21,8 +21,8 @@ std::string etag_of(const core::ServiceView& view);
 std::shared_ptr<const std::string> shared_list(const core::ServiceView& view, const Selection& selection,
                                                bool compressed);
 
-/// The same for a stream, which needs it only once. So a short list is kept only once a second stream needs it, or many
-/// small services with one watcher each would fill the memory with lists that nobody reads.
+/// Like shared_list(), but a short list is cached only when a second stream asks for it. Otherwise services with one
+/// watcher would fill the memory with lists that nobody reads again.
 std::shared_ptr<const std::string> list_for_stream(const core::ServiceView& view, const Selection& selection);
 
 /// The same list if it is encoded already, else null.

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "proto/model/hex.hpp"
+
 // A cursor is `1.KNOWN.CHECK`. KNOWN has `NODE-BOOT-CLOCK_` for each origin. All numbers are hexadecimal.
 // With Position::knows_more, KNOWN begins with `m`. Earlier releases take that for damage, and also send whole lists.
 namespace muster::api::v1 {
@@ -15,14 +17,9 @@ namespace {
 
 constexpr std::string_view format = "1.";
 constexpr char knows_more_mark = 'm';
-constexpr std::size_t entries_max = 128;  // about 4 KiB
-constexpr std::size_t entry_bytes_max = 51;
+constexpr std::size_t entries_max = 128;     // about 4 KiB
+constexpr std::size_t entry_bytes_max = 51;  // three numbers, each with its separator
 constexpr std::size_t check_digits = 8;
-
-std::string hex(std::uint64_t number) {
-  char digits[16];
-  return {digits, std::to_chars(digits, digits + sizeof digits, number, 16).ptr};
-}
 
 void append_number(std::string& out, std::uint64_t number, char end) {
   char text[17];
@@ -32,8 +29,9 @@ void append_number(std::string& out, std::uint64_t number, char end) {
 }
 
 std::string check_of(std::string_view text) {
-  const std::string digits = hex(XXH3_64bits(text.data(), text.size()) & 0xffffffff);
-  return std::string(check_digits - digits.size(), '0') + digits;
+  std::string digits;
+  model::append_hex(digits, XXH3_64bits(text.data(), text.size()) & 0xffffffff, check_digits);
+  return digits;
 }
 
 /// Reads a number that ends with `end`, and removes both from the text.

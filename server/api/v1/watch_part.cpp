@@ -1,5 +1,6 @@
 #include "server/api/v1/watch_part.hpp"
 
+#include <chrono>
 #include <utility>
 
 #include "proto/v1/json_writer.hpp"
@@ -37,7 +38,7 @@ std::string change_event(const core::InstanceChange& change) {
 }  // namespace
 
 std::shared_ptr<const std::string> ChangeEvents::of(const core::InstanceChange& change) {
-  if (bytes_ > bytes_max || events_.size() >= events_max) {
+  if (bytes_ > bytes_max) {
     events_.clear();
     bytes_ = 0;
   }
@@ -47,6 +48,13 @@ std::shared_ptr<const std::string> ChangeEvents::of(const core::InstanceChange& 
     bytes_ += event->size();
   }
   return event;
+}
+
+void ChangeEvents::drop_old(core::Monotonic now) {
+  if (now < next_drop_) return;
+  next_drop_ = now + std::chrono::seconds(1);
+  events_.clear();
+  bytes_ = 0;
 }
 
 WatchPart::WatchPart(const WatchUpdate& update, ChangeEvents& changes, bool is_last, std::optional<Synced> wanted,

@@ -31,16 +31,18 @@ class ChangeEvents {
  public:
   /// Returns the whole event, with the empty line that ends it.
   std::shared_ptr<const std::string> of(const core::InstanceChange& change);
+  /// Forgets all events once a second. Watchers need one at about the same time, and freeing thousands at once would
+  /// hold up the loop.
+  void drop_old(core::Monotonic now);
 
  private:
   static constexpr std::size_t bytes_max = 4 << 20;
-  /// Watchers need an event at about the same time, and freeing many old ones at once would hold up the loop.
-  static constexpr std::size_t events_max = 1024;
 
   boost::unordered_flat_map<std::tuple<core::EntryPtr, core::Cause, core::LeaseState, bool>,
                             std::shared_ptr<const std::string>>
       events_;
   std::size_t bytes_ = 0;
+  core::Monotonic next_drop_{0};
 };
 
 /// A part of a stream: some whole events. All watchers that need them share it.

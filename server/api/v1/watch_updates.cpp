@@ -116,6 +116,7 @@ void WatchUpdates::drop_old() {
   const core::Node& core = registry_.core();
   const core::Monotonic now = registry_.monotonic();
   shared_.lists.drop_old(now);
+  shared_.changes.drop_old(now);
   if (long_lists_ && long_lists_->part && now - long_lists_->at > long_lists_max_age) long_lists_ = nullptr;
   if (revision_ == core.revision() && clock_ == core.clock()) return;
   revision_ = core.revision();
@@ -125,7 +126,7 @@ void WatchUpdates::drop_old() {
   resumed_.clear();
 }
 
-/// Encodes a part, and remembers it in `known`.
+/// Encodes a part. If other streams may need it, remembers it in `known`.
 WatchPartPtr WatchUpdates::encode(const WatchUpdate& update, std::optional<Synced> synced, WeakPart& known) {
   const core::Node& core = registry_.core();
   // The client may return with wider roles, and then lacks more than the changes since its cursor.

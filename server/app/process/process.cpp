@@ -30,7 +30,7 @@ std::size_t resident_bytes(bool with_files = true) {
 }
 
 std::size_t open_files() {
-  // Since Linux 6.2, the size of the directory is their number. Reading it takes a microsecond for each connection.
+  // Since Linux 6.2, the size of the directory is the number of open files. Listing thousands would hold up the loop.
   if (struct stat status{}; ::stat("/proc/self/fd", &status) == 0 && status.st_size > 0)
     return static_cast<std::size_t>(status.st_size);
   std::error_code error;

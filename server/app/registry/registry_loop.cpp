@@ -56,8 +56,11 @@ class RegistryLoop::Subscriber final : public api::Subscription {
   void wake_at(core::Monotonic time) override {
     wanted_ = time;
     if (time <= Clock::monotonic()) {
-      boost::asio::post(registry_.loop_, [weak = std::weak_ptr(self_), call = ++posted_calls_] {
-        if (const auto self = weak.lock(); self && (*self)->posted_calls_ == call) (*self)->call_if_due();
+      if (std::exchange(*is_posted_, true)) return;
+      boost::asio::post(registry_.loop_, [this, alive = std::weak_ptr(is_posted_)] {
+        if (alive.expired()) return;
+        *is_posted_ = false;
+        call_if_due();
       });
     } else if (std::exchange(armed_, time) != time) {
       alarm_.set(net::Alarm::Clock::time_point(time), [this] {
@@ -80,8 +83,8 @@ class RegistryLoop::Subscriber final : public api::Subscription {
   RegistryLoop& registry_;
   net::Alarm alarm_;
   core::Monotonic wanted_ = core::Monotonic::max(), armed_ = core::Monotonic::max();
-  std::uint64_t posted_calls_ = 0;  ///< only the last one counts, so that it gets one turn in each round of the loop
-  const std::shared_ptr<Subscriber*> self_ = std::make_shared<Subscriber*>(this);  ///< a posted call may outlive it
+  /// A posted call may outlive this object, and sees that by this pointer.
+  const std::shared_ptr<bool> is_posted_ = std::make_shared<bool>(false);
 };
 
 RegistryLoop::RegistryLoop(boost::asio::io_context& loop, const core::Settings& settings, std::uint64_t seed,

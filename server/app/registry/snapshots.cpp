@@ -90,7 +90,7 @@ void Snapshots::write() {
       dead_written_ = snapshot->dead.size;
     }
     if (changed || result->problem) finished(*result);
-    // It may be the last owner of many entries, which take long to free.
+    // This empty job frees the snapshot on the worker, since it may be the last owner of many entries.
     background_.submit([written = std::move(snapshot)] { return true; }, [](std::optional<bool>) {});
   };
   if (!background_.submit(job, done)) under_way_ = nullptr;

@@ -10,7 +10,7 @@
 namespace muster::core {
 
 struct OrderedLeaf {
-  /// The border to the leaf before, so that a search need not read any slot. The first leaf does not use it.
+  /// No key of this leaf is smaller, and all keys of the leaf before are. Unused in the first leaf.
   Key start;
   std::vector<Slot*> slots;
   SegmentPtr segment;                                   ///< null until a reader needs it

@@ -291,7 +291,10 @@ void Replication::send_chunk(const model::Origin& peer) {
     if (page[transfer.row] && full()) break;
     if (transfer.row == 0) EntryPages::prefetch(page);
     if (page[transfer.row]) add_missing(page[transfer.row]);
-    if (++transfer.row == page.size()) transfer.pages.pop_front(), transfer.row = 0;
+    if (++transfer.row == page.size()) {
+      transfer.pages.pop_front();
+      transfer.row = 0;
+    }
   }
   chunk.last = transfer.pages.empty();
   if (chunk.last) transfers_.erase(peer);

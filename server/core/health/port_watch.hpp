@@ -6,7 +6,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <vector>
 
 #include "server/core/base/copy_on_write.hpp"
 #include "server/core/base/outbox.hpp"
@@ -70,7 +69,7 @@ class PortWatch {
   void pass_time();
 
  private:
-  static constexpr std::size_t shards = 128;
+  static constexpr std::size_t shards = 128;  ///< so that a write during a snapshot copies only a small table
 
   static std::size_t shard_of(const Slot& slot) { return slot.key_hash % shards; }
   std::optional<ProbeTarget> allowed_target(const Slot& slot) const;

@@ -41,7 +41,7 @@ void LeaseStates::receive(const model::Origin& peer, const peer::LeaseStates& me
   std::vector<std::uint64_t> before;
   if (message.full) {
     before.assign(listed.begin(), listed.end());
-    std::ranges::sort(before);
+    std::ranges::sort(before);  // so that the order of events does not depend on the table
     listed = {};
   }
   const auto put = [&](Slot* slot, LeaseState state) {

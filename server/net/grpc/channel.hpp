@@ -69,7 +69,7 @@ class Channel final : public api::grpc::Channel {
   State state() const { return state_; }
   const std::string& failure() const { return failure_; }
 
-  /// Call it each tick. Ends calls whose input is late, and the connection if it is idle.
+  /// Call it when next_deadline() has passed. Ends calls whose input is late, and the connection if it is idle.
   void check_deadlines();
   /// The earliest time after which check_deadlines() or reads_too_slowly() may find something.
   CoarseClock::Duration next_deadline() const;

@@ -85,7 +85,7 @@ void Poller::deliver() {
     if (next_ < end_ && std::chrono::steady_clock::now() > until) break;
   }
   if (!set_.is_open()) return;
-  if (end_ > 1) precedence_->note_turn(until - turn_max);
+  if (end_ > 1) precedence_->note_turn(until - turn_max);  // a link keeps up with one request a round
   precedence_->set_crowded(work_, next_ < end_ || end_ == events_per_turn);
   if (next_ == end_ && end_ < events_per_turn) return await();  // Fires at once if more sockets are ready.
   deliver_later();

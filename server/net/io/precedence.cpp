@@ -10,7 +10,7 @@ bool Precedence::has_new_peer_messages() {
 }
 
 void Precedence::note_turn(std::chrono::steady_clock::time_point began) {
-  // A longer turn was probably interrupted by another process.
+  // A turn above `turn_max` was probably interrupted by another process.
   constexpr std::chrono::nanoseconds long_turn = std::chrono::microseconds(100),
                                      turn_max = std::chrono::milliseconds(1);
   if (!has_new_peer_messages()) return;

@@ -31,7 +31,7 @@ from fleet_node import FleetNode
 RATIO_MAX = 2
 SIZES = (20_000, 200_000)
 PERIOD_S, PERIODS, SCRAPE_PERIOD_S = 30, 3, 5
-HEARTBEATS_PER_STEP = 8
+HEARTBEATS_PER_STEP, INSTANCES_PER_WATCHER, ALIVE_S = 8, 25, 15
 FLOOD_S, WRITES_PER_SECOND = 15, 2_000
 SCATTERING_PRIME = 7_919
 
@@ -84,8 +84,8 @@ def watch(stack, node, services):
 
 def longest_hold_ms(program, size):
     with contextlib.ExitStack() as stack:
-        home, other = pair = start_pair(stack, program, size)
-        for number in paced(size / 25 / 15, 15):  # their signs of life are then spread out, too
+        home, _ = pair = start_pair(stack, program, size)
+        for number in paced(size / INSTANCES_PER_WATCHER / ALIVE_S, ALIVE_S):  # their signs of life are then spread out, too
             watch(stack, pair[number % 2], [number])
         to_home, to_other = (population.Connection(node.port) for node in pair)
         scraper, renewed = stack.enter_context(ThreadPoolExecutor(1)), itertools.cycle(range(size))
@@ -100,7 +100,7 @@ def longest_hold_ms(program, size):
                     send(to_home, [registration(next(changed))])
                 if step % (1_000 * SCRAPE_PERIOD_S) == 0:
                     scraper.submit(home.metrics)
-                after = [node.loop_seconds()[0] for node in (home, other)]
+                after = [node.loop_seconds()[0] for node in pair]
                 longest[period] = max(longest[period], after[0] - before[0], after[1] - before[1])
                 before = after
         return 1_000 * min(longest)

@@ -169,7 +169,7 @@ def publish(tables, options):
 def main():
     parser = argparse.ArgumentParser(prog="tests/bench/run fleet", description=__doc__)
     parser.add_argument("--size", type=int, action="append", help="the instances; may be repeated (10000 and 100000)")
-    parser.add_argument("--quick", action="store_true", help="a trial at one size, too short for evictions")
+    parser.add_argument("--quick", action="store_true", help="a trial at one size, too short to judge a kill")
     shape = parser.add_mutually_exclusive_group()
     shape.add_argument("--large", action="store_true",
                        help="small instances on 600 connections without TLS, and 15,000 watchers (250000 and 500000)")

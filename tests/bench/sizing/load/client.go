@@ -113,7 +113,8 @@ func (c *Client) send(method, path, headers, body string) (Response, error) {
 		if err != nil {
 			return Response{}, err
 		}
-		if c.conn = (countedConn{socket, c.kind + "_bytes"}); !plan.Large {
+		c.conn = countedConn{socket, c.kind + "_bytes"}
+		if !plan.Large {
 			c.conn = tls.Client(c.conn, tlsConfig)
 		}
 		c.reader = bufio.NewReader(c.conn)

@@ -16,7 +16,7 @@ import (
 // Each service of a rolling deployment replaces this many instances a second. A faster deployment has more services.
 const replacementsPerService = 10
 
-// Its multiples visit all places once, each far from the last, so that no cache of a node has it easy.
+// Multiples of scatteringPrime visit each place once, in an order that defeats the CPU's caches.
 const scatteringPrime = 2654435761
 
 // A large fleet sends in steps, since a wake-up costs this program more than a request. The wait counts as delay.
