@@ -466,14 +466,14 @@ TEST_CASE("a short list is kept once a second stream needs it, and a long one at
   CHECK(api::v1::find_shared_list(*view, all, /*compressed=*/false) == second);
 }
 
-TEST_CASE("the event of a change is encoded once, and freed after many others") {
+TEST_CASE("the event of a change is encoded once, and freed when it is old") {
   Fixture fixture;
   register_instance(fixture, "orders", "a");
   const core::EntryPtr entry = fixture.registry.node().instance({"orders", "a"}).entry;
   api::v1::ChangeEvents encoded;
   const auto first = encoded.of({.entry = entry});
   CHECK(encoded.of({.entry = entry}) == first);
-  for (int i = 0; i < 1024; ++i) encoded.of({.entry = std::make_shared<const core::Entry>(*entry)});
+  encoded.drop_old(core::Monotonic{1});
   CHECK(first.use_count() == 1);
   CHECK(*encoded.of({.entry = entry}) == *first);
 }
