@@ -8,6 +8,7 @@
 #include <future>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include <boost/system/system_error.hpp>
@@ -58,6 +59,32 @@ struct ServerBehind final : api::Handler {
   std::vector<Client> crowd;
 };
 
+/// Each connection sends its next heartbeat once its last one and one more have their responses.
+struct SharedConnections final : api::Handler {
+  explicit SharedConnections(std::size_t count) {
+    for (std::size_t i = 0; i < count; ++i) clients.emplace_back(one.port());
+    for (std::size_t i = 1; i < count; ++i) renew(i);
+  }
+  void renew(std::size_t client) { clients[client].send(request("PUT", "/" + std::to_string(client))); }
+  void handle(const api::Request& request, api::Responder& responder) override {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));  // This stands for costly work.
+    request.connection->renews = true;
+    renew(std::exchange(answered_last, std::stoul(std::string(request.target.substr(1)))));
+    ++handled;
+    responder.respond({});
+  }
+  /// Whether the server is behind within so many heartbeats, of which it serves at most 200 a second.
+  bool falls_behind(std::size_t heartbeats) {
+    for (std::size_t goal = 10; goal <= heartbeats && !one.server->stats().behind; goal += 10)
+      REQUIRE(one.until([&] { return handled >= goal; }));
+    return one.server->stats().behind;
+  }
+
+  OneLoop one{*this};
+  std::vector<Client> clients;
+  std::size_t answered_last = 0, handled = 0;
+};
+
 std::size_t place_of(const std::string& request, const std::vector<std::string>& handled) {
   return static_cast<std::size_t>(std::ranges::find(handled, request) - handled.begin());
 }
@@ -87,6 +114,14 @@ TEST_CASE("a server that is behind executes only the heartbeats and cancels of c
   server.crowd[4].shut_down();
   server.await(1);
   CHECK(server.crowd[4].reply().status == 200);
+}
+
+TEST_CASE("heartbeats that keep queueing are an overload, although none waits for long") {
+  CHECK(SharedConnections(60).falls_behind(6'000));
+}
+
+TEST_CASE("heartbeats that come one after the other are no overload, however busy they keep the server") {
+  CHECK_FALSE(SharedConnections(2).falls_behind(1'200));
 }
 
 TEST_CASE("a server that is behind skips a request whose client leaves during the one before") {
