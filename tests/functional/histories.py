@@ -60,8 +60,8 @@ CASES = {
         [f"crashed s: a, b failed. Last cause: {REFUSED}; evicted, and not up since"]),
     "a lost host": (
         [event(0, "a", "expired", "UP", None), event(20, "b", "expired", "UP", None, service="t"), comes(400, "a")],
-        ["failures on host 10.0.0.1: s a, t b failed. Last cause: "
-         "it had fallen silent earlier, and its lease ran out; 1 of 2 up again"]),
+        [("failures on host 10.0.0.1: s a, t b failed. Last cause: "
+          "it had fallen silent earlier, and its lease ran out; 1 of 2 up again")]),
     "a hang, learned in the wrong order": (
         [event(40, "a", "check_passing", "UP", "UP"), event(0, "a", "check_failing", "UP", "UP")],
         ["late s: a: its check timed out, but it stayed in the lists; up again after 40s"]),

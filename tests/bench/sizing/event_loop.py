@@ -1,10 +1,10 @@
 """Measures how the event loop shares its time. Called by `tests/bench/run loop`. Exits with 1 if a ratio is above 2.
 
 holds     the longest piece of work of two nodes, at one size and at ten times that size. It is CPU time between two
-          requests, which come every millisecond. Each period of 30 s has a snapshot and six scrapes of /metrics, and the
-          quietest period counts, since periodic work is in all of them
-overload  wrk floods one node with heartbeats on 600 connections, while its peer gets 2,000 writes a second. Compares the
-          delay of a watcher at the flooded node with that of the heartbeats"""
+          requests, which come every millisecond. Each period of 30 s has a snapshot and six scrapes of /metrics, and
+          the quietest period counts, since periodic work is in all of them
+overload  wrk floods one node with heartbeats on 600 connections, while its peer gets 2,000 writes a second. Compares
+          the delay of a watcher at the flooded node with that of the heartbeats"""
 import argparse
 import contextlib
 import itertools
@@ -85,7 +85,7 @@ def watch(stack, node, services):
 def longest_hold_ms(program, size):
     with contextlib.ExitStack() as stack:
         home, _ = pair = start_pair(stack, program, size)
-        for number in paced(size / INSTANCES_PER_WATCHER / ALIVE_S, ALIVE_S):  # their signs of life are then spread out, too
+        for number in paced(size / INSTANCES_PER_WATCHER / ALIVE_S, ALIVE_S):  # this spreads their signs of life
             watch(stack, pair[number % 2], [number])
         to_home, to_other = (population.Connection(node.port) for node in pair)
         scraper, renewed = stack.enter_context(ThreadPoolExecutor(1)), itertools.cycle(range(size))
