@@ -28,15 +28,6 @@ std::string id_of_token(const TokenLine& line) {
   return line.proof.starts_with("cert:") ? line.proof : line.proof.substr(line.proof.find(':') + 1, digits);
 }
 
-void warn_of_earlier_releases(const api::Tokens& made) {
-  for (const auto& [proof, identity] : made.by_proof())
-    if (!identity.roles.read_patterns().empty() || !identity.roles.operate_patterns().empty())
-      std::fputs(
-          "Warning: 0.3.0 and earlier releases reject a whole tokens file that has read:PATTERN or operate:PATTERN. "
-          "Upgrade all nodes first, and revoke this token before a rollback.\n",
-          stderr);
-}
-
 /// A new token replaces none, so an earlier one with wider roles would stay valid unnoticed.
 void warn_of_other_tokens(const NewToken& made) {
   const auto read = read_token_lines(made.file);
@@ -87,7 +78,6 @@ ExitCode make_token(const NewToken& wanted) {
   }
   if (const std::string& doubt = std::get<api::Tokens>(parsed).doubt(); !doubt.empty())
     std::fprintf(stderr, "Warning: %s.\n", doubt.c_str());
-  warn_of_earlier_releases(std::get<api::Tokens>(parsed));
   return std::fflush(stdout) == 0 ? exit_good : exit_failed;
 }
 

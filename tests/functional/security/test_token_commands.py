@@ -52,9 +52,9 @@ class TokenCommands(TeamsTest):
             self.token("revoke", "c")
             self.assertEqual(self.names(), ["b"])
 
-    def test_roles_that_an_earlier_release_rejects_get_a_warning(self) -> None:
-        for role, warns in (("read:a*", True), ("OPERATE:*", True), ("read,register:a*", False)):
-            self.assertEqual("0.3.0" in self.token("new", "a", "--role", role).stderr, warns)
+    def test_roles_with_patterns_get_no_warning_and_wrong_ones_are_refused(self) -> None:
+        for role in ("read:a*", "OPERATE:*", "read,register:a*"):
+            self.assertNotIn("Warning", self.token("new", "a", "--role", role).stderr)
         for role in ("read:", "replicate:a", "register"):
             self.token("new", "a", "--role", role, code=2)
 
