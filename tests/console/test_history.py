@@ -12,6 +12,7 @@ from tab import DESKTOP, PHONE, Tab
 # isort: split
 import alert_scenes
 from browser import Chromium
+from cluster import Cluster
 from histories import CASES, GAPS, at, blips, comes, event, leaves, lines_of
 from muster_command import url
 from musterd import Daemon, main
@@ -63,6 +64,16 @@ class History(unittest.TestCase):
                 ([event(50, "a", "undrained", "OUT_OF_SERVICE", "UP"), event(950, "a", "expired", "UP", None)], None,
                  ["drained 0", "up 50", "up 110", "up 930", "lost 950"])]:
             self.assertEqual([one for one in self.spans(events, present) if "unrecorded" not in one], expected)
+
+    def test_a_node_that_returns_empty_tells_nothing_of_the_time_before(self):
+        nodes = self.enterContext(Cluster(2))
+        done(nodes[0].put(path_of("mail", "m1"), {}))
+        nodes.wait_equal()
+        nodes[1].crash()
+        nodes[1].restart(wipe=True)
+        nodes.wait_equal()
+        with Tab(chromium, f"{url(nodes[1])}/ui/#/services/mail") as tab:
+            tab.sees("Nothing has come, failed or left since", "m1")
 
     def test_short_states_are_joined_and_the_worst_stays_in_view(self):
         self.assertEqual(self.spans(blips(200, 210, 220), "UP", width_s=50)[2:5], ["up 110", "down 200", "up 225"])

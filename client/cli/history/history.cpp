@@ -37,6 +37,8 @@ EventHistory read_history(Session& session, const Arguments& arguments) {
   std::ranges::reverse(out.events);
   const Document oldest = out.page["previous"] ? out.events.front()["at"] : out.page["kept_since"];
   out.since = std::max(out.since, moment_of(oldest).value_or(out.since));
+  // Of earlier times, a node that has started empty knows only each instance's last change, which tells a false story.
+  std::erase_if(out.events, [&](const Document& event) { return moment_of(event["at"]) < out.since; });
   return out;
 }
 

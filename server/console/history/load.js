@@ -65,14 +65,16 @@ export async function loadHistory(scope, range) {
   let { previous } = pages[pages.length - 1];
   let { events, episodes } = known ?? { events: [], episodes: [] };
   const added = pages.flatMap((page) => page.events).map((event) => ({ ...event, from: Date.parse(event.at) }));
-  if (added.length > 0 || events[0]?.from < start) {
-    events = [...events, ...added].filter(({ from }) => from >= start).sort((a, b) => a.number - b.number);
+  // Of earlier times, a node that has started empty knows only each instance's last change, which tells a false story.
+  const recorded = Math.max(start, Date.parse(keptSince));
+  if (added.length > 0 || events[0]?.from < recorded) {
+    events = [...events, ...added].filter(({ from }) => from >= recorded).sort((a, b) => a.number - b.number);
     if (events.length > EVENTS_MAX) previous = events[events.length - EVENTS_MAX].number;
     events = events.slice(-EVENTS_MAX).sort((a, b) => a.from - b.from);
     episodes = episodesOf(events, gaps);
   }
   const oldest = events.find(({ number }) => number === previous)?.from ?? 0;
-  const since = Math.max(start, oldest, Date.parse(keptSince));
+  const since = Math.max(recorded, oldest);
   const partial = pages.some((page) => page.partial);
   kept = { key, range, numbering: numberingOf(pages[0]), next, previous, events, episodes, gaps, since, partial };
   return kept;

@@ -49,6 +49,18 @@ class History(CommandTest):
         server.events = [histories.comes(9, "a"), histories.leaves(0, "a")]
         self.assertNotIn("Why", self.muster("why", "s", "a").stdout, "a removal before its return explains nothing")
 
+    def test_a_node_that_returns_empty_tells_nothing_of_the_time_before(self):
+        nodes = self.enterContext(cluster.Cluster(2))
+        register(nodes[0], "mail", "old")
+        register(nodes[0], "mail", "new")
+        self.assertEqual(nodes[0].delete(path("mail", "old")).status, 204)
+        nodes[1].crash()
+        nodes[1].restart(wipe=True)
+        nodes.wait_equal()
+        register(nodes[1], "pay", "p1")
+        self.nodes = url(nodes[1])
+        self.assertEqual([one["subject"] for one in self.json("history")["episodes"]], ["pay"])
+
 
 class PlainWords(CommandTest):
     def start_node(self, config=None):
