@@ -220,7 +220,7 @@ void Server::start_reporting() {
                       .unusable_saved_records = unusable_saved_records_};
   const LoadSource load = [this] {
     return Load{.net = net_.stats(),
-                .lacks_open_files = net_.limits().is_capped_by_open_files,
+                .connection_limit = connection_limit_name(net_.limits()),
                 .apis = apis_.counts(),
                 .watches = apis_.watches(),
                 .access = access_.counts(),
@@ -265,6 +265,7 @@ void Server::watch_memory() {
                            [this] { memory_watch_.job_ended(); });
   const auto count_connections = [this] { return net_.stats().open; };
   memory_watch_.start(count_connections, [this] { apply_memory_plan(); });
+  net_.on_accepted([this] { memory_watch_.note_growth(1); });
 }
 
 void Server::apply_memory_plan() {

@@ -62,6 +62,7 @@ void Server::Impl::accepted(const Port& port, std::unique_ptr<ByteStream> stream
     }
   } else {
     ++stats.accepted;
+    if (accepted_) accepted_();
   }
   ++(full ? refused_open_ : stats.open);
   if (!ticking_) start_ticking();
@@ -257,6 +258,10 @@ void Server::set_upgrades(Upgrades* upgrades) {
 
 void Server::on_closed(Closed closed) {
   impl_->on_closed(std::move(closed));
+}
+
+void Server::on_accepted(std::function<void()> accepted) {
+  impl_->on_accepted(std::move(accepted));
 }
 
 void Server::on_behind(std::function<void(bool behind)> changed) {

@@ -34,6 +34,8 @@ class Server {
   /// it. Do not call this object from there.
   using Closed = std::function<void(std::uint64_t connection, bool by_client)>;
   void on_closed(Closed closed);
+  /// Calls `accepted` for each new connection. Do not call this object from there.
+  void on_accepted(std::function<void()> accepted);
 
   /// Calls `changed` when the server falls behind, and when it has caught up for 3 s. It is behind if connections,
   /// handshakes or requests wait for more than half a second while the loop runs, if heartbeats queue for 5 s,

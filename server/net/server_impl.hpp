@@ -53,6 +53,7 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
     });
   }
   void on_closed(Closed closed) { closed_ = std::move(closed); }
+  void on_accepted(std::function<void()> accepted) { accepted_ = std::move(accepted); }
   void on_behind(std::function<void(bool)> changed) { behind_changed_ = std::move(changed); }
 
  private:
@@ -85,6 +86,7 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
 
   std::function<void(const std::string&)> report_;
   Closed closed_;
+  std::function<void()> accepted_;
   OpenPort main_;
   std::vector<OpenPort*> ports_;  ///< those that listen, or did until the drain began
   bool polling_ = false;

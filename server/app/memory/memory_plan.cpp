@@ -78,15 +78,19 @@ MemoryPlan MemoryPlan::after(const MemoryMeasurement& now, std::size_t open_conn
                              const EndedBytes& ended_now) const {
   if (now.limit == 0) return {};
   // The gaps keep the plan from changing at every measurement.
-  MemoryPlan next{now.limit, now.usable(), now.room <= now.margin() + (is_exhausted ? now.margin() / 2 : 0)};
+  const auto is_short = [&](std::size_t room, bool was_short) {
+    return room <= now.margin() + (was_short ? now.margin() / 2 : 0);
+  };
+  MemoryPlan next{now.limit, now.usable(), is_short(now.room, is_exhausted)};
+  const bool must_cap = is_short(now.room_for_sockets, caps_connections());
   const bool is_as_large =
       next.limit == limit && next.usable > usable - usable / 8 && next.usable < usable + usable / 8;
-  if (is_as_large && next.is_exhausted == is_exhausted) return *this;
+  if (is_as_large && next.is_exhausted == is_exhausted && must_cap == caps_connections()) return *this;
   next.ended = is_exhausted && next.is_exhausted ? ended : ended_now;
   // So few connections cannot have filled the memory, and a lower cap would only lock clients out.
   constexpr std::size_t connections_min = 1000;
   const std::size_t with_headroom = open_connections + open_connections / 32;  // for probes and other short requests
-  if (next.is_exhausted) next.connections = is_exhausted ? connections : std::max(with_headroom, connections_min);
+  if (must_cap) next.connections = caps_connections() ? connections : std::max(with_headroom, connections_min);
   return next;
 }
 

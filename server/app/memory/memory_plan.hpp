@@ -15,6 +15,8 @@ struct MemoryMeasurement {
   std::size_t limit = 0;  ///< 0 if there is none
   std::size_t room = 0;
   std::size_t own = 0;  ///< what this process uses
+  /// The room without the free heap of this process, which the kernel cannot use for sockets.
+  std::size_t room_for_sockets = room;
 
   /// The part of the limit that other processes leave to this one.
   std::size_t usable() const;
@@ -35,9 +37,10 @@ struct MemoryPlan {
   std::size_t limit = 0;               ///< in bytes; 0 if there is none
   std::size_t usable = limit;          ///< what is divided; it follows only large changes of the other processes
   bool is_exhausted = false;           ///< nearly no room is left
-  std::size_t connections = SIZE_MAX;  ///< while it is exhausted, a new connection must replace a quiet one
+  std::size_t connections = SIZE_MAX;  ///< while sockets lack room, a new connection must replace a quiet one
   EndedBytes ended = {};               ///< when this plan was made
 
+  bool caps_connections() const { return connections != SIZE_MAX; }
   /// What the instances may take while the memory is not exhausted.
   std::size_t registry_bytes(const config::Memory& settings) const { return usable / 100 * settings.registry_percent; }
   core::MemoryLimits core_limits(const config::Memory& settings) const;

@@ -19,8 +19,9 @@ namespace {
 constexpr std::chrono::milliseconds usual_memory_period{1'000};
 /// Readers can fill the caches with several copies of the registry within a second.
 constexpr std::chrono::milliseconds short_memory_period{100};
-/// The estimates of the core leave out the indexes of the APIs, so a burst of writes brings the measurement forward.
-constexpr std::size_t burst_changes = 100;
+/// The estimates leave out connections and the indexes of the APIs, so a burst of writes or of new connections brings
+/// the measurement forward.
+constexpr std::size_t burst_items = 100;
 constexpr std::chrono::milliseconds burst_memory_period{20};
 constexpr std::chrono::seconds trim_period{10};
 /// What the kernel needs for a connection. The rest of its memory mostly caches the names of files.
@@ -53,15 +54,19 @@ void MemoryWatch::start(std::function<std::size_t()> count_connections, std::fun
 }
 
 void MemoryWatch::on_changes(const std::vector<core::Change>& changes) {
-  if (plan_.limit == 0 || changes_ >= burst_changes) return;
-  changes_ += changes.size();
-  if (changes_ >= burst_changes) subscription_->wake_at(measured_at_ + burst_memory_period);
+  note_growth(changes.size());
+}
+
+void MemoryWatch::note_growth(std::size_t items) {
+  if (plan_.limit == 0 || growth_ >= burst_items) return;
+  growth_ += items;
+  if (growth_ >= burst_items) subscription_->wake_at(measured_at_ + burst_memory_period);
 }
 
 void MemoryWatch::on_time() {
   check();
   trim_if_shrunk();
-  changes_ = 0;
+  growth_ = 0;
   measured_at_ = registry_.monotonic();
   subscription_->wake_at(measured_at_ + period());
 }
@@ -87,7 +92,7 @@ CgroupReading MemoryWatch::measure() const {
 MemoryMeasurement MemoryWatch::measurement_of(const MemoryUse& use, std::size_t free_bytes) const {
   const std::size_t own = std::min(use.used, anonymous_bytes() + connections_ * socket_bytes_max);
   free_bytes = std::min(free_bytes, own);
-  return {use.limit, use.limit - std::min(use.limit, use.used - free_bytes), own - free_bytes};
+  return {use.limit, use.limit - std::min(use.limit, use.used - free_bytes), own - free_bytes, use.room()};
 }
 
 void MemoryWatch::check() {
@@ -145,6 +150,7 @@ void MemoryWatch::trim_if_shrunk() {
   has_shrunk_ |= ended_peak_.fell_to(gauges.tombstone_bytes + gauges.archive_bytes);
   has_shrunk_ |= cache_peak_.fell_to(registry_.memory().cache_bytes());
   if (Clock::monotonic() < trim_due_) return;
+  has_shrunk_ |= plan_.caps_connections() && free_heap_ > notable_part_of(plan_.usable);
   trim_due_ = Clock::monotonic() + trim_period;
   if (std::exchange(has_shrunk_, false)) trim();
 }

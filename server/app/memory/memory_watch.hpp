@@ -45,6 +45,8 @@ class MemoryWatch final : public parts::Reporter, api::Follower {
   void start(std::function<std::size_t()> count_connections, std::function<void()> replan);
   /// Call it when the settings have changed.
   void check();
+  /// Counts changes of the registry, or new connections. Call it only after start().
+  void note_growth(std::size_t items);
   /// Call it after a job whose allocations has_room() has judged.
   void job_ended();
   /// An AllocationGuard::HasRoom. Safe on any thread.
@@ -82,8 +84,8 @@ class MemoryWatch final : public parts::Reporter, api::Follower {
   std::function<void()> replan_;
   MemoryPlan plan_;
   std::size_t used_ = 0, own_ = 0;
-  std::string problem_;      ///< why the limit cannot be read
-  std::size_t changes_ = 0;  ///< of the registry, since the last measurement
+  std::string problem_;     ///< why the limit cannot be read
+  std::size_t growth_ = 0;  ///< changes and new connections since the last measurement
   core::Monotonic measured_at_{0};
   SizePeak live_peak_, ended_peak_, cache_peak_;
   bool has_shrunk_ = false;

@@ -37,4 +37,9 @@ net::Limits limits_within_open_files(const config::Settings& settings, std::size
   return limits;
 }
 
+std::string_view connection_limit_name(const net::Limits& limits) {
+  if (limits.is_capped_by_memory) return "its memory limit";
+  return limits.is_capped_by_open_files ? "its limit of open files (ulimit -n, LimitNOFILE)" : "http.connections";
+}
+
 }  // namespace muster::app

@@ -106,7 +106,7 @@ OwnFacts Alerts::own_facts() const {
   own.behind = registry_.gauges().behind;
   own.turned_away = {.connections = load.net.replaced + load.net.refused_full,
                      .watchers = load.watches.refused,
-                     .lacks_open_files = load.lacks_open_files,
+                     .connection_limit = load.connection_limit,
                      .watcher_limit = load.watches.last_limit};
   own.access = load.access;
   if (snapshots_) {

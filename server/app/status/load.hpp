@@ -18,7 +18,7 @@ namespace muster::app {
 /// How busy a node is at one moment, and what it has turned away since its start.
 struct Load {
   net::Stats net;
-  bool lacks_open_files = false;  ///< their limit is lower than http.connections needs
+  std::string_view connection_limit = {};  ///< the name of what limits the connections now
   std::vector<std::pair<std::string_view, api::CountedApi::Counts>> apis;
   api::WatchCounts watches;
   api::AccessCounts access;

@@ -26,6 +26,7 @@ std::vector<peer::Fault> OwnFaults::update(const OwnFacts& own, const ClusterFac
   if (own.now - samples_.back().at >= sample_period)
     samples_.push_back({own.now, own.access, own.snapshots_failed, own.turned_away});
   while (samples_.size() > 1 && own.now - samples_[1].at >= snapshot_window) samples_.pop_front();
+  if (own.turned_away.connections > at_last_connection_.connections) at_last_connection_ = own.turned_away;
 
   std::vector<peer::Fault> out = own.reported;
   model::stable_sort(out, {}, &peer::Fault::summary);
@@ -70,8 +71,7 @@ void OwnFaults::add_turned_away(const OwnFacts& own, std::vector<peer::Fault>& o
   const TurnedAway& before = sample_before(own.now, rate_window).turned_away;
   if (own.turned_away.connections > before.connections)
     out.push_back({"MusterNodeFull", "has closed or refused connections in the last five minutes",
-                   own.turned_away.lacks_open_files ? "it reached its limit of open files (ulimit -n, LimitNOFILE)"
-                                                    : "it reached http.connections"});
+                   "it reached " + std::string(at_last_connection_.connection_limit)});
   if (own.turned_away.watchers > before.watchers)
     out.push_back({"MusterNodeFull", "has refused watchers in the last five minutes",
                    "it reached " + std::string(own.turned_away.watcher_limit)});

@@ -19,8 +19,8 @@ namespace muster::app {
 struct TurnedAway {
   std::uint64_t connections = 0;  ///< closed or refused
   std::uint64_t watchers = 0;
-  bool lacks_open_files = false;        ///< their limit is lower than http.connections needs
-  std::string_view watcher_limit = {};  ///< the setting that caused the last refusal
+  std::string_view connection_limit = {};  ///< the name of what limits the connections now
+  std::string_view watcher_limit = {};     ///< the setting that caused the last refusal
 };
 
 /// What a node knows about itself.
@@ -57,6 +57,7 @@ class OwnFaults {
   void add_peers(core::Monotonic now, const ClusterFacts& cluster, std::vector<peer::Fault>& out);
 
   std::deque<Sample> samples_{Sample{}};
+  TurnedAway at_last_connection_;  ///< when a connection was last turned away; the limit may have changed since
   // By the address of the peer:
   std::map<std::string, core::Monotonic> differing_since_;
   std::map<std::string, core::Monotonic> relayed_since_;

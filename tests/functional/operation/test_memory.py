@@ -215,15 +215,29 @@ class OneNodeUnderRealLimit(unittest.TestCase):
             watcher.synced()
         eventually(25, lambda: self.assertEqual(self.node.get("/eureka/apps").status, 200))
 
-    def test_the_memory_of_connections_counts_and_stops_growing(self):
+    def keep_connections(self, count):
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+        for _ in range(min(count, files - 1000)):
+            self.assertEqual(self.enterContext(self.node.connect()).exchange("GET", "/readyz").status, 200)
+
+    def test_the_memory_of_connections_counts_and_stops_growing(self):
         self.fill(services=10)
         self.limit.set(72 * MIB)
-        for _ in range(min(19_000, files - 1000)):
-            self.assertEqual(self.enterContext(self.node.connect()).exchange("GET", "/readyz").status, 200)
+        self.keep_connections(19_000)
         self.assertEqual(self.node.put(path("bulk0", "0") + "/renew").status, 204)
         self.assertEqual(self.node.get("/eureka/apps").status, 503)
+
+    def test_free_heap_is_no_room_for_sockets(self):
+        """The heap has holes that the node cannot return, since each is smaller than a page."""
+        with self.node.connect() as connection:
+            for numbers, size in ((range(12_000), 1200), (range(0, 12_000, 2), 0)):
+                for number in numbers:
+                    body = {"lease": large_instance()["lease"], "metadata": {"a": random.randbytes(size).hex()}}
+                    self.assertLess(connection.exchange("PUT", path("bulk", str(number)), {}, body).status, 300)
+        self.limit.set(54 * MIB)
+        self.keep_connections(12_000)
+        self.assertIn("reached its memory limit", self.node.get("/v1/alerts").text)
 
     def test_a_database_with_more_removed_instances_than_fit_opens(self):
         def come_and_go(first):

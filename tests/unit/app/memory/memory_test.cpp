@@ -100,6 +100,20 @@ TEST_CASE("a node that is alone under its limit is exhausted from 90 % until it 
   CHECK_FALSE(is_exhausted_at(84));
 }
 
+TEST_CASE("connections stay capped while only the free heap has room, which sockets cannot use") {
+  const auto with_room = [](std::size_t room, std::size_t for_sockets) {
+    return MemoryMeasurement{100 * mib, room * mib, (100 - room) * mib, for_sockets * mib};
+  };
+  const MemoryPlan full = MemoryPlan{}.after(with_room(8, 8), 3200, {});
+  CHECK(full.connections == 3300);
+  const MemoryPlan with_free_buffers = full.after(with_room(20, 8), 3300, {});
+  CHECK_FALSE(with_free_buffers.is_exhausted);
+  CHECK(with_free_buffers.connections == 3300);
+  const MemoryPlan trimmed = with_free_buffers.after(with_room(20, 20), 3300, {});
+  CHECK_FALSE(trimmed.caps_connections());
+  CHECK(trimmed.after(with_room(20, 9), 6400, {}).connections == 6600);
+}
+
 TEST_CASE("a node divides what its neighbours leave, and forgets no removal because of them") {
   const EndedBytes ended{.archive = 40 * mib};
   const MemoryPlan shared = MemoryPlan{}.after({2048 * mib, 150 * mib, 50 * mib}, 0, ended);

@@ -75,6 +75,15 @@ TEST_CASE("alerts about counters end when their window has passed") {
                                {"MusterSnapshotsFail", 609s}});
 }
 
+TEST_CASE("a full node names the limit that has closed its connections, also when another one applies again") {
+  OwnFaults faults;
+  OwnFacts own;
+  own.turned_away = {.connections = 1, .connection_limit = "its memory limit"};
+  CHECK(faults.update(own, {}).at(0).detail == "it reached its memory limit");
+  own.turned_away.connection_limit = "http.connections";
+  CHECK(faults.update(own, {}).at(0).detail == "it reached its memory limit");
+}
+
 TEST_CASE("a start gets a note after five minutes, and notes name the largest losses") {
   AlertFacts facts;
   facts.notes.starting = {{"dev@@shop@@orders", "o1", 1000}, {"mail", "m1", 1001}};
