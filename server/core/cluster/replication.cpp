@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
 
 namespace muster::core {
@@ -27,6 +28,17 @@ constexpr std::size_t waiting_bytes_max = 64 << 20;  ///< the limit for the wait
 constexpr Monotonic gap_patience{30'000'000};
 /// After the link to a peer of an earlier release has come up, links to later ones have this long to follow.
 constexpr Monotonic later_peers_patience{1'000'000};
+
+/// Whether `theirs` lacks the writes of a longer time than an overloaded link delays them.
+bool is_far_behind(const VersionVector& theirs, const VersionVector& own) {
+  constexpr std::uint64_t lag_max_ms = 10'000;
+  return std::ranges::any_of(own.clocks(), [&](const auto& item) {
+    const auto ms_of = [&](std::uint64_t clock) {
+      return HybridClock::physical_ms({.clock = clock, .origin = item.first});
+    };
+    return ms_of(item.second) > ms_of(theirs.at(item.first)) + lag_max_ms;
+  });
+}
 
 /// Returns the metadata overrides or extensions whose versions `wanted` accepts, or null if it accepts none.
 template <class Wanted>
@@ -258,7 +270,9 @@ void Replication::receive(const model::Origin& peer, const Pull& message, Monoto
   const bool full = !theirs.covers(floors()) && applies(Rule::floors);
   transfer.heads = heads_of(known(), floors(), full);
   if (full || !theirs.covers(known()) || has_unnamed_writes()) {
-    const StateCut cut = store_->cut();
+    // The peer may serve reads meanwhile, and a part of a service would get all its calls. It also forgets tombstones
+    // in the order of their arrival. But a peer that only lags must not hold up a node that is busy too.
+    const StateCut cut = full || is_far_behind(theirs, known()) ? store_->ordered_cut() : store_->cut();
     for (const EntryPages* part : {&cut.live, &cut.dead})
       transfer.pages.insert(transfer.pages.end(), part->pages.begin(), part->pages.end());
   }

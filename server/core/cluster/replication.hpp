@@ -69,7 +69,10 @@ class Replication {
    public:
     /// Merges a record into the registry. `by` is the caller that asked for the write, if it is known.
     virtual void apply(const KeyedRecord& item, const std::string& by) = 0;
+    /// Quick, and in no particular order.
     virtual StateCut cut() = 0;
+    /// Visits every record. The live ones are ordered by key, and the tombstones by age.
+    virtual StateCut ordered_cut() = 0;
     /// Called when the full state of this peer begins to arrive. The peer has forgotten deletes up to `floors`.
     virtual void begin_full_state(const model::Origin& peer, const VersionVector& floors) = 0;
     /// Called for each record of the full state of a peer that knew `cover`. Keeps only those parts of this node's

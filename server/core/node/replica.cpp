@@ -126,6 +126,17 @@ StateCut Replica::cut() {
   return {records_.catalog().live_entries(), records_.catalog().dead_entries()};
 }
 
+StateCut Replica::ordered_cut() {
+  EntryTable live, dead;
+  const RegistryViewPtr view = records_.catalog().registry_view();
+  for (const SegmentPtr& segment : view->segments)
+    for (const EntryPtr& entry : segment->entries) live.add(entry);
+  tombstones_.for_each_by_age([&](const Slot& slot) { dead.add(slot.entry); });
+  for (const auto& [key, slot] : overrides_.orphaned())
+    if (!tombstones_.has(*slot)) dead.add(slot->entry);
+  return {live.share(), dead.share()};
+}
+
 void Replica::begin_full_state(const model::Origin& peer, const VersionVector& floors) {
   ++full_state_.number;
   full_state_.sender = peer;

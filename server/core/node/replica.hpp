@@ -52,6 +52,7 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   // Replication::Store
   void apply(const KeyedRecord& item, const std::string& by) override;
   StateCut cut() override;
+  StateCut ordered_cut() override;
   void begin_full_state(const model::Origin& peer, const VersionVector& floors) override;
   void apply_full_state(const KeyedRecord& item, const VersionVector& cover) override;
   void end_full_state(const VersionVector& cover) override;

@@ -75,6 +75,12 @@ class Tombstones {
     for (auto place = begin; place != end; ++place)
       for (const Slot* slot : place->second) f(slot->entry);
   }
+  /// Calls `f` with the slots that are not archived, the oldest first, and then with the archived ones.
+  template <class F>
+  void for_each_by_age(F&& f) const {
+    for (const auto* slots : {&slots_, &archived_, &archived_unknown_})
+      for (const auto& [place, slot] : *slots) f(*slot);
+  }
   /// The records that are not archived, the oldest first.
   std::vector<EntryPtr> entries() const;
   /// The first records of a service that still have their registration.

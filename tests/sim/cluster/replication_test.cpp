@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -91,6 +92,54 @@ TEST_CASE("a node that starts without data gets all records, also tombstones") {
   fleet.cluster.run_for(1s);
   CHECK(fleet.cluster.node(2).registry()->size == 900);
   expect_agreement(fleet.cluster);
+}
+
+TEST_CASE("after a partition, a service that was missing arrives whole") {
+  ClusterOptions options;
+  options.machines = 2;
+  Fleet fleet(options);
+  fleet.cut_off(1);
+  fleet.cluster.run_for(20s);
+  for (int instance = 0; instance < 8; ++instance) {
+    for (int service = 0; service < 512; ++service) {
+      core::Register command = registration(std::to_string(instance), 1, 600, 3000);
+      command.key.service = "s" + std::to_string(service);
+      fleet.cluster.machine(0).ask(command);
+    }
+  }
+  fleet.cluster.run_for(20s);
+  fleet.cluster.heal_all();
+  std::set<std::size_t> sizes;
+  for (int step = 0; step < 100'000 && !sizes.contains(8); ++step) {
+    const core::ServiceViewPtr service = fleet.cluster.node(1).service("s7");
+    sizes.insert(service ? service->size : 0);
+    fleet.cluster.run_for(200us);
+  }
+  CHECK(sizes == std::set<std::size_t>{0, 8});
+}
+
+TEST_CASE("a node that starts without data forgets the oldest tombstones first, as its peer does") {
+  ClusterOptions options;
+  options.machines = 2;
+  options.settings.limits.tombstones = 1024;
+  Fleet fleet(options);
+  const auto remove = [&](int first, int end) {
+    for (int i = first; i < end; ++i) {
+      fleet.cluster.machine(0).ask(cancel(std::to_string(i)));
+      fleet.cluster.run_for(1ms);
+    }
+  };
+  for (int i = 1000; i < 3000; ++i) fleet.cluster.machine(0).ask(registration(std::to_string(i), 1, 600, 3000));
+  remove(1000, 2536);  // the last third takes the first places in the node's table
+  fleet.cluster.machine(1).kill();
+  fleet.cluster.machine(1).start(DiskFate::lost);
+  fleet.cluster.run_for(2s);
+  remove(2536, 2792);
+  fleet.cluster.run_for(1s);
+  std::set<std::string> kept;
+  fleet.cluster.node(1).snapshot().dead.for_each([&](const core::EntryPtr& entry) { kept.insert(entry->id); });
+  REQUIRE(kept.size() == 1024);
+  CHECK(*kept.begin() == "1768");
 }
 
 TEST_CASE("when a node dies, its instances that renew at another node stay and the others leave") {

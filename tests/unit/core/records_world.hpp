@@ -20,6 +20,7 @@ inline constexpr model::Origin here{1, 10}, there{2, 20};
 struct NoStore final : Replication::Store {
   void apply(const KeyedRecord&, const std::string&) override {}
   StateCut cut() override { return {}; }
+  StateCut ordered_cut() override { return {}; }
   void begin_full_state(const model::Origin&, const VersionVector&) override {}
   void apply_full_state(const KeyedRecord&, const VersionVector&) override {}
   void end_full_state(const VersionVector&) override {}

@@ -30,6 +30,7 @@ struct Store final : Replication::Store {
     for (const EntryTable::Row row : rows) table.remove(row);
     return {{}, table.share()};
   }
+  StateCut ordered_cut() override { return cut(); }
   void begin_full_state(const model::Origin&, const VersionVector&) override { in_full_state.clear(); }
   void apply_full_state(const KeyedRecord& item, const VersionVector&) override {
     in_full_state[item.key.id] = item.record;
