@@ -15,12 +15,6 @@ void add_extensions(Record& record, model::Extensions entries) {
 
 }  // namespace
 
-const ExtensionKind* kind_of_extension(std::string_view name) {
-  for (const ExtensionKind& kind : extension_kinds)
-    if (kind.covers(name)) return &kind;
-  return nullptr;
-}
-
 bool ends_other_writes(std::string_view name) {
   // Each write of a record asks this. Unlike a loop, a fold lets the compiler leave out the other rows.
   const auto any_ends = [name](const auto&... kinds) {

@@ -88,8 +88,6 @@ class DeclaredExtension {
   std::size_t row_ = 0;
 };
 
-/// Null for an extension of a later release.
-const ExtensionKind* kind_of_extension(std::string_view name);
 bool ends_other_writes(std::string_view name);
 
 void set_extension(Record& record, DeclaredExtension kind, MetadataOverride entry);

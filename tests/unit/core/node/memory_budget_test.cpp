@@ -212,6 +212,12 @@ TEST_CASE("no write with ever new names makes the records outgrow their shares")
   if (!is_orphaned) CHECK(executed(world.send(drain(sized("orders", instances - 1).key.id)).result));
 }
 
+const ExtensionKind* kind_of_extension(std::string_view name) {
+  for (const ExtensionKind& kind : extension_kinds)
+    if (kind.covers(name)) return &kind;
+  return nullptr;
+}
+
 TEST_CASE("each extension that a write leaves is declared, counted, and within its bound") {
   World world;
   const Key key = world.send(sized("orders", 0)).state.entry->key();
