@@ -7,7 +7,7 @@
 #include "proto/eureka/write.hpp"
 
 // Eureka's readers rely on what Java's clients always register, and many give up a whole list because of one instance.
-// A native registration may have less. docs/eureka-api.md, "Native instances", lists what is shown for it.
+// A native registration may have less. docs/reference/eureka-api.md, "Native instances", lists what is shown for it.
 namespace muster::api::eureka {
 
 /// Completes native instances. Reuses its buffers between calls: use one object per thread.

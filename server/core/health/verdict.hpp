@@ -44,7 +44,7 @@ struct Verdict {
   bool operator==(const Verdict&) const = default;
 };
 
-/// The one rule for leases, checks and TTLs: the table in docs/explanations/failures.md. Not knowing is no evidence,
+/// The one rule for leases, checks and TTLs: the table in docs/reference/evidence.md. Not knowing is no evidence,
 /// and what is known stays known until there is newer evidence about that instance.
 Verdict verdict_on(const Observations& seen, FailOpen service);
 

@@ -9,7 +9,7 @@
 
 namespace muster::core {
 
-/// What a node knows about the life of an instance: the rows of the table in docs/explanations/failures.md. See
+/// What a node knows about the life of an instance: the rows of the table in docs/reference/evidence.md. See
 /// verdict.hpp.
 enum class Evidence : std::uint8_t {
   crashed,

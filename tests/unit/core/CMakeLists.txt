@@ -1,6 +1,6 @@
 muster_test_program(unit_core TEST unit_core LABELS unit
   LIBRARIES muster_core
-  DEFINITIONS MUSTER_FAILURES_PAGE="${PROJECT_SOURCE_DIR}/docs/explanations/failures.md"
+  DEFINITIONS MUSTER_EVIDENCE_PAGE="${PROJECT_SOURCE_DIR}/docs/reference/evidence.md"
   SOURCES
     base/hybrid_clock_test.cpp
     base/running_time_test.cpp

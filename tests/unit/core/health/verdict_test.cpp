@@ -73,7 +73,7 @@ std::string cells_of(const VerdictRow& row) {
 }
 
 TEST_CASE("verdict: the rows of the manual") {
-  std::ifstream manual(MUSTER_FAILURES_PAGE);
+  std::ifstream manual(MUSTER_EVIDENCE_PAGE);
   std::string line;
   while (std::getline(manual, line) && !line.starts_with("|---")) {
   }
