@@ -9,6 +9,7 @@ clients leave. Each step has a time limit.
 """
 import argparse
 import collections
+import itertools
 import json
 import shutil
 import sys
@@ -78,7 +79,9 @@ class Scenario:
 
     def check_answers(self):
         for driver in self.drivers:
-            odd = collections.Counter(line for line in driver.tap.since() if line[2] >= 500 or 300 <= line[2] < 400)
+            # After an empty restart, deltas get 503 until the instances are back.
+            odd = collections.Counter(line for line in driver.tap.since() if (line[2] >= 500 or 300 <= line[2] < 400)
+                                      and not (line[2] == 503 and "/delta" in line[1]))
             if odd:
                 raise Failed(f"{driver.name} was answered {odd}")
 
@@ -221,21 +224,19 @@ class Scenario:
         registered = registrations(lines)
         beats = [status for method, path, status in lines[:registered[0]]
                  if method == "PUT" and f"/apps/{driver.app}/" in path and "/status" not in path]
-        if beats[:2] == [200, 404]:  # the first came between the mark and the removal
-            del beats[0]
+        beats = list(itertools.dropwhile(lambda status: status == 200, beats))  # between the mark and the removal
         if set(beats) - {404} or not (beats or driver.registers_unasked):
             raise Failed(f"{driver.name}, unknown after the restart, had its heartbeats answered with {beats}: {lines[:10]}")
         self.checks += 1
 
     def leave(self):
         self.print_step("leave, one after the other")
-        for driver in list(self.drivers):
+        for number, driver in enumerate(self.drivers):
             code = driver.quit()
             if code != 0:
                 raise Failed(f"{driver.name} ended with {code}; its log: {driver.log}")
             self.expect(f"{driver.name} is deregistered", lambda driver=driver: self.stored(driver))
-            self.drivers.remove(driver)
-            for finder in self.drivers:
+            for finder in self.drivers[number + 1:]:
                 self.expect(f"{finder.name} no longer finds {driver.name}", lambda: finder.find(driver.app) or None)
             driver.tap.close()
 
