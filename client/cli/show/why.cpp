@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "client/cli/absent_overrides.hpp"
+#include "client/cli/history/episodes.hpp"
 #include "client/cli/output.hpp"
 #include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
@@ -146,6 +147,15 @@ void print_why(Session& session, const Document& found, const std::string& servi
   }
 }
 
+/// A failed instance that is no longer registered would otherwise hide behind a healthy one.
+void note_recent_failure(Session& session, const std::string& service) {
+  const Document page = session.read(session.admin().events({{"service", service}, {"limit", "20"}}));
+  const std::vector<Document> events = page["events"].items();
+  const Document left = last_departure(events);
+  if (left && (!left["cause"].is("cancelled") || !failure_remark(left).empty()))
+    note("another instance, " + left["id"].text() + ", " + departure_text(events));
+}
+
 /// The instance that is worst off, or else the last that has left.
 std::string id_to_explain(Session& session, const std::string& service) {
   const Document page =
@@ -157,6 +167,7 @@ std::string id_to_explain(Session& session, const std::string& service) {
                ? "all " + all + " are up, and this is the first; `muster history` tells of earlier trouble"
                : "the service has " + all + ", and this one needs attention first; `muster instances` lists all");
     }
+    if (rows.front()["why"].items().empty()) note_recent_failure(session, service);
     return rows.front()["id"].text();
   }
   std::string id;

@@ -84,6 +84,15 @@ class PlainWords(CommandTest):
         self.assertRegex(self.muster("history", "crash").stdout, "crashed +crash +c1: .*evicted, and not up since")
         self.assertIn("did you mean", self.muster("history", "crahs", code=1).stderr)
 
+    def test_why_names_a_failed_instance_that_has_left_a_healthy_one_behind(self):
+        node = self.start_node()
+        register(node, "pay", "p1")
+        register(node, "pay", "p2")
+        self.assertEqual(node.delete(path("pay", "p2")).status, 204)
+        self.assertNotIn("p2", self.muster("why", "pay").stderr)
+        self.muster("register", "pay", "--id", "p3", "--port", "1", "--", "false", code=1)
+        self.assertRegex(self.muster("why", "pay").stderr, "another instance, p3, .*its program")
+
     def test_a_hang_has_a_time_in_place_of_a_setting(self):
         scenes = self.enterContext(contextlib.closing(alert_scenes.of_failing_checks()))
         self.nodes = url(next(scenes).node)
