@@ -140,6 +140,7 @@ Restored restore_snapshot(const std::string& backup, const std::string& director
   Problem problem = copy_backup(backup, copy, directory);
   if (!problem) problem = verify(copy);
   if (!problem) problem = replacement.install(copy);
+  if (!problem) give_to_owner_of(directory, create_file(restore_mark_path(directory)));  // only an event depends on it
   const bool undone = problem && replacement.undo();
   remove_file(copy);
   return {problem, undone ? "" : replacement.aside(), created};

@@ -22,4 +22,10 @@ struct Restored {
 Restored restore_snapshot(const std::string& backup, const std::string& directory,
                           const std::function<Problem(const std::string& path)>& verify);
 
+/// A restore leaves this empty file, so that the node's next start can be recorded as one from a backup. The node then
+/// removes it.
+inline std::string restore_mark_path(const std::string& directory) {
+  return directory + "/restored";
+}
+
 }  // namespace muster::store

@@ -94,6 +94,11 @@ CASES = {
         ["rolling restart 2 nodes: n2, n1 shut down and came back, one after the other",
          "node lost n1: it ended without a shutdown; back after 30s",
          "node lost n2: it died, hung or was cut off; no return is recorded"]),
+    "a stop after a rolling restart is no part of it": (
+        [node(10, "n1", "left"), node(15, "n1", "back"), node(50, "n2", "left"), node(55, "n2", "back"),
+         {**node(110, "n1", "started", 100), "reason": "it has started from a backup"}],
+        ["rolling restart 2 nodes: n1, n2 shut down and came back, one after the other",
+         "node shut down n1: back after 10s", "restore n1: it has started from a backup"]),
     "nodes that are away together do not roll": (
         [node(0, "n2", "left"), node(1, "n3", "left"), node(9, "n2", "back"), node(9, "n3", "back")],
         ["node shut down n2: back after 9s", "node shut down n3: back after 8s"]),

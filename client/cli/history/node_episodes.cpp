@@ -64,10 +64,25 @@ void add_quick_restarts(TimedEvents events, std::vector<Episode>& out) {
   }
 }
 
+/// Divides orderly restarts into rounds, in each of which a node restarts only once.
+std::vector<std::vector<Absence>> rounds_of(const std::vector<Absence>& restarts) {
+  std::vector<std::vector<Absence>> out;
+  for (const Absence& one : restarts) {
+    if (out.empty() || one.from - out.back().back().from > episode_pause ||
+        std::ranges::count(out.back(), one.node, &Absence::node) > 0)
+      out.emplace_back();
+    out.back().push_back(one);
+  }
+  return out;
+}
+
 }  // namespace
 
 void add_node_episodes(const TimedEvents& events, const Document& gaps, std::vector<Episode>& out) {
   add_quick_restarts(events, out);
+  for (const auto& [at, event] : events)
+    if (event["cause"].is("node_started") && event["reason"].text().starts_with("it has started from a backup"))
+      out.push_back({at, at, "restore", event["name"].text(), event["reason"].text()});
   std::vector<Absence> restarts;
   for (const Absence& one : absences_in(events, gaps)) {
     if (one.is_orderly && one.is_over) {
@@ -76,17 +91,16 @@ void add_node_episodes(const TimedEvents& events, const Document& gaps, std::vec
       out.push_back(episode_of_absence(one));
     }
   }
-  for (const auto& burst : bursts_of(restarts, episode_pause, [](const Absence&) { return ""; })) {
+  for (const auto& round : rounds_of(restarts)) {
     std::vector<std::string> nodes;
-    nodes.reserve(burst.size());
-    for (const Absence& one : burst) nodes.push_back(one.node);
-    const auto distinct = std::ssize(std::set(nodes.begin(), nodes.end()));
+    nodes.reserve(round.size());
+    for (const Absence& one : round) nodes.push_back(one.node);
     const auto overlap = [](const Absence& one, const Absence& next) { return next.from < one.until; };
-    if (distinct > 1 && std::ranges::adjacent_find(burst, overlap) == burst.end()) {
-      out.push_back({burst.front().from, burst.back().until, "rolling restart", counted(distinct, "node"),
+    if (round.size() > 1 && std::ranges::adjacent_find(round, overlap) == round.end()) {
+      out.push_back({round.front().from, round.back().until, "rolling restart", counted(std::ssize(round), "node"),
                      few_names(nodes) + " shut down and came back, one after the other"});
     } else {
-      for (const Absence& one : burst) out.push_back(episode_of_absence(one));
+      for (const Absence& one : round) out.push_back(episode_of_absence(one));
     }
   }
 }

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "server/app/events/event_archive.hpp"
 #include "server/app/process/clock.hpp"
+#include "server/store/restore.hpp"
 
 namespace muster::app {
 namespace {
@@ -16,6 +19,13 @@ constexpr core::WallMs first_links_ms = 30'000;
 /// With the default lease, a node has found every lasting failure again this long after its start.
 constexpr std::uint64_t failures_found_s = 180;
 constexpr std::size_t waiting_bytes_per_event = 400, waiting_event_bytes_min = std::size_t{1} << 20;
+
+std::string_view reason_of_start(const std::string& data_directory, const store::EventGap& gap) {
+  if (std::error_code ignored; std::filesystem::exists(store::restore_mark_path(data_directory), ignored))
+    return "it has started from a backup, which undid all later changes";
+  return gap.reason == store::EventGap::Reason::stopped ? "it has started again after a shutdown"
+                                                        : "it has started again, and no shutdown was recorded";
+}
 
 }  // namespace
 
@@ -38,6 +48,8 @@ EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t 
                                             settings_.started_ms);
   resize(events_max);
   resume();
+  std::error_code ignored;
+  std::filesystem::remove(store::restore_mark_path(settings_.data_directory), ignored);
   // Nothing is written before the loop runs, so a start that fails leaves no trace. The delay is not 0, since
   // libfaketime makes Asio lose all timers if the first one is already due.
   timer_.expires_after(std::chrono::milliseconds(20));
@@ -59,14 +71,12 @@ void EventHistory::resume() {
     }
   }
   last_ = archive_->last();
-  const bool was_stopped = earlier->gap.reason == store::EventGap::Reason::stopped;
   Event started{.at_ms = settings_.started_ms,
                 .node = settings_.self.node,
                 .cause = api::v1::node_started,
                 .scope = core::ScopeKind::home,
                 .other_ms = earlier->gap.from_ms,
-                .reason = was_stopped ? "it has started again after a shutdown"
-                                      : "it has started again, and no shutdown was recorded"};
+                .reason = reason_of_start(settings_.data_directory, earlier->gap)};
   record(started, ToldEvents::Source::own_write);
 }
 

@@ -48,15 +48,40 @@ function quickRestarts(events) {
   }));
 }
 
+/** Divides orderly restarts into rounds, in each of which a node restarts only once. @param {Absence[]} restarts */
+function roundsOf(restarts) {
+  /** @type {Absence[][]} */
+  const rounds = [];
+  for (const one of restarts) {
+    const round = rounds.at(-1);
+    if (!round || one.from - lastOf(round).from > PAUSE_MS || round.some(({ node }) => node === one.node)) {
+      rounds.push([one]);
+    } else {
+      round.push(one);
+    }
+  }
+  return rounds;
+}
+
+/** @param {TimedEvent[]} events @returns {Episode[]} */
+function restores(events) {
+  const starts = events.filter(({ cause, reason }) =>
+    cause === 'node_started' && reason?.startsWith('it has started from a backup'));
+  return starts.map(({ from, name, reason }) => ({
+    from, until: from, kind: 'restore', subject: name ?? '', text: reason ?? '', path: ['nodes'],
+  }));
+}
+
 /** @param {TimedEvent[]} events @param {Gap[]} gaps @returns {Episode[]} */
 export function nodeEpisodes(events, gaps) {
   const absences = absencesIn(events, gaps);
   const isRestart = (/** @type {Absence} */ one) => one.orderly && one.over;
-  const restarts = burstsOf(absences.filter(isRestart), PAUSE_MS, () => '').flatMap((burst) => {
-    const nodes = [...new Set(burst.map(({ node }) => node))];
-    if (nodes.length < 2 || burst.some((one, index) => one.from < burst[index - 1]?.until)) return burst.map(episodeOf);
-    return { from: burst[0].from, until: lastOf(burst).until, kind: 'rolling restart', subject: `${nodes.length} nodes`,
+  const restarts = roundsOf(absences.filter(isRestart)).flatMap((round) => {
+    const nodes = round.map(({ node }) => node);
+    if (nodes.length < 2 || round.some((one, index) => one.from < round[index - 1]?.until)) return round.map(episodeOf);
+    return { from: round[0].from, until: lastOf(round).until, kind: 'rolling restart', subject: `${nodes.length} nodes`,
       text: `${fewNames(nodes)} shut down and came back, one after the other`, path: ['nodes'] };
   });
-  return [...quickRestarts(events), ...absences.filter((one) => !isRestart(one)).map(episodeOf), ...restarts];
+  const others = absences.filter((one) => !isRestart(one)).map(episodeOf);
+  return [...quickRestarts(events), ...restores(events), ...others, ...restarts];
 }

@@ -19,7 +19,7 @@ const KINDS = {
   flapping: ['bad', 'changed'], crashed: ['bad', 'unreachable'], down: ['bad', 'down'], lost: ['bad', 'gone'],
   'failures on host': ['bad', 'host'], late: ['warn', 'late'], 'preservation began': ['warn', 'preserved'],
   'node lost': ['warn', 'unreachable'], 'node shut down': ['paused', 'gone'], 'rolling restart': ['paused', 'changed'],
-  'node restarted': ['warn', 'changed'], removed: ['quiet', 'removed'],
+  'node restarted': ['warn', 'changed'], removed: ['quiet', 'removed'], restore: ['warn', 'changed'],
   deployment: ['paused', 'starting'], 'registered anew': ['paused', 'starting'], drained: ['paused', 'paused'],
 };
 

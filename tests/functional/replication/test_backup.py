@@ -98,6 +98,9 @@ class Restore(unittest.TestCase):
         eventually(SOON_S, backed_up, "a backup with the last write")
         return saved | {"newest": ("UP", "red")}
 
+    def last_start(self, node):
+        return node.get("/v1/events?cause=node_started").json()["events"][-1]["reason"]
+
     def check_restore(self, disks_lost):
         wanted = self.fill_and_back_up()
         self.write(self.nodes[1], "PUT", "lost", BODY)
@@ -121,6 +124,12 @@ class Restore(unittest.TestCase):
         self.all_show(wanted)
         ids = {node.peers()["node"] for node in self.nodes}
         self.assertEqual((len(ids), len(ids & earlier)), (3, 0 if disks_lost else 3))
+        if not disks_lost and self.restore != RESTORE_OF_0_3:
+            self.assertIn("from a backup", self.last_start(self.nodes[2]))
+            self.nodes[2].stop()
+            self.nodes[2].close_log()
+            self.assertIn("after a shutdown", self.last_start(self.nodes[2].restart()))
+            self.nodes.wait_linked()
         watcher.open(self.nodes[1].port)
         watcher.synced()
         self.assertCountEqual([name for _, name in watcher.instances], wanted, "a watcher that knew later writes")

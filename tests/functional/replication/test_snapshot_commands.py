@@ -159,7 +159,8 @@ class Restore(SnapshotTest):
         self.assertRegex(self.restore(), "kept in .*replaced-1.*All nodes must be stopped")
         moved = {f"replaced-1/{name}" if name.startswith(("snapshot-", "checked/")) else name: content
                  for name, content in before.items()}
-        self.assertEqual(files_in(self.data), moved | {"snapshot-000000000001": self.file.read_bytes()})
+        added = {"snapshot-000000000001": self.file.read_bytes(), "restored": b""}
+        self.assertEqual(files_in(self.data), moved | added)
         self.assertEqual(self.node.restart().ids("db"), ["main"])
         self.assertEqual(self.node.get(path("db", "main")).json()["status"], "OUT_OF_SERVICE")
         self.stop()
