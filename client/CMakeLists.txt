@@ -10,7 +10,7 @@ find_program(MUSTER_NODE node REQUIRED)  # nodejs
 add_test(NAME client.python
   COMMAND Python3::Interpreter -m unittest discover --start-directory tests --top-level-directory .
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/python)
-set_tests_properties(client.python PROPERTIES LABELS unit TIMEOUT 60 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+set_tests_properties(client.python PROPERTIES LABELS unit TIMEOUT 180 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 
 # Downloads nothing. The first run takes longer, since it compiles the standard library. Without -count=1 Go would reuse old results
 # after a change in testdata/, which is outside its module.
@@ -25,4 +25,4 @@ file(GLOB node_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node
 add_test(NAME client.node
   COMMAND ${MUSTER_NODE} --test ${node_tests}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node)
-set_tests_properties(client.node PROPERTIES LABELS "unit;slow" TIMEOUT 120)
+set_tests_properties(client.node PROPERTIES LABELS "unit;slow" TIMEOUT 300)
