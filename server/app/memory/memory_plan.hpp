@@ -15,7 +15,7 @@ struct MemoryMeasurement {
   std::size_t limit = 0;  ///< 0 if there is none
   std::size_t room = 0;
   std::size_t own = 0;  ///< what this process uses
-  /// The room without the free heap of this process, which the kernel cannot use for sockets.
+  /// `room` includes the free heap of this process. This leaves it out, since the kernel cannot put sockets there.
   std::size_t room_for_sockets = room;
 
   /// The part of the limit that other processes leave to this one.

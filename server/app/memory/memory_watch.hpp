@@ -45,7 +45,7 @@ class MemoryWatch final : public parts::Reporter, api::Follower {
   void start(std::function<std::size_t()> count_connections, std::function<void()> replan);
   /// Call it when the settings have changed.
   void check();
-  /// Counts changes of the registry, or new connections. Call it only after start().
+  /// Reports new connections or changes of the registry, so that a burst is measured early. Call start() first.
   void note_growth(std::size_t items);
   /// Call it after a job whose allocations has_room() has judged.
   void job_ended();
