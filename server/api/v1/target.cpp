@@ -19,11 +19,16 @@ bool split_path(std::string_view path, std::vector<std::string>& segments) {
   path.remove_prefix(path.starts_with('/') ? 1 : 0);
   if (path.ends_with('/')) path.remove_suffix(1);
   segments.reserve(6);
+  const bool has_escapes = path.find('%') != std::string_view::npos;
   for (;;) {
     const auto slash = path.find('/');
-    auto segment = percent_decode(path.substr(0, slash));
-    if (!segment) return false;
-    segments.push_back(std::move(*segment));
+    const std::string_view segment = path.substr(0, slash);
+    if (!has_escapes)
+      segments.emplace_back(segment);
+    else if (auto decoded = percent_decode(segment))
+      segments.push_back(std::move(*decoded));
+    else
+      return false;
     if (slash == std::string_view::npos) return true;
     path.remove_prefix(slash + 1);
   }
