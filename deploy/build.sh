@@ -42,13 +42,33 @@ configure_build() {
   fi
 }
 
+# memory_kib ROOT: prints the memory of the machine, or the limit of the container if that is lower. ROOT is the folder
+# that has proc and sys.
+memory_kib() {
+  local kib file bytes
+  kib="$(sed -n 's/^MemTotal: *\([0-9]*\) kB$/\1/p' "$1/proc/meminfo" 2>/dev/null)" || return 0
+  for file in memory.max memory/memory.limit_in_bytes; do
+    bytes="$(cat "$1/sys/fs/cgroup/$file" 2>/dev/null)" || continue
+    if [[ "$bytes" =~ ^[0-9]{1,18}$ ]] && ((bytes / 1024 < kib)); then kib=$((bytes / 1024)); fi
+  done
+  echo "$kib"
+}
+
+# compiler_jobs CORES [MEMORY_KIB]: prints how many compilers can run at once without exhausting the memory.
+compiler_jobs() {
+  local largest_batch_kib=2600000 jobs="$1"
+  if [ -n "${2:-}" ] && (($2 / largest_batch_kib < jobs)); then jobs=$(($2 / largest_batch_kib)); fi
+  echo $((jobs > 1 ? jobs : 1))
+}
+
 # compile ROOT DIRECTORY TARGET...: builds the targets. ccache also finds files that were compiled in another checkout.
 # Without the sloppiness it would keep nothing that uses a precompiled header.
 compile() {
   local root="$1" directory="$2" status=0
+  local jobs="${CMAKE_BUILD_PARALLEL_LEVEL:-$(compiler_jobs "$(nproc)" "$(memory_kib /)")}"
   shift 2
   CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_NOHASHDIR=1 CCACHE_BASEDIR="$root" NINJA_STATUS='[%f/%t %e] ' \
-    cmake --build "$directory" --target "$@" -j "$(nproc)" 2>&1 | show_steps || status=$?
+    cmake --build "$directory" --target "$@" -j "$jobs" 2>&1 | show_steps || status=$?
   [ "$status" = 0 ] || echo "The build in $directory failed; the lines above say why." >&2
   return "$status"
 }

@@ -50,6 +50,25 @@ class Build(unittest.TestCase):
         self.assertEqual(run("show_steps", text=steps),
                          (0, "  2 of 8 steps after 20 s; about 1 min 0 s left\nb.cpp:1: warning: odd\n"))
 
+    def test_no_more_compilers_run_than_the_memory_holds(self):
+        version_1, version_2 = "sys/fs/cgroup/memory/memory.limit_in_bytes", "sys/fs/cgroup/memory.max"
+        large = {"proc/meminfo": "MemTotal:       64000000 kB\nMemFree:            1000 kB"}
+        for files, jobs in [
+            (large, 8),
+            ({"proc/meminfo": "MemTotal:        8000000 kB"}, 3),
+            ({"proc/meminfo": "MemTotal:        2000000 kB"}, 1),
+            ({**large, version_2: 4 << 30}, 1),
+            ({**large, version_2: "max"}, 8),
+            ({**large, version_1: 6 << 30}, 2),
+            ({**large, version_1: 9223372036854771712}, 8),
+            ({}, 8),
+        ]:
+            with self.subTest(files), tempfile.TemporaryDirectory() as folder:
+                for name, content in files.items():
+                    Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+                    Path(folder, name).write_text(f"{content}\n", encoding="utf-8")
+                self.assertEqual(run('compiler_jobs 8 "$(memory_kib "$1")"', folder), (0, f"{jobs}\n"))
+
     def test_a_failed_build_is_reported(self):
         with tempfile.TemporaryDirectory() as folder:
             code, output = run('configure_build "$1" "$1/build"', folder)
