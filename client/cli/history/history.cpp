@@ -17,6 +17,7 @@ struct EventHistory {
   std::vector<Document> events = {};  ///< the oldest first
   Document page = {};                 ///< the last that was read
   Moment since = {};                  ///< from when on they are complete, except for the gaps
+  bool node_lacks_start = false;      ///< the node's record begins after the time that was asked for
 };
 
 EventHistory read_history(Session& session, const Arguments& arguments) {
@@ -36,6 +37,7 @@ EventHistory read_history(Session& session, const Arguments& arguments) {
   } while (out.page["previous"] && out.events.size() < history_events_max);
   std::ranges::reverse(out.events);
   const Document oldest = out.page["previous"] ? out.events.front()["at"] : out.page["kept_since"];
+  out.node_lacks_start = !out.page["previous"] && moment_of(oldest) > out.since;
   out.since = std::max(out.since, moment_of(oldest).value_or(out.since));
   // Of earlier times, a node that has started empty knows only each instance's last change, which tells a false story.
   std::erase_if(out.events, [&](const Document& event) { return moment_of(event["at"]) < out.since; });
@@ -69,6 +71,7 @@ int show_history(const Arguments& arguments) {
     print_line(
         (rows.empty() ? "No instance or node has come, failed or left since " : "This is what has happened since ") +
         clock_text(history.since) + ", as seen by " + session.node() + ".");
+    if (history.node_lacks_start) note("this node has no earlier events; another node may, so choose one with --nodes");
   }
   if (const std::string gaps = gaps_text(history.page); !gaps.empty()) note(gaps);
   return exit_done;

@@ -60,6 +60,8 @@ class History(CommandTest):
         register(nodes[1], "pay", "p1")
         self.nodes = url(nodes[1])
         self.assertEqual([one["subject"] for one in self.json("history")["episodes"]], ["pay"])
+        self.assertIn("no earlier events; another node may", self.muster("history").stderr)
+        self.soon(lambda: self.assertNotIn("no earlier events", self.muster("history", "--since", "1s").stderr))
 
 
 class PlainWords(CommandTest):
