@@ -87,6 +87,15 @@ void Session::read_pages(const std::string& path, Admin::Query query,
   }
 }
 
+bool Session::reads_only_some_services() {
+  const auto response = admin_.whoami();
+  if (!response) return false;
+  const Document me = Document::parse(response->body);
+  const std::vector<Document> roles = me["roles"].items();
+  return std::ranges::any_of(roles, [](const Document& role) { return role.text().starts_with("read:"); }) &&
+         std::ranges::none_of(roles, [](const Document& role) { return role.is("read"); });
+}
+
 std::string Session::doubt_about(const std::string& service) {
   const auto page = admin_.instances({{"service", service}, {"limit", "0"}});
   return page ? doubt_in(Document::parse(page->body), service) : "";

@@ -45,6 +45,9 @@ class Session {
   /// The same for an id that is neither registered in the service nor among `other_ids`, which may be suggested too.
   std::string doubt_about(const std::string& service, const std::string& id, std::vector<std::string> other_ids = {});
 
+  /// Whether the token's role `read` has patterns. False if the node does not say.
+  bool reads_only_some_services();
+
   Document source() const;
   /// Prints the result for --json, with the node that it is from.
   void print(const Document& result) const;

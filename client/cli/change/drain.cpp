@@ -74,12 +74,7 @@ Result<Admin::Response> send_drain(Session& session, const std::string& service,
 
 /// Whoever drains a host is about to stop it, and must know that the selection may be incomplete.
 void warn_of_hidden_instances(Session& session) {
-  const auto response = session.admin().whoami();
-  if (!response) return;
-  const Document me = Document::parse(response->body);
-  const std::vector<Document> roles = me["roles"].items();
-  if (std::ranges::any_of(roles, [](const Document& role) { return role.text().starts_with("read:"); }) &&
-      std::ranges::none_of(roles, [](const Document& role) { return role.is("read"); }))
+  if (session.reads_only_some_services())
     note("warning: your token reads only some services, so instances of other teams may still get calls there");
 }
 

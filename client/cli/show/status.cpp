@@ -126,7 +126,9 @@ void print_status(Session& session, const Document& status) {
                     health["ended"].number() - std::ssize(services);
   if (more > 0) print_line("And " + std::to_string(more) + " more: see `muster services`.");
   if (summary["instances"].number() == 0 && services.empty()) {
-    print_line("Nothing is registered. Try: muster register orders --port 8080 -- ./server");
+    print_line(session.reads_only_some_services()
+                   ? "Nothing is registered that your token may read. `muster whoami` shows its roles."
+                   : "Nothing is registered. Try: muster register orders --port 8080 -- ./server");
   } else if (troubles.empty() && services.empty()) {
     print_line("Nothing needs attention.");
   }

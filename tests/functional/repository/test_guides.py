@@ -151,6 +151,7 @@ class Guides(unittest.TestCase):
         self.follow("checks")
         for host in HOSTS:
             self.soon(self.curl(host, "/v1/services/db"), '"id":"d1"')
+        self.soon("MUSTER_TOKEN_FILE=~/pay.token muster status", "Nothing is registered that your token may read")
 
     def turn_dns_on(self) -> None:
         self.configure("finding-by-dns")
