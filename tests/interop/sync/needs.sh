@@ -35,6 +35,7 @@ run_sync_quick() {
 }
 
 run_sync_etcd() {
+  need_packages python3-kazoo  # test_random_faults imports it for its other class
   sync_tests test_etcd test_muster_side test_random_faults.WithEtcd
 }
 
