@@ -41,6 +41,10 @@ class BridgeTest(unittest.TestCase):
         eureka.register(daemon, "MARK", mark)
         self.soon(lambda: java.status(mark), "UP")
 
+    def wait_for_responses(self, daemon, java):
+        """If an instance changes before the daemon has read the response to its entry, the daemon sends it again."""
+        self.soon(lambda: len(java.received) - self.peer(daemon)["sent"], 0)
+
 
 class Alerts(BridgeTest):
     def test_each_alert_names_its_own_server_if_one_url_begins_with_the_other(self):
@@ -72,6 +76,7 @@ class Outgoing(BridgeTest):
             act()
             sent = [action for step in steps[: number + 1] for action in step[1]]
             self.soon(lambda: (java.actions("a"), java.status("a")), (sent, status))
+            self.wait_for_responses(daemon, java)
         self.assertEqual(java.received[3]["instanceInfo"]["metadata"], {"x": "y"})
         self.assertEqual({one["lastDirtyTimestamp"] for one in java.received[:6]}, {DIRTY_MS})
 
@@ -117,6 +122,7 @@ class Outgoing(BridgeTest):
             eureka.register(daemon, app, "same")
         self.settle(daemon, java)
         for change, status in ((lambda path: daemon.put(path, {}), "OUT_OF_SERVICE"), (daemon.delete, "UP")):
+            self.wait_for_responses(daemon, java)
             before = len(java.received)
             change("/v1/services/a/instances/same/drain")
             self.settle(daemon, java)
