@@ -7,6 +7,7 @@
 #include <condition_variable>
 #include <deque>
 #include <future>
+#include <memory>
 #include <mutex>
 #include <stdexcept>
 #include <thread>
@@ -143,13 +144,15 @@ TEST_CASE("an exception in a callback is logged, and the subscription continues"
 TEST_CASE("a callback can end its own subscription") {
   const ListingNode node;
   Mailbox<Subscription> own;
-  std::promise<void> thread_ended;
+  const auto thread_ended = std::make_shared<std::promise<void>>();
+  const std::future<void> ended = thread_ended->get_future();
   auto client = *Client::create(node.settings());
   own.put(*client.service("orders")->on_change([&](const List&) {
     own.take().end();
-    thread_ended.set_value_at_thread_exit();
+    // set_value_at_thread_exit() counts references inside libstdc++, where TSan cannot see it, and so reports a race.
+    thread_local const std::shared_ptr<void> at_exit(nullptr, [thread_ended](void*) { thread_ended->set_value(); });
   }));
-  CHECK(thread_ended.get_future().wait_for(std::chrono::seconds(60)) == std::future_status::ready);
+  CHECK(ended.wait_for(std::chrono::seconds(60)) == std::future_status::ready);
 }
 
 TEST_CASE("subscriptions need a callback, an open client and room, and get nothing without a list") {
