@@ -5,6 +5,7 @@ three seconds, so a 503 from then on is this wait."""
 import signal
 import socket
 import sys
+import threading
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -171,6 +172,31 @@ class OtherStarts(EmptyNodes):
             self.soon(lambda node=node: self.assertEqual(node.ids("orders"), ["moved"]))
             self.earlier_client_renews(node)
             self.assertEqual(node.get("/readyz").status, 200)
+
+    def renew_during_an_import(self, response):
+        """Eureka holds its list back until both nodes have had a heartbeat. `response` replaces the list."""
+        java = self.enterContext(JavaServer(an_instance("ORDERS", "moved")))
+        released = threading.Event()
+        self.addCleanup(released.set)
+        java.fault = lambda entries: entries is None and released.wait() and response
+        self.make("--eureka-peer", java.url())
+        self.silence_third()
+        for node in self.two:
+            node.restart(wait_ready=False)
+        for node in self.two:
+            self.soon(lambda node=node: self.earlier_client_renews(node))
+            node.get("/readyz")
+        released.set()
+        for node in self.two:
+            eventually(SECONDS, lambda node=node: node.ids("db"))
+
+    def test_a_heartbeat_before_the_end_of_an_import_is_no_evidence(self):
+        self.renew_during_an_import(None)
+        self.expect_readyz(200, *self.two)
+
+    def test_a_heartbeat_during_an_import_that_fails_is_evidence(self):
+        self.renew_during_an_import((500, {}))
+        self.expect_readyz(503, *self.two)
 
     def test_a_move_from_eureka_is_ready_while_a_listed_host_still_runs_eureka(self):
         self.make()
