@@ -25,6 +25,7 @@ namespace beast = boost::beast;
 using boost::system::error_code;
 
 constexpr std::uint32_t header_bytes_max = 64 << 10;
+constexpr std::string_view last_chunk = "0\r\n\r\n";  // Beast 1.81 fails an assertion if it gets a part of this twice
 constexpr std::size_t piece_bytes_max = 64 << 10;
 // The header of a chunk might never end. And Beast throws if a trailer is longer, instead of returning an error.
 constexpr std::size_t input_bytes_max = 64 << 10;
@@ -177,9 +178,13 @@ Connection::Result ParsingConnection::append_some(std::string& text) {
   auto& body = parser_->get().body();
   body.data = text.data() + text.size() - room;
   body.size = room;
-  const error_code error = co_await parse_some();
+  error_code error = co_await parse_some();
+  // Takes all chunks that have arrived, so that a reader that lags catches up in few steps. Beast's eager mode would
+  // also wait for the next chunk.
+  while (!error && !parser_->is_done() && input_.size() >= last_chunk.size())
+    input_.consume(parser_->put(input_.data(), error));
   text.resize(text.size() - body.size);
-  co_return error == beast::http::error::need_buffer ? error_code() : error;
+  co_return error == beast::http::error::need_buffer || error == beast::http::error::need_more ? error_code() : error;
 }
 
 error_code ParsingConnection::cause_of(const error_code& error) const {

@@ -182,6 +182,20 @@ TEST_CASE("a stream gives what has arrived, and ends when it stays silent") {
              Catch::Contains("timeout"));
 }
 
+TEST_CASE("a stream gives all chunks that have arrived at once, and waits for no further one") {
+  Dialogue dialogue;
+  const std::string rest = GENERATE("", "\r", "\r\n", "\r\n100", "\r\n1\r\n", "\r\n0\r\n");
+  dialogue.will_respond(std::string(ok_line) + "Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n6\r\n world" + rest,
+                        Dialogue::Ending::stays_silent);
+  const Response response = dialogue.run(dialogue.client.open(dialogue.request, dialogue.stop));
+  REQUIRE(response.stream);
+  std::string text;
+  CHECK(!dialogue.run(response.stream->read(text, std::chrono::seconds(60))));
+  CHECK(text == "hello world");
+  CHECK_THAT(dialogue.run(response.stream->read(text, std::chrono::milliseconds(1))).message(),
+             Catch::Contains("timeout"));
+}
+
 TEST_CASE("a request is sent again if the server has closed the kept connection") {
   Dialogue dialogue;
   for (const std::string body : {"1", "2"}) {
