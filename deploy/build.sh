@@ -42,15 +42,20 @@ configure_build() {
   fi
 }
 
-# memory_kib ROOT: prints the memory of the machine, or the limit of the container if that is lower. ROOT is the folder
-# that has proc and sys.
+# memory_kib ROOT: prints the available memory of the machine, or the lowest limit of this process's control group and
+# its parents if that is less. ROOT is the folder that has proc and sys.
 memory_kib() {
-  local kib file bytes
-  kib="$(sed -n 's/^MemTotal: *\([0-9]*\) kB$/\1/p' "$1/proc/meminfo" 2>/dev/null)" || return 0
-  for file in memory.max memory/memory.limit_in_bytes; do
-    bytes="$(cat "$1/sys/fs/cgroup/$file" 2>/dev/null)" || continue
-    if [[ "$bytes" =~ ^[0-9]{1,18}$ ]] && ((bytes / 1024 < kib)); then kib=$((bytes / 1024)); fi
-  done
+  local kib group file bytes
+  kib="$(sed -n 's/^MemAvailable: *\([0-9]*\) kB$/\1/p' "$1/proc/meminfo" 2>/dev/null)" || return 0
+  while IFS= read -r group; do
+    while [[ "$group" == */* ]]; do
+      group="${group%/*}"
+      for file in "$group/memory.max" "memory/$group/memory.limit_in_bytes"; do
+        bytes="$(cat "$1/sys/fs/cgroup/$file" 2>/dev/null)" || continue
+        if [[ "$bytes" =~ ^[0-9]{1,18}$ ]] && ((bytes / 1024 < kib)); then kib=$((bytes / 1024)); fi
+      done
+    done
+  done < <(sed -En 's,^[0-9]+:(memory)?:(.*),\2/,p' "$1/proc/self/cgroup" 2>/dev/null)
   echo "$kib"
 }
 

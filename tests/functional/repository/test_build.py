@@ -52,11 +52,15 @@ class Build(unittest.TestCase):
 
     def test_no_more_compilers_run_than_the_memory_holds(self):
         version_1, version_2 = "sys/fs/cgroup/memory/memory.limit_in_bytes", "sys/fs/cgroup/memory.max"
-        large = {"proc/meminfo": "MemTotal:       64000000 kB\nMemFree:            1000 kB"}
+        large = {"proc/meminfo": "MemFree:    1000 kB\nMemAvailable:   64000000 kB",
+                 "proc/self/cgroup": "4:memory:/docker/a\n3:cpu:/other\n0::/user.slice/own.scope"}
         for files, jobs in [
             (large, 8),
-            ({"proc/meminfo": "MemTotal:        8000000 kB"}, 3),
-            ({"proc/meminfo": "MemTotal:        2000000 kB"}, 1),
+            ({"proc/meminfo": "MemTotal:   64000000 kB\nMemAvailable:    8000000 kB"}, 3),
+            ({"proc/meminfo": "MemAvailable:    2000000 kB"}, 1),
+            ({**large, "sys/fs/cgroup/user.slice/memory.max": 6 << 30}, 2),
+            ({**large, "sys/fs/cgroup/memory/docker/a/memory.limit_in_bytes": 6 << 30}, 2),
+            ({**large, "sys/fs/cgroup/other/memory.max": 6 << 30}, 8),
             ({**large, version_2: 4 << 30}, 1),
             ({**large, version_2: "max"}, 8),
             ({**large, version_1: 6 << 30}, 2),
