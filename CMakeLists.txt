@@ -140,7 +140,7 @@ if(MUSTER_SERVER)
     endforeach()
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    # These passes lengthen the first build. They mainly speed up loops over numbers, of which the daemon has few.
+    # These passes lengthen the first build. Without them, a heartbeat takes about 1.5 % more instructions.
     set(without_slow_passes -fno-tree-vectorize -fno-schedule-insns2 -fno-tree-pta -fno-ipa-modref)
     foreach(library http proto proto_dns config core api net store app)
       target_compile_options(muster_${library} PRIVATE "$<$<CONFIG:Release>:${without_slow_passes}>")

@@ -29,7 +29,8 @@ constexpr Monotonic gap_patience{30'000'000};
 /// After the link to a peer of an earlier release has come up, links to later ones have this long to follow.
 constexpr Monotonic later_peers_patience{1'000'000};
 
-/// Whether `theirs` lags by more than ten seconds of some node's writes. A busy link usually delays them less.
+/// Whether, for some node, its newest write in `own` is over ten seconds later than its newest one in `theirs`. A peer
+/// whose link is only busy usually lags by less.
 bool is_far_behind(const VersionVector& theirs, const VersionVector& own) {
   constexpr std::uint64_t lag_max_ms = 10'000;
   return std::ranges::any_of(own.clocks(), [&](const auto& item) {

@@ -149,7 +149,7 @@ TEST_CASE("a callback can end its own subscription") {
   auto client = *Client::create(node.settings());
   own.put(*client.service("orders")->on_change([&](const List&) {
     own.take().end();
-    // set_value_at_thread_exit() counts references inside libstdc++, where TSan cannot see it, and so reports a race.
+    // The deleter runs when this thread ends. With set_value_at_thread_exit(), TSan would report a false race.
     thread_local const std::shared_ptr<void> at_exit(nullptr, [thread_ended](void*) { thread_ended->set_value(); });
   }));
   CHECK(ended.wait_for(std::chrono::seconds(60)) == std::future_status::ready);
