@@ -78,10 +78,15 @@ core::Monotonic MemoryWatch::period() const {
   return is_large || used_ + quickly_filled_bytes > plan_.limit ? short_memory_period : usual_memory_period;
 }
 
-/// The result includes the free heap. While a limit cannot be read, the last known one counts like memory.limit_bytes.
-CgroupReading MemoryWatch::measure() const {
+CgroupReading MemoryWatch::measure_cgroup() const {
   CgroupReading out = cgroup_.read();
   out.use.used += std::min(out.use.of_kernel, connections_ * socket_bytes_max);
+  return out;
+}
+
+/// The result includes the free heap. While a limit cannot be read, the last known one counts like memory.limit_bytes.
+CgroupReading MemoryWatch::measure() const {
+  CgroupReading out = measure_cgroup();
   const std::size_t anonymous = anonymous_bytes();
   if (anonymous < lowest_use_) lowest_use_ = anonymous;
   for (const std::size_t limit : {own_limit_.load(), out.problem.empty() ? 0 : known_limit_.load()})
@@ -106,7 +111,10 @@ void MemoryWatch::check() {
   }
   note_problem(read.problem);
   const std::size_t free_bytes = free_heap(measurement_of(read.use));
-  const MemoryMeasurement now = measurement_of(read.use, free_bytes);
+  MemoryMeasurement now = measurement_of(read.use, free_bytes);
+  // Sockets do not count towards memory.limit_bytes, so only the control group can lack room for them.
+  if (free_bytes > 0 && now.limit == settings_.limit_bytes && read.problem.empty())
+    now.room_for_sockets = std::min(now.room, measure_cgroup().use.room());
   used_ = read.use.used - std::min(read.use.used, free_bytes);
   own_ = now.own;
   guards_ = now.limit != 0 && settings_.refuse_growth;

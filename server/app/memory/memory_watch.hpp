@@ -65,6 +65,7 @@ class MemoryWatch final : public parts::Reporter, api::Follower {
   void on_changes(const std::vector<core::Change>& changes) override;
   void on_time() override;
   core::Monotonic period() const;
+  CgroupReading measure_cgroup() const;
   CgroupReading measure() const;
   MemoryMeasurement measurement_of(const MemoryUse& use, std::size_t free_bytes = 0) const;
   void note_problem(const std::string& problem);

@@ -54,6 +54,25 @@ def alerts(node):
     return {name for alert in node.get("/v1/alerts").json()["alerts"] for name in alert["names"]}
 
 
+def keep_connections(test, node, count):
+    files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+    kept = []
+    for _ in range(min(count, files - 1000)):
+        kept.append(test.enterContext(node.connect()))
+        test.assertEqual(kept[-1].exchange("GET", "/readyz").status, 200)
+    return kept
+
+
+def make_holes_in_heap(node, count, size):
+    """Shrinks every second of `count` instances. The node cannot return holes that are smaller than a page."""
+    with node.connect() as connection:
+        for numbers, length in ((range(count), size), (range(0, count, 2), 0)):
+            for number in numbers:
+                body = {"lease": large_instance()["lease"], "metadata": {"a": random.randbytes(length).hex()}}
+                assert connection.exchange("PUT", path("bulk", str(number)), {}, body).status < 300
+
+
 class UnderRealLimit(unittest.TestCase):
     def setUp(self):
         self.limits = [self.enterContext(MemoryLimit(128 * MIB)) for _ in range(3)]
@@ -215,28 +234,17 @@ class OneNodeUnderRealLimit(unittest.TestCase):
             watcher.synced()
         eventually(25, lambda: self.assertEqual(self.node.get("/eureka/apps").status, 200))
 
-    def keep_connections(self, count):
-        files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
-        for _ in range(min(count, files - 1000)):
-            self.assertEqual(self.enterContext(self.node.connect()).exchange("GET", "/readyz").status, 200)
-
     def test_the_memory_of_connections_counts_and_stops_growing(self):
         self.fill(services=10)
         self.limit.set(72 * MIB)
-        self.keep_connections(19_000)
+        keep_connections(self, self.node, 19_000)
         self.assertEqual(self.node.put(path("bulk0", "0") + "/renew").status, 204)
         self.assertEqual(self.node.get("/eureka/apps").status, 503)
 
     def test_free_heap_is_no_room_for_sockets(self):
-        """The heap has holes that the node cannot return, since each is smaller than a page."""
-        with self.node.connect() as connection:
-            for numbers, size in ((range(12_000), 1200), (range(0, 12_000, 2), 0)):
-                for number in numbers:
-                    body = {"lease": large_instance()["lease"], "metadata": {"a": random.randbytes(size).hex()}}
-                    self.assertLess(connection.exchange("PUT", path("bulk", str(number)), {}, body).status, 300)
+        make_holes_in_heap(self.node, count=12_000, size=1200)
         self.limit.set(54 * MIB)
-        self.keep_connections(12_000)
+        keep_connections(self, self.node, 12_000)
         self.assertIn("reached its memory limit", self.node.get("/v1/alerts").text)
 
     def test_a_database_with_more_removed_instances_than_fit_opens(self):
@@ -273,6 +281,19 @@ class FailedJobs(unittest.TestCase):
 
 
 class Refusals(unittest.TestCase):
+    def test_free_heap_does_not_cap_connections_under_the_setting(self):
+        config = "[limits]\ntombstones = 1000\nchanges = 1000\n"
+        with musterd.Daemon(config=config) as node:
+            make_holes_in_heap(node, count=24_000, size=600)
+            status = Path(f"/proc/{node.process.pid}/status").read_text(encoding="utf-8")
+            resident = int(re.search(r"RssAnon:\s*(\d+)", status)[1]) * 1024
+            node.write_config(f"{config}[memory]\nlimit_bytes = {resident * 105 // 100}\n")
+            node.signal(signal.SIGHUP)
+            node.wait_for_log("reloaded changed=1")
+            for connection in keep_connections(self, node, 1100):
+                self.assertEqual(connection.exchange("GET", "/readyz").status, 200)
+            self.assertNotIn("MusterNodeFull", alerts(node))
+
     def test_nacos_drains_while_the_memory_is_exhausted(self):
         with musterd.Daemon(config=OTHER_APIS) as node:
             host = {"serviceName": "a", "ip": "127.0.0.1", "port": 1}
