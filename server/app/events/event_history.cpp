@@ -6,6 +6,8 @@
 #include <system_error>
 #include <utility>
 
+#include <boost/asio/post.hpp>
+
 #include "server/app/events/event_archive.hpp"
 #include "server/app/process/clock.hpp"
 #include "server/store/restore.hpp"
@@ -40,6 +42,11 @@ struct EventHistory::OpenSearch {
 EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings settings)
     : settings_(std::move(settings)), ring_(events_max, settings_.started_ms), timer_(loop) {
   if (settings_.data_directory.empty()) return;
+  // A start that fails does not run the loop, and so leaves the mark to the next one.
+  boost::asio::post(loop, [mark = store::restore_mark_path(settings_.data_directory)] {
+    std::error_code ignored;
+    std::filesystem::remove(mark, ignored);
+  });
   if (settings_.file_bytes_max == 0) {
     store::EventFile(settings_.data_directory, 0, 0).remove();
     return;
@@ -48,8 +55,6 @@ EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t 
                                             settings_.started_ms);
   resize(events_max);
   resume();
-  std::error_code ignored;
-  std::filesystem::remove(store::restore_mark_path(settings_.data_directory), ignored);
   // Nothing is written before the loop runs, so a start that fails leaves no trace. The delay is not 0, since
   // libfaketime makes Asio lose all timers if the first one is already due.
   timer_.expires_after(std::chrono::milliseconds(20));

@@ -4,6 +4,7 @@ Method: run them on one node, with damaged files, full disks and missing roles. 
 import ctypes
 import http.server
 import os
+import socket
 import subprocess
 import sys
 import tempfile
@@ -167,6 +168,14 @@ class Restore(SnapshotTest):
         self.file = max(self.data.glob("replaced-1/snapshot-*[0-9]"))
         self.assertIn("replaced-2", self.restore())
         self.assertEqual(self.node.restart().ids("db"), ["later", "main"])
+
+    def test_the_history_shows_it_although_the_first_start_fails(self):
+        self.stop()
+        self.restore()
+        with socket.create_server(("127.0.0.1", self.node.port)):
+            failed = subprocess.run(self.node.command(), capture_output=True, timeout=SECONDS, check=False)
+        self.assertEqual(failed.returncode, 2, failed.stderr)
+        self.assertIn("from a backup", self.node.restart().get("/v1/events?cause=node_started").text)
 
     def test_a_damaged_file_is_refused_and_changes_nothing(self):
         self.stop()
