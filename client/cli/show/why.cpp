@@ -150,9 +150,10 @@ void print_why(Session& session, const Document& found, const std::string& servi
 /// A failed instance that is no longer registered would otherwise hide behind a healthy one.
 void note_recent_failure(Session& session, const std::string& service) {
   const Document page = session.read(session.admin().events({{"service", service}, {"limit", "20"}}));
-  const std::vector<Document> events = page["events"].items();
-  const Document left = last_departure(events);
-  if (left && (!left["cause"].is("cancelled") || !failure_remark(left).empty()))
+  std::vector<Document> events = page["events"].items();
+  std::erase_if(events,
+                [](const Document& one) { return one["cause"].is("cancelled") && failure_remark(one).empty(); });
+  if (const Document left = last_departure(events))
     note("another instance, " + left["id"].text() + ", " + departure_text(events));
 }
 

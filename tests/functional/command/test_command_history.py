@@ -94,6 +94,9 @@ class PlainWords(CommandTest):
         self.assertNotIn("p2", self.muster("why", "pay").stderr)
         self.muster("register", "pay", "--id", "p3", "--port", "1", "--", "false", code=1)
         self.assertRegex(self.muster("why", "pay").stderr, "another instance, p3, .*its program")
+        register(node, "pay", "p4")
+        self.assertEqual(node.delete(path("pay", "p4")).status, 204)
+        self.assertIn("another instance, p3", self.muster("why", "pay").stderr)
 
     def test_a_hang_has_a_time_in_place_of_a_setting(self):
         scenes = self.enterContext(contextlib.closing(alert_scenes.of_failing_checks()))
