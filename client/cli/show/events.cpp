@@ -194,7 +194,7 @@ Command events_command() {
                          {.name = "--by", .value = "NAME", .help = "Only what this caller decided"},
                          {.name = "--cause",
                           .value = "CAUSE",
-                          .help = "Only events with this cause",
+                          .help = "Only events with this cause; deregistered is cancelled, and evicted is expired",
                           .repeats = true,
                           .choices = {"registered",
                                       "changed",
