@@ -174,29 +174,28 @@ class OtherStarts(EmptyNodes):
             self.assertEqual(node.get("/readyz").status, 200)
 
     def renew_during_an_import(self, response):
-        """Eureka holds its list back until both nodes have had a heartbeat. `response` replaces the list."""
+        """The second node serves with the first one's data, and has a heartbeat while Eureka holds its list back. Then
+        Eureka sends the list, or `response`."""
         java = self.enterContext(JavaServer(an_instance("ORDERS", "moved")))
+        self.make("--eureka-peer", java.url())
+        self.silence_third()
+        self.start_serving(self.first)
         released = threading.Event()
         self.addCleanup(released.set)
         java.fault = lambda entries: entries is None and released.wait() and response
-        self.make("--eureka-peer", java.url())
-        self.silence_third()
-        for node in self.two:
-            node.restart(wait_ready=False)
-        for node in self.two:
-            self.soon(lambda node=node: self.earlier_client_renews(node))
-            node.get("/readyz")
+        self.start_serving(self.second)
+        self.earlier_client_renews(self.second)
+        self.assertEqual(self.second.get("/readyz").status, 200)
         released.set()
-        for node in self.two:
-            eventually(SECONDS, lambda node=node: node.ids("db"))
 
     def test_a_heartbeat_before_the_end_of_an_import_is_no_evidence(self):
         self.renew_during_an_import(None)
-        self.expect_readyz(200, *self.two)
+        self.second.wait_for_log("list copied")
+        self.assertEqual([node.get("/readyz").status for node in self.two], [200, 200])
 
     def test_a_heartbeat_during_an_import_that_fails_is_evidence(self):
         self.renew_during_an_import((500, {}))
-        self.expect_readyz(503, *self.two)
+        self.expect_readyz(503, self.second)
 
     def test_a_move_from_eureka_is_ready_while_a_listed_host_still_runs_eureka(self):
         self.make()
