@@ -237,7 +237,8 @@ void GrpcSession::check_server(Call& call) {
 /// Python's client takes Code::no_setup for a passed check, and would stay unregistered.
 void GrpcSession::check_health(Call& call) {
   if (subscriber_.has_stream()) return succeed(call.reply);
-  naming_.earlier_readers.note_data_loss(*caller_);  // gRPC has connected again without the client's knowledge
+  // gRPC has connected again without the client's knowledge: after a restart, or because this node has sent it away.
+  if (naming_.send_away.sent_away() == 0) naming_.earlier_readers.note_data_loss(*caller_);
   const bool again = std::exchange(checked_without_setup_, true);
   fail(call.reply, no_setup_failure(again ? wire::Code::server_error : wire::Code::no_setup));
 }

@@ -47,6 +47,18 @@ TEST_CASE("a client that connects to a cut-off node again stays longer each time
   }
 }
 
+TEST_CASE("a connection without a setup is no sign of lost data if the node has sent a client away") {
+  const bool is_cut_off = GENERATE(false, true);
+  Node node;
+  Client provider(node);
+  provider.add("orders");
+  if (is_cut_off) cut_off(node);
+  node.registry.advance(5100ms);
+  Client returned(node, false);
+  returned.call("HealthCheckRequest", Json::object());
+  CHECK(node.registry.core().refill().saw_sign == !is_cut_off);
+}
+
 TEST_CASE("a cut-off node fails heartbeats over HTTP, but renews their leases") {
   Node node;
   const std::string place = "?serviceName=orders&ip=10.0.0.5&port=80";
