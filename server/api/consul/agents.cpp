@@ -52,19 +52,22 @@ void Agents::add(const core::Entry& entry) {
   const wire::Service service = registered_service(entry);
   remove(entry.key());
   if (service.agent.empty()) return;
-  std::set<Name>& names = names_[entry.key()];
-  names = {{By::agent, service.agent}, {By::service_id, service.id}, {By::service_id, entry.id}};
+  std::set<Name> names{{By::agent, service.agent}, {By::service_id, service.id}, {By::service_id, entry.id}};
   if (!service.loopback.empty()) names.emplace(By::loopback, service.loopback);
   names.emplace(By::node, model::to_lower(service.node_name()));
   for (const model::Check& check : service.checks) names.emplace(By::check_id, check.id);
-  for (const Name& name : names) keys_[name].insert(entry.key());
+  std::vector<KeysByName::iterator>& places = names_[entry.key()];
+  places.reserve(names.size());
+  for (const Name& name : names) {
+    places.push_back(keys_.try_emplace(name).first);
+    places.back()->second.insert(entry.key());
+  }
 }
 
 void Agents::remove(const core::Key& key) {
   const auto known = names_.extract(key);
   if (!known) return;
-  for (const Name& name : known.mapped()) {
-    const auto place = keys_.find(name);
+  for (const KeysByName::iterator& place : known.mapped()) {
     place->second.erase(key);
     if (place->second.empty()) keys_.erase(place);
   }

@@ -51,6 +51,8 @@ class Agents final : Follower {
   std::vector<core::Key> own_keys(const Exchange& exchange) const;
 
  private:
+  using KeysByName = std::map<Name, std::set<core::Key>>;
+
   void on_changes(const std::vector<core::Change>& changes) override;
   void on_time() override;
   Match choose_own(const std::set<core::Key>& own, const std::string& caller) const;
@@ -58,8 +60,9 @@ class Agents final : Follower {
   void remove(const core::Key& key);
 
   Registry& registry_;
-  std::map<Name, std::set<core::Key>> keys_;
-  std::map<core::Key, std::set<Name>> names_;
+  KeysByName keys_;
+  /// The entries of keys_ that contain each key.
+  std::map<core::Key, std::vector<KeysByName::iterator>> names_;
   std::deque<core::Key> ended_;  ///< on_time() visits them in turn
   std::size_t newly_ended_ = 0;
   const std::unique_ptr<Subscription> subscription_;
