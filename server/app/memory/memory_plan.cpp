@@ -8,6 +8,9 @@ namespace {
 
 /// A small node can grow by this much between two measurements.
 constexpr std::size_t margin_bytes_min = 16 << 20;
+/// What a node of any size needs beyond its measured memory: its running code, the kernel's tables, and the allocations
+/// that AllocationGuard does not check.
+constexpr std::size_t unmeasured_bytes = 6 << 20;
 /// However little its neighbours leave, a node needs buffers for usual requests.
 constexpr std::size_t usable_bytes_min = 32 << 20;
 
@@ -26,7 +29,7 @@ std::size_t MemoryMeasurement::usable() const {
 }
 
 std::size_t MemoryMeasurement::margin() const {
-  return std::max(usable() / 10, std::min(limit / 10, margin_bytes_min));
+  return std::max({usable() / 10, std::min(limit / 10, margin_bytes_min), std::min(limit / 4, unmeasured_bytes)});
 }
 
 core::MemoryLimits MemoryPlan::core_limits(const config::Memory& settings) const {

@@ -100,6 +100,12 @@ TEST_CASE("a node that is alone under its limit is exhausted from 90 % until it 
   CHECK_FALSE(is_exhausted_at(84));
 }
 
+TEST_CASE("a node keeps 6 MiB free under a small limit") {
+  const std::size_t limit = GENERATE(24U, 32U, 48U) * mib;
+  CHECK(MemoryPlan{}.after({limit, 6 * mib, limit - 6 * mib}, 0, {}).is_exhausted);
+  CHECK_FALSE(MemoryPlan{}.after({limit, 7 * mib, limit - 7 * mib}, 0, {}).is_exhausted);
+}
+
 TEST_CASE("connections stay capped while only the free heap has room, which sockets cannot use") {
   const auto with_room = [](std::size_t room, std::size_t for_sockets) {
     return MemoryMeasurement{100 * mib, room * mib, (100 - room) * mib, for_sockets * mib};
