@@ -10,6 +10,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
 import musterd
+import namespaces
 from musterd import eventually
 from servers import free_port
 
@@ -175,8 +176,7 @@ def small_disk(port, megabytes, config):
     disk = os.path.join(node.folder, "disk")
     os.mkdir(disk)
     node.data_dir = os.path.join(disk, "data")
-    flags = ["--mount"] if os.geteuid() == 0 else ["--user", "--map-root-user", "--mount"]
     script = f'mount -t tmpfs -o size={megabytes}m tmpfs "$0" && exec "$@"'
-    node.wrapper = ["unshare", *flags, "sh", "-c", script, disk]
+    node.wrapper = [*namespaces.unshare("--mount"), "sh", "-c", script, disk]
     with node:
         yield node

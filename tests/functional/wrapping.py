@@ -13,7 +13,7 @@ import musterd
 MUSTER = str(Path(musterd.binary()).with_name("muster"))
 PROGRAM = [sys.executable, "-S", str(Path(__file__).with_name("wrapped_program.py"))]
 SOON_S = 30
-AS_PID_1 = ["unshare", *(["--map-root-user"] if os.getuid() else []), "--pid", "--kill-child", "--mount-proc"]
+AS_PID_1 = ["--pid", "--kill-child", "--mount-proc"]  # options of unshare
 SCRIPT = ["sh", "-c", '"$@"; exit', "sh"]
 NO_PROBES = "[crash_detection]\nenabled = false\n"
 

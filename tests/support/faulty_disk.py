@@ -9,6 +9,10 @@ import sys
 import tempfile
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "functional"))
+
+import namespaces
+
 FULL = "full"
 FAILING = "failing"    # writes and syncs end with EIO
 UNSYNCED = "unsynced"  # writes succeed, but syncs end with EIO
@@ -19,8 +23,7 @@ THROWING = "throwing"  # fsync throws, as a job does that runs out of memory
 def use_own_mounts():
     """Starts this program again in a mount namespace, where it may mount disks without root."""
     if not os.environ.get("HAS_OWN_MOUNTS"):
-        as_root = [] if os.geteuid() == 0 else ["--user", "--map-root-user"]
-        os.execvpe("unshare", ["unshare", *as_root, "--mount", sys.executable, *sys.orig_argv[1:]],
+        os.execvpe("unshare", [*namespaces.unshare_or_exit("--mount"), sys.executable, *sys.orig_argv[1:]],
                    {**os.environ, "HAS_OWN_MOUNTS": "1"})
 
 

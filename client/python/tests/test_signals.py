@@ -110,6 +110,8 @@ loop.run_forever()""")
 
     def test_the_first_process_of_a_container_ends(self):
         wrapper = ["unshare", *([] if os.geteuid() == 0 else ["--user", "--map-root-user"]), "--pid", "--fork"]
+        if os.environ.get("CI") != "true" and subprocess.call([*wrapper, "true"], stderr=subprocess.DEVNULL):
+            self.skipTest("the system does not allow namespaces")
         output, code = self.run_program("""
 print(os.getpid(), flush=True)
 client("a", drain_ms=0).close_on_sigterm()

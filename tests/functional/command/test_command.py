@@ -14,6 +14,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import musterd
+import namespaces
 from muster_command import SECONDS, CommandTest, binary, path, register, url
 from secured import Credentials
 
@@ -375,7 +376,7 @@ class Waiting(WithNode):
         self.muster("wait", "unrelated", "--up", "0")
 
     def test_signals_end_it_as_pid_1(self):
-        as_pid_1 = ["unshare", *(["--map-root-user"] if os.getuid() else []), "--pid", "--kill-child", binary()]
+        as_pid_1 = [*namespaces.unshare("--pid", "--kill-child"), binary()]
         for words, number in [("watch orders", signal.SIGTERM), ("events --follow", signal.SIGINT)]:
             with subprocess.Popen([*as_pid_1, *words.split()], env=self.environment(), stdout=subprocess.PIPE,
                                   start_new_session=True) as process:

@@ -16,6 +16,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import musterd
+import namespaces
 from secured import Credentials
 from wrapping import AS_PID_1, NO_PROBES, PROGRAM, SCRIPT, SOON_S, RegisterTest, children_of, has_ended, read_stat
 
@@ -164,7 +165,7 @@ class BehindShell(RegisterTest):
         return wrapper
 
     def test_the_server_gets_sigterm_and_time_to_end(self):
-        for before in ([], AS_PID_1):
+        for before in ([], namespaces.unshare(*AS_PID_1)):
             with self.subTest(before):
                 wrapper = self.wrap_script(before=before)
                 if before:
@@ -244,7 +245,7 @@ class Process(RegisterTest):
         musterd.eventually(SOON_S, lambda: self.assertTrue(has_ended(program)))
 
     def test_as_pid_1_it_reaps_orphans_and_gets_signals(self):
-        wrapper = self.wrap_up("--drain", "1h", before=AS_PID_1)
+        wrapper = self.wrap_up("--drain", "1h", before=namespaces.unshare(*AS_PID_1))
         wrapper.pid, = children_of(wrapper.pid)
         wrapper.tell("orphan")
         self.prints(wrapper, "orphan of 1")

@@ -18,6 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import cluster
 import musterd
+import namespaces
 from check_targets import HttpTarget, Target
 from consul_calls import Consul, consul_port
 from muster_command import CommandTest, url
@@ -147,6 +148,7 @@ class Names(CheckTest, CommandTest):
 
 if __name__ == "__main__":
     if "isolated" not in dict(socket.if_nameindex()).values():
+        namespaces.unshare_or_exit("--net")
         isolated = Path(__file__).resolve().parents[2] / "support" / "isolated"
         os.execv(isolated, [isolated, sys.executable, *sys.argv])
     musterd.main()

@@ -14,6 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import cluster
 import musterd
+import namespaces
 from check_targets import GrpcTarget, HttpTarget, Target
 from credentials import Authority
 from eureka import read
@@ -167,8 +168,7 @@ class NamesTest(CheckTest):
         (folder / "nsswitch.conf").write_text("hosts: files\n")
         (folder / "host.conf").write_text("multi on\n")
         script = 'mount --bind "$0" /etc && exec "$@"'
-        flags = ["--mount"] if os.geteuid() == 0 else ["--user", "--map-root-user", "--mount"]
-        wrapper = ["unshare", *flags, "sh", "-c", script, str(folder)]
+        wrapper = [*namespaces.unshare("--mount"), "sh", "-c", script, str(folder)]
         self.node = self.enterContext(cluster.Node(cluster.free_port(), config=CONFIG, wrapper=wrapper))
 
     def point_to(self, *addresses):

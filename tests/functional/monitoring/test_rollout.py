@@ -11,6 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import cluster
 import musterd
+import namespaces
 from muster_command import SECONDS, CommandTest
 
 
@@ -28,9 +29,8 @@ class Rollout(CommandTest):
         (self.folder / "new").replace(self.folder / "hosts")
 
     def launch(self, host: int, volume: str) -> None:
-        flags = ["--mount"] if os.geteuid() == 0 else ["--user", "--map-root-user", "--mount"]
         self.pods[host] = self.enterContext(subprocess.Popen(
-            ["unshare", *flags, "sh", "-c", 'mount --bind "$0" /etc && exec "$@"', self.folder, musterd.binary(),
+            [*namespaces.unshare("--mount"), "sh", "-c", 'mount --bind "$0" /etc && exec "$@"', self.folder, musterd.binary(),
              "--listen", f"127.0.0.{host}:{self.port}", "--peer", f"nodes.test:{self.port}",
              "--data-dir", self.folder / volume, "--config", self.folder / "musterd.toml"], stderr=subprocess.DEVNULL))
         self.addCleanup(self.pods[host].kill)

@@ -7,6 +7,7 @@ import stat
 import time
 
 import cluster
+import namespaces
 from stand_in import instance
 
 from .base import Scenario, file_name, names, of_cluster, ordered, packed, some, unpacked
@@ -220,8 +221,7 @@ class Files(Scenario):
         Method: the test fills a file system of 256 KB."""
         disk = os.path.join(self.folder, "disk")
         os.mkdir(disk)
-        flags = ["--mount"] if os.geteuid() == 0 else ["--user", "--map-root-user", "--mount"]
-        wrapper = ["unshare", *flags, "sh", "-c", 'mount -t tmpfs -o size=256k tmpfs "$0" && exec "$@"', disk]
+        wrapper = [*namespaces.unshare("--mount"), "sh", "-c", 'mount -t tmpfs -o size=256k tmpfs "$0" && exec "$@"', disk]
         node = self.stand_in(full=some(1))
         agent = self.agent(node, cache=disk, wrapper=wrapper)
         self.assertEqual(agent.ids("full"), ["i0"])
