@@ -78,9 +78,12 @@ class EndlessWrites(unittest.TestCase):
             self.assertLess(node.send(request), 300)
         before, writes = node.used_bytes(), (WRITES | WRITES_OF_UNKNOWN)[name]
         statuses: collections.Counter[int] = collections.Counter()
+        counted = 0.0  # the peak, since dropped caches leave holes in the heap that stay resident
         for at in (Round(port, method, path, number) for number in range(ROUNDS)):
             statuses.update([node.send(request, at.new) for request in writes(at)][-1:])
-        growth, counted = node.used_bytes() - before, node.counted_bytes()
+            if at.number % 250 == 249:
+                counted = max(counted, node.counted_bytes())
+        growth, counted = node.used_bytes() - before, max(counted, node.counted_bytes())
         print(f"{growth / MIB:4.1f} MiB, {counted / MIB:4.1f} counted: {name} {dict(statuses)}", flush=True)
         self.assertTrue(name in WRITES_OF_UNKNOWN or min(statuses) < 300, "no request was accepted")
         self.assertLess(growth, 4 * counted + 5 * MIB)  # the indexes of the APIs repeat long names several times
