@@ -56,11 +56,11 @@ void Agents::add(const core::Entry& entry) {
   if (!service.loopback.empty()) names.emplace(By::loopback, service.loopback);
   names.emplace(By::node, model::to_lower(service.node_name()));
   for (const model::Check& check : service.checks) names.emplace(By::check_id, check.id);
-  std::vector<KeysByName::iterator>& places = names_[entry.key()];
+  auto& [key, places] = *names_.try_emplace(entry.key()).first;
   places.reserve(names.size());
   for (const Name& name : names) {
     places.push_back(keys_.try_emplace(name).first);
-    places.back()->second.insert(entry.key());
+    places.back()->second.insert(key);
   }
 }
 
@@ -73,8 +73,8 @@ void Agents::remove(const core::Key& key) {
   }
 }
 
-const std::set<core::Key>& Agents::keys(By by, const std::string& name) const {
-  static const std::set<core::Key> none;
+const Agents::Keys& Agents::keys(By by, const std::string& name) const {
+  static const Keys none;
   const auto found = keys_.find({by, name});
   return found == keys_.end() ? none : found->second;
 }
@@ -91,7 +91,7 @@ std::set<core::Key> Agents::keys(By by, const std::string& name, std::initialize
 }
 
 std::vector<core::Key> Agents::own_keys(const Exchange& exchange) const {
-  const std::set<core::Key>& of_host = keys(By::agent, exchange.host);
+  const Keys& of_host = keys(By::agent, exchange.host);
   std::vector<core::Key> out(of_host.begin(), of_host.end());
   if (const std::string& address = exchange.request.caller->address; address != exchange.host)
     for (const core::Key& key : keys(By::agent, address)) out.push_back(key);

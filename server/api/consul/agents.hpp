@@ -22,6 +22,9 @@ class Agents final : Follower {
  public:
   enum class By : std::uint8_t { service_id, check_id, agent, node, loopback };
 
+  /// An instance has several names, so these sets refer to a single copy of its key.
+  using Keys = std::set<std::reference_wrapper<const core::Key>, std::less<core::Key>>;
+
   struct Match {
     core::EntryPtr entry;       ///< null if there is no live instance, or if it is ambiguous
     bool is_own = false;        ///< the caller has registered it
@@ -33,7 +36,7 @@ class Agents final : Follower {
 
   /// The live and the ended instances with this id, or of this agent. ID@ADDRESS is a further id of each.
   /// The result is valid until the registry changes.
-  const std::set<core::Key>& keys(By by, const std::string& name) const;
+  const Keys& keys(By by, const std::string& name) const;
   using Name = std::pair<By, std::string>;
   /// Those of them that also have one of the `others`. Thousands of hosts may share an id, and one agent may register
   /// thousands of ids, so it reads only the smaller set.
@@ -51,7 +54,7 @@ class Agents final : Follower {
   std::vector<core::Key> own_keys(const Exchange& exchange) const;
 
  private:
-  using KeysByName = std::map<Name, std::set<core::Key>>;
+  using KeysByName = std::map<Name, Keys>;
 
   void on_changes(const std::vector<core::Change>& changes) override;
   void on_time() override;
@@ -61,7 +64,7 @@ class Agents final : Follower {
 
   Registry& registry_;
   KeysByName keys_;
-  /// The entries of keys_ that contain each key.
+  /// Owns each key, and lists the entries of keys_ that refer to it.
   std::map<core::Key, std::vector<KeysByName::iterator>> names_;
   std::deque<core::Key> ended_;  ///< on_time() visits them in turn
   std::size_t newly_ended_ = 0;

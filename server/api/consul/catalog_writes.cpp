@@ -88,7 +88,7 @@ void Writes::deregister_in_catalog(const ExchangePtr& exchange) {
   std::string foreign_service;
   for (const core::Key& key : of_check ? agents_.keys(Agents::By::check_id, named.check_id, {node})
                               : named.service_id.empty()
-                                  ? agents_.keys(node.first, node.second)
+                                  ? agents_.keys(node.first, node.second, {node})
                                   : agents_.keys(Agents::By::service_id, named.service_id, {node})) {
     const core::EntryPtr entry = registry_.core().instance(key).entry;
     if (!entry || (!named.service_id.empty() && registered_service(*entry).id != named.service_id)) continue;

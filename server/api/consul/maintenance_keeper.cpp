@@ -97,7 +97,7 @@ MaintenanceKeeper::Inheritance MaintenanceKeeper::inheritance_of(const std::stri
     out.by_author.try_emplace(std::string(core::name_of_author(own.by)), passed);
     return access_.author_may_change(own.by, "*");
   };
-  const std::set<core::Key>& all = agents_.keys(Agents::By::agent, agent);
+  const Agents::Keys& all = agents_.keys(Agents::By::agent, agent);
   for (const core::Key& key : host.live)
     if (const core::EntryPtr entry = node.instance(key).entry;
         entry && all.contains(key) && add(key, DatedMaintenance::of(entry->record)))
@@ -205,7 +205,7 @@ bool MaintenanceKeeper::has_missed_begin(const core::Entry& entry, const std::st
 std::size_t MaintenanceKeeper::review(const std::string& agent, Host& host,
                                       std::vector<core::Command>& corrections) const {
   const core::Node& node = registry_.core();
-  const std::set<core::Key>& all = agents_.keys(Agents::By::agent, agent);
+  const Agents::Keys& all = agents_.keys(Agents::By::agent, agent);
   std::erase_if(host.live, [&](const core::Key& key) {
     const core::EntryPtr entry = node.instance(key).entry;
     return !entry || !all.contains(key) || !DatedMaintenance::of(entry->record);
@@ -213,7 +213,8 @@ std::size_t MaintenanceKeeper::review(const std::string& agent, Host& host,
   for (const auto& [key, maintenance] : host.absent)
     if (is_ended_for_host(maintenance, agent, key.service)) corrections.push_back(DatedMaintenance{}.write(key));
   const Inheritance inheritance = inheritance_of(agent, host);
-  const std::set<core::Key>& keys = inheritance.by_service.empty() ? host.live : all;
+  const Agents::Keys live(host.live.begin(), host.live.end());
+  const Agents::Keys& keys = inheritance.by_service.empty() ? live : all;
   for (const core::Key& key : keys) {
     const core::EntryPtr entry = node.instance(key).entry;
     if (!entry) continue;
