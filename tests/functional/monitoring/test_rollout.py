@@ -30,8 +30,8 @@ class Rollout(CommandTest):
 
     def launch(self, host: int, volume: str) -> None:
         self.pods[host] = self.enterContext(subprocess.Popen(
-            [*namespaces.unshare("--mount"), "sh", "-c", 'mount --bind "$0" /etc && exec "$@"', self.folder, musterd.binary(),
-             "--listen", f"127.0.0.{host}:{self.port}", "--peer", f"nodes.test:{self.port}",
+            [*namespaces.unshare("--mount"), "sh", "-c", 'mount --bind "$0" /etc && exec "$@"', self.folder,
+             musterd.binary(), "--listen", f"127.0.0.{host}:{self.port}", "--peer", f"nodes.test:{self.port}",
              "--data-dir", self.folder / volume, "--config", self.folder / "musterd.toml"], stderr=subprocess.DEVNULL))
         self.addCleanup(self.pods[host].kill)
 
