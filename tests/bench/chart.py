@@ -9,7 +9,7 @@ import re
 
 DOCS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "docs", "reference")
 # In pixels: the height of a row, and the widths of the labels, of the ratio 1, and of the picture.
-ROW, LABEL, SCALE, WIDTH = 26, 300, 32, 780
+ROW, LABEL, SCALE, WIDTH = 26, 300, 20, 780
 LABELS = ("heartbeats", "registrations", "read a service, 20 instances", "read 1,000 instances, JSON",
           "read 1,000 instances, XML", "read 10,000 instances, JSON", "read 10,000 instances, XML")
 
