@@ -10,7 +10,3 @@ add_executable(balancing_calls calls.cpp)
 target_link_libraries(balancing_calls PRIVATE muster_options muster_client CLI11::CLI11 Threads::Threads)
 target_compile_options(balancing_calls PRIVATE -O0)  # it waits for the network, and CLI11 is slow to optimise
 set_target_properties(balancing_calls PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-
-add_executable(cell_caller EXCLUDE_FROM_ALL real_cells/caller.cpp)
-target_link_libraries(cell_caller PRIVATE muster_options muster_client Threads::Threads)
-set_target_properties(cell_caller PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

@@ -118,7 +118,7 @@ WRITES = [
     together(*(grpc_write("PersistentInstanceRequest", action)
                for action in ("registerInstance", "deregisterInstance")))]
 
-# The first only waits. The second needs a Java server as a peer, and executes the writes above: see `java-peer`.
+# The first only waits. The second needs a Java server as a peer, and executes the writes above.
 LEFT_OUT = {"/nacos/v1/cs/configs/listener", "/eureka/peerreplication/batch"}
 
 
