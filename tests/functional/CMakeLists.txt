@@ -16,6 +16,9 @@ function(muster_functional_test path)
   if(ARG_SLOW)
     list(APPEND ARG_LABELS slow)
   endif()
+  if(ARG_ALONE)
+    list(APPEND ARG_LABELS alone)
+  endif()
   add_test(NAME functional.${suite}
     COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${ARG_SCRIPT} ${ARG_ARGUMENTS})
   set_tests_properties(functional.${suite} PROPERTIES
