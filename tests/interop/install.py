@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Goal: the clients for Python, Go and Node install outside the checkout, from a package and from a git URL, and run
 the first example of their page. Method: a new repository has the files of the work tree, and each installation has its
-own folder and daemon. It needs pip in the Python that runs it.
+own folder and daemon. It needs pip in the Python that runs it. NODE_MODULES names a folder with the packages of
+install_packages.txt; without it, the test downloads them.
 
 The C++ client takes a minute to compile. tests/package/test_client_package.py tests its packages, and
 tests/functional/libraries/test_subproject.py its git URL."""
@@ -29,6 +30,11 @@ from thin_clients import languages
 PIP = (sys.executable, "-m", "pip", "--disable-pip-version-check")
 NPM = ("npm", "--offline", "--no-audit", "--no-fund", "--no-update-notifier", "--cache", "npm-cache")
 GO_MODULE = "muster.internal/muster"
+TYPED_PROGRAM = """import { Client } from 'muster';
+export const closed: Promise<unknown> = new Client({ nodes: [] }).close();
+// @ts-expect-error: tsc reports this comment if the client has no types
+new Client({ nodes: 1 });
+"""
 # Programs must find only what was installed.
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not re.match("MUSTER|GIT_|NODE_PATH", name)}
 ENVIRONMENT.update(PYTHONPATH="packages", GOFLAGS="-modcacherw", GOPROXY="off", GOSUMDB="off", GOWORK="off",
@@ -65,22 +71,52 @@ def python_from_git(repository, folder):
 
 def node_from_package(repository, folder):
     run(folder, *NPM, "pack", repository / "client/node")
-    return install_with_npm(folder, *folder.glob("*.tgz"))
+    return install_for_node(folder, *NPM, "install", *folder.glob("*.tgz"))
 
 
 def node_from_git(repository, folder):
-    return install_with_npm(folder, f"git+{repository.as_uri()}")
+    return install_for_node(folder, *NPM, "install", f"git+{repository.as_uri()}")
 
 
-def install_with_npm(folder, source):
+def node_from_git_with_pnpm(repository, folder):
+    return install_for_node(folder, node_tool("pnpm"), "add", "--store-dir", "store", "--config.cache-dir=cache",
+                            "--config.update-notifier=false", f"git+{repository.as_uri()}")
+
+
+def node_from_git_with_yarn(repository, folder):
+    return install_for_node(folder, node_tool("yarn"), "add", "--cache-folder", "cache", "--non-interactive",
+                            f"git+{repository.as_uri()}")
+
+
+def node_tool(name):
+    return Path(os.environ["NODE_MODULES"]).resolve() / ".bin" / name
+
+
+def download_node_tools(folder):
+    packages = Path(__file__).with_name("install_packages.txt").read_text(encoding="utf-8").split()
+    run(folder, "npm", "install", "--no-audit", "--no-fund", "--no-update-notifier", "--prefix", folder, *packages)
+    os.environ["NODE_MODULES"] = str(folder / "node_modules")
+
+
+def check_types(folder):
+    """The file with the suffix .cts gets the types of `require`, and the other those of `import`."""
+    for name in "typed.cts", "typed.mts":
+        (folder / name).write_text(TYPED_PROGRAM, encoding="utf-8")
+    run(folder, node_tool("tsc"), "--noEmit", "--strict", "--skipLibCheck", "--module", "node16", "--types", "node",
+        "--typeRoots", node_tool("tsc").parents[1] / "@types", "typed.cts", "typed.mts")
+
+
+def install_for_node(folder, *command):
     (folder / "package.json").write_text("{}", encoding="utf-8")
-    run(folder, *NPM, "install", source)
+    run(folder, *command, YARN_DISABLE_SELF_UPDATE_CHECK="true")
     installed = folder / "node_modules/muster"
     package = json.loads((installed / "package.json").read_text(encoding="utf-8"))
     assert (installed / package["types"]).is_file(), "the types are missing"
+    check_types(folder)
     version = run(folder, "node", "-e", "import('muster').then(({ version }) => console.log(version))")
     assert version.strip() == package["version"], f"package.json has another version than {version}"
-    run(folder, "node", "-e", "new (require(process.argv[1]).Client)().close()", installed / package["main"])
+    for module in "muster", installed / package["main"]:  # only newer versions of Node take the ES module for the name
+        run(folder, "node", "-e", "new (require(process.argv[1]).Client)().close()", module)
     return "node", "example.mjs"
 
 
@@ -140,10 +176,13 @@ class Install(unittest.TestCase):
     def test_each_client_runs_its_example(self):
         repository = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-test-")))
         make_repository(repository)
+        if "NODE_MODULES" not in os.environ:
+            download_node_tools(Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-test-"))))
         server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Instance))
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.shutdown)
-        ways = (python_from_package, python_from_git, go_from_package, go_from_git, node_from_package, node_from_git)
+        ways = (python_from_package, python_from_git, go_from_package, go_from_git, node_from_package, node_from_git,
+                node_from_git_with_pnpm, node_from_git_with_yarn)
         test = functools.partial(self.install_and_run, repository, server.server_port)
         with ThreadPoolExecutor(len(ways)) as pool:  # each example drains for 6 seconds
             for name, running in [(way.__name__, pool.submit(test, way)) for way in ways]:
