@@ -11,7 +11,7 @@ namespace muster::sim::healing {
 
 TEST_CASE("random faults leave every reader with the right list") {
   Tally tally;
-  for_seeds(100, [&](std::uint64_t seed) { run_trial(seed, tally); });
+  for_seeds(500, [&](std::uint64_t seed) { run_trial(seed, tally); });
   WARN(tally.text());
 }
 
