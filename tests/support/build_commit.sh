@@ -2,24 +2,27 @@
 # deploy/release.sh before this file.
 
 # shellcheck shell=bash
-# build_commit COMMIT: builds its daemon, unless that is there, and prints the path.
+# build_commit COMMIT [BUILD_TYPE]: builds its daemon, unless that is there, and prints the path. The type is Release, or
+# None, which does not optimise and takes half the time.
 build_commit() (
+  type=${2:-Release}
   install_packages git "${build_packages[@]:?}" >&2 || exit 1
   if ! hash=$(git -C "${root:?}" rev-parse --quiet --verify "$1^{commit}"); then
     echo "This clone has no commit '$1'. If it is shallow, run: git fetch --unshallow" >&2
     exit 1
   fi
-  folder=$root/build/upgrade/$hash
+  folder=$root/build/upgrade/$hash-$type
   lock_build "$folder" >&2
   if ! [ -x "$folder/musterd" ]; then
     echo "Building the daemon of $1 in ${folder#"$root"/}" >&2
     mkdir -p "$folder/source"
     git -C "$root" archive "$hash" | tar -x -C "$folder/source" || exit 1
-    (configure_build "$folder/source" "$folder/build" -DCMAKE_BUILD_TYPE=Release -DMUSTER_TESTS=OFF \
+    # ccache finds the objects of another checkout only if the build lies within the sources.
+    (configure_build "$folder/source" "$folder/source/build" -DCMAKE_BUILD_TYPE="$type" -DMUSTER_TESTS=OFF \
       -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DMUSTER_WERROR=OFF &&
-      compile "$folder/source" "$folder/build" musterd) >&2 || exit 1
-    mv "$folder/build/bin/musterd" "$folder/musterd" || exit 1
-    rm -rf "$folder/source" "$folder/build"
+      compile "$folder/source" "$folder/source/build" musterd) >&2 || exit 1
+    mv "$folder/source/build/bin/musterd" "$folder/musterd" || exit 1
+    rm -rf "$folder/source"
   fi
   echo "$folder/musterd"
 )

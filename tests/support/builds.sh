@@ -4,6 +4,8 @@
 # shellcheck shell=bash
 # shellcheck source=../../deploy/build.sh
 source "${root:?}/deploy/build.sh"
+# shellcheck source=stages.sh
+source "$root/tests/support/stages.sh"
 
 # configure NAME: configures the build and locks its directory.
 configure() {
@@ -12,6 +14,7 @@ configure() {
 
 # build NAME [TARGET]...: configures the build, and builds the targets.
 build() (
+  builds_muster || exit 0
   configure "$1" || exit 1
   [ $# -gt 1 ] || exit 0
   echo "Building ${*:2} in build/$1"

@@ -6,6 +6,8 @@
 source "${root:?}/deploy/packages.sh"
 # shellcheck source=../../deploy/release.sh
 source "$root/deploy/release.sh"
+# shellcheck source=builds.sh
+source "$root/tests/support/builds.sh"
 
 export MUSTER_CACHE=${MUSTER_CACHE:-$root/build/interop-cache}
 export GOCACHE=${GOCACHE:-$root/build/go-cache}  # as in the other tests, so that Go compiles its library only once
@@ -45,11 +47,42 @@ need_service_program() {
   quietly "${as_root[@]}" systemctl disable --now "$1.service"
 }
 
-# Builds build/release/bin/musterd, or brings it up to date.
+# need_release [TARGET]...: builds build/release/bin/musterd or these targets, or brings them up to date.
+# shellcheck disable=SC2120  # other files give targets
 need_release() {
   need_packages "${build_packages[@]:?}"
-  build_release "$root" >&2
+  if builds_muster; then build_release "$root" "$@" >&2; fi
 }
+
+# need_test_programs TARGET...: the same for targets that exist only with the tests.
+need_test_programs() {
+  need_packages "${build_packages[@]:?}" "${test_packages[@]:?}"
+  build release "$@" >&2
+}
+
+# need_npm_project SOURCE TARGET: copies the folder's files into the cache, and installs the packages of its lock file.
+need_npm_project() {
+  local target=$MUSTER_CACHE/$2 file
+  need_command npm nodejs npm
+  mkdir -p "$target"
+  for file in "$1"/*.{js,json}; do cmp -s "$file" "$target/${file##*/}" || cp "$file" "$target/"; done
+  cmp -s "$target/package-lock.json" "$target/installed-lock.json" ||
+    (cd "$target" && npm ci --no-audit --no-fund --ignore-scripts --silent && cp package-lock.json installed-lock.json)
+}
+
+# need_venv REQUIREMENTS TARGET: makes a virtual environment of Python with these packages in the cache.
+need_venv() {
+  local target=$MUSTER_CACHE/$2
+  need_packages python3-venv
+  ! cmp -s "$1" "$target/requirements.txt" || return 0
+  /usr/bin/python3 -m venv --clear "$target"
+  "$target/bin/pip" install -q --disable-pip-version-check -r "$1"
+  cp "$1" "$target/requirements.txt"
+}
+
+# python_test ARGUMENT...: runs Debian's Python. isolated_test does so in a network namespace of its own.
+python_test() { run_test /usr/bin/python3 -B "$@"; }
+isolated_test() { run_test "$root/tests/support/isolated" /usr/bin/python3 -B "$@"; }
 
 # Builds the project in directory $1 with Maven into the cache directory $2, unless it is built from the same sources.
 # Further arguments replace Maven's goal `package`.

@@ -6,6 +6,7 @@ run_fuzz() {
   [[ "$seconds" =~ ^[0-9]+$ ]] || { echo "tests/run fuzz needs a number of seconds, not '$seconds'." >&2; exit 2; }
   install_test_packages "${sanitizer_packages[@]}"
   need_build fuzz fuzzers
+  runs_tests || finish fuzz
   local fuzzer name logs="$root/build/fuzz/logs"
   rm -rf "$logs"
   mkdir -p "$logs" "$root/build/fuzz/found"
@@ -49,6 +50,7 @@ run_fuzzer() {
 step() {
   local name="$1" verdict=ok began=$SECONDS
   shift
+  runs_tests || return 0
   heading "$name"
   "$@" || verdict=FAIL
   tests_total=$((tests_total + 1))
@@ -96,18 +98,18 @@ run_package() {
   if ! why="$(python3 tests/package/test_package.py --possible 2>&1)"; then
     cannot_run package "$why It needs root, namespaces, overlayfs and control groups."
   fi
+  install_packages etcd-server etcd-client "${sync_packages[@]}"
   step "package build" deploy/package
   step "package install" python3 tests/package/test_package.py
   step "client package build" deploy/package --client
   step "client package install" python3 tests/package/test_client_package.py
-  install_packages etcd-server etcd-client
   step "sync package build" deploy/package --sync
   step "sync package install" python3 tests/package/test_sync_package.py
   finish package
 }
 
 run_archive() {
-  install_test_packages "${archive_test_packages[@]}"
+  install_test_packages "${archive_test_packages[@]}" "${package_packages[@]}" "${sync_packages[@]}"
   local apart=(unshare --mount --pid --kill-child --mount-proc tests/support/isolated) why
   why="$("${apart[@]}" true 2>&1)" || cannot_run archive "$why. It needs root and namespaces."
   step "archive build" deploy/package --archive
@@ -118,7 +120,7 @@ run_archive() {
 
 run_arm64() {
   [ "$(dpkg --print-architecture)" = amd64 ] || cannot_run arm64 "It emulates arm64 on x86-64."
-  install_test_packages "${arm64_test_packages[@]}"
+  install_test_packages "${arm64_test_packages[@]}" "${arm64_packages[@]}" "${package_packages[@]}" "${sync_packages[@]}"
   local emulated=(tests/archive/with-arm64 tests/support/isolated) why
   why="$("${emulated[@]}" true 2>&1)" || cannot_run arm64 "$why. It needs user namespaces and Linux 6.7."
   # shellcheck source=../../deploy/archive/arm64.sh
@@ -141,6 +143,13 @@ run_instructions() {
   [ -n "${MUSTERD:-}" ] || need_build release musterd
   step instructions python3 -B tests/bench/instructions.py "$@"
   finish instructions
+}
+
+# run_previous [OPTION]... [PATTERN]
+run_previous() {
+  install_test_packages git "${cluster_packages[@]}"
+  need_build release functional
+  run_test exec python3 -B tests/compatibility/previous/run.py build/release "$@"
 }
 
 run_demo() {
@@ -197,7 +206,8 @@ run_console() {
   command -v npm >/dev/null || install_packages npm
   [ -n "${MUSTERD:-}" ] || need_build release musterd
   export MUSTERD="${MUSTERD:-$root/build/release/bin/musterd}" PYTHONDONTWRITEBYTECODE=1
-  step "axe-core" python3 tests/console/tab.py
+  python3 tests/console/tab.py || cannot_run console "It could not install axe-core."
+  runs_tests || finish console
   # These two mostly wait, so they run meanwhile.
   local log=build/console/faults.log others
   { python3 tests/console/test_faults.py && python3 tests/console/test_entry.py; } >"$log" 2>&1 &
@@ -214,10 +224,10 @@ run_night() {
   install_test_packages "${demo_test_packages[@]}"
   [ -n "${MUSTERD:-}" ] || need_build release musterd muster_cli
   export MUSTERD="${MUSTERD:-$root/build/release/bin/musterd}" PYTHONDONTWRITEBYTECODE=1
-  exec python3 tests/console/night.py "$@"
+  run_test exec python3 tests/console/night.py "$@"
 }
 
-# run_linters [--all]
+# run_linters [OPTION]...
 run_linters() {
   install_test_packages
   install_linter_packages
@@ -242,7 +252,8 @@ run_sanitized_sync() {
   install_test_packages "${sync_packages[@]}"
   need_build asan muster_sync muster_sync_tests
   rm -rf "$reports"
-  mkdir "$reports"
+  mkdir -p "$reports"
+  runs_tests || exec tests/interop/run sync-quick
   step "muster-sync" env SYNC_PROGRAM="$root/build/asan/bin/muster-sync" ASAN_OPTIONS="log_path=$reports/asan:$ASAN_OPTIONS" \
     UBSAN_OPTIONS="log_path=$reports/ubsan:$UBSAN_OPTIONS" tests/interop/run sync-quick
   step "reports of sanitizers" has_no_files "$reports"
@@ -259,9 +270,9 @@ run_tidy() {
 }
 
 run_portable() {
-  install_test_packages git
+  install_test_packages git debootstrap debian-archive-keyring
   local part
-  [ $# -gt 0 ] || set -- plain subproject newest
+  [ $# -gt 0 ] || set -- plain debian-13 subproject newest
   for part in "$@"; do step "portable $part" tests/portable/run "$part"; done
   finish portable
 }

@@ -13,7 +13,7 @@ need_conda_programs() {
 
 need_consul() { need_conda_programs consul=1.7.3; }
 
-consul_program() { /usr/bin/python3 -B "${root:?}/tests/interop/consul/$1.py" "${@:2}"; }
+consul_program() { python_test "${root:?}/tests/interop/consul/$1.py" "${@:2}"; }
 
 run_consul_dialogues() {
   need_consul
@@ -27,19 +27,19 @@ run_consul_import() {
 }
 
 need_consul_libraries() {
+  need_npm_project "$root/tests/interop/consul/node" consul-libraries
+  need_venv "$root/tests/interop/consul/python/requirements.txt" consul-libraries/python
+}
+
+run_consul_quick() {
+  need_packages iproute2
+  need_consul_libraries
+  isolated_test "$root/tests/interop/consul/test_programs.py" Libraries.test_python Libraries.test_node
+}
+
+need_consul_go_programs() {
   local source=$root/tests/interop/consul target=$MUSTER_CACHE/consul-libraries
-  need_command npm nodejs npm
-  need_packages python3-venv
   need_new_go
-  mkdir -p "$target"
-  cp "$source"/node/* "$target/"
-  cmp -s "$target/package-lock.json" "$target/installed-lock.json" ||
-    (cd "$target" && npm ci --no-audit --no-fund --ignore-scripts --silent && cp package-lock.json installed-lock.json)
-  if ! cmp -s "$source/python/requirements.txt" "$target/requirements.txt"; then
-    /usr/bin/python3 -m venv --clear "$target/python"
-    "$target/python/bin/pip" install -q --disable-pip-version-check -r "$source/python/requirements.txt"
-    cp "$source/python/requirements.txt" "$target/"
-  fi
   # Neither Debian nor conda-forge has consul-template.
   (cd "$source/go" && GOFLAGS=-mod=readonly go build -o "$target/go-program" . &&
     GOFLAGS=-mod=readonly go build -o "$target/gokit" ./gokit &&
@@ -50,8 +50,9 @@ run_consul_programs() {
   need_packages iproute2
   need_conda_programs consul=1.7.3 prometheus=2.34.0 traefik=3.7.1
   need_consul_libraries
-  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_programs.py" || return
-  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_frameworks.py"
+  need_consul_go_programs
+  isolated_test "$root/tests/interop/consul/test_programs.py" || return
+  isolated_test "$root/tests/interop/consul/test_frameworks.py"
 }
 
 need_consul_java() {
@@ -67,7 +68,7 @@ need_consul_java() {
 run_consul_java() {
   need_packages iproute2
   need_consul_java
-  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_java.py"
+  isolated_test "$root/tests/interop/consul/test_java.py"
 }
 
 # need_consul_spring NAME CLIENT BOOT CLOUD
@@ -83,6 +84,6 @@ run_consul_spring() {
   need_consul_spring consul-4 consul-discovery 3.5.7 2025.0.0
   need_consul_spring consul-5 consul-discovery 4.0.10 2025.1.5
   need_consul_spring eureka netflix-eureka-client 3.5.7 2025.0.0
-  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_haproxy.py" || return
-  "$root/tests/support/isolated" /usr/bin/python3 -B "$root/tests/interop/consul/test_spring.py"
+  isolated_test "$root/tests/interop/consul/test_haproxy.py" || return
+  isolated_test "$root/tests/interop/consul/test_spring.py"
 }

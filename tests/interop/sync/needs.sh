@@ -7,31 +7,27 @@ source "${root:?}/tests/support/kubernetes.sh"
 need_sync() {
   need_packages etcd-server openssl
   if [ -z "${SYNC_PROGRAM:-}" ]; then
-    need_packages "${build_packages[@]:?}" "${sync_packages[@]:?}"
-    build_release "${root:?}" muster_sync >&2
+    need_packages "${sync_packages[@]:?}"
+    need_release muster_sync
   fi
   export SYNC_PROGRAM=${SYNC_PROGRAM:-$root/build/release/bin/muster-sync}
 }
 
 # sync_tests MODULE[.CLASS]...
-sync_tests() { (cd "$root/tests/interop/sync" && /usr/bin/python3 -B -m unittest -v "$@"); }
+sync_tests() { (cd "$root/tests/interop/sync" && python_test -m unittest -v "$@"); }
 
 # With SYNC_PROGRAM, they must be beside it.
 sync_unit_tests() {
   local folder="${SYNC_PROGRAM%/*}" program
-  if [ "$folder" = "$root/build/release/bin" ]; then
-    need_packages "${test_packages[@]:?}"
-    (configure_build "$root" "$root/build/release" --preset release &&
-      compile "$root" "$root/build/release" muster_sync_tests) >&2 || return
-  fi
-  for program in core etcd sources zookeeper; do "$folder/sync_${program}_test" || return; done
+  if [ "$folder" = "$root/build/release/bin" ]; then need_test_programs muster_sync_tests || return; fi
+  for program in core etcd sources zookeeper; do run_test "$folder/sync_${program}_test" || return; done
 }
 
 run_sync_quick() {
   sync_unit_tests || return
   need_packages "${zookeeper_packages[@]:?}"
   sync_tests test_etcd.Quick test_zookeeper.Quick || return
-  /usr/bin/python3 -B "$root/tests/compatibility/sync/test_sync.py"
+  python_test "$root/tests/compatibility/sync/test_sync.py"
 }
 
 run_sync_etcd() {
@@ -47,7 +43,7 @@ run_sync_zookeeper() {
 run_sync_kubernetes() {
   need_packages iproute2 mount
   need_kubernetes
-  (cd "$root/tests/interop/sync" && "$root/tests/support/isolated" /usr/bin/python3 -B -m unittest -v test_kubernetes)
+  (cd "$root/tests/interop/sync" && isolated_test -m unittest -v test_kubernetes)
 }
 
 run_sync_regions() { sync_tests test_regions; }
@@ -58,8 +54,7 @@ run_sync_zones() {
   need_spring_caller 4
   if [ -z "${MUSTER_BUILD:-}" ]; then
     export MUSTER_BUILD="$root/build/release"
-    need_packages "${test_packages[@]:?}"
-    (configure_build "$root" "$MUSTER_BUILD" --preset release && compile "$root" "$MUSTER_BUILD" client_agent) >&2
+    need_test_programs client_agent
   fi
   sync_tests test_region_callers
 }
@@ -80,6 +75,5 @@ run_sync_java_programs() {
     need_maven_build "$root/tests/interop/nacos/$name" "nacos-$name" compile
     need_maven_build "$root/tests/interop/nacos/$name" "nacos-$name-zookeeper" compile -Pzookeeper
   done
-  (cd "$root/tests/interop/sync" && NACOS_AGENTS=spring,dubbo \
-    "$root/tests/support/isolated" /usr/bin/python3 -B -m unittest -v test_java_programs)
+  (cd "$root/tests/interop/sync" && NACOS_AGENTS=spring,dubbo isolated_test -m unittest -v test_java_programs)
 }
