@@ -1,0 +1,211 @@
+"""Lists the parts of CI: first the builds that they share, then what every commit must pass, then the rest."""
+from part import Pace, Part, Stage
+
+# ------------------------------------------------------------------------------------------------------------- paths
+
+EVERYTHING = ("",)
+SCRIPTS = ("tests/run", "deploy/*.sh", "tests/support/*.sh", "tests/support/isolated")
+HARNESS = ("tests/support/", "tests/functional/*.py", "tests/functional/thin_clients/")
+CMAKE = ("CMakeLists.txt", "CMakePresets.json")
+DAEMON = (*CMAKE, "proto/", "config/", "server/", "docs/troubleshooting.md")  # the console includes that page
+CPP_CLIENT = (*CMAKE, "proto/", "client/cpp/", "client/cli/")
+LIBRARIES = ("client/python/", "client/node/", "client/go/", "client/testdata/", "package.json")
+CPP_TESTS = ("tests/CMakeLists.txt", "tests/support/", "tests/unit/", "tests/net/", "tests/sim/", "tests/balancing/",
+             "tests/fuzz/", "tests/bench/*/*pp", "tests/bench/*/CMakeLists.txt", "client/CMakeLists.txt",
+             "client/testdata/", "tests/interop/transcripts/", "tests/interop/intended.json")
+# What the clients of every API depend on.
+CORE = ("server/core/", "server/api/lists/", "server/api/common/", "proto/model/", "tests/support/*.py")
+EUREKA = (*CORE, "proto/eureka/", "server/api/eureka/", "tests/interop/clients/", "tests/interop/eureka-server/",
+          "tests/interop/*.py", "tests/interop/*.json", "tests/interop/transcripts/")
+JAVA_PEERS = (*EUREKA, "server/parts/eureka_peers/", "tests/interop/migration/")
+NATIVE = (*CORE, "proto/v1/", "server/api/v1/", "server/api/watch/", *LIBRARIES, "tests/interop/*.py",
+          "tests/interop/clients/python/")
+NACOS = (*CORE, "proto/nacos/", "server/api/nacos/", "server/parts/nacos/", "server/net/grpc/", "tests/interop/nacos/")
+CONSUL = (*CORE, "proto/consul/", "server/api/consul/", "server/api/watch/", "server/parts/consul/",
+          "tests/interop/consul/", "docs/reference/consul-api.md", "docs/guides/proxy.md")
+STARTER = ("client/spring/", "tests/interop/spring/")
+SYNC = ("client/sync/", "tests/interop/sync/")
+DEMO = ("deploy/compose/", "deploy/image/", "tests/demo/")
+
+# ---------------------------------------------------------------------------------------------------- kinds of parts
+
+
+def build(name: str, targets: str, reads: tuple[str, ...], *needs: Part) -> Part:
+    """`targets` are those of `tests/run build`. The builds in one folder take turns."""
+    return Part(f"build-{name}", f"tests/run build {targets}", (packages, *needs), reads=(*SCRIPTS, *reads),
+                pace=Pace.COMPUTES, stage=Stage.WHOLE, lock=targets.partition(":")[0])
+
+
+def installation(name: str, command: str, *needs: Part) -> Part:
+    """Installs what the command needs. apt, Maven and the cache of tools allow one at a time."""
+    return Part(f"install-{name}", command, needs, reads=SCRIPTS, pace=Pace.COMPUTES, stage=Stage.INSTALL,
+                lock="install")
+
+
+def test(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), reads: tuple[str, ...] = (),
+         pace: Pace = Pace.WAITS, stage: Stage = Stage.RUN, clones: bool = False) -> Part:
+    """`tests/run WORDS`, after it has installed what it needs."""
+    command = f"tests/run {words}"
+    return Part(name, command, (installation(name, command, packages), *needs), subject, (*HARNESS, *reads), pace,
+                stage, clones=clones)
+
+
+def suite(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), reads: tuple[str, ...] = (),
+          pace: Pace = Pace.WAITS) -> Part:
+    """The same for the sets that need only `packages`, and those of their build."""
+    return Part(name, f"tests/run {words}".strip(), needs, subject, (*HARNESS, *reads), pace)
+
+
+def interop(name: str, subject: tuple[str, ...], *needs: Part, reads: tuple[str, ...] = (),
+            stage: Stage = Stage.RUN) -> Part:
+    return test(name, f"interop {name}", cli, *needs, subject=subject, stage=stage,
+                reads=("tests/interop/run", "tests/interop/*/needs.sh", "tests/interop/*.py", *reads))
+
+
+# ------------------------------------------------------------------------------------------------------------ builds
+
+# It comes first, so that it must install its packages by itself.
+quickstart = Part("quickstart", "deploy/quickstart --check", reads=(*DAEMON, "deploy/*.sh", "deploy/quickstart"),
+                  pace=Pace.COMPUTES, stage=Stage.WHOLE)
+packages = installation("packages", "tests/run all", quickstart)
+cli = build("clients", "release:functional", (*CPP_CLIENT, "tests/balancing/calls.cpp"), quickstart)
+test_programs = build("tests", "release:test_programs", CPP_TESTS, cli)
+simulators = build("simulators", "release:all_programs", (), test_programs)
+sync_packages = installation("sync", "tests/run interop sync-unit", packages)
+sync = build("sync", "release:muster_sync release:muster_sync_tests", (*CPP_CLIENT, "client/sync/"), sync_packages)
+release = (simulators, sync)  # after these, a script that builds by itself finds nothing to do or to wait for
+previous_daemon = Part("build-previous-daemon", "tests/run upgrade --latest", (packages,), reads=SCRIPTS,
+                       pace=Pace.COMPUTES, stage=Stage.INSTALL)
+earlier_daemons = Part("build-earlier-daemons", "tests/run upgrade", (previous_daemon,), reads=SCRIPTS,
+                       pace=Pace.COMPUTES, stage=Stage.INSTALL)
+
+clang = installation("clang", "tests/run sanitized net", packages)
+asan_daemon = build("asan-daemon", "asan:musterd", DAEMON, clang)
+asan_cli = build("asan-clients", "asan:functional", (*CPP_CLIENT, "tests/balancing/calls.cpp"), asan_daemon)
+asan_tests = build("asan-tests", "asan:all_programs", CPP_TESTS, asan_cli)
+asan_sync = build("asan-sync", "asan:muster_sync asan:muster_sync_tests", ("client/sync/",), asan_cli, sync_packages)
+tsan = build("tsan", "tsan", (*DAEMON, *CPP_CLIENT, *CPP_TESTS), clang)
+fuzzers = build("fuzzers", "fuzz", (*DAEMON, "tests/fuzz/", "tests/support/"), clang)
+
+# ------------------------------------------------------------------------------------------------------ every commit
+
+# docs/development/testing.md gives the limit on their time.
+EVERY_COMMIT = [
+    quickstart,
+    suite("quick", "", test_programs, reads=EVERYTHING),
+    suite("functional-slow", "functional --with slow --without alone", cli, reads=EVERYTHING),
+    suite("functional-alone", "functional --with alone", cli, reads=("tests/functional/operation/",), pace=Pace.ALONE),
+    suite("prometheus", "prometheus", cli, reads=EVERYTHING),
+    suite("unit-slow", "unit --with slow", test_programs, reads=LIBRARIES),
+    suite("net", "net", test_programs),
+    suite("sim", "sim", simulators, pace=Pace.COMPUTES),
+    test("linters", "linters", reads=EVERYTHING, pace=Pace.COMPUTES, stage=Stage.WHOLE),
+    test("instructions", "instructions", quickstart, reads=("tests/bench/*.py", "tests/bench/instructions.json")),
+    test("previous", "previous", cli, reads=("tests/compatibility/", *LIBRARIES)),
+    suite("upgrade", "upgrade --latest", cli, previous_daemon, reads=("tests/compatibility/", *LIBRARIES)),
+    interop("clients", EUREKA),
+    interop("nacos-quick", NACOS),
+    interop("consul-quick", CONSUL),
+    interop("grpc", ("client/go/",)),
+    # Maven downloads while it runs the starter's tests.
+    Part("starter-unit", "tests/run interop starter-unit", (packages,), ("client/spring/",),
+         ("client/testdata/", "tests/interop/run"), stage=Stage.WHOLE, lock="install"),
+    suite("sync-unit", "interop sync-unit", sync, reads=("tests/interop/run", "tests/interop/sync/needs.sh")),
+]
+
+# ---------------------------------------------------------------------------------------------------------- the rest
+
+SANITIZERS = [
+    suite("asan-unit", "sanitized unit", asan_tests,
+          subject=("proto/", "config/", "server/", "client/cpp/", "tests/unit/")),
+    suite("asan-net", "sanitized net", asan_tests, subject=("server/net/", "proto/", "tests/net/")),
+    suite("asan-sim", "sanitized sim", asan_tests, pace=Pace.COMPUTES,
+          subject=("server/core/", "server/api/", "proto/peer/", "tests/sim/", "tests/balancing/")),
+    suite("asan-functional", "sanitized functional --without alone", asan_cli, reads=EVERYTHING,
+          subject=("server/", "client/cli/", "client/cpp/", "tests/functional/")),
+    suite("asan-alone", "sanitized functional --with alone", asan_cli, pace=Pace.ALONE,
+          subject=("server/net/", "server/app/", "tests/functional/operation/")),
+    suite("asan-prometheus", "sanitized prometheus", asan_cli, subject=("server/", "tests/functional/monitoring/"),
+          reads=EVERYTHING),
+    test("asan-sync", "sanitized sync", asan_sync, cli, subject=SYNC,
+         reads=("tests/compatibility/", "tests/interop/run")),
+    suite("tsan", "tsan", tsan, subject=("server/app/", "server/net/", "client/cpp/"), reads=EVERYTHING),
+    suite("fuzz", "fuzz 30", fuzzers, pace=Pace.COMPUTES,
+          subject=("proto/", "config/", "server/net/", "server/api/access/", "server/api/dns/", "tests/fuzz/")),
+]
+
+REAL_PROGRAMS = [
+    *(interop(name, EUREKA) for name in ("cluster", "crash", "cut-off", "late-readers", "repairs", "short-deltas",
+                                         "python-refusals", "secure", "steeltoe")),
+    interop("differential", (*EUREKA, "tests/interop/differential/")),
+    interop("programs", (*EUREKA, "tests/interop/programs/")),
+    *(interop(name, JAVA_PEERS) for name in ("java-peer", "replacement")),
+    interop("requests", NATIVE),
+    interop("proxies", NATIVE, reads=("tests/functional/operation/", "docs/guides/proxy.md")),
+    interop("schemathesis", (*NATIVE, "tests/interop/schemathesis/")),
+    interop("python-frameworks", (*NATIVE, "tests/interop/python_frameworks/"), reads=("docs/clients/*.md",)),
+    interop("node-hosts", (*NATIVE, "tests/interop/node_hosts/"), reads=("docs/clients/*.md",)),
+    interop("java", NATIVE, reads=EVERYTHING),
+    interop("install", (*LIBRARIES, "tests/interop/install.py"), *release, reads=EVERYTHING, stage=Stage.WHOLE),
+    interop("starter-all", (*STARTER, *EUREKA), reads=("client/testdata/", "docs/clients/*.md")),
+    interop("dns", (*CORE, "proto/dns/", "server/api/dns/", "server/net/dns/", "server/parts/dns/",
+                    "tests/interop/dns/", "docs/guides/finding-by-dns.md", "docs/reference/dns.md")),
+    *(interop(f"nacos{name}", NACOS) for name in ("", "-secure", "-failover", "-cut-off", "-frameworks",
+                                                  "-go-frameworks", "-restarts")),
+    interop("nacos-moving", ("tests/interop/nacos/moving",), reads=NACOS),  # its installation takes half an hour
+    *(interop(f"consul-{name}", CONSUL) for name in ("programs", "java", "spring", "dialogues")),
+    interop("consul-import", (*SYNC, "tests/interop/consul/"), sync),
+    interop("sync-quick", (*SYNC, "tests/compatibility/sync/"), sync, reads=("tests/compatibility/",)),
+    *(interop(f"sync-{name}", SYNC, sync) for name in ("etcd", "zookeeper", "regions")),
+    interop("sync-frameworks", SYNC, sync, reads=("tests/interop/nacos/",)),
+    interop("sync-kubernetes", (*SYNC, "tests/helm/control_plane"), sync, reads=("tests/helm/", "deploy/")),
+    interop("sync-zones", SYNC, sync, reads=(*STARTER, *LIBRARIES)),
+]
+
+WHOLE_SYSTEM = [
+    suite("sim-1000", "sim --seeds 1000", simulators, pace=Pace.COMPUTES,
+          subject=("server/core/", "server/api/", "proto/peer/", "tests/sim/")),
+    test("faults", "cluster", asan_daemon, reads=LIBRARIES,
+         subject=("server/core/", "server/api/", "server/net/", "server/app/", "server/store/", "proto/peer/",
+                  "tests/cluster/")),
+    Part("memory", "env ROUNDS=3000 tests/run functional endless_writes", (cli,), reads=(*HARNESS, "tests/functional/"),
+         subject=("server/app/memory/", "server/core/node/memory", "server/core/values/extensions",
+                  "tests/functional/operation/endless")),
+    test("previous-all", "previous --all", cli, subject=("tests/compatibility/previous/",), pace=Pace.ALONE,
+         reads=("tests/compatibility/", *LIBRARIES)),
+    suite("upgrade-all", "upgrade", cli, earlier_daemons, subject=("server/store/", "tests/compatibility/upgrade/"),
+          reads=("tests/compatibility/", *LIBRARIES)),
+    test("console", "console", cli, subject=("server/console/", "tests/console/"),
+         reads=(*DEMO, "tests/bench/*.py", "docs/guides/proxy.md")),
+    test("night", "night", cli, reads=(*DEMO, "tests/console/"),
+         subject=("server/console/history/", "client/cli/history/", "server/app/events/", "tests/console/night.py")),
+    test("demo", "demo", *release, subject=("server/console/", *DEMO), reads=EVERYTHING),
+    test("helm", "helm", cli, subject=("deploy/helm/", "tests/helm/"), reads=EVERYTHING),
+]
+
+# They download while they run, and make their own namespaces for the nodes that they start.
+PACKAGES_AND_PLATFORMS = [
+    test("package", "package", *release, reads=EVERYTHING, stage=Stage.WHOLE,
+         subject=("deploy/debian/", "deploy/sync/", "deploy/package", "deploy/CMakeLists.txt", "client/cpp/package/",
+                  "tests/package/")),
+    archive := test("archive", "archive", *release, subject=("deploy/archive/", "deploy/package", "tests/archive/"),
+                    reads=EVERYTHING, stage=Stage.WHOLE),
+    test("arm64", "arm64", archive, reads=EVERYTHING, stage=Stage.WHOLE,
+         subject=("deploy/archive/arm64", "tests/archive/test_arm64", "tests/archive/with-arm64")),
+    *(test(f"portable-{name}", f"portable {name}", *release, pace=Pace.COMPUTES, stage=Stage.WHOLE, clones=True,
+           subject=("CMakeLists.txt", "client/cpp/CMakeLists.txt", "deploy/install_by_prefix", "tests/portable/"),
+           reads=("deploy/", "tests/archive/debian-13", "tests/functional/libraries/"))
+      for name in ("debian-13", "subproject", "newest")),
+    build("dev", "dev:musterd", DAEMON),
+]
+
+LINTERS = [
+    # `tidy` reads the same files as the clang-tidy of `linters`, and follows more calls.
+    test("linters-all", "linters --all --without clang-tidy", subject=("tests/linters/new_files",), reads=EVERYTHING,
+         pace=Pace.COMPUTES, stage=Stage.WHOLE),
+    test("tidy", "tidy", subject=(".clang-tidy", "tests/linters/deep_tidy", "tests/linters/tidy_units"),
+         reads=(*DAEMON, *CPP_CLIENT, *CPP_TESTS, "client/sync/", "tests/linters/"), pace=Pace.COMPUTES,
+         stage=Stage.WHOLE),
+]
+
+ALL = [*EVERY_COMMIT, *SANITIZERS, *REAL_PROGRAMS, *WHOLE_SYSTEM, *PACKAGES_AND_PLATFORMS, *LINTERS]
