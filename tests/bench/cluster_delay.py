@@ -77,6 +77,6 @@ def of_spring(options, work, say):
     ports = [free_port(), free_port()]
     say("starting and warming two Spring servers")
     with clusters.SpringPair(work / "propagation-spring", ports, ports, [SERVERS_CORE] * 2) as pair:
-        clusters.warm(pair.servers[0], work, options.warm_up_s)
+        clusters.warm(pair.nodes[0], work, options.warm_up_s)
         time.sleep(SPRING_SETTLES_S)
-        return measure("spring", "Spring, 2 servers on one core", *pair.servers, file, options, say)
+        return measure("spring", "Spring, 2 servers on one core", *pair.nodes, file, options, say)

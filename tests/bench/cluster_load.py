@@ -64,8 +64,8 @@ def of_spring(options, work, say):
     say("starting and warming three Spring servers")
     with Spring(work / "alone-spring", core=SERVER_CORE) as alone, \
             clusters.SpringPair(work / "attached-spring", ports, ports, (SERVER_CORE, PEERS_CORE)) as pair:
-        for server in (alone, pair.servers[0]):
+        for server in (alone, pair.nodes[0]):
             fill(server, 0, SIZE)
             clusters.warm(server, work, options.warm_up_s)
         say("spring: heartbeats alone and with one peer")
-        return figures("Spring", "one peer", "heartbeats", paired(alone, pair.servers[0], beats, options), None)
+        return figures("Spring", "one peer", "heartbeats", paired(alone, pair.nodes[0], beats, options), None)

@@ -7,8 +7,8 @@ import nodes as clusters
 from cluster_report import Figure
 from memory import fill
 from population import INTERVAL_S
+from cable import Cable
 from servers import free_port
-from wire import Switch, Wire
 
 IDLE_NODES = 5
 RENEWED = 1_000
@@ -57,7 +57,7 @@ def renewing_title(name):
 
 def renewing_of_musterd(options, work, say):
     pair = [clusters.Node(work / f"renewing-{number}") for number in (0, 1)]
-    wires = [Wire(node.port) for node in pair]
+    wires = [Cable(node.port) for node in pair]
     pair[0].set_peers([wires[1].port])
     pair[1].set_peers([wires[0].port])
     try:
@@ -74,13 +74,13 @@ def renewing_of_musterd(options, work, say):
 
 def renewing_of_spring(options, work, say):
     ports = [free_port(), free_port()]
-    wires = [Wire(port) for port in ports]
+    wires = [Cable(port) for port in ports]
     try:
         say("starting two Spring servers")
         with clusters.SpringPair(work / "renewing-spring", ports, [wire.port for wire in wires], (None, None)) as pair:
-            fill(pair.servers[0], 0, RENEWED)
+            fill(pair[0], 0, RENEWED)
             time.sleep(QUIET_S)
-            rate = renewing(pair.servers[0], wires, options)
+            rate = renewing(pair[0], wires, options)
     finally:
         for wire in wires:
             wire.close()
@@ -93,13 +93,12 @@ class SplitCluster(clusters.Cluster):
 
     def __init__(self, directory):
         super().__init__(directory, 3)
-        self.switch = Switch()
         self.wires = {}
 
     def __enter__(self):
         one, two, three = self.nodes
         for pair in ((one, two), (one, three), (two, one), (three, one)):
-            self.wires[pair] = Wire(pair[1].port, self.switch)
+            self.wires[pair] = Cable(pair[1].port)
         for node in self.nodes:
             node.set_peers([self.wires[node, other].port if (node, other) in self.wires else other.port
                             for other in self.nodes if other is not node])
@@ -118,7 +117,8 @@ class SplitCluster(clusters.Cluster):
 def heal_once(cluster, number, options):
     """Writes on both sides of a split, heals it, and measures the time and the bytes until all nodes are equal."""
     one, two, three = cluster.nodes
-    cluster.switch.cut()
+    for wire in cluster.wires.values():
+        wire.stall()
     began = time.monotonic()
     clusters.wait_until(lambda: not one.links() and len(two.links()) == 1, 30, "the split to be noticed")
     before = two.bytes_out()
@@ -128,7 +128,8 @@ def heal_once(cluster, number, options):
     time.sleep(max(0, options.split_s - (time.monotonic() - began)))
     inside = sum(link["bytes_out"] for node in (two, three) for link in node.links())
     crossed = cluster.crossed()
-    cluster.switch.heal()
+    for wire in cluster.wires.values():
+        wire.heal()
     healed = time.monotonic()
     clusters.wait_until(one.links, HEAL_WITHIN_S, "a link over the healed wire")
     linked = time.monotonic() - healed

@@ -58,7 +58,7 @@ class Contest:
 
     def __exit__(self, *_):
         for server in self.servers:
-            if server.process is not None:
+            if server.started:
                 server.resume()
                 server.stop()
 

@@ -13,10 +13,10 @@ sys.path.insert(0, str(ROOT / "tests" / "support"))
 
 import cluster_report as report
 import load
-import nodes
 import surroundings
 from cluster_report import Figure
 from nacos_servers import NacosNode, RNacos
+from servers import Group
 
 PROGRAM = ROOT / "build" / "bench" / "nacos_load"
 SERVER_CORE = 0
@@ -52,7 +52,7 @@ def three_nodes(name, work):
             for server in servers:
                 server.options += [f"--peer=127.0.0.1:{peer.port}" for peer in servers]
                 stack.callback(server.stop)
-            nodes.start_all(servers)
+            Group(servers).start()
         else:
             first = stack.enter_context(new_server(name, work))
             servers = [first, *(stack.enter_context(new_server(name, work, first=first)) for _ in range(2))]

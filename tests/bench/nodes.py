@@ -3,14 +3,13 @@ import contextlib
 import http.client
 import json
 import re
-import signal
 import subprocess
 import sys
-import time
 
 import load
 import population as people
-from servers import Musterd, Spring, StartFailed, free_port
+from servers import Group, Musterd, Spring, free_port
+from waiting import until
 
 READY_WITHIN_S = 180
 LOOK_S = 0.005
@@ -79,19 +78,11 @@ class Node(Musterd):
         return diff["equal"] and sum(peer["registry"] == "equal" for peer in diff["peers"]) >= others
 
 
-def start_all(servers):
-    """Starts all servers at the same time, because a node that starts alone waits for the others."""
-    for server in servers:
-        server.launch()
-    for server in servers:
-        server.wait_ready()
-
-
-class Cluster:
+class Cluster(Group):
     """Nodes that all know each other. They run during the `with` block."""
 
     def __init__(self, directory, count, cores=None):
-        self.nodes = [Node(directory / f"node-{number}", core=cores[number] if cores else None) for number in range(count)]
+        super().__init__(Node(directory / f"node-{number}", core=cores[number] if cores else None) for number in range(count))
         self.size = 0
 
     def __enter__(self):
@@ -99,21 +90,8 @@ class Cluster:
             node.set_peers([each.port for each in self.nodes])
         return self.start()
 
-    def start(self):
-        try:
-            start_all(self.nodes)
-            self.wait_linked()
-        except BaseException:
-            self.__exit__()
-            raise
-        return self
-
     def __exit__(self, *_):
-        for node in self.nodes:
-            if node.process is not None:
-                node.process.send_signal(signal.SIGTERM)
-        for node in self.nodes:
-            node.stop()
+        self.clean()  # nobody reads the snapshots that a stop would write
 
     def add(self, directory, core=None, more=""):
         """Creates a further node that connects to the others. The caller starts it."""
@@ -154,12 +132,7 @@ class Cluster:
 
 def wait_until(condition, seconds, what):
     """Waits until `condition` is true. Returns the seconds that this took."""
-    began = time.monotonic()
-    while not condition():
-        if time.monotonic() - began > seconds:
-            raise load.LoadFailed(f"waited {seconds} s for {what}")
-        time.sleep(LOOK_S)
-    return time.monotonic() - began
+    return until(seconds, condition, f"the wait for {what}", pause=LOOK_S)
 
 
 def peer_sockets(pids):
@@ -185,24 +158,12 @@ def fill_all(parts):
         raise load.LoadFailed("registering failed")
 
 
-class SpringPair:
+class SpringPair(Group):
     """Two Spring servers that replicate to each other. Each connects to the other at its port in `through`."""
 
     def __init__(self, directory, ports, through, cores):
-        self.servers = [Spring(directory / f"spring-{number}", core=cores[number], port=ports[number], options=[
-            f"--eureka.client.service-url.defaultZone=http://127.0.0.1:{through[1 - number]}/eureka/"]) for number in (0, 1)]
-
-    def __enter__(self):
-        try:
-            start_all(self.servers)
-        except StartFailed:
-            self.__exit__()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        for server in self.servers:
-            server.stop()
+        super().__init__(Spring(directory / f"spring-{number}", core=cores[number], port=ports[number], options=[
+            f"--eureka.client.service-url.defaultZone=http://127.0.0.1:{through[1 - number]}/eureka/"]) for number in (0, 1))
 
 
 def warm(server, directory, seconds):

@@ -2,6 +2,7 @@
 import contextlib
 import random
 import shutil
+import signal
 import socket
 import sys
 import time
@@ -47,13 +48,13 @@ class Disasters:
         with owners.writing(instances or self.instances, self.nodes, self.random.random()):
             time.sleep(seconds)
             for node in then_kill:
-                node.process.kill()
+                node.signal(signal.SIGKILL)
         for node in then_kill:
-            node.process.wait()
+            node.kill()
 
     def start(self, *nodes):
         for node in nodes:
-            node.start()
+            node.launch()
         for node in nodes:
             node.wait_listening(60)
         if wait_until(60, lambda: all(node.ask("GET", "/v1/services")[0] == 200 for node in nodes)) is None:

@@ -15,6 +15,7 @@ from clients import Client
 from history import History, check_end
 from nemesis import Nemesis
 from nodes import CONFIG, Node
+from waiting import TimedOut, until
 import world
 
 CONVERGE_S = 60
@@ -35,12 +36,9 @@ def arguments():
 
 def wait_until(seconds, condition):
     """Waits until the condition is true. Returns the seconds that this took, or None after the time limit."""
-    began = time.monotonic()
-    while not condition():
-        if time.monotonic() - began > seconds:
-            return None
-        time.sleep(0.05 if time.monotonic() - began < 0.5 else 0.25)
-    return time.monotonic() - began
+    with contextlib.suppress(TimedOut):
+        return until(seconds, condition, "it", pause=0.2)
+    return None
 
 
 def equal(nodes):
@@ -127,7 +125,7 @@ def report(history, healed_after, keys, nodes, switch):
 def keep_logs(nodes, folder):
     os.makedirs(folder, exist_ok=True)
     for node in nodes:
-        with open(node.log_path, "rb") as log, open(os.path.join(folder, f"node{node.number}.log"), "wb") as out:
+        with open(node.log, "rb") as log, open(os.path.join(folder, f"node{node.number}.log"), "wb") as out:
             out.write(log.read())
 
 
@@ -144,7 +142,7 @@ def running(nodes, history, log_folder):
     """Runs the nodes as one cluster. At the end, each must still run, stop cleanly, and have logged no internal error."""
     try:
         for node in nodes:
-            node.start()
+            node.launch()
         for node in nodes:
             node.wait_listening(60)
         if wait_until(60, lambda: equal(nodes)) is None:
@@ -157,9 +155,8 @@ def running(nodes, history, log_folder):
                 history.find("bad_exit", node.address, f"at the end: {code}")
     finally:
         for node in nodes:
-            if node.up():
-                node.crash()
-            for line in node.faults():
+            node.kill()
+            for line in node.faults:
                 history.find("fault_of_the_program", node.address, line)
         if log_folder:
             keep_logs(nodes, log_folder)

@@ -1,6 +1,7 @@
 """Causes faults of networks, processes, clocks and disks. A seed determines them. At most one network fault and one
 machine fault happen at a time."""
 import random
+import signal
 import time
 
 import world
@@ -122,19 +123,19 @@ class Nemesis:
 
     def stand_still(self, seconds):
         node = self.random.choice(self.nodes)
-        node.freeze()
-        return f"{node.address} stands still", seconds, node.thaw
+        node.pause()
+        return f"{node.address} stands still", seconds, node.resume
 
     def start(self, node):
         """Starts a node, and waits until it responds. So the clients must be able to reach it."""
         if self.without_clients == node.address:
             self.undo("network")
-        node.start()
+        node.launch()
         node.wait_listening(20)
 
     def crashed(self):
         node = self.random.choice(self.nodes)
-        node.crash()
+        node.kill()
         return f"{node.address} is killed", self.random.uniform(0.1, 8), lambda: self.start(node)
 
     def restarted(self):
@@ -181,11 +182,11 @@ class FleetNemesis(Nemesis):
 
     def all_crashed(self):
         for node in self.nodes:
-            node.process.kill()
+            node.signal(signal.SIGKILL)
         self.history.count("events: all nodes killed")
 
         def undo():
             for node in self.random.sample(self.nodes, len(self.nodes)):
-                node.process.wait()
+                node.kill()
                 self.start(node)
         return "all nodes are killed", self.random.uniform(0.1, 15), undo

@@ -10,6 +10,7 @@ import unittest
 
 from faults import equal, listing, wait_until
 from nodes import Node
+from servers import Group
 import world
 
 FROZEN_S = float(os.environ.get("MUSTER_FROZEN_S", "40"))
@@ -45,8 +46,9 @@ class Scenes(unittest.TestCase):
             for node in nodes:
                 node.peers = [each.address for each in nodes]
         self.switch = world.Switch(joined, 0)
-        self.addCleanup(lambda: [node.crash() for node in nodes if node.up()])
         self.addCleanup(self.switch.end)
+        self.addCleanup(lambda: self.assertEqual([fault for node in nodes for fault in node.faults], []))
+        self.addCleanup(Group(nodes).clean)
         return nodes
 
     def until(self, seconds, condition, what):
@@ -56,7 +58,7 @@ class Scenes(unittest.TestCase):
 
     def begin(self, nodes):
         for node in nodes:
-            node.start()
+            node.launch()
         for node in nodes:
             node.wait_listening(60)
 
@@ -88,7 +90,7 @@ class Scenes(unittest.TestCase):
             self.assertEqual(nodes[number % 3].ask("PUT", path + "?w=2", lease)[0], 201)
         self.until(LINKED_S, lambda: equal(nodes), "all registered")
         frozen, awake = nodes[0], nodes[1:]
-        frozen.freeze()
+        frozen.pause()
         try:
             end, bad, added = time.monotonic() + FROZEN_S, [], 0
             while time.monotonic() < end:
@@ -101,7 +103,7 @@ class Scenes(unittest.TestCase):
                 self.until(10, lambda: equal(awake), "the others")  # the frozen node does not delay them
                 time.sleep(1)
         finally:
-            frozen.thaw()
+            frozen.resume()
         before = self.switch.carried
         self.assertGreaterEqual(len(listing(frozen)), len(paths), "the first response after the pause")
         elapsed = self.until(10, lambda: equal(nodes), "all nodes equal")

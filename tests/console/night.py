@@ -129,7 +129,6 @@ class Night:
     def restart_the_nodes(self) -> None:
         for node in self.nodes:
             node.stop()
-            node.close_log()
             node.restart()
             self.nodes.wait_linked()
             time.sleep(BEAT_S / 2)

@@ -61,7 +61,6 @@ class Faults(unittest.TestCase):
         own.stop()
         tab.go("#/nodes", f"Node {own.address} was shut down", "cluster.secret_file")
         own.config += "[lease]\nduration_s = 200\n"
-        own.close_log()
         own.restart()
         tab.sees(f"Node {own.address} has a different configuration lease.", "Differs at a peer")
         self.assertEqual(tab.barriers(), [])

@@ -11,6 +11,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 from docker_engine import ROOT, build_node_image, docker
+from waiting import until
 
 PROJECT = f"muster-test-{secrets.token_hex(4)}"
 NODE_IMAGE = f"{PROJECT}/musterd"
@@ -36,9 +37,7 @@ def is_up(service: str, name: str) -> bool:
 
 class Engine(unittest.TestCase):
     def wait_for(self, service: str, name: str, up: bool) -> None:
-        deadline = time.monotonic() + 30
-        while is_up(service, name) != up:
-            self.assertLess(time.monotonic(), deadline, f"{name} is {'not' if up else 'still'} UP")
+        until(30, lambda: is_up(service, name) == up, f"the change of {name}")
 
     def test_a_killed_container_is_down_at_once_and_returns_when_it_is_started(self) -> None:
         build_node_image(NODE_IMAGE)

@@ -55,7 +55,6 @@ def of_one_node():
             yield Scene(node, ["MusterRequestsRefused", "MusterClientsThrottled", "MusterFileUnusable",
                                "cannot use its tokens file", "MusterConfigurationNotApplied", "needs a reload"])
         finally:
-            node.kill()
             node.clean()
 
 
@@ -166,11 +165,10 @@ def of_a_cluster():
             node.kill()
         yield Scene(own, ["MusterLinkMissing", "MusterNodeIsolated"])
         own.kill()
-        own.close_log()
         own.restart(wipe=True, wait_ready=False)
         yield Scene(own, ["MusterUnavailable", f"Node {own.address} is not ready"])
     finally:
-        nodes.end(check=False)
+        nodes.clean()
 
 
 class ShrinkingCluster(cluster.Cluster):

@@ -2,17 +2,11 @@
 import contextlib
 import os
 import shutil
-import signal
-import sys
-from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
 import musterd
 import namespaces
 from musterd import eventually
-from servers import free_port
+from servers import Group, free_port
 
 LINKED_SECONDS = 60  # enough for a daemon with sanitizers on a busy machine
 SNAPSHOTS = "[snapshot]\nperiod_ms = 200\n"
@@ -22,28 +16,23 @@ class Node(musterd.Daemon):
     """One node. Its port and its data directory stay the same when it starts again."""
 
     def __init__(self, port, *options, peers=(), config=None, environment=None, wrapper=(), credentials=None):
-        self.wrapper = list(wrapper)
         for peer in peers:
             options += ("--peer", peer)
         super().__init__(*options, config=config, environment=environment, listen=f"127.0.0.1:{port}", credentials=credentials)
-        self.port = port
+        self.port, self.wrapper = port, list(wrapper)
 
     @property
     def address(self):
         return f"127.0.0.1:{self.port}"
 
-    def command(self):
-        return self.wrapper + super().command()
-
     def crash(self):
         """kill -9."""
-        self.check_log()
-        self.signal(signal.SIGKILL)
-        self.close_log()
+        self.kill()
 
-    def close_log(self):
-        self.wait()
-        self.process.stderr.close()
+    def check_log(self):
+        """For tests/compatibility and thin_clients. `stop` has done all that is needed."""
+
+    close_log = check_log
 
     def restart(self, wipe=False, wait_ready=True):
         """Starts the node again. `wipe` deletes its data directory first."""
@@ -53,14 +42,14 @@ class Node(musterd.Daemon):
 
     @contextlib.contextmanager
     def frozen(self):
-        self.signal(signal.SIGSTOP)
+        self.pause()
         try:
             yield
         finally:
-            self.signal(signal.SIGCONT)
+            self.resume()
 
     def down(self):
-        return self.process is None or self.process.poll() is not None
+        return not self.up()
 
     # ------------------------------------------------------------------------------------------ what it shows
 
@@ -90,54 +79,14 @@ class Node(musterd.Daemon):
         return [str(one) for one in self.get(f"/v1/events?service={service}").json()["events"] if event in str(one)]
 
 
-class Cluster:
+class Cluster(Group):
     """Nodes with the same list of peers. The end of the `with` block stops all of them."""
 
     def __init__(self, count=3, config=None, options=(), peers=None, credentials=None):
-        ports = set()
-        while len(ports) < count:
-            ports.add(free_port())
+        ports = [free_port() for _ in range(count)]
         addresses = [f"127.0.0.1:{port}" for port in ports]
-        self.nodes = [Node(port, *options, peers=peers or addresses, config=config, credentials=credentials)
-                      for port in ports]
-
-    def __getitem__(self, number):
-        return self.nodes[number]
-
-    def __iter__(self):
-        return iter(self.nodes)
-
-    def __enter__(self):
-        try:
-            self.together(Node.start)
-            self.wait_linked()
-        except BaseException:
-            self.end(check=False)
-            raise
-        return self
-
-    def __exit__(self, kind, *_):
-        self.end(check=kind is None)
-
-    def together(self, action, nodes=None):
-        """Calls `action` for all nodes at the same time."""
-        nodes = self.nodes if nodes is None else nodes
-        with ThreadPoolExecutor(max(len(nodes), 1)) as pool:
-            return list(pool.map(action, nodes))
-
-    def end(self, check):
-        def finish(node):
-            try:
-                if check:
-                    if not node.down():
-                        node.stop()
-                    node.check_log()
-            finally:
-                node.kill()
-                if node.process is not None and not node.process.stderr.closed:
-                    node.clean()
-                shutil.rmtree(node.folder, ignore_errors=True)
-        self.together(finish)
+        super().__init__(Node(port, *options, peers=peers or addresses, config=config, credentials=credentials)
+                         for port in ports)
 
     @property
     def up(self):

@@ -2,15 +2,10 @@
 import contextlib
 import itertools
 import re
-import sys
-from pathlib import Path
 
 import cluster
-from musterd import eventually
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
-
 from cable import Cable
+from musterd import eventually
 
 
 def metric(node, name):
@@ -24,19 +19,16 @@ class CutCluster(cluster.Cluster):
         super().__init__(0)
         ports = [cluster.free_port() for _ in options]
         self.cables = {(source, target): Cable(target) for source, target in itertools.permutations(ports, 2)}
-        self.running = contextlib.ExitStack()
         for port, own in zip(ports, options, strict=True):
-            peers = [f"127.0.0.1:{cable.port}" for (source, _), cable in self.cables.items() if source == port]
+            peers = [cable.address for (source, _), cable in self.cables.items() if source == port]
             self.nodes.append(cluster.Node(port, *own, peers=peers, config=config))
 
-    def __enter__(self):
-        for cable in self.cables.values():
-            self.running.enter_context(cable)
-        return super().__enter__()
-
-    def __exit__(self, *details):
-        with self.running:
-            super().__exit__(*details)
+    def clean(self):
+        try:
+            super().clean()
+        finally:
+            for cable in self.cables.values():
+                cable.close()
 
     @contextlib.contextmanager
     def cut_off(self, node):

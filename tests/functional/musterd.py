@@ -1,20 +1,21 @@
 """Runs the daemon under test on a free port. The environment variable MUSTERD has the path of the program."""
+import contextlib
+import io
 import os
 import re
 import shutil
-import signal
-import subprocess
 import sys
 import tempfile
-import threading
-import time
 import unittest
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
 import http_exchange
+from servers import Musterd
+from waiting import TimedOut, eventually, until  # noqa: F401  the suites import `eventually` from here
 
 LISTENING = re.compile(r"\blistening\b.*\baddress=(\S+) port=(\d+)")
-FAULT = re.compile(r"(Address|Thread|Leak|Memory)Sanitizer|runtime error:|terminate called|Assertion .* failed|please report (this|it)")
-EXCEPTIONS = re.compile(r"^muster_http_handler_exceptions_total (\S+)$", re.MULTILINE)
 ANSWER_SECONDS = 10
 START_SECONDS = 60  # enough for a daemon with sanitizers on a busy machine
 STOP_SECONDS = 60
@@ -28,37 +29,24 @@ def binary():
     return path
 
 
-def eventually(total, attempt, what="it", passing=()):
-    """Calls `attempt` until it succeeds, and returns its result. If it still fails after `total` seconds, raises
-    AssertionError with the last reason. Exceptions of the class `passing` end the wait at once."""
-    deadline = time.monotonic() + total
-    while True:
-        try:
-            return attempt()
-        except (AssertionError, OSError, http_exchange.Closed) as reason:
-            if passing and isinstance(reason, passing):
-                raise
-            if time.monotonic() > deadline:
-                raise AssertionError(f"{what} did not happen within {total} s: {reason}") from reason
-        time.sleep(0.01)
-
-
-class Daemon:
-    """One musterd. Use it in a `with` block. The end of the block stops the daemon, and checks that it exits with 0.
+class Daemon(Musterd):
+    """A node in a temporary folder, with methods for requests. Use it in a `with` block, or call `clean` at the end.
     With `credentials` (tests/support/credentials.py), it uses TLS and tokens, and requests have the token `admin`."""
+
+    ready_within, stop_within, look_s = 2 * START_SECONDS, STOP_SECONDS, 0.01
+    tied = None  # tests start nodes in short-lived threads
 
     def __init__(self, *options, config=None, environment=None, listen="127.0.0.1:0", open_files=None, data_dir=None,
                  credentials=None):
         self.folder = tempfile.mkdtemp(prefix="muster-test-")
+        super().__init__(self.folder, port=0, options=[*options, *(credentials.options() if credentials else [])])
         self.credentials = credentials
-        self.options = list(options) + (credentials.options() if credentials else [])
         self.config = config
         self.environment = environment or {}
         self.listen = listen
-        self.open_files = open_files
         self.data_dir = data_dir or os.path.join(self.folder, "data")
-        self.process, self.port, self.lines = None, None, []
-        self.changed = threading.Condition()
+        if open_files:
+            self.wrapper = ["prlimit", f"--nofile={open_files}:{open_files}"]
 
     # ---------------------------------------------------------------------------------------------- process
 
@@ -78,119 +66,64 @@ class Daemon:
         return path
 
     def start(self, wait_ready=True):
-        environment = {name: value for name, value in os.environ.items() if not name.startswith("MUSTER_")}
-        environment.update(self.environment)
-        command = self.command()
-        if self.open_files:
-            command = ["prlimit", f"--nofile={self.open_files}:{self.open_files}", *command]
-        self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                                        stderr=subprocess.PIPE, env=environment)
-        self.lines = []
-        self.reader = threading.Thread(target=self._read_log, args=(self.process,), daemon=True)
-        self.reader.start()
-        self.port = int(self.wait_for_log(LISTENING, START_SECONDS).group(2))
-        if wait_ready:
-            eventually(START_SECONDS, lambda: _equal(self.get("/readyz").status, 200), "/readyz")
+        self.launch()
+        self.process.stderr = io.BytesIO()  # for tests/compatibility, which closes it
+        return self.wait_ready() if wait_ready else self.wait_listening()
+
+    def wait_listening(self):
+        self.wait_for_start(lambda: self.logged(LISTENING))
+        self.port = int(self.logged(LISTENING).group(2))
         return self
+
+    def wait_ready(self):
+        self.wait_listening()
+        return super().wait_ready()
 
     def __enter__(self):
         try:
             return self.start()
         except BaseException:
-            self.kill()
             self.clean()
             raise
 
-    def __exit__(self, kind, *_):
+    def __exit__(self, *_):
         try:
-            if self.process.poll() is None:
-                self.stop()
-            self.check_log()
-        except AssertionError:
-            if kind is None:
-                raise
+            self.stop()
         finally:
-            self.kill()
             self.clean()
 
-    def stop(self):
-        """Sends SIGTERM. Fails if a request caused an internal error, or if the exit code is not 0."""
-        self.check_exceptions()
-        self.signal(signal.SIGTERM)
-        code = self.wait()
-        if code != 0:
-            raise AssertionError(f"musterd ended with {code}; its log ends:\n{self.log_tail()}")
-
-    def signal(self, number):
-        os.kill(self.process.pid, number)
-
-    def wait(self, seconds=STOP_SECONDS):
-        code = self.process.wait(timeout=seconds)
-        self.reader.join(timeout=10)
-        return code
-
-    def kill(self):
-        if self.process is not None and self.process.poll() is None:
-            self.process.kill()
-            self.process.wait()
-
     def clean(self):
-        if self.process is not None and self.process.stderr:
-            self.reader.join(timeout=10)
-            self.process.stderr.close()
-        shutil.rmtree(self.folder, ignore_errors=True)
-
-    def check_log(self):
-        for line in list(self.lines):
-            if FAULT.search(line):
-                raise AssertionError(f"musterd reported an internal error:\n{self.log_tail(80)}")
-
-    def check_exceptions(self):
-        """Fails if a request caused an internal error. Does nothing if the daemon does not respond, because the test
-        has stopped it."""
         try:
-            with self.connect(timeout=ANSWER_SECONDS) as connection:
-                reply = connection.exchange("GET", "/metrics", {"Connection": "close"})
-        except (OSError, http_exchange.Closed):
-            return
-        if reply.status == 200 and EXCEPTIONS.search(reply.text).group(1) != "0":
-            raise AssertionError(f"a request caused an internal error; the log of musterd ends:\n{self.log_tail(80)}")
+            super().clean()
+        finally:
+            shutil.rmtree(self.folder, ignore_errors=True)
 
     # ---------------------------------------------------------------------------------------------- log
 
-    def _read_log(self, process):
-        for raw in process.stderr:
-            with self.changed:
-                self.lines.append(raw.decode("utf-8", "replace").rstrip("\n"))
-                self.changed.notify_all()
-        with self.changed:
-            self.changed.notify_all()
+    def logged(self, pattern):
+        """The first match in the log, or None."""
+        return next(filter(None, map(re.compile(pattern).search, self.lines)), None)
 
     def wait_for_log(self, pattern, seconds=30):
         """Waits for a log line that matches `pattern`, and returns the match."""
-        pattern, deadline, seen = re.compile(pattern), time.monotonic() + seconds, 0
-        with self.changed:
-            while True:
-                for line in self.lines[seen:]:
-                    match = pattern.search(line)
-                    if match:
-                        return match
-                seen = len(self.lines)
-                ended = self.process.poll() is not None and not self.reader.is_alive()
-                left = deadline - time.monotonic()
-                if ended or left <= 0:
-                    raise AssertionError(f"no log line matches {pattern.pattern!r}; the log ends:\n{self.log_tail()}")
-                self.changed.wait(min(left, 0.2))
-
-    def log_tail(self, count=25):
-        return "\n".join(self.lines[-count:])
+        with contextlib.suppress(TimedOut):
+            until(seconds, lambda: not self.up() or self.logged(pattern), "the line")
+        if match := self.logged(pattern):
+            return match
+        raise AssertionError(f"no log line matches {pattern!r}; the log ends:\n{self.log_tail()}")
 
     # ---------------------------------------------------------------------------------------------- requests
 
     def connect(self, **options):
         if self.credentials:
             options = {"tls": self.credentials.context, "token": self.credentials.admin, **options}
-        return http_exchange.Connection(self.port, **options)
+        return http_exchange.Connection(self.port, **{"host": self.host, **options})
+
+    def page(self, path):
+        with contextlib.suppress(OSError, http_exchange.Closed), self.connect(timeout=ANSWER_SECONDS) as connection:
+            reply = connection.exchange("GET", path, {"Connection": "close"})
+            return reply.text if reply.status == 200 else None
+        return None
 
     def request(self, method, target, headers=None, body=None):
         with self.connect() as connection:
@@ -213,27 +146,13 @@ class Daemon:
 
     # ---------------------------------------------------------------------------------------------- resources
 
-    def cpu_seconds(self):
-        with open(f"/proc/{self.process.pid}/stat", encoding="ascii") as file:
-            fields = file.read().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-
     def open_file_count(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
-
-    def resident_bytes(self):
-        with open(f"/proc/{self.process.pid}/statm", encoding="ascii") as file:
-            return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
 
 
 def _headers(given):
     """Converts keyword arguments to headers: `content_type` becomes Content-Type."""
     return {"-".join(word.capitalize() for word in name.split("_")): value for name, value in given.items()}
-
-
-def _equal(got, want):
-    if got != want:
-        raise AssertionError(f"{got!r}, not {want!r}")
 
 
 class DaemonTest(unittest.TestCase):

@@ -24,6 +24,7 @@ import http_exchange
 import musterd
 import transcript_text
 from transcript_text import differences
+from waiting import TimedOut, until
 
 INTEROP = Path(__file__).resolve().parents[1] / "interop"
 INTENDED = INTEROP / "intended.json"
@@ -80,13 +81,15 @@ class Player:
     def step(self, entry):
         """Sends the request of a step, and returns the response. Repeats a step with `until` until the response has
         that status, or the time is over."""
-        until = entry.get("until")
-        deadline = time.monotonic() + (until["maxSeconds"] if until else 0)
-        while True:
-            reply = self.send(entry["request"])
-            if not until or reply.status == until["status"] or time.monotonic() > deadline:
-                return reply
-            time.sleep(0.1)
+        replies, wanted = [], entry.get("until")
+
+        def has_the_status():
+            replies.append(self.send(entry["request"]))
+            return not wanted or replies[-1].status == wanted["status"]
+
+        with contextlib.suppress(TimedOut):
+            until(wanted["maxSeconds"] if wanted else 0, has_the_status, "the status", pause=0.1)
+        return replies[-1]
 
     def play(self, document):
         """Replays a scenario. Returns the number of requests and the differences."""

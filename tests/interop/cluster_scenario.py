@@ -9,7 +9,6 @@ again.
 """
 import collections
 import sys
-import time
 import urllib.error
 import urllib.request
 from pathlib import Path
@@ -17,10 +16,11 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 from scenario import READY_S, Failed, Scenario, arguments, play
-from servers import CACHE, Musterd, StartFailed, free_port
+from servers import CACHE, Group, Musterd, free_port
+from waiting import until
 
 
-class Nodes:
+class Nodes(Group):
     """Three daemons with one list of peers."""
 
     name = "musterd"
@@ -28,25 +28,10 @@ class Nodes:
     def __init__(self, directory):
         ports = [free_port() for _ in range(3)]
         peers = [option for port in ports for option in ("--peer", f"http://127.0.0.1:{port}")]
-        self.nodes = [Musterd(directory / str(number), port=port, options=peers) for number, port in enumerate(ports)]
-
-    def __enter__(self):
-        try:
-            for node in self.nodes:  # all at the same time, because a node that starts alone waits for the others
-                node.launch()
-            for node in self.nodes:
-                node.wait_ready()
-        except StartFailed:
-            self.__exit__()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        for node in self.nodes:
-            node.stop()
+        super().__init__(Musterd(directory / str(number), port=port, options=peers) for number, port in enumerate(ports))
 
     def alive(self):
-        return [node for node in self.nodes if node.process is not None]
+        return [node for node in self.nodes if node.started]
 
     @property
     def base(self):
@@ -99,22 +84,15 @@ class ClusterScenario(Scenario):
 
     def all_renew(self, marks):
         """Waits until every client has renewed for longer than its lease. All nodes must list it all the time."""
-        deadline = time.monotonic() + READY_S
-        waiting = list(self.drivers)
-        while waiting:
+        def beats():
             for driver in self.drivers:
-                missing = self.is_stored(driver, "UP")
-                if missing:
+                if missing := self.is_stored(driver, "UP"):
                     raise Failed(f"{driver.name} was lost: {missing}")
-            driver = waiting[0]
-            beats = sum(line[0] == "PUT" and line[2] == 200 for line in driver.tap.since(marks[driver]))
-            if beats >= 8:
-                waiting.pop(0)
-                self.checks += 1
-            elif time.monotonic() > deadline:
-                raise Failed(f"{driver.name} renewed {beats} times in {READY_S} s")
-            else:
-                time.sleep(0.1)
+            return {driver.name: sum(line[0] == "PUT" and line[2] == 200 for line in driver.tap.since(marks[driver]))
+                    for driver in self.drivers}
+
+        until(READY_S, beats, "8 heartbeats of each client", accept=lambda counts: min(counts.values()) >= 8, pause=0.1)
+        self.checks += len(self.drivers)
 
     def got_no_404(self, driver, lines):
         refused = [line for line in lines if line[0] == "PUT" and f"/apps/{driver.app}/" in line[1] and line[2] == 404]

@@ -20,8 +20,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 import recording
 from drivers import JAVA, Driver, DriverFailed
-from scenario import Failed, Scenario
-from servers import CACHE, Musterd, StartFailed
+from scenario import Scenario
+from servers import CACHE, Musterd
 
 PROGRAMS = ("micronaut", "armeria", "stork", "admin", "crate")
 START_S = 300  # enough for three JVMs on a busy machine
@@ -189,7 +189,7 @@ def play(program, record):
         try:
             scenario.server.start()
             scenario.run()
-        except (Failed, DriverFailed, StartFailed) as failure:
+        except (AssertionError, DriverFailed) as failure:
             print(f"FAILED: {failure}\nThe logs are in {directory}", flush=True)
             return False
         if record:

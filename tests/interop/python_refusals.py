@@ -120,7 +120,6 @@ class Refusals(unittest.TestCase):
     def start_node(self, *options, config="", **more):
         node = Daemon(*options, config=config + COMMON_CONFIG, credentials=self.credentials, **more)
         self.addCleanup(node.clean)
-        self.addCleanup(node.kill)
         return node.start(wait_ready=not options)
 
     def filled_node(self, config=""):

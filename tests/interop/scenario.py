@@ -22,15 +22,16 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
 
 from drivers import DriverFailed, all_drivers
-from servers import CACHE, Musterd, Spring, StartFailed
+from servers import CACHE, Musterd, Spring
+from waiting import until
 
 WITHIN_S = 30
 READY_S = 90  # enough for two Java clients that start on a busy machine
 GUEST = "GUESTS"
 
 
-class Failed(Exception):
-    """An expected result did not come in time."""
+class Failed(AssertionError):
+    """A client or the daemon did not do what the scenario expects."""
 
 
 class Scenario:
@@ -59,11 +60,7 @@ class Scenario:
 
     def expect(self, what, check, within=WITHIN_S):
         """Waits until `check` returns None. Any other result of `check` describes what is missing."""
-        deadline = time.monotonic() + within
-        while (missing := check()) is not None:
-            if time.monotonic() > deadline:
-                raise Failed(f"{what}: after {within} s still: {missing}")
-            time.sleep(0.05)
+        until(within, check, what, accept=lambda missing: missing is None, pause=0.05)
         self.checks += 1
 
     def print_step(self, text):
@@ -201,9 +198,7 @@ class Scenario:
 
     def restart(self):
         self.print_step("the daemon restarts without its data: all clients register again")
-        code = self.server.stop()
-        if self.server.name == "musterd" and code != 0:
-            raise Failed(f"the daemon ended with {code} on SIGTERM, log {self.server.log}")
+        self.server.stop()
         shutil.rmtree(self.server.directory / "data", ignore_errors=True)
         marks = {driver: driver.tap.mark() for driver in self.drivers}
         self.server.start()
@@ -257,8 +252,7 @@ def arguments(description):
 class QuickMusterd(Musterd):
     """After an empty restart, a node refuses deltas for at least its default interval. The clients renew each second."""
 
-    def environment(self):
-        return {**super().environment(), "MUSTER_LEASE_INTERVAL_S": "3"}
+    environment = {"MUSTER_LEASE_INTERVAL_S": "3"}
 
 
 def play(clients, directory, make_server, kind):
@@ -276,7 +270,7 @@ def play(clients, directory, make_server, kind):
             scenario.run()
         print(f"  {scenario.checks} checks in {time.monotonic() - started:.0f} s")
         return 0
-    except (Failed, DriverFailed, StartFailed) as failure:
+    except (AssertionError, DriverFailed) as failure:
         print(f"FAILED: {failure}\n  logs: {directory}", flush=True)
         return 1
     finally:

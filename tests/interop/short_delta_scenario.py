@@ -41,7 +41,6 @@ class Scene(contextlib.ExitStack):
         self.nodes = [Daemon(*peers, listen=address, config="[retention]\nchange_s = 1800\n") for address in addresses]
         for node in self.nodes:
             self.callback(node.clean)
-            self.callback(node.kill)
             node.start(wait_ready=False)
         for node in self.nodes:
             eventually(START_S, lambda node=node: self.test.assertEqual(node.get("/readyz").status, 200))
@@ -105,7 +104,6 @@ class Scene(contextlib.ExitStack):
         self.expect_short_deltas()
         with self.proxy.lock:
             first.kill()
-            first.process.stderr.close()
             self.replace(second)
         self.expect_current("a failover")
         self.expect_short_deltas()

@@ -5,7 +5,7 @@ import http.client
 import json
 import tempfile
 
-from servers import Process, free_port
+from servers import Group, Process, free_port
 
 # With these, a leader is elected within a second, and a lease can be as short as 1 s.
 QUICK_ELECTIONS = ("--heartbeat-interval", "50", "--election-timeout", "500")
@@ -81,12 +81,8 @@ def cluster(count, core=None, options=(), tls=None):
     peers = [f"http://127.0.0.1:{free_port()}" for _ in range(count)]
     with tempfile.TemporaryDirectory(dir="/dev/shm") as folder:
         members = [Member(f"{folder}/{number}", core, number, peers, options, tls) for number in range(count)]
+        group = Group(members).start()
         try:
-            for member in members:
-                member.launch()
-            for member in members:
-                member.wait_ready()
             yield members
         finally:
-            for member in members:
-                member.stop(at_once=True)
+            group.clean()

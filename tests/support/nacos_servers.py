@@ -41,12 +41,12 @@ class RNacos(Process):
     def command(self):
         return [str(RNACOS)]
 
-    def environment(self):
+    def whole_environment(self):
         cluster = {}
         if self.first:
             cluster = {"RNACOS_RAFT_NODE_ID": str(self.port),
                        "RNACOS_RAFT_JOIN_ADDR": f"127.0.0.1:{self.first.port + GRPC_OFFSET}"}
-        return {"PATH": super().environment()["PATH"], "RUST_LOG": "warn", "RNACOS_HTTP_PORT": str(self.port),
+        return {"PATH": super().whole_environment()["PATH"], "RUST_LOG": "warn", "RNACOS_HTTP_PORT": str(self.port),
                 "RNACOS_HTTP_CONSOLE_PORT": "0", "RNACOS_DATA_DIR": str(self.directory / "data"),
                 "RNACOS_NAMING_INSTANCE_METADATA_PERSISTENCE_ENABLE": "false",
                 "RNACOS_RAFT_NODE_ADDR": f"127.0.0.1:{self.port + GRPC_OFFSET}", **cluster}

@@ -5,7 +5,7 @@ import socket
 import subprocess
 from pathlib import Path
 
-from servers import Process, free_port
+from servers import Group, Process, free_port
 
 # The last two are for TLS.
 CLASS_PATH = ":".join(f"/usr/share/java/{name}.jar"
@@ -85,17 +85,10 @@ class Ensemble:
 
     def leader(self):
         """The server that leads now, or None."""
-        return next((server for server in self.servers if server.process and server.mode() == "leader"), None)
+        return next((server for server in self.servers if server.started and server.mode() == "leader"), None)
 
     def start(self):
-        try:
-            for server in self.servers:
-                server.launch()
-            for server in self.servers:
-                server.wait_ready()
-        except BaseException:
-            self.stop()
-            raise
+        Group(self.servers).start()
         return self
 
     def stop(self):

@@ -115,7 +115,7 @@ class Story:
 
     def prepare(self):
         for node in self.system.nodes:
-            self.cleanup.callback(node.stop, at_once=True)
+            self.cleanup.callback(node.clean)
             node.launch()
         for node in self.system.nodes:
             node.wait_ready()
@@ -156,7 +156,7 @@ class Story:
 
     def restart(self):
         for node in self.system.nodes:
-            if node.process is None:
+            if not node.started:
                 node.launch()
 
     def cut(self):
@@ -201,7 +201,7 @@ class Story:
                     self.ranked = self.leader_first()
             self.wait_until(self.seconds + LAST_ANSWER_S)
             for node in self.system.nodes:
-                if node.process and node.process.poll() is not None:
+                if node.started and not node.up():
                     raise Failed(f"a node has ended by itself; its log ends:\n{node.log.read_text()[-1500:]}")
         samples = [one for one in self.samples() if one["second"] >= 0]
         for one in samples:

@@ -6,7 +6,7 @@ import urllib.request
 
 import etcd_servers
 import zookeeper_servers
-from servers import CACHE, Process, find_musterd
+from servers import CACHE, Musterd, find_musterd
 
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
@@ -30,8 +30,8 @@ def ask(node, path, body=None):
         return None
 
 
-class MusterNode(Process):
-    name = "musterd"
+class MusterNode(Musterd):
+    ready_within = 60.0
 
     def __init__(self, directory, place, places):
         super().__init__(directory, port=8761)

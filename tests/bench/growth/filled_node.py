@@ -89,7 +89,7 @@ class FilledNode(Musterd):
         ports = [word for api in ("consul", "nacos", "dns") for word in (f"--{api}-listen", "127.0.0.1:0")]
         return [str(find_musterd()), "--listen", f"127.0.0.1:{self.port}", *ports]
 
-    def environment(self):
+    def whole_environment(self):
         settings = {"http_trusted_proxies": "127.0.0.1", "crash_detection_enabled": "false", "lease_interval_s": "1200",
                     "lease_duration_s": "3600", "checks_allow": "127.0.0.0/8", "prometheus_http_sd": "true",
                     "rate_limits_full_reads_per_second": "1000000"}
@@ -97,7 +97,7 @@ class FilledNode(Musterd):
             settings |= {"access_anonymous_roles": "read:s*,read:beats,operate:s*,register:*", "dns_services": "*",
                          "access_tokens_file": str(self.directory / "tokens.toml")}
             (self.directory / "tokens.toml").touch()
-        return super().environment() | {"MUSTER_" + name.upper(): value for name, value in settings.items()}
+        return super().whole_environment() | {"MUSTER_" + name.upper(): value for name, value in settings.items()}
 
     def connect(self):
         """Call it before each route, since the node closes idle connections."""

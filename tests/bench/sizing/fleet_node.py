@@ -30,10 +30,13 @@ class FleetNode(nodes.Node):
         self.start()
 
     def metrics(self):
+        return nodes.metrics(*self.connection(timeout=30))
+
+    def connection(self, timeout):
         if not self.credentials:
-            return nodes.metrics(http.client.HTTPConnection("127.0.0.1", self.port, timeout=30))
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, timeout=30, context=self.credentials.context)
-        return nodes.metrics(connection, {"Authorization": f"Bearer {self.credentials.admin}"})
+            return super().connection(timeout)
+        return (http.client.HTTPSConnection("127.0.0.1", self.port, timeout=timeout, context=self.credentials.context),
+                {"Authorization": f"Bearer {self.credentials.admin}"})
 
     def ready(self):
         time.sleep(0.1)  # a node that copies the registry has better things to do

@@ -87,8 +87,8 @@ def run(size, options, work, say, program=None):
         log = stack.enter_context(open(work / "load.log", "w", encoding="utf-8"))
         for node in cluster:
             node.set_peers([each.port for each in cluster])
-            stack.callback(node.stop, at_once=True)
-        nodes.start_all(cluster)
+            stack.callback(node.clean)
+        nodes.Group(cluster).start()
         begin, ends = time.time() + 1, list(itertools.accumulate(options.phases.values()))
         plan = json.dumps({**plan_for(size, options), "Nodes": [f"127.0.0.1:{node.port}" for node in cluster],
                            "Token": token, "Begin": int(begin * 1000), "PhaseEnds": ends})

@@ -29,13 +29,12 @@ FIGURES = ("memory, MB", "file descriptors", "data directory, MB")
 
 
 class SoakedNode(FleetNode):
+    environment = {"MUSTER_PROMETHEUS_HTTP_SD": "true", "MUSTER_DNS_SERVICES": "*"}
+
     def __init__(self, directory, credentials):
         super().__init__(directory, credentials)
         self.options += [word for api in ("consul", "nacos", "dns") for word in (f"--{api}-listen", "127.0.0.1:0")]
         self.ports = {}
-
-    def environment(self):
-        return super().environment() | {"MUSTER_PROMETHEUS_HTTP_SD": "true", "MUSTER_DNS_SERVICES": "*"}
 
     def find_ports(self):
         self.ports = {name: int(port) for name, port in re.findall(r"(\w+)_port=(\d+)", self.log.read_text())}
@@ -91,7 +90,7 @@ def main():
         for node in cluster:
             node.set_peers([each.port for each in cluster])
             stack.callback(node.stop)
-        nodes.start_all(cluster)
+        nodes.Group(cluster).start()
         for node in cluster:
             node.find_ports()
         samples = list(soak(cluster, traffic, options.minutes * 60))

@@ -98,7 +98,6 @@ class Failover(CommandTest):
     def test_a_starting_node_does_not_pass_for_an_empty_registry(self):
         starting = cluster.Node(cluster.free_port(), peers=[closed_url(), closed_url()])
         self.addCleanup(starting.clean)
-        self.addCleanup(starting.kill)
         ready = self.enterContext(musterd.Daemon())
         register(ready, "orders", "o1")
         starting.start(wait_ready=False)

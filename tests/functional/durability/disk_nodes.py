@@ -1,5 +1,6 @@
 """Nodes whose disks can fail. A suite calls faulty_disk.use_own_mounts() first."""
 import contextlib
+import signal
 import sys
 import tempfile
 from pathlib import Path
@@ -26,10 +27,9 @@ def on_own_disks(nodes):
 def crash_and_restart(nodes):
     """Kills all nodes at once, repairs their disks, and starts them again."""
     for node in nodes:
-        node.process.kill()
+        node.signal(signal.SIGKILL)
     for node in nodes:
-        node.close_log()
-        node.check_log()
+        node.kill()
         node.disk.repair()
     nodes.together(lambda node: node.restart())
     nodes.wait_linked()

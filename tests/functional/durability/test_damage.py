@@ -45,7 +45,6 @@ class DataTest(unittest.TestCase):
 
     def stop(self):
         self.node.stop()
-        self.node.close_log()
 
     def kill_and_open(self):
         """Closing the database moves the content of the WAL into it."""

@@ -32,7 +32,6 @@ class Outages(CommandTest):
         done(DRAIN(here, "kept"))
         nodes.wait_equal()
         here.stop()
-        here.close_log()
         for name in stays_drained:
             done(native("PUT", "/drain", {"reason": "mine" if name == "mine" else "mine too"})(absent, name))
         done(WEIGHT(absent, "named"))

@@ -53,7 +53,6 @@ class StoredEvents(unittest.TestCase):
 
     def restart(self) -> None:
         self.node.stop()
-        self.node.close_log()
         self.node.restart()
 
     def test_a_restart_keeps_events_numbers_and_filters(self) -> None:
@@ -81,7 +80,6 @@ class StoredEvents(unittest.TestCase):
         self.node.delete("/v1/services/shop/instances/i0")
         self.register("shop", 1)
         self.node.stop()
-        self.node.close_log()
         shutil.rmtree(Path(self.node.data_dir) / "checked", ignore_errors=True)
         for snapshot in Path(self.node.data_dir).glob("snapshot-*"):
             snapshot.unlink()
@@ -104,7 +102,6 @@ class StoredEvents(unittest.TestCase):
 
     def test_a_damaged_file_is_replaced(self) -> None:
         self.node.stop()
-        self.node.close_log()
         for file in self.files():
             file.write_bytes(b"rubbish" * 1000)
         self.node.restart()

@@ -4,6 +4,7 @@ registration is lost.
 Method: real nodes check servers of this process every second. The simulator tests faults of the network."""
 import os
 import ssl
+import signal
 import sys
 import tempfile
 import unittest
@@ -261,8 +262,8 @@ class ClusterTest(CheckTest):
                     self.put(nodes[0], f"kept{life}", NO_CHECK)
                     self.assertEqual(nodes[0].put(path(f"kept{life}") + "/drain", {}).status, 200)
                     for node in nodes:
-                        node.process.kill()
-                    nodes.together(cluster.Node.close_log)
+                        node.signal(signal.SIGKILL)
+                    nodes.together(cluster.Node.kill)
                     nodes.together(cluster.Node.restart)
                     expected = [[f"kept{number}" for number in range(life + 1)]] * count
                     eventually(30, lambda ids=expected: self.assertEqual([node.ids("db") for node in nodes], ids))

@@ -2,13 +2,10 @@
 """Goal: a killed process is DOWN on every node at once, though its lease of 90 s runs on. Nothing else makes an instance
 DOWN.
 Method: three nodes, and programs in processes of their own that register, renew, and are killed or stopped."""
-import contextlib
 import os
 import signal
-import socket
 import subprocess
 import sys
-import threading
 import time
 import unittest
 from pathlib import Path
@@ -17,6 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import cluster
 import musterd
+from cable import Cable
 from eureka import read
 from musterd import eventually
 
@@ -47,27 +45,6 @@ class Program:
         self.process.kill()
         self.process.wait()
         self.process.stdout.close()
-
-
-class ClosingProxy:
-    """Listens on a port for a service, like docker-proxy. If the service is down, it accepts connections and closes
-    them."""
-
-    def __init__(self, target):
-        self.target = target
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.port = self.listener.getsockname()[1]
-        self.connections = []
-        threading.Thread(target=self.run, daemon=True).start()
-
-    def run(self):
-        with contextlib.suppress(OSError):
-            while True:
-                client = self.listener.accept()[0]
-                try:
-                    self.connections += [client, socket.create_connection(("127.0.0.1", self.target))]
-                except OSError:
-                    client.close()
 
 
 class Crash(unittest.TestCase):
@@ -137,8 +114,7 @@ class Crash(unittest.TestCase):
 
     def test_a_port_proxy_that_accepts_and_closes_proves_nothing(self):
         port = cluster.free_port()
-        proxy = ClosingProxy(port)
-        self.addCleanup(proxy.listener.close)
+        proxy = self.enterContext(Cable(port))  # like docker-proxy
         program = self.program("proxied", "--behind", str(proxy.port), port=port)
         program.renew(LEARNED)
         program.kill()

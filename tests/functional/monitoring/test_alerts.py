@@ -197,7 +197,6 @@ class Retiring(AlertTest):
                 self.says(node, absent=["MusterServiceDown", "ended"])
                 self.assertNotIn("@@old", node.get("/metrics").text)
         nodes[1].stop()
-        nodes[1].close_log()
         nodes[1].restart()
         self.says(nodes[1], "2 of 2 ready", absent=["MusterServiceDown"])
 
@@ -209,7 +208,6 @@ class Retiring(AlertTest):
             node.delete(path(service, "o1"))
         self.muster("retire", "old")
         node.stop()
-        node.close_log()
         node.restart()
         self.says(node, "No instance is UP in missed", absent=["old"])
 
@@ -221,7 +219,6 @@ class Retiring(AlertTest):
             nodes[0].delete(path(service, "o1") + "?w=2")
         self.soon(lambda: self.assertIn("muster_tombstones 1", nodes[0].get("/metrics").text))
         nodes[1].stop()
-        nodes[1].close_log()
         nodes[1].restart(wipe=True)
         self.says(nodes[1], "No instance is UP in old")
         self.muster("retire", "old", "--nodes", url(nodes[1]))

@@ -2,7 +2,6 @@
 """Goal: the status is calm after each step of a rollout in which nodes get new addresses, as pods do.
 Method: the nodes find each other by one name. Their /etc/hosts has the old address of a node when that starts again."""
 import os
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -12,7 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 import cluster
 import musterd
 import namespaces
-from muster_command import SECONDS, CommandTest
+from muster_command import CommandTest
 
 
 class Rollout(CommandTest):
@@ -22,18 +21,19 @@ class Rollout(CommandTest):
         (self.folder / "host.conf").write_text("multi on\n")
         (self.folder / "musterd.toml").write_text(f'[cluster]\nsecret = "{os.urandom(32).hex()}"\n')
         self.port = cluster.free_port()
-        self.pods: dict[int, subprocess.Popen[bytes]] = {}
+        self.pods: dict[int, musterd.Daemon] = {}
 
     def publish(self, *hosts: int) -> None:
         (self.folder / "new").write_text("".join(f"127.0.0.{host} nodes.test\n" for host in hosts))
         (self.folder / "new").replace(self.folder / "hosts")
 
     def launch(self, host: int, volume: str) -> None:
-        self.pods[host] = self.enterContext(subprocess.Popen(
-            [*namespaces.unshare("--mount"), "sh", "-c", 'mount --bind "$0" /etc && exec "$@"', self.folder,
-             musterd.binary(), "--listen", f"127.0.0.{host}:{self.port}", "--peer", f"nodes.test:{self.port}",
-             "--data-dir", self.folder / volume, "--config", self.folder / "musterd.toml"], stderr=subprocess.DEVNULL))
-        self.addCleanup(self.pods[host].kill)
+        pod = musterd.Daemon("--peer", f"nodes.test:{self.port}", "--config", self.folder / "musterd.toml",
+                             listen=f"127.0.0.{host}:{self.port}", data_dir=self.folder / volume)
+        pod.host = f"127.0.0.{host}"
+        pod.wrapper = [*namespaces.unshare("--mount"), "sh", "-c", 'mount --bind "$0" /etc && exec "$@"', self.folder]
+        self.addCleanup(pod.clean)
+        self.pods[host] = pod.start(wait_ready=False)
 
     def check_calm(self) -> None:
         for host in self.pods:
@@ -47,8 +47,7 @@ class Rollout(CommandTest):
         self.soon(self.check_calm)
         for old, new, volume in ((11, 21, "a"), (12, 22, "empty"), (13, 23, "c")):
             self.publish(*self.pods)
-            self.pods[old].terminate()
-            self.pods.pop(old).wait(SECONDS)
+            self.pods.pop(old).stop()
             self.launch(new, volume)
             self.soon(self.check_calm)
 

@@ -36,7 +36,6 @@ class TrueEvents(unittest.TestCase):
         self.all_tell("service=db", "registered changed check_failing")
         node = self.nodes[1]
         node.stop()
-        node.close_log()
         node.restart()
         musterd.eventually(30, lambda: self.assertEqual(node.get(DB + "only").json()["lease"]["state"], "late"))
         del target.response
@@ -91,7 +90,6 @@ class TrueEvents(unittest.TestCase):
         self.nodes.wait_equal()
         of_nodes = "cause=node_left,node_unreachable,node_back,node_started"
         goes.stop()
-        goes.close_log()
         expect_causes(stays, of_nodes, "node_left")
         stays.delete(DB + "c")
         goes.restart()
@@ -109,7 +107,6 @@ class TrueEvents(unittest.TestCase):
         stays, goes = self.nodes
         for wipe in (False, True):
             goes.stop()
-            goes.close_log()
             goes.restart(wipe=wipe)
             self.nodes.wait_linked()
             self.assertEqual(page(goes, "cause=node_left")["events"], [], "its own shutdown is not its peer's")
@@ -139,7 +136,6 @@ class OwnShutdown(unittest.TestCase):
                 metadata = {key: f"{number:04}" * 250 for key in "abcdef"}
                 self.assertLess(goes.put(DB + "a", {"address": "192.0.2.5", "metadata": metadata}).status, 300)
             goes.stop()
-        goes.close_log()
         goes.restart()
         expect_causes(goes, "cause=node_started", "node_started")
         self.assertEqual(page(goes, "cause=node_left")["events"], [])

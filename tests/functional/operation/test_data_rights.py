@@ -59,7 +59,6 @@ class Rights(unittest.TestCase):
                 finally:
                     path.chmod(0o700)
                 self.assertEqual(self.content(), before)
-        self.node.process.stderr.close()
         self.assertEqual(self.node.start().get(f"{INSTANCES}/first").status, 200)
 
     def test_files_that_it_does_not_need_stay_and_stop_no_start(self):
@@ -69,7 +68,6 @@ class Rights(unittest.TestCase):
         for path in damaged:
             path.touch(0)
         (self.data / "events.db").chmod(0)
-        self.node.process.stderr.close()
         self.node.start().stop()
         self.assertEqual(sorted(self.data.glob("*.damaged")), damaged)
         self.assertEqual((self.data / "events.db").stat().st_mode & 0o777, 0)

@@ -158,7 +158,6 @@ class UnderRealLimit(unittest.TestCase):
         third.restart(wipe=True)
         self.nodes.wait_equal()
         self.nodes.together(cluster.Node.stop)
-        self.nodes.together(cluster.Node.close_log)
         self.nodes.together(cluster.Node.restart)
         self.nodes.wait_linked()
         self.assertEqual([len(node.ids("orders")) + count_of_bulk(node) for node in self.nodes], [instances] * 3)
@@ -276,7 +275,6 @@ class FailedJobs(unittest.TestCase):
             self.assertEqual(metric(node, "muster_snapshots_total"), written)
             fault.unlink()
             node.stop()
-            node.process.stderr.close()
             self.assertEqual(node.start().get(path("a", "a")).status, 200)
 
 

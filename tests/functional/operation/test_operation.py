@@ -170,7 +170,6 @@ class Stopping(unittest.TestCase):
             other = musterd.Daemon(data_dir=daemon.data_dir)
             with self.assertRaises(AssertionError):
                 other.start()
-            other.kill()
             other.clean()
 
     def test_the_peer_list_may_include_the_node_itself(self):

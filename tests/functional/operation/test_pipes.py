@@ -34,7 +34,6 @@ class Pipes(SecuredTest):
 
     def started(self, node):
         self.addCleanup(node.clean)
-        self.addCleanup(node.kill)
         return node.start(wait_ready=False)
 
     def assert_reload_keeps_the_peer(self, node):

@@ -3,7 +3,6 @@
 run with TSan, because its runtime flushes standard error at the end, and would wait for the same pipe."""
 import fcntl
 import os
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -13,32 +12,25 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import http_exchange
 import musterd
+from servers import Musterd
 
 
 class StuckLog(unittest.TestCase):
     def test_the_daemon_ends_although_its_log_is_not_read(self):
-        reader, writer = os.pipe()
-        fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, 4096)
-        with tempfile.TemporaryDirectory() as folder, open(reader, "rb", buffering=0) as log:
-            process = subprocess.Popen([musterd.binary(), "--listen", "127.0.0.1:0", "--data-dir", folder, "--log-level", "debug"],
-                                       stdin=subprocess.DEVNULL, stderr=writer)
-            try:
-                os.close(writer)
-                output = b""
-                while not (listening := musterd.LISTENING.search(output.decode("utf-8", "replace"))):
-                    more = log.read(512)
-                    self.assertTrue(more, f"the daemon ended with {process.poll()}; its output: {output}")
-                    output += more
-                with http_exchange.Connection(int(listening.group(2))) as connection:
-                    for number in range(500):  # each request logs a line; the pipe has room for about 40
-                        reply = connection.exchange("PUT", f"/v1/services/logged/instances/i{number}", {}, {})
-                        self.assertEqual(reply.status, 201)
-                process.terminate()
-                self.assertEqual(process.wait(musterd.STOP_SECONDS), 0)
-                self.assertTrue(any(name.startswith("snapshot-") for name in os.listdir(folder)), "its state is saved")
-            finally:
-                process.kill()
-                process.wait()
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        os.mkfifo(folder / "pipe")
+        pipe = os.open(folder / "pipe", os.O_RDONLY | os.O_NONBLOCK)
+        self.addCleanup(os.close, pipe)
+        fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, 4096)
+        node = Musterd(folder, options=["--log-level", "debug"])
+        node.wrapper = ["sh", "-c", 'exec "$@" 2>"$0"', folder / "pipe"]
+        with node, http_exchange.Connection(node.port) as connection:
+            for number in range(500):  # each request logs a line; the pipe has room for about 40
+                reply = connection.exchange("PUT", f"/v1/services/logged/instances/i{number}", {}, {})
+                self.assertEqual(reply.status, 201)
+        self.assertEqual(node.process.returncode, 0)
+        self.assertTrue(list(folder.glob("data/snapshot-*")), "its state is saved")
+        self.assertGreater(len(os.read(pipe, 8192)), 3000, "the pipe was full")
 
 
 if __name__ == "__main__":

@@ -194,7 +194,6 @@ class BadTimes(DnsTest):
     def test_a_node_that_does_not_get_ready_says_so(self):
         self.node = musterd.Daemon(*DNS, "--peer", f"127.0.0.1:{cluster.free_port()}")
         self.addCleanup(self.node.clean)
-        self.addCleanup(self.node.kill)
         self.assertEqual(dig(dns_port(self.node.start(wait_ready=False)), ORDERS).status, "SERVFAIL")
 
     def test_a_cut_off_node_serves_what_it_has_and_denies_nothing(self):

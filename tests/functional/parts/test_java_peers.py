@@ -51,7 +51,6 @@ class Alerts(BridgeTest):
         short = f"http://127.0.0.1:{free_port()}/eureka/"
         node = Daemon("--eureka-peer", short + "v2/", "--eureka-peer", short)
         self.addCleanup(node.clean)
-        self.addCleanup(node.kill)
         node.start(wait_ready=False)
         self.soon(lambda: sorted(alert["detail"].partition(" gets no changes")[0]
                                  for alert in node.get("/v1/alerts").json()["alerts"]

@@ -113,7 +113,6 @@ class Restore(unittest.TestCase):
         watcher.close()
         earlier = {node.peers()["node"] for node in self.nodes}
         self.nodes.together(cluster.Node.stop)
-        self.nodes.together(cluster.Node.close_log)
 
         for node in self.nodes:
             if disks_lost:
@@ -127,7 +126,6 @@ class Restore(unittest.TestCase):
         if not disks_lost and self.restore != RESTORE_OF_0_3:
             self.assertIn("from a backup", self.last_start(self.nodes[2]))
             self.nodes[2].stop()
-            self.nodes[2].close_log()
             self.assertIn("after a shutdown", self.last_start(self.nodes[2].restart()))
             self.nodes.wait_linked()
         watcher.open(self.nodes[1].port)
@@ -157,7 +155,6 @@ class Restore(unittest.TestCase):
         wanted = self.fill_and_back_up()
         late = self.nodes[2]
         late.stop()
-        late.close_log()
         self.write(self.nodes[0], "DELETE", "plain0")
         self.write(self.nodes[0], "DELETE", "drained0/drain")
         del wanted["plain0"]

@@ -83,7 +83,6 @@ class BadTimes(unittest.TestCase):
     def expect_no_harm(self, nodes):
         """Restarts the node with its data. The drain must still be there, and the node must be part of the cluster."""
         nodes[0].stop()
-        nodes[0].close_log()
         nodes[0].restart()
         nodes.wait_linked()
         nodes[0].put(path("later"), LASTING)
@@ -122,7 +121,6 @@ class BadTimes(unittest.TestCase):
         nodes = self.start()
         self.drain(nodes[0])
         nodes[0].stop()
-        nodes[0].close_log()
         set_clock(nodes[0], 52 * WEEK_S)
         nodes[0].restart()
         self.expect_shifted(nodes[0], 52 * WEEK_S)

@@ -137,7 +137,6 @@ class Restarts(unittest.TestCase):
     def test_a_restart_does_not_change_when_instances_registered_and_came_up(self):
         node = cluster.Node(cluster.free_port())
         self.addCleanup(node.clean)
-        self.addCleanup(node.kill)
         node.start()
         node.put("/v1/services/kept/instances/plain", LONG)
         node.put("/v1/services/kept/instances/slow", {**LONG, "status": "STARTING"})
@@ -156,7 +155,6 @@ class Restarts(unittest.TestCase):
     def test_the_first_snapshot_with_instances_is_written_early(self):
         node = cluster.Node(cluster.free_port())
         self.addCleanup(node.clean)
-        self.addCleanup(node.kill)
         node.start()
         eventually(15, lambda: self.assertTrue(snapshots(node)), "the snapshot of the empty registry")
         began = time.monotonic()
@@ -238,7 +236,6 @@ class DamagedDisks(unittest.TestCase):
     def setUp(self):
         self.node = cluster.Node(cluster.free_port(), config=cluster.SNAPSHOTS)
         self.addCleanup(self.node.clean)
-        self.addCleanup(self.node.kill)
         self.node.start()
         for number in range(2):  # the first snapshot has one instance, the second has both
             self.node.put(f"/v1/services/kept/instances/i{number}", LONG)
@@ -375,7 +372,6 @@ class Rolling(unittest.TestCase):
                 began = {id(client): len(client.lists) for client in clients}
                 for node in nodes:
                     node.stop()
-                    node.process.stderr.close()
                     node.restart()
                     nodes.wait_linked()
                     nodes.wait_equal()

@@ -15,9 +15,9 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-import balancer
 import cluster
 import musterd
+from cable import Cable
 from musterd import eventually
 
 SECRET = "a secret of sixteen"
@@ -33,13 +33,11 @@ class Nodes(unittest.TestCase):
     def node(self, *options, **more):
         node = cluster.Node(cluster.free_port(), *options, **more)
         self.addCleanup(node.clean)
-        self.addCleanup(node.kill)
         return node
 
     def stop(self, *nodes):
         for node in nodes:
             node.stop()
-            node.check_log()
 
     def linked(self, count, *nodes):
         for node in nodes:
@@ -147,7 +145,7 @@ class Lists(Nodes):
 class Balanced(Nodes):
     def test_nodes_that_are_given_one_balanced_address_are_one_registry(self):
         nodes = [self.node() for _ in range(3)]
-        with balancer.Balancer([node.port for node in nodes]) as balanced:
+        with Cable(*(node.port for node in nodes), in_turn=True) as balanced:
             for node in nodes:
                 node.options = ["--peer", balanced.address]
                 node.start(wait_ready=False)
@@ -166,7 +164,7 @@ class Balanced(Nodes):
 
     def test_a_list_that_leads_only_to_the_node_itself_is_reported(self):
         node = self.node()
-        with balancer.Balancer([node.port]) as balanced:
+        with Cable(node.port) as balanced:
             node.options = ["--peer", balanced.address]
             node.start()
             node.wait_for_log("warning .*every entry of cluster.peers leads to this node itself")
@@ -203,7 +201,6 @@ class Unlisted(Nodes):
         self.linked(1, blue, moved)
         blue.put("/v1/services/blue/instances/a", {})
         moved.stop()
-        moved.close_log()
         shutil.rmtree(moved.data_dir)
         green.config = moved.config = lists([moved.address, green.address])
         for node in (green, moved):

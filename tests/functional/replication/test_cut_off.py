@@ -4,7 +4,6 @@ other node. A node whose peers have no better place to offer sends nobody away.
 Method: real nodes, and stand-ins for the clients. tests/interop has the real clients."""
 import itertools
 import sys
-import types
 import unittest
 from pathlib import Path
 
@@ -14,7 +13,7 @@ import cluster
 import eureka
 import http_exchange
 import musterd
-from balancer import Balancer
+from cable import Cable
 from cut_cluster import CutCluster, metric, wait_isolated
 from nacos_grpc import NacosConnection
 from parts.test_nacos import NACOS, ports, register
@@ -53,8 +52,8 @@ class CutOff(unittest.TestCase):
         nodes.wait_equal()
         for client, request in clients:
             self.assertEqual((client.ask(*request), client.node), (200, here))
-        balancer = self.enterContext(Balancer([node.port for node in nodes]))
-        balanced = StickyClient(self, [types.SimpleNamespace(port=balancer.listener.getsockname()[1])])
+        balancer = self.enterContext(Cable(*(node.port for node in nodes), in_turn=True))
+        balanced = StickyClient(self, [balancer])
         self.assertEqual(balanced.ask("GET", DELTA), 200)
         with nodes.cut_off(here):
             here.wait_for_log("sending clients away")

@@ -31,7 +31,7 @@ def mark(node):
 class EmptyNodes(CommandTest):
     def make(self, *options):
         self.all = cluster.Cluster(config=cluster.SNAPSHOTS, options=options)
-        self.addCleanup(self.all.end, check=False)
+        self.addCleanup(self.all.clean)
         self.first, self.second, self.third = self.all
         self.two = [self.first, self.second]
 
@@ -123,7 +123,6 @@ class LastCopyIsSilent(EmptyNodes):
         self.assertIn("no longer waits", self.muster("stop-waiting", url(self.first)).stdout)
         self.expect_readyz(200, *self.two)
         self.all.together(cluster.Node.stop, self.two)
-        self.first.close_log()
         self.start_serving(self.first)
         self.earlier_client_renews(self.first)
         self.assertEqual(self.first.get("/readyz").status, 200)

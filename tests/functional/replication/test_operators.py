@@ -38,7 +38,6 @@ class Death(unittest.TestCase):
                 self.assertIn("last_message_s_ago=", line.string)
                 self.check_answers(node, dead, others)
             others[1].stop()
-            others[1].close_log()
             others[1].restart()
             eventually(20, lambda: others[0].linked_to(1), "the link to the node that was started again")
             for node in others:
@@ -70,7 +69,6 @@ class Death(unittest.TestCase):
         with cluster.Cluster() as nodes:
             leaving, *others = nodes
             leaving.stop()
-            leaving.close_log()
             for node in others:
                 node.wait_for_log(rf"info.* node left address={leaving.address} ")
                 self.assertEqual(peer(node, leaving)["state"], "left")
@@ -96,7 +94,6 @@ class Reasons(unittest.TestCase):
                 self.assertEqual(what_happened(node), expected)
             for wipe in (False, True):
                 nodes[0].stop()
-                nodes[0].close_log()
                 nodes[0].restart(wipe=wipe)
                 nodes.wait_linked()
                 again = what_happened(nodes[0])

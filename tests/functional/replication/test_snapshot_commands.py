@@ -69,7 +69,6 @@ class SnapshotTest(CommandTest):
 
     def stop(self):
         self.node.stop()
-        self.node.close_log()
 
 
 class Save(SnapshotTest):

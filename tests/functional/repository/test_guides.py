@@ -3,6 +3,7 @@
 Method: takes the files and commands from the pages, and does by itself only what their prose asks for, such as copying
 a file or restarting a node. The hosts 10.0.0.N become 127.10.0.N, each with its own folder. Requests come from
 127.0.0.1, which is outside that network, as on a node's own host. Output is compared as for the tutorial."""
+import contextlib
 import json
 import os
 import re
@@ -52,12 +53,31 @@ def anonymous(output: str) -> str:
     return re.sub(TOKEN_ID, "ID", re.sub(rf"[\d.]+:{PORTS['8761']}", "NODE", output))
 
 
+class GuideNode(musterd.Daemon):
+    """Runs the guide's own command."""
+
+    def __init__(self, guides: "Guides", host: str) -> None:
+        super().__init__()
+        self.guides, self.host = guides, host
+
+    def command(self) -> list[str]:
+        return shlex.split(self.guides.at(self.host, blocks("cluster", "sh")[1].replace(HOSTS[0], self.host)))
+
+    def whole_environment(self) -> dict[str, str]:
+        return self.guides.environment
+
+    def page(self, path: str) -> str | None:
+        with contextlib.suppress(AssertionError):
+            return self.guides.shell(self.guides.curl(self.host, path))
+        return None
+
+
 class Guides(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.environment = {"PATH": f"{Path(musterd.binary()).resolve().parent}:{os.environ['PATH']}",
                             "HOME": str(self.folder)}
-        self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        self.nodes: dict[str, GuideNode] = {}
 
     def at(self, host: str, text: str) -> str:
         return re.sub(r"/etc/muster|/var/lib/muster", rf"{self.folder / host}\g<0>", text).replace("0.0.0.0", host)
@@ -108,15 +128,16 @@ class Guides(unittest.TestCase):
 
     def reload(self, new_value: str) -> None:
         for host, node in self.nodes.items():
-            node.send_signal(signal.SIGHUP)
+            node.signal(signal.SIGHUP)
             self.soon(self.curl(host, "/v1/node"), new_value)
 
     def start(self, host: str) -> None:
-        self.nodes[host] = self.spawn(self.at(host, blocks("cluster", "sh")[1].replace(HOSTS[0], host)))
+        self.nodes[host] = GuideNode(self, host)
+        self.addCleanup(self.nodes[host].clean)
+        self.nodes[host].launch()
 
     def stop(self, host: str) -> None:
-        self.nodes[host].terminate()
-        self.assertEqual(self.nodes[host].wait(SECONDS), 0)
+        self.nodes[host].stop()
 
     def wait_for_links(self) -> None:
         def linked() -> None:

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Goal: TLS protects clients and links against somebody on the network, and certificates change without an outage.
 Method: real daemons, and attackers who downgrade, record, replay and relay."""
-import asyncio
 import contextlib
 import os
+import select
 import shutil
 import signal
 import socket
@@ -17,6 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import cluster
 import musterd
+from cable import Cable
 from musterd import eventually
 from secured import INSTANCE, SOON_S, SecuredTest
 from credentials import FAKETIME, Authority, replace  # secured has set the path
@@ -27,31 +28,28 @@ UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Versi
 WELCOME_FRAME = b"\x82\x91\0\0\0\0" b"\x0d\0\0\0" b"\xa1\x63say\x67welcome"  # skips the hello and the proof
 
 
-@contextlib.contextmanager
-def relay(port, recorded=None, as_server=None, as_client=None):
-    """Yields a port that forwards to `port`. Appends what clients send to `recorded`. With contexts, it ends TLS."""
-    async def copy(reader, writer, seen):
-        with contextlib.suppress(OSError), contextlib.closing(writer):
-            while data := await reader.read(1 << 16):
-                seen.append(data)
-                writer.write(data)
+class TlsProxy(Cable):
+    """Ends TLS on both sides. It serves a connection in one thread, since two must not share a TLS socket."""
 
-    async def serve(reader, writer):
-        back, forth = await asyncio.open_connection("127.0.0.1", port, ssl=as_client)
-        with contextlib.suppress(asyncio.CancelledError):
-            await asyncio.gather(copy(reader, forth, [] if recorded is None else recorded), copy(back, writer, []))
+    def __init__(self, port, as_server, as_client):
+        self.as_server, self.as_client = as_server, as_client
+        super().__init__(port)
 
-    with asyncio.Runner() as runner:
-        server = runner.run(asyncio.start_server(serve, "127.0.0.1", 0, ssl=as_server))
-        loop = runner.get_loop()
-        thread = threading.Thread(target=loop.run_forever)
-        thread.start()
-        try:
-            yield server.sockets[0].getsockname()[1]
-        finally:
-            loop.call_soon_threadsafe(loop.stop)
-            thread.join()
-            server.close()
+    def forward(self, client, server):
+        with (self.as_server.wrap_socket(client.dup(), server_side=True) as near,
+              self.as_client.wrap_socket(server.dup(), server_hostname="127.0.0.1") as far):
+            near.setblocking(False)
+            far.setblocking(False)
+            while True:
+                source = select.select([near, far], [], [])[0][0]
+                with contextlib.suppress(ssl.SSLWantReadError):
+                    if not (piece := source.recv(1 << 16)):
+                        return
+                    (far if source is near else near).sendall(piece)
+
+
+def recorded_by(cable):
+    return b"".join(piece for _, piece in cable.sent)
 
 
 class Clients(SecuredTest):
@@ -89,14 +87,14 @@ class Clients(SecuredTest):
                 self.assertIn("Temp Key: X25519", result.stdout)
 
     def test_a_recorded_connection_reveals_nothing_and_cannot_be_replayed(self):
-        node, recorded = self.start(), []
-        with relay(node.port, recorded) as port:
-            with musterd.http_exchange.Connection(port, tls=self.credentials.context, token=self.credentials.admin) as client:
+        node = self.start()
+        with Cable(node.port, records=True) as cable:
+            with musterd.http_exchange.Connection(cable.port, tls=self.credentials.context, token=self.credentials.admin) as client:
                 self.assertEqual(client.exchange("PUT", INSTANCE).status, 201)
-        self.assertNotIn(self.credentials.admin.encode(), b"".join(recorded))
+        self.assertNotIn(self.credentials.admin.encode(), recorded_by(cable))
         self.expect(204, "DELETE", INSTANCE)
         with node.connect(tls=None) as attacker:
-            attacker.send_bytes(b"".join(recorded))
+            attacker.send_bytes(recorded_by(cable))
             node.wait_for_log("TLS handshake with 127.0.0.1 failed")
         self.assertEqual(self.metric("muster_registrations_total"), 1)
 
@@ -252,15 +250,15 @@ class Peers(SecuredTest):
         self.assertEqual(self.node.get("/v1/peers").json()["peers"], [])
 
     def test_nodes_replicate_without_showing_anything(self):
-        recorded = []
         with self.start(SECRET).connect() as client:
             for number in range(300):
                 client.exchange("PUT", f"{INSTANCE}{number}", body={"metadata": {"text": "x" * 4000}})
-        other = self.caller(self.enterContext(relay(self.node.port, recorded)), SECRET, self.credentials)
+        cable = self.enterContext(Cable(self.node.port, records=True))
+        other = self.caller(cable.port, SECRET, self.credentials)
         eventually(SOON_S, lambda: self.assertEqual(len(other.ids("orders")), 300))
         other.put("/v1/services/confidential/instances/a")
         eventually(SOON_S, lambda: self.expect(200, "GET", "/v1/services/confidential"))
-        self.assertNotRegex(b"".join(recorded), b"confidential|/v1/peer")
+        self.assertNotRegex(recorded_by(cable), b"confidential|/v1/peer")
         self.assertEqual(other.peers()["nodes"], [f"https://127.0.0.1:{self.node.port}"])
 
     def test_a_certificate_does_not_replace_the_secret(self):
@@ -307,7 +305,7 @@ class Peers(SecuredTest):
     def test_somebody_who_ends_tls_between_two_nodes_gets_no_link(self):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(self.credentials.certificate, self.credentials.key)
-        port = self.enterContext(relay(self.start(SECRET).port, as_server=context, as_client=self.credentials.context))
+        port = self.enterContext(TlsProxy(self.start(SECRET).port, context, self.credentials.context)).port
         self.expect_refusal(self.caller(port, SECRET, self.credentials), "a proxy between the nodes ends TLS")
 
     def test_links_do_not_fall_back_to_plain_http(self):
@@ -320,7 +318,6 @@ class Peers(SecuredTest):
             nodes[0].put(INSTANCE, {"lease": {"duration_s": 600}})
             for node in nodes:
                 node.stop()
-                node.close_log()
                 node.options += self.credentials.options()
                 node.credentials, node.config = self.credentials, SECRET + "[tls]\nallow_plain = true\n"
                 node.restart(wipe=True)

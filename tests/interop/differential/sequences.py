@@ -7,7 +7,6 @@ difference is a fault.
 import itertools
 import json
 import random
-import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -15,6 +14,7 @@ from typing import Any
 import differences
 from ask import Step, send
 from clients import DIRTY, JSON, SEND_JSON, instance, path_of
+from waiting import TimedOut, until
 
 STATUSES = ("UP", "DOWN", "STARTING", "OUT_OF_SERVICE", "UNKNOWN")
 IN_OR_OUT = ("UP", "OUT_OF_SERVICE")  # an override shows only instead of these
@@ -165,12 +165,11 @@ class Run:
         """Registers with a lease of one second, and waits until both servers have evicted the instance."""
         found = self.register(replace(action, status="UP"), duration_s=1)
         self.log.append("(the lease ends)")
-        deadline = time.monotonic() + EVICTION_MAX_S
-        for base in (self.reference, self.tested):
-            while self.listed(base):
-                if time.monotonic() > deadline:
-                    return [f"{base} has not evicted the instance"]
-                time.sleep(0.1)
+        try:
+            until(EVICTION_MAX_S, lambda: [base for base in (self.reference, self.tested) if self.listed(base)],
+                  "the eviction", accept=lambda remaining: not remaining, pause=0.1)
+        except TimedOut as late:
+            return [str(late)]
         return found
 
     def both(self, step: Step, for_reference: Step | None = None) -> list[str]:

@@ -37,7 +37,7 @@ def recipe(language):
 class Node(servers.Musterd):
     def __init__(self, directory, address):
         super().__init__(Path(directory, address), port=8761)
-        self.address = address
+        self.host = self.address = address
 
     def command(self):
         return [str(servers.find_musterd()), "--insecure", "--listen", f"{self.address}:8761",
@@ -58,7 +58,7 @@ class Program(servers.Process):
         file.write_text(self.text, encoding="utf-8")
         return [shutil.which(self.name), *(flag.format(file=file, folder=self.directory) for flag in self.flags)]
 
-    def environment(self):
+    def whole_environment(self):
         return {"PATH": os.environ["PATH"], "HOME": str(self.directory)}
 
     def ready(self):

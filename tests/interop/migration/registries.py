@@ -4,10 +4,10 @@ import http.client
 import json
 import re
 import signal
-import time
 
 from credentials import replace
 from servers import CACHE, Musterd, Spring
+from waiting import until
 
 PATIENCE_S = 60
 JVM = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx512m",
@@ -16,11 +16,7 @@ JVM = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx512m"
 
 def wait_for(what, check, within=PATIENCE_S):
     """Waits until `check` returns None. Any other result describes what is missing."""
-    deadline = time.monotonic() + within
-    while (missing := check()) is not None:
-        if time.monotonic() > deadline:
-            raise AssertionError(f"{what}: after {within} s still: {missing}")
-        time.sleep(0.2)
+    until(within, check, what, accept=lambda missing: missing is None, pause=0.2)
 
 
 def differs(got, wanted):
@@ -73,8 +69,9 @@ class Requests:
     def document(self, path):
         return json.loads(self.demand("GET", path))
 
-    def answers(self, path):
-        return self.call("GET", path)[0] == 200
+    def page(self, path):
+        status, text = self.call("GET", path)
+        return text if status == 200 else None
 
     def instance(self, app, name):
         """Reads one instance, which Java does not cache. Returns None if it is not registered."""
@@ -143,8 +140,8 @@ class Node(Requests, Musterd):
         """A node that runs reads the settings again."""
         replace(self.directory / "musterd.toml",
                 "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items()))
-        if self.process:
-            self.process.send_signal(signal.SIGHUP)
+        if self.started:
+            self.signal(signal.SIGHUP)
 
     def java_peers(self):
         return self.document("/v1/peers").get("eureka_peers", [])

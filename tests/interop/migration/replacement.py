@@ -21,7 +21,7 @@ from cluster import free_port
 from drivers import DriverFailed
 from instances import EurekaInstance, NativeInstance
 from registries import Java, Node, differs, equal, url_of, wait_for
-from servers import CACHE, StartFailed
+from servers import CACHE
 from traffic import CALLED, Traffic, service_port
 
 CLIENTS = ("spring", "netflix", "python")
@@ -53,7 +53,7 @@ class Replacement:
         urls = [url_of(port) for port in java_ports]
         for node in members:
             node.configure({"cluster.peers": [f"127.0.0.1:{one.port}" for one in members], "eureka.peers": urls})
-            if node.process:
+            if node.started:
                 wait_for(f"the Java peers of {node}",
                          lambda at=node: differs(sorted(peer["url"] for peer in at.java_peers()), sorted(urls)))
                 wait_for(f"the peers of {node}",
@@ -61,7 +61,7 @@ class Replacement:
 
     def start(self, *servers):
         for server in servers:
-            self.cleanup.callback(server.stop, at_once=True)
+            self.cleanup.callback(server.clean)
             server.launch()
         for server in servers:
             server.wait_ready()
@@ -69,9 +69,7 @@ class Replacement:
 
     def stop(self, server):
         self.traffic.unwatch(server)
-        code = server.stop()
-        if server in self.nodes:
-            equal(f"the exit code of {server}", code, 0)
+        server.stop()
 
     def start_and_copy(self, *servers):
         """Each has all instances as soon as it is ready, without waiting for their heartbeats."""
@@ -88,8 +86,8 @@ class Replacement:
             return max(crossing.renewed_at(server, instance) for server in servers)
 
         wait_for("all servers list all instances", self.traffic.unlisted)
-        nodes = [node for node in self.nodes if node.process]
-        groups = [[java] for java in self.java if java.process] + ([nodes] if nodes else [])
+        nodes = [node for node in self.nodes if node.started]
+        groups = [[java] for java in self.java if java.started] + ([nodes] if nodes else [])
         for group, instance, then in [(at, one, latest(at, one)) for at in groups for one in self.traffic.live()]:
             wait_for(f"a heartbeat of {instance.id} at {group[0]}",
                      lambda at=group, one=instance, then=then: None if latest(at, one) > then else "none")
@@ -107,7 +105,7 @@ class Replacement:
                 wait_for(f"{client.name} finds the native instances",
                          lambda one=client: self.traffic.unknown_to(one, "STOCK"))
         time.sleep(max(0, since + WHOLE_MINUTE_S - time.monotonic()))
-        for server in [one for one in self.java if one.process]:
+        for server in [one for one in self.java if one.started]:
             wait_for(f"{server} evicts, and counts no heartbeat twice", lambda at=server: self.miscounts(at), 65)
 
     def miscounts(self, java):
@@ -239,7 +237,7 @@ def main(names):
     try:
         with contextlib.ExitStack() as cleanup:
             WAYS[names[0]](Replacement(directory, cleanup))
-    except (AssertionError, DriverFailed, StartFailed) as failure:
+    except (AssertionError, DriverFailed) as failure:
         return f"FAILED {names[0]}: {failure}\n  logs: {directory}"
     return 0
 

@@ -17,7 +17,7 @@ from credentials import Credentials
 from instances import EurekaInstance, NativeInstance
 from registries import Java, Node, differs, equal, wait_for
 from secure_scenario import trust
-from servers import CACHE, StartFailed
+from servers import CACHE
 from traffic import service_port
 
 PASSWORD = "Open:sesame@42/%"
@@ -46,12 +46,12 @@ class Pair:
     def new_node(self, name, *options, wait=True):
         """Replaces the node by one without data."""
         if self.node:
-            equal("the exit code", self.node.stop(), 0)
+            self.node.stop()
         self.node = Node(self.directory / name, self.node_port)
         self.node.configure({"eureka.peer_ca_file": self.credentials.authority.file, "cluster.secret": "s" * 32})
         self.node.options += [*self.credentials.options(), *options]
         self.node.tls, self.node.password = self.credentials.context, self.credentials.admin
-        self.cleanup.callback(self.node.stop, at_once=True)
+        self.cleanup.callback(self.node.clean)
         self.node.launch()
         if wait:
             self.node.wait_ready()
@@ -126,7 +126,7 @@ def main():
                          pair.a_wrong_password_is_reported, pair.a_wrong_setting_gets_a_hint):
                 step()
                 print(f"ok  {step.__name__.replace('_', ' ')}", flush=True)
-    except (AssertionError, StartFailed) as failure:
+    except AssertionError as failure:
         return f"FAILED: {failure}\n  logs: {directory}"
     return 0
 

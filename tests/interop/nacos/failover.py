@@ -91,7 +91,6 @@ class Failover(AgentTest):
         for number, node in enumerate(self.nodes):
             self.nodes.wait_linked()
             node.stop()
-            node.close_log()
             node.restart()
             self.all_learn_of_a_change(f"node {number} has restarted")
         self.balancer.stop(at_once=True)

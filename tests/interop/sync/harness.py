@@ -14,8 +14,8 @@ sys.path[:0] = [str(ROOT / "tests/support"), str(ROOT / "tests/functional")]
 
 import http_exchange
 from cable import Cable
-from musterd import FAULT, Daemon, eventually
-from servers import Process, free_port
+from musterd import Daemon, eventually
+from servers import FAULT, Process, free_port
 
 WAIT_S = 30
 LEASE_S = 4  # of copies; the shortest session of a ZooKeeper with the usual tick
@@ -51,7 +51,6 @@ class Muster(Daemon):
     def restart_without_data(self):
         self.listen = f"127.0.0.1:{self.port}"
         self.stop()
-        self.process.stderr.close()
         shutil.rmtree(self.data_dir)
         self.start()
 
@@ -72,20 +71,17 @@ class Sync(Process):
     def __init__(self, directory, muster_port, arguments, variables=None):
         super().__init__(directory, port=free_port())
         self.arguments = list(arguments)
-        self.variables = {"MUSTER_NODES": f"http://127.0.0.1:{muster_port}", **(variables or {})}
+        self.environment = {"MUSTER_NODES": f"http://127.0.0.1:{muster_port}", **(variables or {})}
 
     def command(self):
         return [sync_program(), *self.arguments, "--listen", f"127.0.0.1:{self.port}"]
-
-    def environment(self):
-        return {**super().environment(), **self.variables}
 
     def ready(self):
         return self.answers("/readyz")
 
     def run(self):
         """For a command that ends by itself. Returns the subprocess.CompletedProcess."""
-        return subprocess.run([sync_program(), *self.arguments], env=self.environment(), stdin=subprocess.DEVNULL,
+        return subprocess.run([sync_program(), *self.arguments], env=self.whole_environment(), stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=2 * WAIT_S, check=False)
 
     def output(self):
@@ -136,7 +132,7 @@ class SyncTest(unittest.TestCase):
         return sync
 
     def end(self, sync):
-        if sync.process:
+        if sync.started:
             self.assertEqual(sync.stop(), 0, sync.output())
             self.assertIsNone(FAULT.search(sync.output()), sync.output())
 

@@ -1,7 +1,5 @@
 """A region with TLS and tokens of its own, and the long way to it."""
-import contextlib
 import queue
-import socket
 import threading
 import time
 
@@ -16,21 +14,22 @@ DELAY_S = 0.1  # in each direction
 class LongCable(Cable):
     """Delays all bytes, without limiting how many are on their way."""
 
-    def _copy(self, source, target, _bytes_left):
-        on_the_way = queue.SimpleQueue()
-        threading.Thread(target=self._deliver, args=(on_the_way, target), daemon=True).start()
-        with contextlib.suppress(OSError):
-            while piece := source.recv(65536):
-                on_the_way.put((time.monotonic() + DELAY_S, piece))
+    def shape(self, from_client, from_server):
+        return delayed(from_client), delayed(from_server)
+
+
+def delayed(pieces):
+    on_the_way = queue.SimpleQueue()
+
+    def receive():
+        for piece in pieces:
+            on_the_way.put((time.monotonic() + DELAY_S, piece))
         on_the_way.put(None)
 
-    @staticmethod
-    def _deliver(on_the_way, target):
-        with contextlib.suppress(OSError):
-            for due, piece in iter(on_the_way.get, None):
-                time.sleep(max(0, due - time.monotonic()))
-                target.sendall(piece)
-            target.shutdown(socket.SHUT_RDWR)
+    threading.Thread(target=receive, daemon=True).start()
+    for due, piece in iter(on_the_way.get, None):
+        time.sleep(max(0, due - time.monotonic()))
+        yield piece
 
 
 class Region(harness.Muster):

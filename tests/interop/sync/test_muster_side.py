@@ -177,7 +177,7 @@ class Nodes(MusterTest):
         sync = self.new_sync("both", "--dry-run", variables={
             "MUSTER_NODES": f'"https://127.0.0.1:{self.muster.port}"\r', "MUSTER_TOKEN": f"'{credentials.admin}'",
             "MUSTER_CA_FILE": "/dev/stdin"})
-        done = subprocess.run([harness.sync_program(), *sync.arguments], env=sync.environment(), input=authority,
+        done = subprocess.run([harness.sync_program(), *sync.arguments], env=sync.whole_environment(), input=authority,
                               capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         saved.write_bytes(authority.replace("\n", "\r").encode())
