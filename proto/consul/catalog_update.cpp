@@ -26,6 +26,16 @@ void put_catalog_check(const CatalogCheck& given, UpdatedService& out) {
     *known = std::move(check);
 }
 
+void remove_own_checks(UpdatedService& out) {
+  Service& service = out.service;
+  const auto is_own = [&](const model::Check& check) { return std::ranges::count(service.node_checks, check.id) == 0; };
+  for (const model::Check& check : service.checks)
+    if (is_own(check)) out.written_checks.push_back(check.id);
+  std::erase_if(service.checks, is_own);
+  // Replacing all would write the node's checks again, and could undo a status that another muster node has taken.
+  out.replaces_all_checks = service.checks.empty();
+}
+
 }  // namespace
 
 std::string agent_of_node(const std::string& node) {
@@ -43,6 +53,7 @@ UpdatedService update_service(const CatalogUpdate& update, const Service& known,
     service.node_address = known.node_address.empty() ? known.shown_address() : known.node_address;
     service.node_checks = known.node_checks;
     service.checks = known.checks;
+    if (update.removes_checks) remove_own_checks(out);
   }
   if ((is_defined || moves) && !update.node_address.empty() && (!update.keeps_node || service.node_address.empty()))
     service.node_address = update.node_address;

@@ -23,13 +23,15 @@ struct CatalogUpdate {
   bool keeps_node = false;              ///< `node_address` counts only for a new node
   std::optional<Service> service = {};  ///< without checks, and without an address if it takes that of the node
   std::vector<CatalogCheck> checks = {};
+  bool removes_checks = false;  ///< `service` loses its own checks, but not those of its node
 
   bool defines(const std::string& id) const { return service && service->id == id; }
 };
 
 struct UpdatedService {
   Service service = {};
-  std::vector<std::string> written_checks = {};  ///< their ids
+  std::vector<std::string> written_checks = {};  ///< the ids of those that were given or removed
+  bool replaces_all_checks = false;              ///< checks that only another muster node knows so far end too
 };
 
 /// What stands for the agent of the external services of a node.

@@ -173,8 +173,22 @@ bool BodyReader::check_of_catalog(Element value, std::vector<CatalogCheck>& out)
   return true;
 }
 
+/// What the fields `Check` and `Checks` of a catalog/register contain, both beside `Service` and within it.
+struct CheckFields {
+  bool has_empty_list = false;
+  bool has_check = false;  ///< even one that is ignored
+
+  void note(const std::string& name, Element part) {
+    if (name == "check" && !is_unset(part)) has_check = true;
+    if (simdjson::dom::array list; name == "checks" && !part.get(list))
+      (list.size() == 0 ? has_empty_list : has_check) = true;
+  }
+};
+
 bool BodyReader::catalog_update(Element value, CatalogUpdate& out) {
+  CheckFields check_fields;
   const bool read = fields(value, [&](const std::string& name, Element part) {
+    check_fields.note(name, part);
     if (name == "node") return text(part, out.node);
     if (name == "address") return text(part, out.node_address);
     if (name == "datacenter") return text(part, out.datacenter);
@@ -183,6 +197,7 @@ bool BodyReader::catalog_update(Element value, CatalogUpdate& out) {
     if (name == "checks") return items(part, [&](Element item) { return check_of_catalog(item, out.checks); });
     if (name == "service" && !is_unset(part))
       return fields(part, [&, &service = out.service.emplace()](const std::string& inner, Element member) {
+        check_fields.note(inner, member);
         return service_field(inner == "service" ? "name" : inner, member, service);
       });
     if (name == "id" || name == "nodemeta" || name == "taggedaddresses")
@@ -191,6 +206,9 @@ bool BodyReader::catalog_update(Element value, CatalogUpdate& out) {
     return ignore(name, part);
   });
   if (!read) return false;
+  // Scripts for 0.4.0 remove checks this way. Consul keeps them, and a tool that changes only a service, such as
+  // Terraform, sends an empty list with SkipNodeUpdate.
+  out.removes_checks = out.service && check_fields.has_empty_list && !check_fields.has_check && !out.keeps_node;
   if (out.service && out.service->name.empty()) return fail("Service.Service", "is missing");
   if (!out.service && out.checks.empty() && !unknown_field().empty())
     return fail(unknown_field(), "is an unknown field, and Service is missing");

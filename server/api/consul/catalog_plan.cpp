@@ -129,8 +129,9 @@ std::optional<CatalogPlan::Refusal> CatalogPlan::check_change_of_agents_service(
                             " belongs to an agent, so change it under /v1/agent. The catalog can change only its tags, "
                             "and only if it has registered with EnableTagOverride."};
   const wire::Service& given = *update_.service;
-  if (!update_.checks.empty() || given.port != known.port || given.meta != known.meta ||
-      given.weights != known.weights || (!given.address.empty() && given.address != known.shown_address()))
+  const bool changes_checks = !update_.checks.empty() || (update_.removes_checks && !known.checks.empty());
+  if (changes_checks || given.port != known.port || given.meta != known.meta || given.weights != known.weights ||
+      (!given.address.empty() && given.address != known.shown_address()))
     warning_ = "Only Tags is taken: the service belongs to an agent.";
   return std::nullopt;
 }

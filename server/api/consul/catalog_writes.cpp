@@ -71,7 +71,8 @@ void Writes::follow_plan(const ExchangePtr& exchange, const std::shared_ptr<Cata
           entry && other != key && access_.has_role(exchange->request, Role::register_, other.service))
         replaced.push_back(std::move(entry));
     const auto edit = std::make_shared<const core::CheckEdit>(core::CheckEdit{std::move(step->updated.written_checks)});
-    put(exchange, std::move(service), step->known && step->known->key() != key ? nullptr : edit, replaced);
+    const bool moves = step->known && step->known->key() != key;
+    put(exchange, std::move(service), moves || step->updated.replaces_all_checks ? nullptr : edit, replaced);
   });
 }
 

@@ -20,6 +20,15 @@ def external(name: str, **fields: object) -> dict[str, Any]:
     return {"Node": name, "Address": "127.0.0.5", "Service": {"Service": name, "Port": 1, **fields}}
 
 
+def failing(name: str, service_id: str = "") -> dict[str, Any]:
+    return {"CheckID": name, "ServiceID": service_id, "Status": "critical"}
+
+
+def check_ids(consul: Consul, name: str) -> set[str]:
+    """Unlike Consul.states, it includes the checks of the node."""
+    return {check["CheckID"] for entry in consul.get(f"health/service/{name}").json() for check in entry["Checks"]}
+
+
 class Catalog(musterd.DaemonTest):
     config = CONFIG
 
@@ -46,6 +55,50 @@ class Catalog(musterd.DaemonTest):
             self.assertEqual((listed["Type"], listed["Status"]), ("tcp", "critical"))
         self.tool.put("catalog/deregister", {"Node": "db", "CheckID": "port"})
         self.assertEqual(self.tool.addresses("db"), ["127.0.0.6"])
+
+    def test_an_empty_list_removes_the_checks_of_the_service(self) -> None:
+        definition = {"TCP": f"127.0.0.5:{cluster.free_port()}", "Interval": "1s"}
+        running = failing("port", "back") | {"Definition": definition}
+        bodies = {"script": external("back") | {"Checks": []},
+                  "lower case": external("back") | {"checks": []},
+                  "Go's api": external("back") | {"Check": None, "Checks": [], "SkipNodeUpdate": False},
+                  "within the service": external("back", Checks=[]),
+                  "at a new address": external("back") | {"Address": "127.0.0.6", "Checks": []}}
+        for name, body in bodies.items():
+            with self.subTest(name):
+                self.tool.put("catalog/register", external("back") | {"Checks": [failing("outage", "back"), running]})
+                self.assertEqual(self.tool.addresses("back"), [])
+                self.tool.put("catalog/register", body)
+                self.assertEqual(self.entry("back")["Checks"], [])
+                self.assertEqual(self.tool.addresses("back"), [body["Address"]])
+
+    def test_any_other_request_keeps_the_checks(self) -> None:
+        self.tool.put("catalog/register", external("kept") | {"Check": failing("outage", "kept")})
+        drain = failing("_service_maintenance:kept", "kept") | {"Type": "maintenance"}
+        bodies = {"no list": external("kept"),
+                  "Go's api": external("kept") | {"Check": None, "Checks": None, "SkipNodeUpdate": False},
+                  "Terraform": external("kept") | {"Check": None, "Checks": [], "SkipNodeUpdate": True},
+                  "no service": {"Node": "kept", "Address": "127.0.0.5", "Service": None, "Checks": []},
+                  "only a drain is written back": external("kept") | {"Checks": [drain]},
+                  "another check": external("kept") | {"Checks": [], "Check": failing("second", "kept")},
+                  "a check within the service": external("kept", Check={"TTL": "1h"}) | {"Checks": []}}
+        for name, body in bodies.items():
+            with self.subTest(name):
+                self.tool.put("catalog/register", body)
+                self.assertEqual(self.tool.states("kept")["outage"], "critical")
+
+    def test_an_empty_list_leaves_the_checks_of_the_node_and_of_its_other_services(self) -> None:
+        for name in "left", "right":
+            self.tool.put("catalog/register", external(name) | {"Node": "both", "Check": failing("own", name)})
+        self.tool.put("catalog/register", {"Node": "both", "Check": failing("ping")})
+        self.tool.put("catalog/register", external("left") | {"Node": "both", "Checks": []})
+        self.assertEqual([check_ids(self.tool, name) for name in ("left", "right")], [{"ping"}, {"own", "ping"}])
+
+    def test_an_empty_list_leaves_the_checks_of_an_agents_service(self) -> None:
+        self.host.register("owned", EnableTagOverride=True, Check=PASSING)
+        entry = self.entry("owned")
+        self.tool.put("catalog/register", {**entry["Node"], "Service": entry["Service"], "Checks": []})
+        self.assertEqual(self.tool.states("owned"), {"service:owned": "passing"})
 
     def test_a_drain_that_is_written_back_does_not_become_a_check(self) -> None:
         self.tool.put("catalog/register", external("drained"))
@@ -140,6 +193,17 @@ class TwoNodes(unittest.TestCase):
             one.put(f"agent/check/fail/service:job?note={number}")
             stored.add(one.get("health/checks/job").text)
         self.assertLess(len(stored), 10)
+
+    def test_checks_that_an_empty_list_removes_end_at_both_nodes_and_can_be_added_again(self) -> None:
+        one, other = (Consul(consul_port(node)) for node in self.enterContext(cluster.Cluster(2, config=CONFIG)))
+        for of_node in set(), {"ping"}:
+            one.put("catalog/register", external("db") | {"Check": failing("outage", "db")})
+            for name in of_node:
+                one.put("catalog/register", {"Node": "db", "Check": failing(name)})
+            soon(lambda: check_ids(other, "db"), {"outage", *of_node})
+            other.put("catalog/register", external("db") | {"Checks": []})
+            for node in one, other:
+                soon(lambda at=node: check_ids(at, "db"), of_node)
 
 
 class Explained(CommandTest):
