@@ -20,6 +20,7 @@ sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional")]
 
 import edge_names
 import eureka
+import events
 import failures
 import killed
 import musterd
@@ -151,7 +152,6 @@ def record(folder):
         gone |= since_0_2.write(daemon, LEASE)
         # After a restart, versions are ahead of the time, so an extension dates each write.
         daemon.stop()
-        daemon.process.stderr.close()
         daemon.start()
         expect(register(daemon, "marks", "after-a-restart"), 201)
         expect(daemon.put(native_path("marks", "after-a-restart") + "/drain", {"reason": "dated"}), 200)
@@ -185,6 +185,9 @@ def main():
         killed.record(Path(folder, "killed"))
         teams.record(Path(folder, "teams"))
         failures.record(Path(folder, "failures"))
+        for file in list(Path(folder).rglob("events.db*")):  # they are large, so only events/ keeps them
+            file.unlink()
+        events.record(Path(folder, "events"))
         shutil.copytree(folder, target)
 
 

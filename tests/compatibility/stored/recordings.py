@@ -36,9 +36,13 @@ def clock_at(time_s: int) -> dict[str, str]:
             "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
 
 
-def save_backup(daemon: musterd.Daemon, file: Path, token: str = "") -> None:
-    subprocess.run([muster_command.binary(), "snapshot", "save", file], timeout=muster_command.SECONDS, check=True,
+def run_command(daemon: musterd.Daemon, *words: str | Path, token: str = "") -> None:
+    subprocess.run([muster_command.binary(), *words], timeout=muster_command.SECONDS, check=True,
                    env={"MUSTER_NODES": muster_command.url(daemon), "MUSTER_TOKEN": token}, stdout=subprocess.DEVNULL)
+
+
+def save_backup(daemon: musterd.Daemon, file: Path, token: str = "") -> None:
+    run_command(daemon, "snapshot", "save", file, token=token)
 
 
 def snapshot_command(*words: str | Path) -> str:

@@ -1,17 +1,17 @@
 #!/usr/bin/env python3
-"""Goal: drains with owners, limited tokens and what a release knew of failures still work with today's daemon.
-Method: start it on copies of what teams.py and failures.py have recorded. The test has a network of its own, so its
-servers listen on the recorded ports, and no file is changed."""
+"""Goal: drains with owners, limited tokens, events and what a release knew of failures still work with today's daemon.
+Method: start it on copies of what teams.py, failures.py and events.py have recorded. The test has a network of its own,
+so its servers listen on the recorded ports, and no file is changed."""
 import json
 import shutil
 import sys
 import tempfile
-import unittest
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional"), str(HERE.parents[1] / "support")]
 
+import events
 import failures
 import musterd
 import own_network
@@ -21,12 +21,13 @@ from check_targets import HttpTarget
 from edge_names import native_instances, native_path
 from failures import FLEET, verdict, wait_for
 from recordings import RELEASES, within
+from release_table import for_releases, since
 from since_0_2 import done
 
 PASSES = ("UP", "check_passed")
 
 
-class Recorded(unittest.TestCase):
+class Recorded:
     release = part = ""
     maxDiff = None
 
@@ -40,8 +41,9 @@ class Recorded(unittest.TestCase):
         self.assertEqual(list(self.folder.rglob("*.damaged*")), [])
 
 
-class Release040Teams(Recorded):
-    release, part = "863a6f61", "teams"
+@for_releases(since("0.4.0"))
+class Teams(Recorded):
+    part = "teams"
 
     def start(self, after_s: int = 60) -> teams.Node:
         """Some drains have an end, so the clock goes back to this time after the kill."""
@@ -110,8 +112,8 @@ class Release040Teams(Recorded):
                           ("shop-ci", "shop-web"): ["read", "operate"]})
 
 
-class Release040Failures(Recorded):
-    release, part = "863a6f61", "failures"
+class RecordedFailures(Recorded):
+    part = "failures"
 
     def start(self) -> musterd.Daemon:
         return self.enterContext(musterd.Daemon(config=failures.CONFIG, data_dir=str(self.folder / "data")))
@@ -126,6 +128,9 @@ class Release040Failures(Recorded):
     def assert_whole(self, daemon: musterd.Daemon) -> None:
         self.assertEqual(within(failures.registrations(daemon), self.shown["instances"]), self.shown["instances"])
 
+
+@for_releases(since("0.4.0"))
+class Failures(RecordedFailures):
     def test_all_is_there_also_after_a_kill_and_after_a_stop(self) -> None:
         for name in FLEET:
             self.listen("fleet", name)
@@ -170,6 +175,9 @@ class Release040Failures(Recorded):
             self.listen("db", name)
         wait_for(self.start(), PASSES, "db", "hangs")
 
+
+@for_releases(["863a6f61"])
+class WrongVerdicts(RecordedFailures):
     def test_instances_that_were_hidden_although_they_work_return_when_their_checks_pass(self) -> None:
         hidden = [(service, name) for service, name, *was in self.shown["verdicts"] if was == ["DOWN", "succeeded"]]
         self.assertEqual([service for service, _ in hidden], ["blog", "orders", "shop"])
@@ -188,10 +196,86 @@ class Release040Failures(Recorded):
             end(daemon)
 
 
-class Recordings(unittest.TestCase):
-    def test_each_is_tested(self) -> None:
-        self.assertEqual({path.parts[-2:] for part in ("teams", "failures") for path in RELEASES.glob(f"*/{part}")},
-                         {(one.release, one.part) for one in Recorded.__subclasses__()})
+@for_releases(since("0.5.0"))
+class Notes(RecordedFailures):
+    def test_the_same_instances_are_suspected_since_the_same_time_also_after_a_stop(self) -> None:
+        self.assertEqual([service for service, _ in self.shown["suspected"]], ["cart"])
+        for service in ("cart", "mail", "orders", "wiki"):
+            self.listen(service)
+        for _ in range(2):
+            daemon = self.start()
+            # With the notes `address` and `failure`, `cart` is suspected. Without `appeared`, `mail` would be too.
+            musterd.eventually(30, lambda daemon=daemon: self.assertTrue(failures.suspected(daemon)), "a suspicion")
+            self.assertEqual(failures.suspected(daemon), self.shown["suspected"])
+            daemon.stop()
+
+    def test_a_replaced_process_learns_who_has_removed_its_replacement_also_after_a_stop(self) -> None:
+        for _ in range(2):
+            daemon = self.start()
+            # Without the note `barred`, both would count as removed by an operator.
+            self.assertEqual([failures.replacement(daemon, service) for service in ("left", "cancelled")],
+                             ["left", "cancelled"])
+            daemon.stop()
+
+
+class RecordedEvents(Recorded):
+    def start(self, config: str = "", after_s: int = 60) -> musterd.Daemon:
+        """A node keeps events for a week, so its clock goes back to this time after the end of the recording."""
+        clock = recordings.clock_at(self.shown["ended_at_s"] + after_s)
+        # A node shows its own events with its present address.
+        return self.enterContext(musterd.Daemon(config=config, data_dir=str(self.folder / "data"), environment=clock,
+                                                listen=self.shown["events"][0]["node_address"]))
+
+    def assert_whole(self, daemon: musterd.Daemon) -> tuple[list[dict], list[dict]]:
+        """Returns the starts and the gaps that follow the recorded ones."""
+        found, last = events.shown(daemon), self.shown["events"][-1]["number"]
+        for name in ("events", "gaps"):
+            self.assertEqual(within(found[name][:len(self.shown[name])], self.shown[name]), self.shown[name])
+        self.assertEqual(found["kept_since"], self.shown["kept_since"])
+        for query, numbers in self.shown["found"].items():
+            self.assertEqual([number for number in found["found"][query] if number <= last], numbers, query)
+        return ([one for one in found["events"] if one["number"] > last and one["cause"] == "node_started"],
+                found["gaps"][len(self.shown["gaps"]):])
+
+
+class History(RecordedEvents):
+    reason_of_gap = ""
+    next_numbers = range(0)  # by how much the first new event's number may exceed that of the last recorded one
+
+    def test_events_numbers_and_gaps_go_on_also_after_a_stop(self) -> None:
+        daemon = self.start()
+        (started,), (gap,) = self.assert_whole(daemon)
+        self.assertIn(started["number"] - self.shown["events"][-1]["number"], self.next_numbers)
+        self.assertEqual(gap, {"from": started["away_since"], "until": started["at"], "reason": self.reason_of_gap})
+        daemon.stop()
+        starts, gaps = self.assert_whole(self.start(after_s=120))
+        self.assertEqual((starts[:-1], gaps[:-1], gaps[-1]["reason"]), ([started], [gap], "stopped"))
+
+    def test_queries_find_the_events_that_memory_does_not_hold(self) -> None:
+        self.assert_whole(self.start("[limits]\nevents = 3\n"))
+
+
+@for_releases(since("0.5.0"))
+class EventsAfterAStop(History):
+    part, reason_of_gap, next_numbers = "events/stopped", "stopped", range(1, 2)
+
+
+@for_releases(since("0.5.0"))
+class EventsAfterAKill(History):
+    part, reason_of_gap, next_numbers = "events/killed", "ended", range(1_000_000, 2_000_000)
+
+
+@for_releases(since("0.5.0"))
+class Restored(RecordedEvents):
+    part = "events/restored"
+
+    def test_only_the_next_start_is_recorded_as_one_from_a_backup(self) -> None:
+        for after_s in (60, 120):
+            daemon = self.start(after_s=after_s)
+            self.assertEqual(list(native_instances(daemon)), [("orders", "saved")])
+            starts, _ = self.assert_whole(daemon)
+            daemon.stop()
+        self.assertEqual(["backup" in one["reason"] for one in starts], [True, False])
 
 
 if __name__ == "__main__":

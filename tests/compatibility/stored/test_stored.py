@@ -28,6 +28,7 @@ from consul_calls import Consul, consul_port
 from edge_names import eureka_path, native_instances, native_path, quoted
 from event_stream import Watcher
 from recordings import RELEASES, within
+from release_table import for_releases, since
 
 # Nothing listens on the recorded ports.
 NO_PROBES = "[crash_detection]\nenabled = false\n"
@@ -52,7 +53,7 @@ RESET_BY_A_START = ("registered_at", "updated_at", "up_since")
 
 
 class Stored:
-    """The tests that hold for every release, and with any limits."""
+    """A copy of the directory that a clean stop has left."""
 
     release, limits = None, ""
     maxDiff = None
@@ -85,6 +86,9 @@ class Stored:
         self.assertIn(f"\nmuster_tombstones {len(self.shown['cancelled'])}\n", daemon.get("/metrics").text)
         self.assertEqual(list(self.folder.glob("data/*.damaged")), [])
 
+
+@for_releases(since())
+class WithDefaultLimits(Stored):
     def test_all_is_there_also_after_the_next_snapshot(self):
         daemon = self.start()
         self.assert_whole(daemon)
@@ -137,7 +141,13 @@ class Stored:
         self.cancel_each(eureka_path, 200)
 
 
-class StoredWithDefaults(Stored):
+@for_releases(since())
+class WithLowestLimits(WithDefaultLimits):
+    limits = LOWEST_LIMITS
+
+
+@for_releases(since())
+class FurtherUse(Stored):
     def test_further_writes_survive_a_kill_beside_what_the_release_stored(self):
         daemon = self.start()
         killed.register(daemon, "new")
@@ -172,9 +182,8 @@ class StoredWithDefaults(Stored):
         self.assert_instances(native_instances(self.start()))
 
 
-class FirstRelease(StoredWithDefaults, unittest.TestCase):
-    release = "c67efda"
-
+@for_releases(since()[:1])
+class FirstRelease(Stored):
     def test_it_has_the_names_that_only_it_accepted(self):
         self.assertLessEqual({*edge_names.NOT_FOR_PATHS, *edge_names.NOT_FOR_XML, ("texts", "zone")},
                              set(self.instances))
@@ -197,7 +206,8 @@ class FirstRelease(StoredWithDefaults, unittest.TestCase):
             self.assertEqual(strict.id_of(strict.decode(shown)), instance_id)
 
 
-class SinceSecondRelease(StoredWithDefaults):
+@for_releases(since()[1:])
+class SinceSecondRelease(Stored):
     def test_it_has_the_wider_service_names(self):
         self.assertLessEqual({(service.upper(), one) for service, one in edge_names.WIDER_SERVICES},
                              {(service.upper(), one) for service, one in self.instances})
@@ -227,15 +237,8 @@ class SinceSecondRelease(StoredWithDefaults):
             self.assertCountEqual(watcher.instances, self.instances)
 
 
-class SecondRelease(SinceSecondRelease, unittest.TestCase):
-    release = "a966ca7"
-
-
-class Release020(SinceSecondRelease, unittest.TestCase):
-    release = "caf41c28"
-    # The weight outlasts the instance, as in Nacos. That release disabled with an override, which a cancel ends.
-    weights_after_a_cancel = ((4, 1), (5, 0.5))
-
+@for_releases(since("0.2.0"))
+class ExtensionsAndNacos(Stored):
     def test_extensions_and_the_names_of_nacos_show_as_before_also_after_the_next_snapshot(self):
         recorded, = self.folder.glob("data/snapshot-*")
         since_0_2.check_extensions(recorded)
@@ -271,41 +274,14 @@ class Release020(SinceSecondRelease, unittest.TestCase):
             hosts = [one for one in since_0_2.shown(daemon)["nacos"] if one["port"] in (4, 5)]
             return {one["port"]: one["weight"] for one in hosts}
         self.assertEqual(after("POST"), {5: 0.5})
-        self.assertEqual(after("DELETE", "POST"), dict(self.weights_after_a_cancel))
+        # The weight outlasts the instance, as in Nacos. So does the mark that disables it, but 0.2.0 disabled with an
+        # override, which a cancel ends.
+        self.assertEqual(after("DELETE", "POST"), {5: 0.5} if self.release in since("0.3.0") else {4: 1, 5: 0.5})
         self.assertEqual(after("PUT"), {4: 1, 5: 1})
 
 
-class Release030(Release020):
-    release = "b2b2a185"
-    weights_after_a_cancel = ((5, 0.5),)  # the whole mark outlasts the instance, so the disabled one stays unlisted
-
-
-class Release040(Release030):
-    release = "863a6f61"
-
-
-class FirstReleaseWithLowestLimits(Stored, unittest.TestCase):
-    release, limits = "c67efda", LOWEST_LIMITS
-
-
-class SecondReleaseWithLowestLimits(Stored, unittest.TestCase):
-    release, limits = "a966ca7", LOWEST_LIMITS
-
-
-class Release020WithLowestLimits(Stored, unittest.TestCase):
-    release, limits = "caf41c28", LOWEST_LIMITS
-
-
-class Release030WithLowestLimits(Stored, unittest.TestCase):
-    release, limits = "b2b2a185", LOWEST_LIMITS
-
-
-class Release040WithLowestLimits(Stored, unittest.TestCase):
-    release, limits = "863a6f61", LOWEST_LIMITS
-
-
 class Killed:
-    """The tests of a directory that SIGKILL has left."""
+    """A copy of the directory that SIGKILL has left."""
 
     release = None
     maxDiff = None
@@ -326,6 +302,9 @@ class Killed:
             self.assertEqual(within(found, self.shown[name]), self.shown[name], name)
         self.assertEqual(list(self.data.rglob("*.damaged*")), [])
 
+
+@for_releases(since("0.3.0"))
+class AfterAKill(Killed):
     def test_all_is_there_also_after_another_kill_and_after_a_stop(self):
         for end in (musterd.Daemon.kill, musterd.Daemon.stop):
             daemon = self.start()
@@ -376,9 +355,8 @@ class Killed:
         self.assertRegex(target.requests[0], rb"(?s)^HEAD /health\?a=b .*\r\nX-Check: a b\r\n")
 
 
-class Release030Killed(Killed, unittest.TestCase):
-    release = "b2b2a185"
-
+@for_releases(["b2b2a185"])
+class FilesBeforeTheDatabase(Killed):
     def test_its_files_go_only_when_the_database_has_their_content(self):
         daemon = self.start()
         musterd.eventually(10, lambda: self.assertEqual(list(self.data.glob("checked/snapshot-*")), []), "the import")
@@ -386,9 +364,8 @@ class Release030Killed(Killed, unittest.TestCase):
         self.assert_whole(self.start())
 
 
-class Release040Killed(Killed, unittest.TestCase):
-    release = "863a6f61"
-
+@for_releases(since("0.4.0"))
+class DatabaseAndBackup(Killed):
     def test_the_database_alone_has_all_instances(self):
         self.assertGreater((self.data / "checked" / "durable.db-wal").stat().st_size, 0)
         for snapshot in self.data.glob("snapshot-*"):
@@ -417,11 +394,8 @@ class Release040Killed(Killed, unittest.TestCase):
 
 
 class Recordings(unittest.TestCase):
-    def test_each_is_tested(self):
-        self.assertEqual({path.name for path in RELEASES.iterdir()},
-                         {one.release for one in Stored.__subclasses__() if one.release})
-        self.assertEqual({path.parent.name for path in RELEASES.glob("*/killed")},
-                         {one.release for one in Killed.__subclasses__()})
+    def test_each_is_of_a_release_and_so_is_tested(self):
+        self.assertCountEqual([path.name for path in RELEASES.iterdir()], since())
 
 
 if __name__ == "__main__":
