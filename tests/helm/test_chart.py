@@ -20,7 +20,7 @@ import workloads
 from clusters import GivenCluster, SimulatedCluster, run
 
 CHART = str(ROOT / "deploy/helm")
-PREVIOUS_RELEASE = "863a6f61"  # 0.4.0
+PREVIOUS_RELEASE, PREVIOUS_VERSION = "0ee3cf05", "0.5.0"
 MUSTERD = str(Path(musterd.binary()).resolve())
 SECRETS = "credentialsSecret=muster-credentials,tls.secret=muster-tls"
 SOON_S = 180  # a kubelet may take 90 s to update a Secret
@@ -293,7 +293,7 @@ class Upgrade(UnderCalls):
         run("tar", "--extract", "--file", "previous.tar")
         self.helm(SECRETS, chart="deploy/helm", image=OPTIONS.previous_image)
         self.all_link(3)
-        self.assertEqual(self.ask("muster-0", "/v1/node")["version"], "0.4.0")
+        self.assertEqual(self.ask("muster-0", "/v1/node")["version"], PREVIOUS_VERSION)
         self.start_calls(self.token)
         nodes = self.node_ids()
         self.helm(SECRETS)
@@ -403,7 +403,7 @@ def parse_options():
     parser.add_argument("--context", help="needed if the file has several")
     parser.add_argument("--image", metavar="NAME:TAG", help="made by deploy/image/Dockerfile")
     parser.add_argument("--workload-image", metavar="NAME:TAG", help="made by tests/helm/workload/Dockerfile")
-    parser.add_argument("--previous-image", metavar="NAME:TAG", help="of 0.4.0, to test the upgrade")
+    parser.add_argument("--previous-image", metavar="NAME:TAG", help=f"of {PREVIOUS_VERSION}, to test the upgrade")
     parser.add_argument("--spring-jar", type=os.path.abspath, help=argparse.SUPPRESS)  # tests/run builds it
     options, others = parser.parse_known_args()
     if options.kubeconfig is None:

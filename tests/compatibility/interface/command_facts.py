@@ -180,6 +180,13 @@ def add_commands_since_0_4(command):
         command.add_result(line)
 
 
+def add_commands_since_0_5(command):
+    register(command.daemon, "told", "a", address=ELSEWHERE, port=80)
+    for line in ("drain told a --reason disk --force", "undrain told a", "history told --since 1h",
+                 "events told --cause drained"):
+        command.add_result(line)
+
+
 def fill(daemon):
     """Registers `orders`, and a service whose instances all stop renewing."""
     for name in "ab":
@@ -207,4 +214,5 @@ def command_facts():
         add_registration(command)
         add_commands_since_0_3(command)
         add_commands_since_0_4(command)
+        add_commands_since_0_5(command)
     return command.facts

@@ -108,9 +108,25 @@ def checking(talk):
              lambda name: name not in (*VARYING, "Output"))
 
 
+def writing_to_the_catalog(talk):
+    """Since 0.5.0, a request changes only the parts that it has."""
+    service = {"ID": "db", "Service": "external", "Port": 5432, "Tags": ["primary"]}
+    check = {"CheckID": "replication", "ServiceID": "db", "Status": "passing"}
+    for case, body in (
+        ("new", {"Address": "192.0.2.7", "Service": service, "Check": check}),
+        ("without checks", {"Address": "192.0.2.7", "Service": {**service, "Tags": ["replica"]}}),
+        ("only a check", {"Address": "192.0.2.8", "SkipNodeUpdate": True, "Check": {**check, "Status": "critical"}}),
+        ("only an address", {"Address": "192.0.2.9"}),
+    ):
+        talk.http("PUT", "catalog/register", case, {"Node": "rds", **body})
+        talk.http("GET", "health/service/external", case)
+    talk.http("PUT", "catalog/deregister", "a node", {"Node": "rds"})
+    talk.http("GET", "health/service/external", "removed")
+
+
 def consul_facts():
     with guarded.daemon(CONFIG) as daemon:
         talk = Dialogue(daemon)
-        for part in (reading, tokens, changing, checking):
+        for part in (reading, tokens, changing, checking, writing_to_the_catalog):
             part(talk)
     return talk.facts

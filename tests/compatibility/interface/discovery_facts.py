@@ -42,7 +42,6 @@ def fill(daemon):
     daemon.put("/v1/services/db/instances/a", {"address": "192.0.2.8", "port": 9, "check": {"kind": "none"}})
     # A node that has started without data denies no name for some minutes.
     daemon.stop()
-    daemon.process.stderr.close()
     daemon.start()
 
     def complete():

@@ -1,4 +1,4 @@
-"""Uses the HTTP routes that the Nacos API got in 0.3.0, and its persistent instances."""
+"""Uses the HTTP routes that the Nacos API got in 0.3.0 and later, and its persistent instances."""
 import json
 
 import cluster
@@ -60,9 +60,15 @@ def persisting(talk):
     talk.http("DELETE", f"{V1}/instance", "persistent and allowed", **host)
 
 
+def creating(talk):
+    for base in (V1, V2, ADMIN):
+        for method in ("POST", "PUT"):
+            talk.http(method, f"{base}/service", serviceName="Created", protectThreshold=0)
+
+
 def later_nacos_facts():
     with guarded.daemon(nacos_port.CONFIG + guarded.CHECKS) as daemon:
         talk = Dialogue(daemon, daemon.admin)
-        for part in (reading, marking, persisting):
+        for part in (reading, marking, persisting, creating):
             part(talk)
     return talk.facts

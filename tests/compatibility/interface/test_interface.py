@@ -9,6 +9,7 @@ import unittest
 
 import interface
 import musterd
+import release_table
 
 RELEASES = sorted(interface.RELEASES.iterdir())
 EXCEPTIONS = interface.read_facts(interface.HERE / "exceptions.txt")
@@ -28,8 +29,9 @@ class Facts(unittest.TestCase):
         cls.offered = interface.offered_facts(cls.openapi, cls.metrics)
 
     def test_nothing_is_lost_except_the_exceptions(self):
-        self.assertLessEqual({"c67efda", "a966ca7", "caf41c28", "b2b2a185", "863a6f61"},
-                             {release.name for release in RELEASES})
+        self.assertCountEqual([release.name for release in RELEASES], release_table.since())
+        self.assertEqual({path.name for path in (interface.RELEASES / release_table.since()[-1]).glob("*.txt")},
+                         set(self.offered))
         self.assertEqual({path.name for path in interface.RELEASES.glob("*/*.txt")}, set(self.offered))
         self.assertEqual(sorted(lost_facts(self.offered) - EXCEPTIONS), [])
 
