@@ -7,13 +7,35 @@ from pathlib import Path
 
 from releases import GO_ENVIRONMENT, HERE, run
 
+PYTHON_PAGES = ("python", "overview", "caching", "load-balancing")
+
 
 def python(client):
+    """All names that a program can reach. The lists of releases up to 0.4.0 have the internal ones too."""
     return run([sys.executable, "-B", HERE / "names" / "of_python.py"], PYTHONPATH=client / "python").splitlines()
 
 
+def documented_python(client):
+    """What the package exports, and those members of its exported classes that the manual names in code."""
+    pages = [client.parent / "docs" / "clients" / f"{name}.md" for name in PYTHON_PAGES] + [client / "CONTRACT.md"]
+    code = re.findall(r"```python.*?```|`[^`\n]+`", "".join(page.read_text(encoding="utf-8") for page in pages),
+                      re.DOTALL)
+    documented = set(re.findall(r"\w+", " ".join(code)))
+    names = python(client)
+    exported = {name for name in names if name.isidentifier()}
+    for name in names:
+        owner, member = re.match(r"(\w+)\.?(\w*)", name).groups()
+        if owner in exported and (not member or member in documented):
+            yield name
+
+
 def node(client):
+    """All names that exist at run time. The lists of releases up to 0.4.0 have the internal ones too."""
     return run(["node", HERE / "names" / "of_node.mjs", client / "node" / "index.js"]).splitlines()
+
+
+def declared_node(client):
+    return set(node(client)) & set(typescript(client))
 
 
 def typescript(client):
@@ -90,3 +112,5 @@ def cpp_uses(names):
 
 
 LISTERS = {"python": python, "node": node, "typescript": typescript, "go": go, "go_grpc": go_grpc, "c": c}
+# A new release promises only what it documents or exports as its API.
+RECORDED = {**LISTERS, "python": documented_python, "node": declared_node, "cpp": cpp}

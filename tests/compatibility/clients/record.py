@@ -45,17 +45,16 @@ def record_examples(client, target):
 
 
 def record_names(client, target):
-    for language, lister in {**public_names.LISTERS, "cpp": public_names.cpp}.items():
+    for language, lister in public_names.RECORDED.items():
         write(target / "names" / f"{language}.txt", "\n".join([*sorted(set(lister(client))), ""]).encode())
 
 
 class Node(cluster.Node):
+    host = CACHED_HOST
+
     def __init__(self, port):
         super().__init__(port, peers=[f"{CACHED_HOST}:{one}" for one in CACHED_PORTS])
         self.listen = f"{CACHED_HOST}:{port}"
-
-    def connect(self, **options):
-        return super().connect(host=CACHED_HOST, **options)
 
 
 def record_cache(release, command, cache):

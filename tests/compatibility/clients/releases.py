@@ -9,7 +9,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 CLIENT = ROOT / "client"
-sys.path += [str(ROOT / "tests" / "functional"), str(ROOT / "tests" / "functional" / "thin_clients")]
+sys.path += [str(HERE.parent), str(ROOT / "tests" / "functional"), str(ROOT / "tests" / "functional" / "thin_clients")]
 
 import agent
 import languages

@@ -18,6 +18,7 @@ from releases import CACHED_NODES, CLIENT, GO_ENVIRONMENT, HERE, RELEASES, Relea
 import cluster
 import languages
 import musterd
+import release_table
 from agent import Agent
 
 WAIT_SECONDS = 30
@@ -35,7 +36,7 @@ class Case(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
-        self.assertLessEqual({"c67efda", "a966ca7", "caf41c28", "b2b2a185", "863a6f61"}, set(RELEASES))
+        self.assertCountEqual(RELEASES, release_table.since())
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-test-")))
 
     def soon_equal(self, read, wanted):
@@ -157,8 +158,8 @@ class CacheFiles(Case):
     def test_each_client_opens_the_files_of_all_clients_without_a_registry(self):
         for port in releases.CACHED_PORTS:
             self.enterContext(releases.unreachable_node(port))
-        written = sorted(file.parent for file in HERE.glob("*/cache/*/nodes*.jsonl"))
-        self.assertEqual({folder.parts[-3] for folder in written}, set(RELEASES))
+        written = [HERE / release / "cache" / language for release in RELEASES
+                   for language in ("cpp", "go", "node", "python") if (release, language) != ("c67efda", "cpp")]
         for language in languages.present():
             command = languages.command(language, self.folder)
             if language == "python":
@@ -181,6 +182,8 @@ class CacheFiles(Case):
 class Names(Case):
     def test_no_name_is_gone_except_the_known_ones(self):
         today = {language: set(lister(CLIENT)) for language, lister in public_names.LISTERS.items()}
+        self.assertCountEqual([file.stem for file in (HERE / release_table.since()[-1] / "names").iterdir()],
+                              public_names.RECORDED)
         for release in RELEASES:
             files = [file for file in (HERE / release / "names").iterdir() if file.stem != "cpp"]
             gone = [f"{file.stem}: {name}" for file in files for name in lines(file) if name not in today[file.stem]]
