@@ -46,11 +46,7 @@ class Node(cluster.Node):
 
     def __init__(self, program, port, **options):
         super().__init__(port, **options)
-        self.program = program
-
-    def command(self):
-        return [*self.program, "--listen", self.listen, "--data-dir", self.data_dir,
-                "--config", self.write_config(self.config), *self.options]
+        self.executable = program
 
     def wait_for(self, service, ids):
         def listed():

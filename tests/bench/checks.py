@@ -21,7 +21,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 
 from load import background
-from nodes import Cluster, document, wait_until
+from nodes import Cluster, document, until
 
 SERVER_CORE, LOAD_CORE = 0, 1
 LEASED, HEARTBEATS_PER_S, WRITERS = 300, 500, 50
@@ -90,11 +90,11 @@ def main():
             list(writers.map(lambda first: register(cluster.nodes[first % 3], range(first, options.size, WRITERS),
                                                     (passing, hanging)), range(WRITERS)))
             print(f"{WRITERS} writers registered {options.size:,} in {time.monotonic() - began:.1f} s", flush=True)
-            wait_until(lambda: all_show_up(cluster, options.size), 60, "all checks to pass")
+            until(60, lambda: all_show_up(cluster, options.size), "all checks to pass")
             os.kill(freezes.pid, signal.SIGSTOP)
             began = time.monotonic()
             working = options.size - len(range(0, options.size, 10))
-            wait_until(lambda: all_show_up(cluster, working), 120, "the hanging instances to be hidden")
+            until(120, lambda: all_show_up(cluster, working), "the hanging instances to be hidden")
             print(f"A tenth hangs, and is DOWN after {time.monotonic() - began:.0f} s", flush=True)
             beside = [measure(cluster, 10) for _ in range(options.rounds)]
             if not all_show_up(cluster, working):

@@ -47,14 +47,14 @@ def start_three_times(cluster, node, took):
     try:
         took["join"].append(node.start().start_seconds)
         took["bytes"].append(node.bytes_in() / cluster.size)
-        clusters.wait_until(same, 60, "the joining node to have all instances")
+        clusters.until(60, same, "the joining node to have all instances")
         node.stop()
         took["ended"].append(node.start().start_seconds)
-        clusters.wait_until(same, 60, "the restarted node to have all instances")
+        clusters.until(60, same, "the restarted node to have all instances")
         wait_for_snapshot(node)
         node.stop(at_once=True)
         took["killed"].append(node.start().start_seconds)
-        clusters.wait_until(same, 60, "the restarted node to have all instances")
+        clusters.until(60, same, "the restarted node to have all instances")
     finally:
         node.stop(at_once=True)
 
@@ -63,7 +63,7 @@ def wait_for_snapshot(node):
     """Waits for a snapshot that is newer than this call, so that it has all instances."""
     began = time.time()
     newest = lambda: max((file.stat().st_mtime for file in (node.directory / "data").rglob("*")), default=0)
-    clusters.wait_until(lambda: newest() > began, 60, "a snapshot")
+    clusters.until(60, lambda: newest() > began, "a snapshot")
 
 
 def memory_of_nodes(options, work, say):

@@ -120,10 +120,10 @@ def heal_once(cluster, number, options):
     for wire in cluster.wires.values():
         wire.stall()
     began = time.monotonic()
-    clusters.wait_until(lambda: not one.links() and len(two.links()) == 1, 30, "the split to be noticed")
+    clusters.until(30, lambda: not one.links() and len(two.links()) == 1, "the split to be noticed")
     before = two.bytes_out()
     clusters.fill_all([(one, number, number + HEAL_WRITES), (two, number + HEAL_WRITES, number + 2 * HEAL_WRITES)])
-    clusters.wait_until(lambda: two.content() == three.content(), 30, "one side to be equal")
+    clusters.until(30, lambda: two.content() == three.content(), "one side to be equal")
     each = (two.bytes_out() - before) / HEAL_WRITES  # bytes to send one change to one node
     time.sleep(max(0, options.split_s - (time.monotonic() - began)))
     inside = sum(link["bytes_out"] for node in (two, three) for link in node.links())
@@ -131,9 +131,9 @@ def heal_once(cluster, number, options):
     for wire in cluster.wires.values():
         wire.heal()
     healed = time.monotonic()
-    clusters.wait_until(one.links, HEAL_WITHIN_S, "a link over the healed wire")
+    clusters.until(HEAL_WITHIN_S, one.links, "a link over the healed wire")
     linked = time.monotonic() - healed
-    clusters.wait_until(cluster.equal, HEAL_WITHIN_S, "all nodes to be equal")
+    clusters.until(HEAL_WITHIN_S, cluster.equal, "all nodes to be equal")
     equal = time.monotonic() - healed
     cluster.wait_linked()
     cluster.wait_told()

@@ -22,10 +22,7 @@ class OtherMusterd(Musterd):
 
     def __init__(self, program, directory, core):
         super().__init__(directory, core)
-        self.program = program
-
-    def command(self):
-        return [str(self.program.resolve()), *super().command()[1:]]
+        self.executable = [str(program.resolve())]
 
 
 class Contest:

@@ -51,8 +51,7 @@ def three_nodes(name, work):
             servers = [new_server(name, work) for _ in range(3)]
             for server in servers:
                 server.options += [f"--peer=127.0.0.1:{peer.port}" for peer in servers]
-                stack.callback(server.stop)
-            Group(servers).start()
+            stack.enter_context(Group(servers))
         else:
             first = stack.enter_context(new_server(name, work))
             servers = [first, *(stack.enter_context(new_server(name, work, first=first)) for _ in range(2))]

@@ -1,5 +1,6 @@
 """Runs clusters of musterd and reads their state. Runs pairs of Spring servers that replicate to each other."""
 import contextlib
+import functools
 import http.client
 import json
 import re
@@ -9,12 +10,12 @@ import sys
 import load
 import population as people
 from servers import Group, Musterd, Spring, free_port
-from waiting import until
+import waiting
 
 READY_WITHIN_S = 180
-LOOK_S = 0.005
 SECRET = "the-secret-of-the-benchmark"  # with it, nodes also accept a node that is not in their list of peers
 BATCH = 32  # registrations that `fill_all` pipelines on each connection
+until = functools.partial(waiting.until, pause=0.005)  # some waits are measured
 
 
 def document(port, path):
@@ -101,7 +102,7 @@ class Cluster(Group):
 
     def wait_linked(self):
         others = len(self.nodes) - 1
-        wait_until(lambda: all(len(node.links()) == others for node in self.nodes), 30, "the nodes to be linked")
+        until(30, lambda: all(len(node.links()) == others for node in self.nodes), "the nodes to be linked")
 
     def fill(self, size):
         """Registers instances at all nodes until there are `size`, and waits until every node has all of them."""
@@ -116,11 +117,11 @@ class Cluster(Group):
         return len({node.content() for node in self.nodes}) == 1
 
     def wait_equal(self, seconds=120):
-        wait_until(self.equal, seconds, "all nodes to be equal")
+        until(seconds, self.equal, "all nodes to be equal")
 
     def wait_told(self, seconds=30):
         others = len(self.nodes) - 1
-        wait_until(lambda: all(node.says_equal(others) for node in self.nodes), seconds, "all nodes to know that they are equal")
+        until(seconds, lambda: all(node.says_equal(others) for node in self.nodes), "all nodes to know that they are equal")
 
     def bytes_out(self):
         return sum(node.bytes_out() for node in self.nodes)
@@ -128,11 +129,6 @@ class Cluster(Group):
     def kernel_bytes_out(self):
         """The TCP payload between the nodes, as the kernel counts it."""
         return sum(sent for _, _, sent in peer_sockets([node.pid() for node in self.nodes]))
-
-
-def wait_until(condition, seconds, what):
-    """Waits until `condition` is true. Returns the seconds that this took."""
-    return until(seconds, condition, f"the wait for {what}", pause=LOOK_S)
 
 
 def peer_sockets(pids):

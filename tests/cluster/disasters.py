@@ -75,12 +75,12 @@ class Disasters:
     def take_image(self, node):
         path = f"{node.folder}-image{len(self.images[node])}"
         with node.standing_still():
-            self.images[node].append(shutil.copytree(node.data, path))
+            self.images[node].append(shutil.copytree(node.data_dir, path))
 
     def start_from_image(self, node, alone_since):
         """What the node has acknowledged since it last reached its peers was only on the disk that this replaces."""
-        shutil.rmtree(node.data)
-        shutil.copytree(self.random.choice(self.images[node]), node.data)
+        shutil.rmtree(node.data_dir)
+        shutil.copytree(self.random.choice(self.images[node]), node.data_dir)
         for instance in self.instances:
             for write in instance.writes:
                 if write.node == node.number and write.ended > alone_since:

@@ -38,7 +38,7 @@ class Node(Musterd):
         self.wrapper, self.inherited = ["nsenter", f"--net=/proc/self/fd/{self.place.namespace}"], [self.place.namespace]
         self.folder = os.path.join(folder, f"node{number}")
         self.disk = faulty_disk.Disk(self.folder)
-        self.data = os.path.join(self.folder, "data")
+        self.data_dir = os.path.join(self.folder, "data")
         self.clock_path = os.path.join(folder, f"node{number}.clock")
         self.config_path = os.path.join(folder, "musterd.toml")
         self.peers = addresses
@@ -49,9 +49,9 @@ class Node(Musterd):
 
     # ---------------------------------------------------------------------------------------------- process
 
-    def command(self):
-        return [os.environ["MUSTERD"], "--listen", f"{self.address}:{PORT}", "--insecure", "--data-dir", self.data,
-                "--config", self.config_path, *(f"--peer={peer}:{PORT}" for peer in self.peers)]
+    def own_options(self):
+        peers = [f"--peer={peer}:{PORT}" for peer in self.peers]
+        return [*super().own_options(), "--insecure", "--config", self.config_path, *peers]
 
     def launch(self):
         self.environment = dict(self.disk.environment(), DONT_FAKE_MONOTONIC="1", FAKETIME_TIMESTAMP_FILE=self.clock_path,

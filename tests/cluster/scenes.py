@@ -2,15 +2,17 @@
 """Goal: the addresses of the nodes may change at any time. A node that was frozen for long evicts no instance, and soon
 has the same registry as the others, without a flood of packets. Method: daemons run in network namespaces, and the test
 writes their /etc/hosts."""
+import functools
 import os
 import sys
 import tempfile
 import time
 import unittest
 
-from faults import equal, listing, wait_until
+from faults import equal, listing
 from nodes import Node
 from servers import Group
+import waiting
 import world
 
 FROZEN_S = float(os.environ.get("MUSTER_FROZEN_S", "40"))
@@ -18,6 +20,7 @@ NAMES = ["one.muster.test", "two.muster.test", "three.muster.test"]
 LINKED_S = 60
 folder = ""
 places = iter(range(1, 90))
+until = functools.partial(waiting.until, pause=0.2)  # the requests of a look pass through the switch
 
 
 def small(number, name, peers, switch_places):
@@ -51,11 +54,6 @@ class Scenes(unittest.TestCase):
         self.addCleanup(Group(nodes).clean)
         return nodes
 
-    def until(self, seconds, condition, what):
-        elapsed = wait_until(seconds, condition)
-        self.assertIsNotNone(elapsed, f"{what} did not happen within {seconds} s")
-        return elapsed
-
     def begin(self, nodes):
         for node in nodes:
             node.launch()
@@ -68,27 +66,27 @@ class Scenes(unittest.TestCase):
         table = dict(zip(NAMES, (node.address for node in nodes[:2])))
         write_hosts(table)
         self.begin(nodes[:2])
-        self.until(LINKED_S, lambda: equal(nodes[:2]), "two of three names")
+        until(LINKED_S, lambda: equal(nodes[:2]), "two of three names")
         self.assertEqual(nodes[0].ask("PUT", "/v1/services/named/instances/a", {})[0], 201)
         write_hosts({**table, NAMES[2]: nodes[2].address})
         self.begin(nodes[2:3])
-        elapsed = self.until(LINKED_S, lambda: equal(nodes[:3]), "the third name")
+        elapsed = until(LINKED_S, lambda: equal(nodes[:3]), "the third name")
         self.assertEqual(nodes[2].stop(), 0)
         write_hosts({**table, NAMES[2]: nodes[3].address})
         self.begin(nodes[3:])
-        moved = self.until(LINKED_S, lambda: equal([*nodes[:2], nodes[3]]), "the name at its new address")
+        moved = until(LINKED_S, lambda: equal([*nodes[:2], nodes[3]]), "the name at its new address")
         self.assertEqual(listing(nodes[3]), {("named", "a"): "UP"})
         print(f"a name appeared: linked after {elapsed:.1f} s; it moved: after {moved:.1f} s", file=sys.stderr)
 
     def test_a_node_that_is_frozen_for_long(self):
         nodes = self.make(3, by_name=False)
         self.begin(nodes)
-        self.until(LINKED_S, lambda: equal(nodes), "the cluster")
+        until(LINKED_S, lambda: equal(nodes), "the cluster")
         paths = [f"/v1/services/frozen/instances/i{number}" for number in range(60)]
         for number, path in enumerate(paths):
             lease = {"lease": {"interval_s": 2, "duration_s": 6}}
             self.assertEqual(nodes[number % 3].ask("PUT", path + "?w=2", lease)[0], 201)
-        self.until(LINKED_S, lambda: equal(nodes), "all registered")
+        until(LINKED_S, lambda: equal(nodes), "all registered")
         frozen, awake = nodes[0], nodes[1:]
         frozen.pause()
         try:
@@ -100,13 +98,13 @@ class Scenes(unittest.TestCase):
                 lasting = {"lease": {"interval_s": 600, "duration_s": 3000}}  # no client renews them
                 self.assertEqual(awake[0].ask("PUT", f"/v1/services/new/instances/i{added}", lasting)[0], 201)
                 added += 1
-                self.until(10, lambda: equal(awake), "the others")  # the frozen node does not delay them
+                until(10, lambda: equal(awake), "the others")  # the frozen node does not delay them
                 time.sleep(1)
         finally:
             frozen.resume()
         before = self.switch.carried
         self.assertGreaterEqual(len(listing(frozen)), len(paths), "the first response after the pause")
-        elapsed = self.until(10, lambda: equal(nodes), "all nodes equal")
+        elapsed = until(10, lambda: equal(nodes), "all nodes equal")
         self.assertEqual(bad, [])
         for path in paths:
             self.assertEqual(frozen.ask("PUT", path + "/renew")[0], 204)

@@ -44,20 +44,15 @@ class Daemon(Musterd):
         self.config = config
         self.environment = environment or {}
         self.listen = listen
-        self.data_dir = data_dir or os.path.join(self.folder, "data")
+        self.data_dir = data_dir or self.data_dir
         if open_files:
             self.wrapper = ["prlimit", f"--nofile={open_files}:{open_files}"]
 
     # ---------------------------------------------------------------------------------------------- process
 
-    def command(self):
-        command = [binary()]
-        if self.listen:
-            command += ["--listen", self.listen]
-        command += ["--data-dir", self.data_dir]
-        if self.config is not None:
-            command += ["--config", self.write_config(self.config)]
-        return command + self.options
+    def own_options(self):
+        listen = ["--listen", self.listen] if self.listen else []
+        return listen + ([] if self.config is None else ["--config", self.write_config(self.config)])
 
     def write_config(self, text):
         path = os.path.join(self.folder, "musterd.toml")
@@ -148,6 +143,14 @@ class Daemon(Musterd):
 
     def open_file_count(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
+
+
+class Diskless(Daemon):
+    """A node without a data directory."""
+
+    def __init__(self):
+        super().__init__()
+        self.data_dir = None
 
 
 def _headers(given):

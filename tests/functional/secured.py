@@ -2,15 +2,12 @@
 import base64
 import json
 import re
-import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
-
-import musterd  # noqa: E402  the path is set above
-from credentials import Credentials  # noqa: E402
+import musterd
+from credentials import Credentials
 
 INSTANCE = "/v1/services/orders/instances/a"
 SOON_S = 30

@@ -13,9 +13,10 @@ from pathlib import Path
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in ("functional", "support")]
 
 import eureka
+from cluster import Cluster
 from drivers import all_drivers
-from musterd import Daemon, eventually
-from servers import CACHE, free_port
+from musterd import eventually
+from servers import CACHE
 from unreliable_proxy import Fault, UnreliableProxy
 
 START_S, PATIENCE_S = 240, 90
@@ -36,14 +37,7 @@ class Scene(contextlib.ExitStack):
         self.numbers, self.current = itertools.count(1), "shop-0"
 
     def start(self):
-        addresses = [f"127.0.0.1:{free_port()}" for _ in range(2)]
-        peers = [f"--peer={address}" for address in addresses]
-        self.nodes = [Daemon(*peers, listen=address, config="[retention]\nchange_s = 1800\n") for address in addresses]
-        for node in self.nodes:
-            self.callback(node.clean)
-            node.start(wait_ready=False)
-        for node in self.nodes:
-            eventually(START_S, lambda node=node: self.test.assertEqual(node.get("/readyz").status, 200))
+        self.nodes = self.enter_context(Cluster(2, config="[retention]\nchange_s = 1800\n"))
         self.fill(self.nodes[0])
         for instance_id in ("kept", self.current):  # a client that empties a service fetches the full list
             self.register(self.nodes[0], "SHOP", instance_id)

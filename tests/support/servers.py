@@ -61,7 +61,7 @@ def find_musterd():
     if not path.exists():
         raise StartFailed(f"{path} does not exist: build it with `cmake --build build/release --target musterd`, "
                           "or name another one in MUSTERD")
-    return path
+    return path.absolute()
 
 
 class Process:
@@ -224,12 +224,17 @@ class Musterd(Process):
     def __init__(self, directory, core=None, port=None, options=()):
         super().__init__(directory, core, port)
         self.options = list(options)
+        self.executable = None  # the words that start another program than find_musterd()
+        self.data_dir = str(self.directory / "data")  # None makes a node without one
         self.faults, self.signals = [], set()
         self._lines, self._read_bytes, self._reading = [], 0, threading.Lock()
 
     def command(self):
-        return [str(find_musterd()), "--listen", f"{self.host}:{self.port}", "--data-dir", str(self.directory / "data"),
-                *self.options]
+        data = ["--data-dir", self.data_dir] if self.data_dir else []
+        return [*(self.executable or [str(find_musterd())]), *self.own_options(), *data, *self.options]
+
+    def own_options(self):
+        return ["--listen", f"{self.host}:{self.port}"]
 
     def ready(self):
         return self.answers("/readyz")

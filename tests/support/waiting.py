@@ -29,7 +29,7 @@ def eventually(total, attempt, what="it", passing=(), pause=0.01, retried=RETRIE
             raise
         except retried as reason:
             if time.monotonic() > deadline:
-                raise TimedOut(f"{what} did not happen within {total} s: {reason}") from reason
+                raise TimedOut(f"waited {total:g} s for {what}: {reason}") from reason
         time.sleep(pause)
 
 

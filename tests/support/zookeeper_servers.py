@@ -67,7 +67,7 @@ class ZooKeeper(Process):
         return self.mode() in ("standalone", "leader", "follower")
 
 
-class Ensemble:
+class Ensemble(Group):
     """One server for each host, with the prefix of the same index. `options` are those of ZooKeeper."""
 
     def __init__(self, directory, hosts=("127.0.0.1",) * 3, prefixes=None, **options):
@@ -75,28 +75,17 @@ class Ensemble:
         while len(unused) < 3 * len(hosts):
             unused.add(free_port())
         members = {f"server.{number}": f"{host}:{unused.pop()}:{unused.pop()}" for number, host in enumerate(hosts, 1)}
-        self.servers = []
+        super().__init__([])
         for number, host in enumerate(hosts, 1):
             server = ZooKeeper(Path(directory) / f"zookeeper-{number}", port=unused.pop(), host=host,
                                prefix=prefixes[number - 1] if prefixes else (), **options)
             server.settings.update(members)
             (server.data / "myid").write_text(f"{number}\n", encoding="utf-8")
-            self.servers.append(server)
+            self.nodes.append(server)
 
     def leader(self):
         """The server that leads now, or None."""
-        return next((server for server in self.servers if server.started and server.mode() == "leader"), None)
-
-    def start(self):
-        Group(self.servers).start()
-        return self
-
-    def stop(self):
-        for server in self.servers:
-            server.stop(at_once=True)
-
-    def __enter__(self):
-        return self.start()
+        return next((server for server in self.nodes if server.started and server.mode() == "leader"), None)
 
     def __exit__(self, *_):
-        self.stop()
+        self.clean()

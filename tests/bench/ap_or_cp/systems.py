@@ -35,12 +35,8 @@ class MusterNode(Musterd):
 
     def __init__(self, directory, place, places):
         super().__init__(directory, port=8761)
-        self.place, self.host, self.places = place, place.address, places
-
-    def command(self):
-        peers = [word for place in self.places for word in ("--peer", f"{place.address}:{self.port}")]
-        return [*self.place.inside, str(find_musterd()), "--listen", f"{self.host}:{self.port}", "--insecure",
-                "--data-dir", str(self.directory / "data"), *peers]
+        self.place, self.host, self.wrapper = place, place.address, place.inside
+        self.options = ["--insecure", *(f"--peer={one.address}:{self.port}" for one in places)]
 
     def ready(self):
         return (ask(self, "/v1/diff") or {}).get("state") == "READY"
@@ -106,7 +102,7 @@ class ZooKeeper:
             settings={"syncLimit": 3, "initLimit": 5, "localSessionsEnabled": "true",
                       "localSessionsUpgradingEnabled": "true"},
             properties={"readonlymode.enabled": "true"})
-        self.nodes, self.leader = ensemble.servers, ensemble.leader
+        self.nodes, self.leader = ensemble.nodes, ensemble.leader
         for node, place in zip(self.nodes, places):
             node.place = place
         self.agent = java("ap-or-cp", "Agent")

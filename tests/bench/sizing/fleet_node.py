@@ -14,12 +14,8 @@ class FleetNode(nodes.Node):
 
     def __init__(self, directory, credentials, program=None):
         super().__init__(directory)
-        self.credentials, self.program = credentials, program
+        self.credentials, self.executable = credentials, program and [program]
         self.options += credentials.options() if credentials else []
-
-    def command(self):
-        usual, *arguments = super().command()
-        return [self.program or usual, *arguments]
 
     def set_peers(self, ports):
         peers = json.dumps([f"127.0.0.1:{port}" for port in ports])

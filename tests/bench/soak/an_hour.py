@@ -89,8 +89,7 @@ def main():
     with contextlib.ExitStack() as stack:
         for node in cluster:
             node.set_peers([each.port for each in cluster])
-            stack.callback(node.stop)
-        nodes.Group(cluster).start()
+        stack.enter_context(nodes.Group(cluster))
         for node in cluster:
             node.find_ports()
         samples = list(soak(cluster, traffic, options.minutes * 60))

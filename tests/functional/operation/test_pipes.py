@@ -15,8 +15,7 @@ from secured import SecuredTest
 
 
 class PipedDaemon(musterd.Daemon):
-    def command(self):
-        return ["bash", "-c", 'exec "$@" --config /dev/stdin < <(echo "$PIPED")', "bash", *super().command()]
+    wrapper = ("bash", "-c", 'exec "$@" --config /dev/stdin < <(echo "$PIPED")', "bash")
 
 
 class Pipes(SecuredTest):

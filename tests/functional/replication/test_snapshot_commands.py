@@ -33,11 +33,6 @@ def with_checksum(data):
     return data + checksum(data, ctypes.c_size_t(len(data))).to_bytes(8, "little")
 
 
-class Diskless(musterd.Daemon):
-    def command(self):
-        return [musterd.binary(), "--listen", self.listen]
-
-
 class FixedBody(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n" + self.server.body)
@@ -85,7 +80,7 @@ class Save(SnapshotTest):
         ballast = Path(full.inside("ballast"))
         self.addCleanup(ballast.unlink)
         self.assertRaises(OSError, ballast.write_bytes, bytes(2 << 20))
-        for node in (full, self.enterContext(Diskless())):
+        for node in (full, self.enterContext(musterd.Diskless())):
             register(node, "orders", "leased")
             self.save(MUSTER_NODES=url(node))
             self.assertIn("services 1 instances 1", self.snapshot("inspect", self.file))

@@ -199,7 +199,7 @@ class Cables(unittest.TestCase):
 class Waits(unittest.TestCase):
     def test_eventually_retries_and_gives_the_result_or_the_last_reason(self):
         self.assertEqual(eventually(SECONDS, mock.Mock(side_effect=[AssertionError, OSError, 7])), 7)
-        self.assertRaisesRegex(TimedOut, "the thing .*: why", eventually, 0, lambda: self.fail("why"), "the thing")
+        self.assertRaisesRegex(TimedOut, "for the thing: why", eventually, 0, lambda: self.fail("why"), "the thing")
         self.assertRaises(OSError, eventually, SECONDS, mock.Mock(side_effect=[OSError, 7]), passing=OSError)
 
     def test_until_retries_only_for_a_result(self):

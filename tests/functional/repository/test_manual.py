@@ -48,11 +48,6 @@ class Settings(unittest.TestCase):
                               [(name, json.loads(value)) for name, value in settings])
 
 
-class NodeWithoutDataDirectory(musterd.Daemon):
-    def command(self):
-        return [musterd.binary(), "--listen", self.listen]
-
-
 def documented_metrics():
     """The tables of metrics as (heading, name, sorted labels)."""
     for section in read("docs/reference/metrics.md").split("\n### ")[1:]:
@@ -91,7 +86,7 @@ class Metrics(unittest.TestCase):
             self.assertEqual(kind, "counter" if name.endswith("_total") else "gauge", name)
 
     def test_a_node_without_settings_lacks_only_the_metrics_that_the_page_marks(self):
-        node = self.enterContext(NodeWithoutDataDirectory())
+        node = self.enterContext(musterd.Diskless())
         always = [name for heading, name, _ in documented_metrics() if not heading.startswith("Only with")]
         self.assertCountEqual(always, metric_types(node.get("/metrics").text))
 

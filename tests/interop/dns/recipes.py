@@ -37,12 +37,9 @@ def recipe(language):
 class Node(servers.Musterd):
     def __init__(self, directory, address):
         super().__init__(Path(directory, address), port=8761)
-        self.host = self.address = address
-
-    def command(self):
-        return [str(servers.find_musterd()), "--insecure", "--listen", f"{self.address}:8761",
-                *(f"--peer={node}:8761" for node in NODES),
-                "--dns-listen", f"{self.address}:8600", "--dns-allow", "10.0.0.0/8"]
+        self.host, self.data_dir = address, None
+        self.options = ["--insecure", *(f"--peer={node}:8761" for node in NODES),
+                        "--dns-listen", f"{address}:8600", "--dns-allow", "10.0.0.0/8"]
 
 
 class Program(servers.Process):
@@ -233,7 +230,7 @@ class HaproxySizes(unittest.TestCase):
 
 class ConsulNode(Node):
     def command(self) -> list[str]:
-        return [*super().command(), "--consul-listen", f"{self.address}:8500"]
+        return [*super().command(), "--consul-listen", f"{self.host}:8500"]
 
 
 class Resolver(Program):

@@ -7,7 +7,6 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -132,11 +131,9 @@ class Agent:
 def settles(read, wanted, what, seconds=PATIENCE_S):
     """Waits until `read` returns `wanted`."""
     def compare():
-        found = read()
-        if found != wanted:
-            time.sleep(0.1)  # the clients need the processor
+        if (found := read()) != wanted:
             raise AssertionError(f"{found}, not {wanted}")
-    eventually(seconds, compare, what)
+    eventually(seconds, compare, what, pause=0.1)  # the clients need the processor
 
 
 def nacos_node(port=None, host="127.0.0.1", **options):

@@ -31,7 +31,7 @@ class ZooKeeper(Other):
                 self.servers = [stack.enter_context(zookeeper_servers.ZooKeeper(folder, **options))]
             else:
                 self.ensemble = zookeeper_servers.Ensemble(folder, ["127.0.0.1"] * self.count, **options)
-                self.servers = stack.enter_context(self.ensemble).servers
+                self.servers = stack.enter_context(self.ensemble).nodes
             self.ports = [server.port for server in self.servers]
             self.stack = stack
             self.client = self.connect()
