@@ -6,6 +6,7 @@
 import json
 import sys
 
+import imported
 import scenario
 import since_0_3
 
@@ -51,6 +52,7 @@ def main():
             step(registries, folder)
         finally:
             registries.doCleanups()
+    imported.record(folder / "imported")
 
 
 if __name__ == "__main__":

@@ -2,11 +2,13 @@
 """Goal: muster-sync has the options and metrics of each release, and adopts the copies that it left, one by one.
 Method: fills real servers with what they held when the release ran, and starts today's muster-sync with the same
 arguments. A session of the test owns the copies in ZooKeeper, and then ends, as that of the stopped release would.
-A caller with a cache follows them."""
+A caller with a cache follows them. For the imports from Kubernetes and from another cluster, the nodes start on
+recorded snapshots, and a stand-in lists the recorded pods."""
 import json
 import posixpath
 from collections import Counter
 
+import imported
 import scenario
 import since_0_3
 from scenario import RELEASES, is_copy
@@ -14,6 +16,7 @@ from scenario import RELEASES, is_copy
 # isort: split
 import interface
 import musterd
+import release_table
 from caching_caller import CachingCaller
 from edge_names import native_path
 
@@ -27,7 +30,7 @@ class Upgrade(scenario.Registries):
 
     def test_each_release(self):
         folders = sorted(RELEASES.iterdir())
-        self.assertLessEqual({"caf41c28", "b2b2a185", "863a6f61"}, {folder.name for folder in folders})
+        self.assertCountEqual([folder.name for folder in folders], release_table.since("0.2.0"))
         for number, folder in enumerate(folders):
             if number:
                 self.doCleanups()
@@ -41,8 +44,7 @@ class Upgrade(scenario.Registries):
                 self.check_copies_end_with_their_originals(held)
 
     def test_notes_give_new_copies_the_form_of_originals_that_are_gone(self):
-        files = sorted(RELEASES.glob("*/noted.json"))
-        self.assertTrue(files)
+        files = [RELEASES / release / "noted.json" for release in release_table.since("0.3.0")]
         for number, file in enumerate(files):
             if number:
                 self.doCleanups()
@@ -103,6 +105,41 @@ class Upgrade(scenario.Registries):
         for path in held["zookeeper"].keys() - copies(held)["zookeeper"].keys():
             self.zookeeper.client.delete(path)
         self.wait(lambda: self.assertEqual(copies(self.held()), {side: {} for side in held}))
+
+
+@release_table.for_releases(release_table.since("0.5.0"))
+class Imports:
+    maxDiff = None
+
+    def setUp(self):
+        self.recorded = RELEASES / self.release / "imported"
+        self.copies = json.loads((self.recorded / "copies.json").read_text(encoding="ascii"))
+        self.sources = imported.Sources()
+        self.addCleanup(self.sources.doCleanups)
+        self.sources.start(json.loads((self.recorded / "kubernetes.json").read_text(encoding="ascii")),
+                           self.recorded / "region.snapshot")
+
+    def test_copies_are_adopted_unchanged_and_end_with_their_originals(self):
+        node = self.sources.start_node(self.recorded / "copies.snapshot")
+        self.assertEqual(imported.copies(node), self.copies)
+        before, renewed = imported.identities(node), imported.renewals(node)
+        syncs = self.sources.start_links(node)
+        self.sources.wait(lambda: self.assertEqual(imported.renewals(node) & renewed, set(), "not renewed"))
+        self.assertEqual((imported.copies(node), imported.identities(node), imported.changes(node)),
+                         (self.copies, before, []))
+        for link, sync in syncs.items():
+            metrics = sync.metrics()
+            self.assertEqual([metrics[f'muster_sync_{name}{{side="muster"}}'] for name in ("writes_total", "copies")],
+                             [0, sum(f"/muster-sync.{link}." in key for key in self.copies)], link)
+        self.sources.remove_originals()
+        self.sources.wait(lambda: self.assertEqual(imported.copies(node), {}))
+
+    def test_stale_copies_return_with_their_source(self):
+        node = self.sources.start_node(self.recorded / "stale.snapshot")
+        self.assertTrue(imported.are_stale(node))
+        self.sources.start_links(node)
+        self.sources.wait(lambda: self.assertEqual(imported.copies(node), self.copies))
+        self.assertEqual({event["cause"] for event in imported.changes(node)}, {"changed"})
 
 
 if __name__ == "__main__":
