@@ -33,13 +33,7 @@ def say(text):
 
 def soon(check, what):
     """Pauses between attempts, since each starts several programs."""
-    def attempt():
-        try:
-            return check()
-        except AssertionError:
-            time.sleep(1)
-            raise
-    return musterd.eventually(SOON_S, attempt, what)
+    return musterd.eventually(SOON_S, check, what, pause=1)
 
 
 class InNamespace(unittest.TestCase):

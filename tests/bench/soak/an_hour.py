@@ -29,11 +29,10 @@ FIGURES = ("memory, MB", "file descriptors", "data directory, MB")
 
 
 class SoakedNode(FleetNode):
-    environment = {"MUSTER_PROMETHEUS_HTTP_SD": "true", "MUSTER_DNS_SERVICES": "*"}
-
     def __init__(self, directory, credentials):
         super().__init__(directory, credentials)
         self.options += [word for api in ("consul", "nacos", "dns") for word in (f"--{api}-listen", "127.0.0.1:0")]
+        self.environment = {"MUSTER_PROMETHEUS_HTTP_SD": "true", "MUSTER_DNS_SERVICES": "*"}
         self.ports = {}
 
     def find_ports(self):

@@ -3,8 +3,8 @@
 registration is lost.
 Method: real nodes check servers of this process every second. The simulator tests faults of the network."""
 import os
-import ssl
 import signal
+import ssl
 import sys
 import tempfile
 import unittest
