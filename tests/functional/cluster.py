@@ -29,10 +29,8 @@ class Node(musterd.Daemon):
         """kill -9."""
         self.kill()
 
-    def check_log(self):
-        """For tests/compatibility and thin_clients. `stop` has done all that is needed."""
-
-    close_log = check_log
+    def close_log(self):
+        """Only thin_clients still calls it. `stop` has done all that is needed."""
 
     def restart(self, wipe=False, wait_ready=True):
         """Starts the node again. `wipe` deletes its data directory first."""

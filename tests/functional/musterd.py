@@ -1,6 +1,5 @@
 """Runs the daemon under test on a free port. The environment variable MUSTERD has the path of the program."""
 import contextlib
-import io
 import os
 import re
 import shutil
@@ -62,7 +61,6 @@ class Daemon(Musterd):
 
     def start(self, wait_ready=True):
         self.launch()
-        self.process.stderr = io.BytesIO()  # for tests/compatibility, which closes it
         return self.wait_ready() if wait_ready else self.wait_listening()
 
     def wait_listening(self):
