@@ -1,9 +1,9 @@
-"""Reads and writes what parts cost. costs.tsv has the usual costs, by which a run is planned."""
+"""Reads and writes what parts cost. costs.txt has the usual costs, by which a run is planned."""
 from pathlib import Path
 from typing import NamedTuple
 
-USUAL = Path(__file__).with_name("costs.tsv")
-HEAD = "part\tCPU s\twall s\tMiB"
+USUAL = Path(__file__).with_name("costs.txt")
+ROW = "{:<28} {:>7} {:>7} {:>6}\n"
 
 
 class Cost(NamedTuple):
@@ -21,10 +21,10 @@ UNMEASURED = Cost(cpu_s=150, wall_s=300, memory_mib=3000)  # assumed for a part 
 
 
 def read(file: Path) -> dict[str, Cost]:
-    rows = (line.split("\t") for line in file.read_text(encoding="utf-8").splitlines()[1:])
+    rows = (line.split() for line in file.read_text(encoding="utf-8").splitlines()[1:])
     return {name: Cost(*map(int, figures)) for name, *figures in rows}
 
 
 def write(file: Path, costs: dict[str, Cost]) -> None:
-    rows = ("\t".join(map(str, (name, *cost))) for name, cost in sorted(costs.items()))
-    file.write_text("\n".join((HEAD, *rows, "")), encoding="utf-8")
+    rows = (ROW.format(name, *cost) for name, cost in sorted(costs.items()))
+    file.write_text(ROW.format("part", "CPU s", "wall s", "MiB") + "".join(rows), encoding="utf-8")

@@ -41,7 +41,7 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--seed", metavar="N", default="", help="random tests start from seed N instead of 1")
     parser.add_argument("--plan", action="store_true", help="only print the parts, with their usual costs")
     parser.add_argument("--record", action="store_true",
-                        help="write the costs of this run to .ci/costs.tsv; use it with empty caches")
+                        help="write the costs of this run to .ci/costs.txt; use it with empty caches")
     arguments = parser.parse_intermixed_args(["--help"] if sys.argv[1:] == ["help"] else None)
     if not re.fullmatch("([1-9][0-9]{0,8})?", arguments.seed):
         parser.error("--seed needs a number from 1 to 999999999.")

@@ -47,7 +47,7 @@ class Report:
         if cost and verdict is Verdict.PASSED:
             self.measured[part.name] = cost
         (self.folder / "parts.txt").write_text("\n".join([*self._rows, ""]), encoding="utf-8")
-        costs.write(self.folder / "costs.tsv", self.measured)
+        costs.write(self.folder / "costs.txt", self.measured)
 
     def show_output(self, job: Job) -> None:
         lines = job.log.read_text(encoding="utf-8", errors="replace").splitlines()

@@ -213,7 +213,7 @@ class Runs(unittest.TestCase):
         # Each opens one end of a pipe, which blocks until the other has started.
         step = ('readlink /proc/self/ns/net >build/$1.network; ip route show default >>build/routes; '
                 'if [ $1 = helm ]; then echo >build/pipe; else cat build/pipe; fi')
-        self.write(".ci/costs.tsv", "head\nhelm\t0\t1\t1\nlint\t0\t1\t1\n")
+        self.write(".ci/costs.txt", "head\nhelm 0 1 1\nlint 0 1 1\n")
         self.write("build/routes", "")
         os.mkfifo(self.root / "build/pipe")
         self.assertEqual(self.ci("helm", "lint", STEP=step).returncode, 0)
@@ -288,7 +288,7 @@ class Runs(unittest.TestCase):
         done = self.ci("helm", "--record", STEP="python3 build/work.py; true")
         _, cpu_s, wall_s, memory_mib = self.table(done)["helm"]
         self.assertTrue(1 <= cpu_s <= wall_s and memory_mib >= 200, (cpu_s, wall_s, memory_mib))
-        self.assertEqual(costs.read(self.root / ".ci/costs.tsv"), {"helm": (cpu_s, wall_s, memory_mib)})
+        self.assertEqual(costs.read(self.root / ".ci/costs.txt"), {"helm": (cpu_s, wall_s, memory_mib)})
 
     def test_a_failure_is_shown_and_stops_only_the_parts_that_need_it(self):
         done = self.ci("all", STEP='[ "$1" != build ] || { echo the cause; false; }')
