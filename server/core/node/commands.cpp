@@ -96,6 +96,21 @@ Outcome with_replacement(Outcome out, const Slot* slot, std::optional<Incarnatio
   return out;
 }
 
+/// Whether a write comes from an evicted process, and would reach the earlier one that has returned in its place.
+bool would_reach_stand_in(const Slot& slot, std::optional<Incarnation> incarnation) {
+  return incarnation && stands_in_for(slot.entry->record, *incarnation);
+}
+
+/// Answers a refused heartbeat. If a later process has the id or has left, the outcome has its entry, so that an API
+/// can tell where it runs. `slot` may be null.
+Outcome refused_renewal(Result result, const Slot* slot, Incarnation incarnation) {
+  Outcome out = with_replacement({.result = result}, slot, incarnation);
+  if (out.replacement != Replacement::registered && out.replacement != Replacement::left) return out;
+  if (const auto& latest = slot->entry->record.registration; latest && latest->incarnation > incarnation)
+    out.state.entry = slot->entry;
+  return out;
+}
+
 }  // namespace
 
 Outcome Commands::run(const Command& command, const Caller* caller) {
@@ -236,6 +251,8 @@ Outcome Commands::execute(const Register& command) {
     // Without an incarnation, a new process would share the registered one, and its leaving would end both for good.
     if (command.incarnation && slot != nullptr && slot->live && slot->incarnation < model::incarnation_max)
       out.next_incarnation = slot->incarnation + 1;
+    else if (out.replacement == Replacement::evicted)  // a new process whose clock is behind is no stand-in
+      out.next_incarnation = incarnation_after_end(slot->entry->record, *command.incarnation);
   }
   return out;
 }
@@ -248,7 +265,7 @@ Outcome Commands::execute(const Renew& command) {
   if (out.result == Result::client_is_older || out.result == Result::client_is_newer || out.result == Result::replaced)
     out = answer(out.result, *records_.find(command.key));
   else if (command.incarnation)
-    out = with_replacement(std::move(out), records_.find(command.key), command.incarnation);
+    out = refused_renewal(out.result, records_.find(command.key), *command.incarnation);
   return out;
 }
 
@@ -264,6 +281,7 @@ Outcome Commands::execute(const Cancel& command) {
   Outcome out;
   if (!slot || !slot->live) return cancel_unknown(command, slot);
   if (command.incarnation && *command.incarnation < slot->incarnation) return answer(Result::ignored_as_late, *slot);
+  if (would_reach_stand_in(*slot, command.incarnation)) return {.result = unknown()};
   ++counts_.cancels;
   Tombstone tombstone;
   tombstone.fenced = std::max(
@@ -291,6 +309,8 @@ Outcome Commands::execute(const SetStatus& command) {
   if (!slot || !slot->live) return with_replacement(gone_or_unknown(slot), slot, command.incarnation);
   if (command.incarnation && *command.incarnation < slot->incarnation)
     return with_replacement(answer(Result::ignored_as_late, *slot), slot, command.incarnation);
+  if (would_reach_stand_in(*slot, command.incarnation))
+    return with_replacement({.result = unknown()}, slot, command.incarnation);
   const bool same = slot->entry->record.registration->reported == command.status;
   if (is_checked(slot->entry->record)) {
     set_status_of_checked(*slot, command.status);

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/core/values/checked_record.hpp"
 #include "server/core/values/extensions.hpp"
 #include "server/core/values/gateway.hpp"
 
@@ -15,7 +16,7 @@ namespace {
 constexpr std::string_view barred_extension = "barred";
 
 /// Two processes may return at two nodes at once. They get one of this many incarnations, so that one of them wins.
-/// It is less than the milliseconds between two starts of a program, whose incarnation must be greater.
+/// Twice this is less than the milliseconds between two starts of a program, whose incarnation must be greater.
 constexpr Incarnation return_spread = 8;
 
 Incarnation latest_barred(const Record& record) {
@@ -48,8 +49,20 @@ Replacement replacement_of(const Record& record, Incarnation replaced) {
   return is_cancelled(record) ? Replacement::left : Replacement::evicted;
 }
 
+/// It skips one spread, which is the room for processes that stand in for this one.
+Incarnation incarnation_after_end(const Record& record, Incarnation asking) {
+  return std::min(latest_incarnation(record) + 1 + return_spread + asking % return_spread, model::incarnation_max);
+}
+
 Incarnation incarnation_for_return(const Record& record, Incarnation replaced) {
-  return std::min(latest_incarnation(record) + 1 + replaced % return_spread, model::incarnation_max);
+  const Incarnation lowest = fenced(record) + 1, latest = latest_incarnation(record);
+  if (is_cancelled(record) || lowest >= latest) return incarnation_after_end(record, replaced);
+  return replaced >= lowest ? replaced : std::min(lowest + replaced % return_spread, latest - 1);
+}
+
+/// The rank of a lease is above each incarnation that has had the id before it. That of a checked instance is a time.
+bool stands_in_for(const Record& record, Incarnation evicted) {
+  return record.registration->incarnation < evicted && evicted < record.registration->rank && !is_checked(record);
 }
 
 }  // namespace muster::core

@@ -15,8 +15,16 @@ void note_end_without_bar(Record& record, const Record& before);
 /// What has become of the registration that replaced this incarnation.
 Replacement replacement_of(const Record& record, Incarnation replaced);
 
-/// The incarnation with which a replaced process returns. It is only just above those that have ended, so it loses
-/// against a later start that another node has accepted meanwhile.
+/// An incarnation above those that have ended. It is only just above them, so it loses against a later start that
+/// another node has accepted meanwhile.
+Incarnation incarnation_after_end(const Record& record, Incarnation asking);
+
+/// The incarnation with which a replaced process returns. An evicted replacement may still run, and must get the id
+/// back when it registers again. So after an eviction, this is below the evicted one if cancels have left room there.
 Incarnation incarnation_for_return(const Record& record, Incarnation replaced);
+
+/// Whether the registered process has only returned in place of this later incarnation, which was evicted.
+/// Precondition: there is a registration.
+bool stands_in_for(const Record& record, Incarnation evicted);
 
 }  // namespace muster::core
