@@ -13,6 +13,7 @@ target_sources(muster_api PRIVATE
   problems.cpp
   reads.cpp
   recovery.cpp
+  replaced_elsewhere.cpp
   search/counts.cpp
   search/hosts.cpp
   search/instance_row.cpp

@@ -18,6 +18,7 @@
 #include "server/api/v1/preconditions.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/registration.hpp"
+#include "server/api/v1/replaced_elsewhere.hpp"
 #include "server/core/values/author.hpp"
 #include "server/core/values/checked_record.hpp"
 
@@ -90,6 +91,14 @@ std::string_view renewal_text(core::Result result) {
       return "renewed";
   }
   return "renewed";
+}
+
+Response renewal_response(const core::Outcome& outcome, bool may_read) {
+  Response response;
+  response.status = 204;
+  warn_of_conflict(response, outcome, may_read);
+  if (const auto problem = outcome_problem(outcome)) response = problem_response(*problem);
+  return response;
 }
 
 }  // namespace
@@ -169,17 +178,23 @@ void Writes::register_if_true(const ExchangePtr& exchange, core::Register comman
 void Writes::renew(Exchange& exchange) {
   std::optional<model::Incarnation> incarnation;
   if (const auto problem = read_incarnation(exchange.target.query, incarnation)) return refuse(exchange, *problem);
+  if (incarnation && !exchange.request.body.empty()) [[unlikely]]
+    return renew_with_body(exchange, *incarnation);
   core::Renew command{std::move(exchange.key), std::nullopt, {}, false, incarnation};
   // The callback captures only what the response needs, so that it needs no allocation.
-  registry_.execute(
-      std::move(exchange.request.caller), std::move(command), /*confirm=*/false,
-      [&responder = *exchange.responder, may_read = exchange.request.may_read](const core::Outcome& outcome) {
-        Response response;
-        response.status = 204;
-        warn_of_conflict(response, outcome, may_read);
-        if (const auto problem = outcome_problem(outcome)) response = problem_response(*problem);
-        responder.respond(std::move(response));
-      });
+  registry_.execute(std::move(exchange.request.caller), std::move(command), /*confirm=*/false,
+                    [&responder = *exchange.responder, may_read = exchange.request.may_read](
+                        const core::Outcome& outcome) { responder.respond(renewal_response(outcome, may_read)); });
+}
+
+void Writes::renew_with_body(const Exchange& exchange, model::Incarnation incarnation) {
+  auto done = [&responder = *exchange.responder, may_read = exchange.request.may_read,
+               own = read_own_place(exchange, settings_)](const core::Outcome& outcome) {
+    const auto problem = own ? replaced_elsewhere(outcome, *own) : std::nullopt;
+    responder.respond(problem ? problem_response(*problem) : renewal_response(outcome, may_read));
+  };
+  registry_.execute(exchange.request.caller, core::Renew{.key = exchange.key, .incarnation = incarnation},
+                    /*confirm=*/false, std::move(done));
 }
 
 void Writes::renew_many(const ExchangePtr& exchange) {

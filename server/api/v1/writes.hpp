@@ -37,6 +37,8 @@ class Writes {
  private:
   /// The body, decompressed if necessary. If it is invalid, responds with the error and returns none.
   std::optional<std::string_view> body(const Exchange& exchange, std::string& storage) const;
+  /// A replaced process sends its registration with each heartbeat. See replaced_elsewhere.hpp.
+  void renew_with_body(const Exchange& exchange, model::Incarnation incarnation);
   /// Executes a registration if the preconditions of the request are true for its instance.
   void register_if_true(const ExchangePtr& exchange, core::Register command, bool wait_for_peer,
                         std::function<void(core::Outcome)> done);
