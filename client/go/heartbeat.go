@@ -272,12 +272,15 @@ func (h *Handle) beginToWait(err error, why string) {
 	h.mu.Lock()
 	h.current, h.waits, h.freeSince, h.err = Replaced, true, never, err
 	h.mu.Unlock()
-	h.config.Logf("muster: %s of %s is replaced: %s. It registers again once the id is free and its port is open", h.id, h.service, why)
+	h.config.Logf("muster: %s of %s is replaced: %s. It may register again once the id is free and its port is open", h.id, h.service, why)
 }
 
 // askForID asks what has become of the replacement, and returns to the registry if the contract allows that.
 func (h *Handle) askForID() error {
-	got, err := h.ask(apiRequest{path: "/renew" + h.fence()})
+	fields := copyOf(h.fields)
+	fields["address"] = h.Info().Address // so that the node can tell whether the replacement runs elsewhere
+	body, _ := json.Marshal(fields)      // Register has checked that they can be encoded
+	got, err := h.ask(apiRequest{path: "/renew" + h.fence(), body: body})
 	info, now := h.Info(), h.clock.now()
 	switch {
 	case err == nil: // the node has this incarnation after all

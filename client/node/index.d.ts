@@ -159,7 +159,7 @@ export class Registration extends EventEmitter {
   /** In lower case. */
   readonly service: string;
   readonly instance: string;
-  /** `refused` and `cancelled` are final. A `replaced` one registers again once its id is free and its port is open. */
+  /** `refused` and `cancelled` are final. So is `replaced`, except after a second start at the same address and port. */
   get state(): RegistrationState;
   /** The status that was set last. */
   get status(): Status;

@@ -146,6 +146,17 @@ class Leaving(RegisterTest):
         second.wait()
         self.assertEqual(self.becomes("UP")["port"], first_port)
 
+    def test_a_replaced_program_only_stands_in_for_an_evicted_one(self):
+        wrapper = self.wrap_up("--id", "a", "--lease", "3s")
+        first = self.becomes("UP")
+        path = f"/v1/services/{first['service']}/instances/a"
+        later = {"port": 1, "incarnation": first["incarnation"] + 100}
+        self.daemon.put(path, {**later, "lease": {"interval_s": 1, "duration_s": 2}})
+        musterd.eventually(SOON_S, lambda: self.assertEqual([one["port"] for one in self.instances()], [self.port]))
+        self.assertEqual(self.daemon.put(path, later).status, 200)
+        self.logs(wrapper, "until the id is free again")
+        self.assertEqual([one["port"] for one in self.instances()], [1])
+
     def test_a_replaced_program_does_not_undo_an_operators_cancel(self):
         first = self.wrap_up("--id", "a")
         self.port = self.reserve_port()
@@ -325,6 +336,18 @@ class WithoutProgram(RegisterTest):
         self.becomes("STARTING")
         wrapper.signal(signal.SIGINT)
         self.assertEqual((wrapper.wait(), self.instances()), (0, []))
+
+    def test_a_replacement_at_another_port_fails_it_and_one_at_the_same_does_not(self):
+        wrapper = self.wrap("--json", "--id", "a", "--lease", "3s", program=[])
+        self.enterContext(socket.create_server(("127.0.0.1", self.port)))
+        first = self.becomes("UP")
+        path, later = f"/v1/services/{first['service']}/instances/a", first["incarnation"] + 100
+        self.daemon.put(path, {"port": self.port, "status": "STARTING", "incarnation": later})
+        self.prints_event(wrapper, "replaced")
+        self.daemon.delete(f"{path}?incarnation={later}")
+        self.becomes("UP")
+        self.daemon.put(path, {"port": 1, "incarnation": later + 100})
+        self.assertEqual((wrapper.wait(), [one["port"] for one in self.instances()]), (1, [1]))
 
     def test_a_refused_registration_fails(self):
         wrapper = self.wrap("--meta", "long=" + "x" * 5000, program=[])

@@ -44,6 +44,7 @@ Keeper::Keeper(Engine& engine, std::string service, const NewInstance& instance,
       path_("/v1/services/" + escaped(service_) + "/instances/" + escaped(id_)),
       fields_(std::move(fields)),
       given_address_(instance.address),
+      returns_after_any_replacement_(instance.returns_after_any_replacement),
       wanted_(instance.status),
       incarnation_(incarnation),
       interval_(interval_standard),
@@ -234,7 +235,7 @@ bool Keeper::outlasts(const Error& refusal) {
 }
 
 void Keeper::begin_to_wait(const std::string& why) {
-  const Error error(ErrorKind::unavailable, why + ". It registers again once the id is free and its port is open");
+  const Error error(ErrorKind::unavailable, why + ". It may register again once the id is free and its port is open");
   end(RegistrationState::replaced, &error);
   waits_ = true;
   lapsed_ = true;
@@ -245,6 +246,11 @@ void Keeper::begin_to_wait(const std::string& why) {
 boost::asio::awaitable<Result<void>> Keeper::ask_for_id() {
   Question question;
   question.path = "/renew" + fence();
+  if (!returns_after_any_replacement_) {  // so that the node can tell whether the replacement runs elsewhere
+    Json document = *parse_json(fields_);
+    document["address"] = address_;
+    question.body = compact(document);
+  }
   question.problems = {"unknown-instance", "stale-incarnation", "cancelled"};
   const auto reply = co_await ask(std::move(question));
   if (!reply) co_return reply.error();

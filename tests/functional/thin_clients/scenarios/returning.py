@@ -1,4 +1,5 @@
 """Goal: a running server whose id a later process has taken is listed again when that one has gone, and only then.
+If the later process has another address or port, the registration ends.
 Method: the test plays the later process and the operator at real daemons. It also opens the agents' ports."""
 import socket
 
@@ -27,7 +28,8 @@ class Returning(Scenario):
     def replace(self, node, *agents, **fields):
         """Returns the target of the request with which the replacement leaves."""
         incarnation = node.get(PATH).json()["incarnation"] + 100
-        self.assertEqual(node.put(PATH, {"incarnation": incarnation, **fields}).status, 200)
+        same_port = {"port": node.get(PATH).json()["port"]}
+        self.assertEqual(node.put(PATH, {"incarnation": incarnation, **same_port, **fields}).status, 200)
         for agent in agents:
             self.soon_state(agent, "shop", "s", state="replaced")
         return f"{PATH}?incarnation={incarnation}"
@@ -40,6 +42,50 @@ class Returning(Scenario):
     def is_listed(self, node, port, status="UP"):
         self.soon_equal(lambda: [node.get(PATH).json().get(key) for key in ("port", "status")],
                         [port.getsockname()[1], status])
+
+    def has_ended(self, agent):
+        self.soon(lambda: self.assertIn("another address or port", agent.state("shop", "s")["error"] or ""))
+        status = agent.state("shop", "s")["status"]
+        agent.ask("status", service="shop", instance="s", status="OUT_OF_SERVICE")
+        self.soon_state(agent, "shop", "s", state="replaced", status=status)
+
+    def test_a_replacement_at_another_address_or_port_is_final(self):
+        node, port = self.daemon(), self.port()
+        for other in ({"port": 1}, {"address": "127.0.0.2"}, {"secure_port": 1}):
+            agent = self.server(node, port)
+            leave = self.replace(node, agent, **other)
+            self.has_ended(agent)
+            node.delete(leave)
+
+    def test_a_status_finds_that_a_replacement_elsewhere_has_already_left(self):
+        node = self.daemon()
+        agent = self.server(node, self.port(), interval_s=200)
+        node.delete(self.replace(node, port=1))
+        agent.ask("status", service="shop", instance="s", status="DOWN")
+        self.has_ended(agent)
+        self.assertEqual(node.get(PATH).status, 404)
+
+    def test_a_start_elsewhere_ends_the_wait_for_a_second_start(self):
+        node = self.daemon()
+        agent = self.server(node, self.port())
+        self.replace(node, agent)
+        self.keeps_waiting(agent)
+        self.replace(node, port=1)
+        self.has_ended(agent)
+
+    def test_it_only_stands_in_for_a_process_that_was_evicted(self):
+        """The later process misses its heartbeats, and sends its next request only when the test sets a status."""
+        node, port = self.daemon(), self.port()
+        first = self.server(node, port)
+        later = self.server(node, port, interval_s=200)
+        self.soon_state(first, "shop", "s", state="replaced")
+        incarnation = later.state("shop", "s")["incarnation"]
+        node.put(PATH, {"incarnation": incarnation, "port": port.getsockname()[1], "lease": {"interval_s": 1, "duration_s": 2}})
+        self.soon_state(first, "shop", "s", state="registered")
+        later.ask("status", service="shop", instance="s", status="DOWN")
+        self.soon_state(first, "shop", "s", state="replaced")
+        self.keeps_waiting(first)
+        self.assertEqual([node.get(PATH).json()[key] for key in ("incarnation", "status")], [incarnation, "DOWN"])
 
     def test_it_returns_after_each_second_start(self):
         node, port = self.daemon(), self.port()
@@ -118,7 +164,7 @@ class Returning(Scenario):
 
     def test_an_empty_node_gives_the_replacement_a_lease_to_register_again(self):
         node, port = self.node(), self.port()
-        patient, hasty = self.server(node, self.port()), self.server(node, port, duration_s=3)
+        patient, hasty = self.server(node, port), self.server(node, port, duration_s=3)
         incarnation = hasty.state("shop", "s")["incarnation"]
         node.put(PATH, {"incarnation": incarnation + 100})
         for agent in (patient, hasty):
