@@ -2,8 +2,8 @@
 
 The recording has the snapshots of both clusters, so the test gets originals and copies just as the release stored
 them."""
+import gzip
 import json
-import shutil
 import tempfile
 from pathlib import Path
 from typing import Any
@@ -80,7 +80,7 @@ class Sources(ImportTest):
     def start_node(self, snapshot: Path | None = None) -> Muster:
         data = tempfile.mkdtemp(dir=self.folder)
         if snapshot:
-            shutil.copy(snapshot, Path(data, "snapshot-000000000001"))
+            Path(data, "snapshot-000000000001").write_bytes(gzip.decompress(snapshot.read_bytes()))
         return self.enterContext(Muster(config=self.muster_config, data_dir=data))
 
     def start_links(self, into: Muster, *options: str) -> dict[str, Sync]:
@@ -123,7 +123,7 @@ def are_stale(node: Muster) -> bool:
 def save(node: Muster, file: Path) -> None:
     reply = node.get("/v1/snapshot")
     assert reply.status == 200, reply.text
-    file.write_bytes(reply.raw)
+    file.write_bytes(gzip.compress(reply.raw, mtime=0))
 
 
 def write_lines(file: Path, entries: dict[str, Any]) -> None:
@@ -141,11 +141,11 @@ def record(folder: Path) -> None:
         sources.start_links(node, "--unreachable-limit", "5s")
         write_lines(folder / "kubernetes.json", sources.kubernetes.objects)
         write_lines(folder / "copies.json", copies(node))
-        save(sources.region, folder / "region.snapshot")
-        save(node, folder / "copies.snapshot")
+        save(sources.region, folder / "region.snapshot.gz")
+        save(node, folder / "copies.snapshot.gz")
         sources.region.stop()
         sources.kubernetes.fail()
         sources.wait(lambda: sources.assertTrue(are_stale(node)))
-        save(node, folder / "stale.snapshot")
+        save(node, folder / "stale.snapshot.gz")
     finally:
         sources.doCleanups()

@@ -117,10 +117,10 @@ class Imports:
         self.sources = imported.Sources()
         self.addCleanup(self.sources.doCleanups)
         self.sources.start(json.loads((self.recorded / "kubernetes.json").read_text(encoding="ascii")),
-                           self.recorded / "region.snapshot")
+                           self.recorded / "region.snapshot.gz")
 
     def test_copies_are_adopted_unchanged_and_end_with_their_originals(self):
-        node = self.sources.start_node(self.recorded / "copies.snapshot")
+        node = self.sources.start_node(self.recorded / "copies.snapshot.gz")
         self.assertEqual(imported.copies(node), self.copies)
         before, renewed = imported.identities(node), imported.renewals(node)
         syncs = self.sources.start_links(node)
@@ -135,7 +135,7 @@ class Imports:
         self.sources.wait(lambda: self.assertEqual(imported.copies(node), {}))
 
     def test_stale_copies_return_with_their_source(self):
-        node = self.sources.start_node(self.recorded / "stale.snapshot")
+        node = self.sources.start_node(self.recorded / "stale.snapshot.gz")
         self.assertTrue(imported.are_stale(node))
         self.sources.start_links(node)
         self.sources.wait(lambda: self.assertEqual(imported.copies(node), self.copies))
