@@ -43,8 +43,6 @@ class Node(cluster.Node):
 
     def change_to(self, program):
         self.stop()
-        self.check_log()
-        self.close_log()
         self.program = program
         self.restart()
 
