@@ -80,7 +80,8 @@ class Returning(Scenario):
         later = self.server(node, port, interval_s=200)
         self.soon_state(first, "shop", "s", state="replaced")
         incarnation = later.state("shop", "s")["incarnation"]
-        node.put(PATH, {"incarnation": incarnation, "port": port.getsockname()[1], "lease": {"interval_s": 1, "duration_s": 2}})
+        short_lease = {"interval_s": 1, "duration_s": 2}
+        node.put(PATH, {"incarnation": incarnation, "port": port.getsockname()[1], "lease": short_lease})
         self.soon_state(first, "shop", "s", state="registered")
         later.ask("status", service="shop", instance="s", status="DOWN")
         self.soon_state(first, "shop", "s", state="replaced")

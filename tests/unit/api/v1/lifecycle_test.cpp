@@ -213,3 +213,95 @@ TEST_CASE("a replaced incarnation learns what has become of its replacement") {
     CHECK(told("7")["replacement"] == "evicted");
   }
 }
+
+TEST_CASE("a process that returns after an eviction only stands in") {
+  Fixture fixture;
+  const auto start = [&](const std::string& incarnation) {
+    return fixture.put(path, "{\"incarnation\": " + incarnation + "}");
+  };
+  const auto renew = [&](const std::string& incarnation) {
+    return fixture.put(path + "/renew?incarnation=" + incarnation);
+  };
+  const auto come_back = [&](const std::string& incarnation) {
+    const std::string next = json_of(renew(incarnation))["next_incarnation"].dump();
+    REQUIRE(start(next).status == 201);
+    return next;
+  };
+  std::string later = "2000";
+  start("1007");
+  start(later);
+  if (GENERATE(false, true)) {  // a second start fails, and the later process returns
+    start("3000");
+    fixture.call("DELETE", path + "?incarnation=3000");
+    later = come_back(later);
+  }
+  fixture.registry.advance(std::chrono::seconds(91));
+  const std::string stand_in = come_back("1007");
+
+  SECTION("the evicted one takes the id back, and keeps it") {
+    CHECK(renew(later).status == 404);
+    CHECK(start(later).status == 200);
+    CHECK(json_of(renew(stand_in))["replacement"] == "registered");
+    CHECK(start(stand_in).status == 409);
+    CHECK(renew(later).status == 204);
+  }
+  SECTION("the status and the cancel of the evicted one do not reach it") {
+    CHECK(fixture.put(path + "/status", R"({"status": "DOWN", "incarnation": )" + later + "}").status == 404);
+    CHECK(fixture.call("DELETE", path + "?incarnation=" + later).status == 404);
+    CHECK(json_of(fixture.get(path))["status"] == "UP");
+    CHECK(renew(stand_in).status == 204);
+  }
+  SECTION("an operator's cancel bars it and those that wait, but not the evicted one") {
+    fixture.call("DELETE", path);
+    CHECK(json_of(renew(stand_in))["replacement"] == "cancelled");
+    CHECK(json_of(renew("1500"))["replacement"] == "cancelled");
+    CHECK(start(stand_in).status == 410);
+    CHECK(start(later).status == 201);
+  }
+}
+
+TEST_CASE("a new process whose clock is behind gets an incarnation above an evicted one") {
+  Fixture fixture;
+  fixture.put(path, R"({"incarnation": 1000})");
+  fixture.call("DELETE", path + "?incarnation=1000");
+  fixture.put(path, R"({"incarnation": 2000})");
+  fixture.registry.advance(std::chrono::seconds(91));
+  CHECK(json_of(fixture.put(path, R"({"incarnation": 500})"))["next_incarnation"].get<int>() > 2000);
+}
+
+TEST_CASE("a heartbeat with a registration learns whether its replacement runs elsewhere") {
+  Fixture fixture;
+  const std::string own = R"({"address": "2001:DB8:0::1", "port": 80, "secure_port": 443})";
+  const auto told = [&](const std::string& body) {
+    return json_of(fixture.put(path + "/renew?incarnation=5", body))["replacement"];
+  };
+  const auto [fields, is_elsewhere] = GENERATE(table<std::string, bool>({
+      {R"("address": "2001:db8::1", "port": 80, "secure_port": 443)", false},
+      {R"("address": "2001:db8::1", "port": 80, "host_name": "other.example")", false},
+      {R"("address": "2001:db8::1")", false},
+      {R"("address": "2001:db8::2", "port": 80, "secure_port": 443)", true},
+      {R"("address": "2001:db8::1", "port": 81)", true},
+      {R"("address": "2001:db8::1", "port": 80, "secure_port": 444)", true},
+      {R"("port": 80)", true},
+  }));
+  CAPTURE(fields);
+  fixture.put(path, R"({"incarnation": 5})");
+  CHECK(fixture.put(path + "/renew?incarnation=5", own).status == 204);
+  fixture.put(path, R"({"incarnation": 6, )" + fields + "}");
+  CHECK(told(own) == (is_elsewhere ? "elsewhere" : "registered"));
+  for (const char* other_body : {"", "{}", "junk", R"({"port": 1})"}) CHECK(told(other_body) == "registered");
+  CHECK(json_of(fixture.put(path + "/renew?incarnation=7", own))["replacement"] == "registered");
+
+  SECTION("it has left") {
+    fixture.call("DELETE", path + "?incarnation=6");
+    CHECK(told(own) == (is_elsewhere ? "elsewhere" : "left"));
+  }
+  SECTION("it was evicted") {
+    fixture.registry.advance(std::chrono::seconds(91));
+    CHECK(told(own) == "evicted");
+  }
+  SECTION("an operator has cancelled it") {
+    fixture.call("DELETE", path);
+    CHECK(told(own) == "cancelled");
+  }
+}
