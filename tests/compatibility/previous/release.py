@@ -1,4 +1,5 @@
 """Puts the tests and examples of a release together with today's programs and libraries."""
+import compileall
 import filecmp
 import os
 import re
@@ -48,7 +49,7 @@ def find_commit(name: str | None) -> str:
     """The first eight digits of this commit, or else of the latest recorded release."""
     names = [name] if name else [path.name for path in (HERE.parent / "stored" / "releases").iterdir()]
     try:
-        return output("git", "-C", ROOT, "rev-list", "--max-count=1", *names, "--")[:8]
+        return output("git", "-C", ROOT, "rev-list", "--topo-order", "--max-count=1", *names, "--")[:8]
     except Unusable as error:
         raise Unusable(f"{error}If this clone is shallow, run: git fetch --unshallow") from error
 
@@ -83,6 +84,8 @@ class Release:
         for product in PRODUCTS:
             self._replace(product)
         self._show_todays_version()
+        # The suites write no bytecode, so each of their many agents would compile the library again.
+        compileall.compile_dir(self.tree / "client" / "python" / "muster", quiet=2)
         output("cmake", "-S", HERE, "-B", self.build, f"-DRELEASE={self.tree}", f"-DTODAY_BUILD={self.today.build}",
                f"-DMUSTER_SANITIZE:STRING={self.today.sanitizers}")
         (self.build / "bin").mkdir()

@@ -24,7 +24,7 @@ def parse_arguments() -> argparse.Namespace:
                         help="runs only the suites whose names match")
     parser.add_argument("--release", metavar="COMMIT", help="instead of the latest recorded release")
     parser.add_argument("--differences", type=Path, metavar="FILE", help="instead of differences/COMMIT.toml")
-    parser.add_argument("--all", action="store_true", help="also the suites that run alone, or measure resources")
+    parser.add_argument("--all", action="store_true", help="also the suites that run alone, or are listed as costly")
     parser.add_argument("--jobs", type=int, default=JOBS_PER_CORE * len(os.sched_getaffinity(0)),
                         help="how many suites run at once (%(default)s)")
     options = parser.parse_intermixed_args()

@@ -11,7 +11,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import recorder
-from release import ROOT, Release, output
+from release import HERE, ROOT, Release, output
+
+# With further certificates, each start of Node takes several times as long, and no suite needs them.
+NOT_INHERITED = ("MUSTER", "NODE_EXTRA_CA_CERTS")
 
 
 @dataclass(frozen=True)
@@ -54,14 +57,13 @@ class Running:
         self.deadline = self.began + suite.seconds_max
         self.log, self.records = folder / f"{suite.name}.log", folder / f"{suite.name}.jsonl"
         self.records.touch()
-        inherited = {name: value for name, value in os.environ.items() if not name.startswith("MUSTER")}
+        inherited = {name: value for name, value in os.environ.items() if not name.startswith(NOT_INHERITED)}
         environment = {"GOCACHE": str(ROOT / "build" / "go-cache"), **inherited, **suite.environment, "CI": "true"}
         python, *script = suite.command
         with self.log.open("wb") as log:
             self.process = subprocess.Popen(
-                [ROOT / "tests/support/isolated", python, recorder.__file__, self.records, json.dumps(left_out),
-                 *script], cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                start_new_session=True)
+                [HERE / "own_network", python, recorder.__file__, self.records, json.dumps(left_out), *script],
+                cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         self.ended = os.pidfd_open(self.process.pid)
 
     def fileno(self) -> int:

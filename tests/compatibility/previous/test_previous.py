@@ -92,12 +92,11 @@ class Runs(unittest.TestCase):
         cls.latest = cls.release({f"tests/functional/{name}.py": text for name, text in SUITES.items()})
         (cls.root / "client/python/removed.py").unlink()
         cls.write({"client/python/library.py": "AGE = 'new'", "client/python/examples/agent.py": "",
-                   "tests/functional/mixed.py": "", "tests/support/isolated": '#!/bin/sh\nexec "$@"\n',
-                   "build/release/bin/musterd": "new daemon",
+                   "tests/functional/mixed.py": "", "build/release/bin/musterd": "new daemon",
                    "build/release/CMakeCache.txt": f"CMAKE_HOME_DIRECTORY:INTERNAL={cls.root}\n"
                                                    "CMAKE_PROJECT_VERSION:STATIC=0.2.0\n"})
-        (cls.root / "tests/support/isolated").chmod(0o755)
         shutil.copytree(HERE, cls.root / "tests/compatibility/previous")
+        cls.write({"tests/compatibility/previous/own_network": '#!/bin/sh\nexec "$@"\n'})  # these suites use no network
 
     def expect(self, words, listed, passed, failed, *texts):
         self.write({f"tests/compatibility/previous/differences/{self.latest}.toml": listed})
