@@ -48,7 +48,7 @@ void Reference::pass_time(core::Monotonic now) {
     }
     if (row.remembered && !row.live && now > row.left + settings_.tombstone_retention) {
       row.remembered = row.left_by_cancel = false;
-      row.fenced = 0;
+      row.fenced = row.rank = 0;
     }
   }
 }
@@ -126,6 +126,7 @@ Result Reference::execute(const core::Register& command) {
   else if (!was_live || (command.rules.always_dated && command.dirty_ms != row.dirty_ms))
     row.incarnation =
         std::max({as_incarnation(command.dirty_ms.value_or(now_.wall_ms)), row.fenced + 1, row.newest + 1});
+  if (!was_live || row.incarnation != before) row.rank = std::max({row.incarnation, row.fenced + 1, row.rank + 1});
   row.newest = was_live && row.incarnation == before ? std::max(row.newest, row.incarnation) : row.incarnation;
   row.dirty_ms =
       command.dirty_ms.value_or(command.incarnation ? static_cast<std::int64_t>(*command.incarnation) : now_.wall_ms);
@@ -169,6 +170,7 @@ Result Reference::execute(const core::Cancel& command) {
   Row* row = find(command.key);
   if (row == nullptr || !row->live) return Result::unknown_instance;
   if (command.incarnation && *command.incarnation < row->newest) return Result::ignored_as_late;
+  if (row->stands_in_for(command.incarnation)) return Result::unknown_instance;
   leave(*row, true);
   return Result::ok;
 }
@@ -177,6 +179,7 @@ Result Reference::execute(const core::SetStatus& command) {
   Row* row = find(command.key);
   if (row == nullptr || !row->live) return gone(row);
   if (command.incarnation && *command.incarnation < row->newest) return Result::ignored_as_late;
+  if (row->stands_in_for(command.incarnation)) return Result::unknown_instance;
   row->reported_replaced = false;
   if (row->reported == command.status) return Result::unchanged;
   row->reported = command.status;

@@ -17,6 +17,7 @@ struct Row {
   core::Incarnation incarnation = 0;  ///< the incarnation that readers see
   /// The newest incarnation that was received since the instance was created.
   core::Incarnation newest = 0;
+  core::Incarnation rank = 0;  ///< above each incarnation that had the id before the listed one
   std::int64_t dirty_ms = 0;
   core::Monotonic dirty_received{0};
   std::string payload;
@@ -43,6 +44,8 @@ struct Row {
   bool remembered = false;        ///< whether there is a tombstone
 
   model::Status visible() const;
+  /// Whether the listed incarnation has registered after this later one was evicted.
+  bool stands_in_for(std::optional<core::Incarnation> other) const { return other > incarnation && other < rank; }
 };
 
 /// A second, simple implementation of the registry's rules, written to be easy to read: a list that is searched from
