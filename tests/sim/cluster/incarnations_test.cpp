@@ -151,6 +151,40 @@ TEST_CASE("after an eviction, a late status of the old incarnation does not hide
   CHECK(found->state.entry->record.registration->dirty_ms == 1'000'000);
 }
 
+TEST_CASE("a process that has returned during a partition gives way to the later one on the other side") {
+  constexpr core::Incarnation old = 1000, later = 2000;
+  ClusterOptions options;
+  options.settings.self_preservation.enabled = false;
+  Fleet fleet(options);
+  const auto start = [&](std::size_t node, core::Incarnation incarnation) {
+    return fleet.cluster.machine(node).ask(registration("a", incarnation, 5, 15))->result;
+  };
+  const auto renew = [&](std::size_t node, core::Incarnation incarnation) {
+    return *fleet.cluster.machine(node).ask(core::Renew{.key = key("a"), .incarnation = incarnation});
+  };
+  start(0, old);
+  start(2, later);
+  fleet.cluster.run_for(1s);
+  fleet.cut_off(2);
+  for (int beat = 0; beat < 12; ++beat) {
+    REQUIRE(renew(2, later).result == core::Result::unchanged);
+    fleet.cluster.run_for(5s);
+  }
+  const core::Incarnation stand_in = renew(0, old).next_incarnation;
+  REQUIRE(start(0, stand_in) == core::Result::created);
+  fleet.cluster.heal_all();
+  fleet.cluster.run_for(4s);
+
+  REQUIRE(renew(2, later).result == core::Result::unknown_instance);
+  REQUIRE(start(2, later) == core::Result::ok);
+  fleet.cluster.run_for(1s);
+  for (const std::size_t node : fleet.cluster.members()) {
+    CHECK(renew(node, stand_in).replacement == core::Replacement::registered);
+    CHECK(start(node, stand_in) == core::Result::ignored_as_late);
+    CHECK(renew(node, later).result == core::Result::unchanged);
+  }
+}
+
 TEST_CASE("nodes agree after a client's clock was set back to before an earlier cancel") {
   Fleet fleet;
   const auto client = [](std::int64_t dirty) {
