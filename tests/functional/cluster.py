@@ -29,9 +29,6 @@ class Node(musterd.Daemon):
         """kill -9."""
         self.kill()
 
-    def close_log(self):
-        """Only thin_clients still calls it. `stop` has done all that is needed."""
-
     def restart(self, wipe=False, wait_ready=True):
         """Starts the node again. `wipe` deletes its data directory first."""
         if wipe:

@@ -9,6 +9,7 @@ import tempfile
 from pathlib import Path
 
 import musterd
+from servers import FAULT
 
 MUSTER = str(Path(musterd.binary()).with_name("muster"))
 PROGRAM = [sys.executable, "-S", str(Path(__file__).with_name("wrapped_program.py"))]
@@ -66,7 +67,7 @@ class Wrapper:
             self.process.kill()
         log = self.log()
         self.folder.cleanup()
-        assert not musterd.FAULT.search(log), log
+        assert not FAULT.search(log), log
 
 
 class RegisterTest(musterd.DaemonTest):

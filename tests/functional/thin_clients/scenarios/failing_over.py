@@ -342,7 +342,6 @@ class Restarted(Scenario):
         agent.ask("register", service="planned", instance="p", port=80, status="UP", interval_s=1, duration_s=3)
         self.assertEqual(agent.ids("planned"), ["p"])
         node.stop()
-        node.close_log()
         node.restart()
         beats = agent.state("planned", "p")["renewals"]
         self.soon(lambda: self.assertGreaterEqual(agent.state("planned", "p")["renewals"], beats + 2), "heartbeats")
@@ -367,7 +366,6 @@ class Restarted(Scenario):
             nodes.wait_linked(0)
         for node in nodes:
             node.stop()
-            node.close_log()
             self.some_polls(caller)
             node.restart()
             self.soon(steady, "the cluster")
