@@ -93,6 +93,7 @@ target_sources(muster_app PRIVATE
 # Only the daemon links these two. In its batch, they do not compile Asio's templates again.
 add_subdirectory(../parts parts)
 add_subdirectory(../net/checks net_checks)
+set_target_properties(muster_app PROPERTIES MUSTER_SMALL_BATCH_MAX 8)  # its sources take twice as long as others
 muster_batches(muster_app)
 target_sources(muster_app PRIVATE $<TARGET_OBJECTS:muster_http>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
