@@ -146,7 +146,7 @@ REAL_PROGRAMS = [
     interop("python-frameworks", (*NATIVE, "tests/interop/python_frameworks/"), reads=("docs/clients/*.md",)),
     interop("node-hosts", (*NATIVE, "tests/interop/node_hosts/"), reads=("docs/clients/*.md",)),
     interop("java", NATIVE, reads=EVERYTHING),
-    interop("install", (*LIBRARIES, "tests/interop/install.py"), *release, reads=EVERYTHING, stage=Stage.WHOLE),
+    interop("install", (*LIBRARIES, "tests/interop/install"), *release, reads=EVERYTHING, stage=Stage.WHOLE),
     interop("starter-all", (*STARTER, *EUREKA), reads=("client/testdata/", "docs/clients/*.md")),
     interop("dns", (*CORE, "proto/dns/", "server/api/dns/", "server/net/dns/", "server/parts/dns/",
                     "tests/interop/dns/", "docs/guides/finding-by-dns.md", "docs/reference/dns.md")),
