@@ -11,10 +11,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import recorder
-from release import HERE, ROOT, Release, output
+from release import ROOT, Release, output
 
-# With further certificates, each start of Node takes several times as long, and no suite needs them.
-NOT_INHERITED = ("MUSTER", "NODE_EXTRA_CA_CERTS")
+NOT_INHERITED = "MUSTER"
+ISOLATED = ROOT / "tests" / "support" / "isolated"
 
 
 @dataclass(frozen=True)
@@ -62,7 +62,7 @@ class Running:
         python, *script = suite.command
         with self.log.open("wb") as log:
             self.process = subprocess.Popen(
-                [HERE / "own_network", python, recorder.__file__, self.records, json.dumps(left_out), *script],
+                [ISOLATED, python, recorder.__file__, self.records, json.dumps(left_out), *script],
                 cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         self.ended = os.pidfd_open(self.process.pid)
 

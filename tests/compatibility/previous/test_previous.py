@@ -96,7 +96,7 @@ class Runs(unittest.TestCase):
                    "build/release/CMakeCache.txt": f"CMAKE_HOME_DIRECTORY:INTERNAL={cls.root}\n"
                                                    "CMAKE_PROJECT_VERSION:STATIC=0.2.0\n"})
         shutil.copytree(HERE, cls.root / "tests/compatibility/previous")
-        cls.write({"tests/compatibility/previous/own_network": '#!/bin/sh\nexec "$@"\n'})  # these suites use no network
+        cls.write({"tests/support/isolated": '#!/bin/sh\nexec "$@"\n'})  # these suites use no network
 
     def expect(self, words, listed, passed, failed, *texts):
         self.write({f"tests/compatibility/previous/differences/{self.latest}.toml": listed})

@@ -11,7 +11,7 @@ from failover import Balancer
 
 REFILL_S = 45
 CATCH_UP_S = 150  # a refill, and the longest pause of Java's first client after errors
-OTHER_HOST = "192.0.2.1"  # see tests/support/isolated
+OTHER_HOST = "198.18.0.1"  # see tests/support/isolated
 
 
 class Restarts(AgentTest):
