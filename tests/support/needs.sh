@@ -75,8 +75,8 @@ need_venv() {
   local target=$MUSTER_CACHE/$2
   need_packages python3-venv
   ! cmp -s "$1" "$target/requirements.txt" || return 0
-  /usr/bin/python3 -m venv --clear "$target"
-  "$target/bin/pip" install -q --disable-pip-version-check -r "$1"
+  /usr/bin/python3 -m venv --clear "$target" || return
+  "$target/bin/pip" install -q --disable-pip-version-check -r "$1" || return
   cp "$1" "$target/requirements.txt"
 }
 
@@ -85,15 +85,16 @@ python_test() { run_test /usr/bin/python3 -B "$@"; }
 isolated_test() { run_test "$root/tests/support/isolated" /usr/bin/python3 -B "$@"; }
 
 # Builds the project in directory $1 with Maven into the cache directory $2, unless it is built from the same sources.
-# Further arguments replace Maven's goal `package`.
+# Further arguments replace Maven's goal `package`. $also_reads may name another folder that the build reads.
 need_maven_build() {
   local source=$1 target=$MUSTER_CACHE/$2 stamp goals=("${@:3}")
   need_command javac default-jdk-headless
   need_command mvn maven
-  stamp=$(cd "$source" && find . -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
+  stamp=$(cd "$source" && find . ${also_reads:+"$also_reads"} -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
   [ "$(cat "$target/stamp" 2>/dev/null)" != "$stamp" ] || return 0
   echo "building ${source#"$root"/} with Maven" >&2
-  mvn -q -B -f "$source/pom.xml" -Dmaven.repo.local="$MUSTER_CACHE/m2" -Dbuild.into="$target" "${goals[@]:-package}" >&2
+  mvn -q -B -f "$source/pom.xml" -Dmaven.repo.local="$MUSTER_CACHE/m2" -Dbuild.into="$target" "${goals[@]:-package}" >&2 ||
+    return
   printf '%s\n' "$stamp" >"$target/stamp"
 }
 
@@ -121,7 +122,7 @@ need_rnacos() {
 # Installs the starter, after its lints and unit tests, into the cache's Maven repository.
 need_starter() {
   export MAVEN_OPTS=${MAVEN_OPTS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC}
-  need_maven_build "$root/client/spring" spring-starter -Plint install
+  also_reads=../testdata need_maven_build "$root/client/spring" spring-starter -Plint install
 }
 
 # need_spring_caller BOOT: builds the caller of tests/interop/spring with the starter, outside the checkout, for

@@ -97,6 +97,7 @@ class Runs(unittest.TestCase):
                                                    "CMAKE_PROJECT_VERSION:STATIC=0.2.0\n"})
         shutil.copytree(HERE, cls.root / "tests/compatibility/previous")
         cls.write({"tests/support/isolated": '#!/bin/sh\nexec "$@"\n'})  # these suites use no network
+        (cls.root / "tests/support/isolated").chmod(0o755)
 
     def expect(self, words, listed, passed, failed, *texts):
         self.write({f"tests/compatibility/previous/differences/{self.latest}.toml": listed})

@@ -12,7 +12,7 @@ import servers
 from consul_calls import consul_port
 from consul_servers import PROGRAMS
 
-CHECKS = '[checks]\nallow = ["127.0.0.0/8", "192.0.2.0/24"]\n'
+CHECKS = '[checks]\nallow = ["127.0.0.0/8", "192.0.2.0/24", "198.18.0.1/32"]\n'  # see tests/support/isolated
 
 
 def fetch(port, path, host=None):

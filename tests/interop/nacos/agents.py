@@ -157,13 +157,13 @@ def statuses(node, service):
 
 
 class AgentTest(unittest.TestCase):
-    """Keeps the logs of its agents in the cache, in a folder with the name of the class."""
+    """Keeps the logs of its agents in the cache, in a folder with the names of the class and the agents."""
 
     maxDiff = None
 
     @classmethod
     def setUpClass(cls):
-        cls.folder = CACHE / "nacos-logs" / cls.__name__
+        cls.folder = CACHE / "nacos-logs" / f"{cls.__module__}.{cls.__name__}" / "+".join(NAMES)
         shutil.rmtree(cls.folder, ignore_errors=True)
         cls.folder.mkdir(parents=True)
 
