@@ -8,8 +8,8 @@ from pathlib import Path
 
 from part import Part, with_needs
 
-# The linters write this file when they pass, so it is the input of no part.
-LINTERS_RECORD = "tests/linters/last_full_check.txt"
+# Runs write these files, so they are the input of no part.
+RESULTS = ("tests/linters/last_full_check.txt", ".ci/costs.txt")
 NO_MARKDOWN = r"(?!.*\.md$)"
 
 
@@ -20,7 +20,7 @@ def covered(paths: Iterable[str], files: Iterable[str]) -> list[str]:
     if not patterns:
         return []
     pattern = re.compile("|".join(patterns))
-    return sorted(file for file in files if pattern.match(file) and file != LINTERS_RECORD)
+    return sorted(file for file in files if pattern.match(file) and file not in RESULTS)
 
 
 def git(*words: str) -> str:

@@ -1,6 +1,7 @@
 """Runs the command of one part, and measures what it costs."""
 import contextlib
 import os
+import select
 import shlex
 import signal
 import subprocess
@@ -9,9 +10,10 @@ from collections import defaultdict
 from pathlib import Path
 
 from costs import Cost
-from part import Pace, Part, Stage
+from part import Part, Stage
 
 PAGES_IN_MIB = 2**20 // os.sysconf("SC_PAGE_SIZE")
+STOP_S = 5
 
 
 class Processes:
@@ -42,7 +44,7 @@ class Job:
         command = shlex.split(part.command)
         if part.stage is Stage.RUN:
             command = ["tests/support/isolated", *command]
-        command = ["nice", "-n", "19" if part.pace is Pace.COMPUTES else "0", *command]
+        command = ["nice", "-n", "0" if part.pace.has_deadlines else "19", *command]
         with log.open("wb") as output:
             # It gets no session of its own, since Linux would then give it an equal share of the CPU despite nice.
             self._process = subprocess.Popen(command, env={**os.environ, "TEST_STAGE": part.stage.value},
@@ -65,8 +67,12 @@ class Job:
         memory_mib = max(self._peak_mib, usage.ru_maxrss // 1024)
         return status == 0, Cost(round(usage.ru_utime + usage.ru_stime), self.seconds, memory_mib)
 
-    def kill(self) -> None:
-        """Ends all its processes, also those that have left its process group."""
-        for pid in Processes().tree_of(self._process.pid):
+    def stop(self) -> None:
+        """Gives the command some seconds to clean up. Then kills its processes, also those outside its group."""
+        processes = Processes().tree_of(self._process.pid)
+        os.killpg(self._process.pid, signal.SIGTERM)
+        with open(os.pidfd_open(self._process.pid), "rb", buffering=0) as ended:
+            select.select([ended], [], [], STOP_S)
+        for pid in (-self._process.pid, *processes):
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.kill(pid, signal.SIGKILL)

@@ -23,7 +23,7 @@ import costs
 import parts
 from job import Job, Processes
 from marks import Marks
-from part import Pace, Part, with_needs
+from part import Part, with_needs
 from report import Report, Verdict
 from schedule import Schedule
 
@@ -75,8 +75,8 @@ def available_memory_mib() -> int:
 
 
 def is_overdue(job: Job, usual: costs.Cost) -> bool:
-    """A part that hangs must not use up the time of the run. One that computes may just have had no turn."""
-    return job.part.pace is not Pace.COMPUTES and job.seconds > 900 + 5 * usual.wall_s
+    """A part that hangs must not use up the time of the run. One with a low priority may just have had no turn."""
+    return job.part.pace.has_deadlines and usual is not costs.UNMEASURED and job.seconds > 900 + 5 * usual.wall_s
 
 
 def run_parts(plan: dict[Part, costs.Cost], marks: Marks, report: Report) -> None:
@@ -106,12 +106,12 @@ def run_parts(plan: dict[Part, costs.Cost], marks: Marks, report: Report) -> Non
                     for part in schedule.end(job.part, passed):
                         report.add(part, Verdict.NOT_RUN)
                 elif is_overdue(job, plan[job.part]):
-                    print(f"{job.part.name} has not ended after {job.seconds} s, and is killed.")
-                    job.kill()
+                    print(f"{job.part.name} has not ended after {job.seconds} s, and is stopped.")
+                    job.stop()
             report.show_progress(jobs, len(schedule.waiting))
     finally:
         for job in jobs:
-            job.kill()
+            job.stop()
 
 
 def main() -> int:

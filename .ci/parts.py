@@ -25,29 +25,35 @@ CONSUL = (*CORE, "proto/consul/", "server/api/consul/", "server/api/watch/", "se
           "tests/interop/consul/", "docs/reference/consul-api.md", "docs/guides/proxy.md")
 STARTER = ("client/spring/", "tests/interop/spring/")
 SYNC = ("client/sync/", "tests/interop/sync/")
+MANUAL = ("README.md", "docs/*.md", "docs/*/*.md")
+FUNCTIONAL = ("tests/functional/", "tests/compatibility/", "tests/interop/transcripts/", "tests/interop/intended.json",
+              "deploy/", *LIBRARIES)
+RELEASES = ("tests/compatibility/", "tests/functional/durability/", "docs/upgrading.md",
+            "docs/guides/upgrading-older-releases.md", "client/spring/", "deploy/helm/", *LIBRARIES)
+PACKAGED = (*FUNCTIONAL, "LICENSE", "deploy/README.md", "docs/upgrading.md", "tests/archive/")
 DEMO = ("deploy/compose/", "deploy/image/", "tests/demo/")
 
 # ---------------------------------------------------------------------------------------------------- kinds of parts
 
 
-def build(name: str, targets: str, reads: tuple[str, ...], *needs: Part) -> Part:
+def build(name: str, targets: str, reads: tuple[str, ...], *needs: Part, subject: tuple[str, ...] = ()) -> Part:
     """`targets` are those of `tests/run build`. The builds in one folder take turns."""
-    return Part(f"build-{name}", f"tests/run build {targets}", (packages, *needs), reads=(*SCRIPTS, *reads),
+    return Part(f"build-{name}", f"tests/run build {targets}", (packages, *needs), subject, (*SCRIPTS, *reads),
                 pace=Pace.COMPUTES, stage=Stage.WHOLE, lock=targets.partition(":")[0])
 
 
 def installation(name: str, command: str, *needs: Part) -> Part:
     """Installs what the command needs. apt, Maven and the cache of tools allow one at a time."""
-    return Part(f"install-{name}", command, needs, reads=SCRIPTS, pace=Pace.COMPUTES, stage=Stage.INSTALL,
+    return Part(f"install-{name}", command, needs, reads=SCRIPTS, pace=Pace.INSTALLS, stage=Stage.INSTALL,
                 lock="install")
 
 
 def test(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), reads: tuple[str, ...] = (),
-         pace: Pace = Pace.WAITS, stage: Stage = Stage.RUN, clones: bool = False) -> Part:
+         pace: Pace = Pace.WAITS, stage: Stage = Stage.RUN, lock: str = "", clones: bool = False) -> Part:
     """`tests/run WORDS`, after it has installed what it needs."""
     command = f"tests/run {words}"
     return Part(name, command, (installation(name, command, packages), *needs), subject, (*HARNESS, *reads), pace,
-                stage, clones=clones)
+                stage, lock, clones)
 
 
 def suite(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), reads: tuple[str, ...] = (),
@@ -59,7 +65,7 @@ def suite(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), re
 def interop(name: str, subject: tuple[str, ...], *needs: Part, reads: tuple[str, ...] = (),
             stage: Stage = Stage.RUN) -> Part:
     return test(name, f"interop {name}", cli, *needs, subject=subject, stage=stage,
-                reads=("tests/interop/run", "tests/interop/*/needs.sh", "tests/interop/*.py", *reads))
+                reads=("tests/interop/run", "tests/interop/*/needs.sh", *reads))
 
 
 # ------------------------------------------------------------------------------------------------------------ builds
@@ -78,6 +84,9 @@ previous_daemon = Part("build-previous-daemon", "tests/run upgrade --latest", (p
                        pace=Pace.COMPUTES, stage=Stage.INSTALL)
 earlier_daemons = Part("build-earlier-daemons", "tests/run upgrade", (previous_daemon,), reads=SCRIPTS,
                        pace=Pace.COMPUTES, stage=Stage.INSTALL)
+# The clients come first, so that the long build of r-nacos does not hold up other installations.
+rnacos = Part("build-rnacos", "tests/run interop nacos-moving", reads=SCRIPTS, pace=Pace.COMPUTES, stage=Stage.INSTALL,
+              needs=(installation("rnacos-clients", "tests/run interop nacos-frameworks", packages),))
 
 clang = installation("clang", "tests/run sanitized net", packages)
 asan_daemon = build("asan-daemon", "asan:musterd", DAEMON, clang)
@@ -94,19 +103,19 @@ EVERY_COMMIT = [
     quickstart,
     suite("quick", "", test_programs, reads=EVERYTHING),
     suite("functional-slow", "functional --with slow --without alone", cli, reads=EVERYTHING),
-    suite("functional-alone", "functional --with alone", cli, reads=("tests/functional/operation/",), pace=Pace.ALONE),
+    suite("functional-alone", "functional --with alone", cli, reads=("tests/functional/",), pace=Pace.ALONE),
     suite("prometheus", "prometheus", cli, reads=EVERYTHING),
     suite("unit-slow", "unit --with slow", test_programs, reads=LIBRARIES),
     suite("net", "net", test_programs),
     suite("sim", "sim", simulators, pace=Pace.COMPUTES),
-    test("linters", "linters", reads=EVERYTHING, pace=Pace.COMPUTES, stage=Stage.WHOLE),
+    test("linters", "linters", reads=EVERYTHING, pace=Pace.COMPUTES, stage=Stage.WHOLE, lock="linters"),
     test("instructions", "instructions", quickstart, reads=("tests/bench/*.py", "tests/bench/instructions.json")),
-    test("previous", "previous", cli, reads=("tests/compatibility/", *LIBRARIES)),
-    suite("upgrade", "upgrade --latest", cli, previous_daemon, reads=("tests/compatibility/", *LIBRARIES)),
+    test("previous", "previous", cli, reads=RELEASES),
+    suite("upgrade", "upgrade --latest", cli, previous_daemon, reads=RELEASES),
     interop("clients", EUREKA),
     interop("nacos-quick", NACOS),
     interop("consul-quick", CONSUL),
-    interop("grpc", ("client/go/",)),
+    interop("grpc", ("client/go/", "tests/interop/grpc_module.py")),
     # Maven downloads while it runs the starter's tests.
     Part("starter-unit", "tests/run interop starter-unit", (packages,), ("client/spring/",),
          ("client/testdata/", "tests/interop/run"), stage=Stage.WHOLE, lock="install"),
@@ -116,21 +125,21 @@ EVERY_COMMIT = [
 # ---------------------------------------------------------------------------------------------------------- the rest
 
 SANITIZERS = [
-    suite("asan-unit", "sanitized unit", asan_tests,
+    suite("asan-unit", "sanitized unit", asan_tests, reads=("docs/reference/evidence.md",),
           subject=("proto/", "config/", "server/", "client/cpp/", "tests/unit/")),
     suite("asan-net", "sanitized net", asan_tests, subject=("server/net/", "proto/", "tests/net/")),
     suite("asan-sim", "sanitized sim", asan_tests, pace=Pace.COMPUTES,
           subject=("server/core/", "server/api/", "proto/peer/", "tests/sim/", "tests/balancing/")),
-    suite("asan-functional", "sanitized functional --without alone", asan_cli, reads=EVERYTHING,
+    suite("asan-functional", "sanitized functional --without alone", asan_cli, reads=(*FUNCTIONAL, *MANUAL),
           subject=("server/", "client/cli/", "client/cpp/", "tests/functional/")),
-    suite("asan-alone", "sanitized functional --with alone", asan_cli, pace=Pace.ALONE,
+    suite("asan-alone", "sanitized functional --with alone", asan_cli, pace=Pace.ALONE, reads=("tests/functional/",),
           subject=("server/net/", "server/app/", "tests/functional/operation/")),
     suite("asan-prometheus", "sanitized prometheus", asan_cli, subject=("server/", "tests/functional/monitoring/"),
-          reads=EVERYTHING),
+          reads=(*FUNCTIONAL, *MANUAL)),
     test("asan-sync", "sanitized sync", asan_sync, cli, subject=SYNC,
          reads=("tests/compatibility/", "tests/interop/run")),
-    suite("tsan", "tsan", tsan, subject=("server/app/", "server/net/", "client/cpp/"), reads=EVERYTHING),
-    suite("fuzz", "fuzz 30", fuzzers, pace=Pace.COMPUTES,
+    suite("tsan", "tsan", tsan, subject=("server/app/", "server/net/", "client/cpp/"), reads=FUNCTIONAL),
+    suite("fuzz", "fuzz 30", fuzzers, pace=Pace.ALONE,
           subject=("proto/", "config/", "server/net/", "server/api/access/", "server/api/dns/", "tests/fuzz/")),
 ]
 
@@ -141,24 +150,27 @@ REAL_PROGRAMS = [
     interop("programs", (*EUREKA, "tests/interop/programs/")),
     *(interop(name, JAVA_PEERS) for name in ("java-peer", "replacement")),
     interop("requests", NATIVE),
-    interop("proxies", NATIVE, reads=("tests/functional/operation/", "docs/guides/proxy.md")),
+    interop("proxies", (*NATIVE, "tests/functional/operation/test_pauses.py", "docs/guides/proxy.md")),
     interop("schemathesis", (*NATIVE, "tests/interop/schemathesis/")),
     interop("python-frameworks", (*NATIVE, "tests/interop/python_frameworks/"), reads=("docs/clients/*.md",)),
     interop("node-hosts", (*NATIVE, "tests/interop/node_hosts/"), reads=("docs/clients/*.md",)),
-    interop("java", NATIVE, reads=EVERYTHING),
-    interop("install", (*LIBRARIES, "tests/interop/install"), *release, reads=EVERYTHING, stage=Stage.WHOLE),
+    interop("java", (*NATIVE, "tests/functional/repository/test_readme.py", "docs/clients/*.md"), reads=MANUAL),
+    interop("install", (*LIBRARIES, "tests/interop/install", "docs/clients/*.md"), *release, reads=("LICENSE",),
+            stage=Stage.WHOLE),
     interop("starter-all", (*STARTER, *EUREKA), reads=("client/testdata/", "docs/clients/*.md")),
     interop("dns", (*CORE, "proto/dns/", "server/api/dns/", "server/net/dns/", "server/parts/dns/",
                     "tests/interop/dns/", "docs/guides/finding-by-dns.md", "docs/reference/dns.md")),
     *(interop(f"nacos{name}", NACOS) for name in ("", "-secure", "-failover", "-cut-off", "-frameworks",
                                                   "-go-frameworks", "-restarts")),
-    interop("nacos-moving", ("tests/interop/nacos/moving",), reads=NACOS),  # its installation takes half an hour
+    suite("nacos-moving", "interop nacos-moving", cli, rnacos, reads=(*NACOS, "tests/interop/run"),
+          subject=("tests/interop/nacos/moving", "docs/guides/migrating-from-nacos.md")),
     *(interop(f"consul-{name}", CONSUL) for name in ("programs", "java", "spring", "dialogues")),
     interop("consul-import", (*SYNC, "tests/interop/consul/"), sync),
     interop("sync-quick", (*SYNC, "tests/compatibility/sync/"), sync, reads=("tests/compatibility/",)),
     *(interop(f"sync-{name}", SYNC, sync) for name in ("etcd", "zookeeper", "regions")),
     interop("sync-frameworks", SYNC, sync, reads=("tests/interop/nacos/",)),
-    interop("sync-kubernetes", (*SYNC, "tests/helm/control_plane"), sync, reads=("tests/helm/", "deploy/")),
+    interop("sync-kubernetes", (*SYNC, "tests/helm/control_plane", "tests/support/kubernetes.sh"), sync,
+            reads=("tests/helm/", "deploy/")),
     interop("sync-zones", SYNC, sync, reads=(*STARTER, *LIBRARIES)),
 ]
 
@@ -172,40 +184,43 @@ WHOLE_SYSTEM = [
          subject=("server/app/memory/", "server/core/node/memory", "server/core/values/extensions",
                   "tests/functional/operation/endless")),
     test("previous-all", "previous --all", cli, subject=("tests/compatibility/previous/",), pace=Pace.ALONE,
-         reads=("tests/compatibility/", *LIBRARIES)),
+         reads=RELEASES),
     suite("upgrade-all", "upgrade", cli, earlier_daemons, subject=("server/store/", "tests/compatibility/upgrade/"),
-          reads=("tests/compatibility/", *LIBRARIES)),
-    test("console", "console", cli, subject=("server/console/", "tests/console/"),
-         reads=(*DEMO, "tests/bench/*.py", "docs/guides/proxy.md")),
-    test("night", "night", cli, reads=(*DEMO, "tests/console/"),
+          reads=RELEASES),
+    test("console", "console", cli, subject=("server/console/", "tests/console/", "docs/guides/proxy.md"),
+         reads=(*FUNCTIONAL, *DEMO, "tests/bench/*.py")),
+    test("night", "night", cli, reads=(*FUNCTIONAL, *DEMO, "tests/console/", "tests/bench/*.py"),
          subject=("server/console/history/", "client/cli/history/", "server/app/events/", "tests/console/night.py")),
-    test("demo", "demo", *release, subject=("server/console/", *DEMO), reads=EVERYTHING),
-    test("helm", "helm", cli, subject=("deploy/helm/", "tests/helm/"), reads=EVERYTHING),
+    test("demo", "demo", *release, subject=("server/console/", *DEMO), reads=(*FUNCTIONAL, *MANUAL, "deploy/*/*.md")),
+    test("helm", "helm", cli, reads=(*FUNCTIONAL, "tests/interop/spring/"),
+         subject=("deploy/helm/", "tests/helm/", "tests/support/kubernetes.sh", "docs/guides/kubernetes.md")),
 ]
 
 # They download while they run, and make their own namespaces for the nodes that they start.
 PACKAGES_AND_PLATFORMS = [
-    test("package", "package", *release, reads=EVERYTHING, stage=Stage.WHOLE,
+    # It copies the system, so apt must not run meanwhile.
+    test("package", "package", *release, reads=PACKAGED, stage=Stage.WHOLE, lock="install",
          subject=("deploy/debian/", "deploy/sync/", "deploy/package", "deploy/CMakeLists.txt", "client/cpp/package/",
-                  "tests/package/")),
+                  "deploy/musterd.", "tests/package/")),
     archive := test("archive", "archive", *release, subject=("deploy/archive/", "deploy/package", "tests/archive/"),
-                    reads=EVERYTHING, stage=Stage.WHOLE),
-    test("arm64", "arm64", archive, reads=EVERYTHING, stage=Stage.WHOLE,
+                    reads=PACKAGED, stage=Stage.WHOLE),
+    test("arm64", "arm64", archive, reads=PACKAGED, pace=Pace.ALONE, stage=Stage.WHOLE,
          subject=("deploy/archive/arm64", "tests/archive/test_arm64", "tests/archive/with-arm64")),
     *(test(f"portable-{name}", f"portable {name}", *release, pace=Pace.COMPUTES, stage=Stage.WHOLE, clones=True,
-           subject=("CMakeLists.txt", "client/cpp/CMakeLists.txt", "deploy/install_by_prefix", "tests/portable/"),
+           subject=("CMakeLists.txt", "client/cpp/CMakeLists.txt", "deploy/install_by_prefix", "tests/portable/",
+                    "tests/functional/libraries/test_subproject.py"),
            reads=("deploy/", "tests/archive/debian-13", "tests/functional/libraries/"))
       for name in ("debian-13", "subproject", "newest")),
-    build("dev", "dev:musterd", DAEMON),
+    build("dev", "dev:musterd", DAEMON, subject=CMAKE),
 ]
 
 LINTERS = [
     # `tidy` reads the same files as the clang-tidy of `linters`, and follows more calls.
     test("linters-all", "linters --all --without clang-tidy", subject=("tests/linters/new_files",), reads=EVERYTHING,
-         pace=Pace.COMPUTES, stage=Stage.WHOLE),
-    test("tidy", "tidy", subject=(".clang-tidy", "tests/linters/deep_tidy", "tests/linters/tidy_units"),
-         reads=(*DAEMON, *CPP_CLIENT, *CPP_TESTS, "client/sync/", "tests/linters/"), pace=Pace.COMPUTES,
-         stage=Stage.WHOLE),
+         pace=Pace.COMPUTES, stage=Stage.WHOLE, lock="linters"),
+    test("tidy", "tidy", pace=Pace.COMPUTES, stage=Stage.WHOLE, lock="linters",
+         subject=(".clang-tidy", "tests/linters/deep_tidy", "tests/linters/tidy_units", "tests/linters/new_files"),
+         reads=(*DAEMON, *CPP_CLIENT, *CPP_TESTS, "client/sync/", "deploy/archive/", "tests/linters/")),
 ]
 
 ALL = [*EVERY_COMMIT, *SANITIZERS, *REAL_PROGRAMS, *WHOLE_SYSTEM, *PACKAGES_AND_PLATFORMS, *LINTERS]

@@ -51,9 +51,11 @@ class Schedule:
             return False
         if sum(self._costs[one].memory_mib for one in (part, *self._running)) > self._memory_mib:
             return False
+        if part.pace is Pace.INSTALLS:
+            return True
         if part.pace is Pace.COMPUTES:
             return sum(other.pace is Pace.COMPUTES for other in self._running) < self._cores
-        with_deadlines = [part, *(other for other in self._running if other.pace is not Pace.COMPUTES)]
+        with_deadlines = [part, *(other for other in self._running if other.pace.has_deadlines)]
         if len(with_deadlines) == 1:
             return True
         if any(one.pace is Pace.ALONE for one in with_deadlines):

@@ -131,6 +131,11 @@ class Scheduling(unittest.TestCase):
         self.subject.end(alone, True)
         self.assertEqual(self.started(), ["waits"])
 
+    def test_an_installation_starts_although_all_cores_compute(self):
+        computing = [Part(name, "", pace=Pace.COMPUTES) for name in "xyz"]
+        self.schedule(*((part, 900, 500, 1) for part in computing), (Part("tools", "", pace=Pace.INSTALLS), 9, 9, 1))
+        self.assertEqual(self.started(), ["x", "y", "tools"])
+
     def test_a_lock_goes_first_to_the_part_with_the_most_work_behind_it(self):
         long, short = (Part(name, "", pace=Pace.COMPUTES, lock="folder") for name in ("long", "short"))
         self.schedule((long, 100, 50, 1), (short, 10, 5, 1), (Part("test", "", (short,)), 1, 500, 1))
