@@ -70,13 +70,13 @@ need_npm_project() {
     (cd "$target" && npm ci --no-audit --no-fund --ignore-scripts --silent && cp package-lock.json installed-lock.json)
 }
 
-# need_venv REQUIREMENTS TARGET: makes a virtual environment of Python with these packages in the cache.
+# need_venv REQUIREMENTS TARGET [PIP_OPTION]...: makes a virtual environment of Python with these packages in the cache.
 need_venv() {
   local target=$MUSTER_CACHE/$2
   need_packages python3-venv
   ! cmp -s "$1" "$target/requirements.txt" || return 0
   /usr/bin/python3 -m venv --clear "$target" || return
-  "$target/bin/pip" install -q --disable-pip-version-check -r "$1" || return
+  "$target/bin/pip" install -q --disable-pip-version-check -r "$1" "${@:3}" || return
   cp "$1" "$target/requirements.txt"
 }
 
