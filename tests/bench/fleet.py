@@ -27,28 +27,25 @@ def path_of(number, services):
     return f"/v1/services/{service_of(number, services)}/instances/{address_of(number)}:{port}"
 
 
-def request(method, path, body="", token=None):
-    authorization = f"Authorization: Bearer {token}\r\n" if token else ""
-    start = f"{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\n"
-    return f"{start}{authorization}Content-Length: {len(body)}\r\n\r\n{body}".encode()
+def request(method, path, body):
+    return f"{method} {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
 
 
-def registration(number, services, version=0, token=None):
-    """Each version has a different metadata value, so the node sees a change."""
+def registration(number, services):
     host = number // INSTANCES_PER_HOST
     body = {"address": address_of(number), "host_name": f"host-{host:05d}.example.net",
             "zone": "zone-" + "abc"[host % 3],
-            "metadata": {"team": f"team-{number % services % 40:02d}", "version": f"1.{version}.0", "weight": "100"},
+            "metadata": {"team": f"team-{number % services % 40:02d}", "version": "1.0.0", "weight": "100"},
             "lease": {"interval_s": 3600, "duration_s": 86400}}
-    return request("PUT", path_of(number, services), json.dumps(body), token)
+    return request("PUT", path_of(number, services), json.dumps(body))
 
 
-def fill(port, services, instances, token=None):
+def fill(port, services, instances):
     """Registers the instances at the node on this port of 127.0.0.1, over plain HTTP."""
     with contextlib.closing(Connection(port)) as connection:
         for first in range(0, instances, BATCH):
             numbers = range(first, min(first + BATCH, instances))
-            statuses = set(connection.exchange_all([registration(number, services, token=token) for number in numbers]))
+            statuses = set(connection.exchange_all([registration(number, services) for number in numbers]))
             if not statuses <= {200, 201}:
                 raise RuntimeError(f"registrations from number {first} on got the statuses {sorted(statuses)}")
 

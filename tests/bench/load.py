@@ -14,9 +14,9 @@ class LoadFailed(Exception):
     """A load generator ended early, or the server refused requests. The figures of this run would be wrong."""
 
 
-def wrk(port, requests_file, seconds, connections=16, rate=None, scheme="http"):
+def wrk(port, requests_file, seconds, rate=None, scheme="http"):
     """Runs wrk, at full speed or at `rate` requests a second. Returns the totals of its report."""
-    command = ["taskset", "-c", str(LOAD_CORE), "wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "20s",
+    command = ["taskset", "-c", str(LOAD_CORE), "wrk", "-t1", "-c16", f"-d{seconds}s", "--timeout", "20s",
                "-s", str(HERE / "wrk" / "rotate.lua"), f"{scheme}://127.0.0.1:{port}/"]
     paced = {"MUSTER_RATE": str(rate)} if rate else {}
     run = subprocess.run(command, env=dict(os.environ, MUSTER_REQUESTS=str(requests_file), **paced),
