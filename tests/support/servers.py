@@ -254,7 +254,7 @@ class Musterd(Process):
             super().signal(number)
 
     def stop(self, at_once=False):
-        """A kill comes without delay, so it does not read the metrics first. The log has internal errors too."""
+        """A kill must act at once, so it skips the metrics. Internal errors are still found in the log."""
         if not at_once:
             self._read_metrics()
         return self._judge(super().stop(at_once))
