@@ -50,7 +50,7 @@ def installation(name: str, command: str, *needs: Part) -> Part:
 
 def test(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), reads: tuple[str, ...] = (),
          pace: Pace = Pace.WAITS, stage: Stage = Stage.RUN, lock: str = "", clones: bool = False) -> Part:
-    """`tests/run WORDS`, after it has installed what it needs."""
+    """`tests/run WORDS`, with a part before it that installs its tools."""
     command = f"tests/run {words}"
     return Part(name, command, (installation(name, command, packages), *needs), subject, (*HARNESS, *reads), pace,
                 stage, lock, clones)
@@ -58,7 +58,7 @@ def test(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), rea
 
 def suite(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), reads: tuple[str, ...] = (),
           pace: Pace = Pace.WAITS) -> Part:
-    """The same for the sets that need only `packages`, and those of their build."""
+    """`tests/run WORDS` for a set that needs no tools beyond the packages of its build."""
     return Part(name, f"tests/run {words}".strip(), needs, subject, (*HARNESS, *reads), pace)
 
 

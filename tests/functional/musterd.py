@@ -11,7 +11,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
 import http_exchange
-from servers import Musterd
+from servers import Musterd, find_musterd
 from waiting import TimedOut, eventually, until  # noqa: F401  the suites import `eventually` from here
 
 LISTENING = re.compile(r"\blistening\b.*\baddress=(\S+) port=(\d+)")
@@ -22,10 +22,7 @@ SKIPPED = 77  # SKIP_RETURN_CODE in CMakeLists.txt
 
 
 def binary():
-    path = os.environ.get("MUSTERD")
-    if not path or not os.path.exists(path):
-        raise SystemExit("Set MUSTERD to the musterd program to test, for example build/asan/bin/musterd.")
-    return path
+    return str(find_musterd())
 
 
 class Daemon(Musterd):

@@ -14,6 +14,7 @@ from typing import NamedTuple
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "support"))
 
 from docker_engine import ROOT, build_image, build_node_image, docker
+from waiting import TimedOut, until
 
 NODES = [f"http://node{number}:8761" for number in range(3)]
 VICTIMS = [f"victim{number}" for number in range(10)]
@@ -68,10 +69,9 @@ class Site:
         return [[line.split() for line in docker("logs", self.container(name)).splitlines()] for name in CALLERS]
 
     def wait_for(self, change: str, names: list[str]) -> dict[str, float]:
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while math.inf in (times := self.times(change, names)).values() and time.monotonic() < deadline:
-            time.sleep(1)
-        return times
+        with contextlib.suppress(TimedOut):
+            until(PATIENCE_SECONDS, lambda: math.inf not in self.times(change, names).values(), change, pause=1)
+        return self.times(change, names)
 
     def require_up(self, names: list[str]) -> None:
         if absent := [name for name, at in self.wait_for("up", names).items() if at == math.inf]:
