@@ -33,6 +33,13 @@ Status Row::visible() const {
   return override_value ? *override_value : reported;
 }
 
+bool Row::fences(const core::Register& command) const {
+  if (!command.incarnation || *command.incarnation > fenced) return false;
+  const core::Incarnation asking = *command.incarnation;
+  if (live ? asking == newest : asking == incarnation && !left_by_cancel) return false;  // it has returned before
+  return !command.may_be_return || asking <= barred || asking == fenced || asking == stand_in_left;
+}
+
 Result Reference::execute(const core::Command& command, core::Now now) {
   now_ = now;
   return std::visit([this](const auto& each) { return execute(each); }, command);
@@ -48,7 +55,7 @@ void Reference::pass_time(core::Monotonic now) {
     }
     if (row.remembered && !row.live && now > row.left + settings_.tombstone_retention) {
       row.remembered = row.left_by_cancel = false;
-      row.fenced = row.rank = 0;
+      row.fenced = row.barred = row.stand_in_left = row.rank = 0;
     }
   }
 }
@@ -93,14 +100,15 @@ void Reference::leave(Row& row, bool by_cancel) {
 Result Reference::execute(const core::Register& command) {
   Row& row = this->row(command.key);
   if (row.live) {
-    const bool refused =
+    const bool is_late =
         (command.incarnation && *command.incarnation < row.newest) ||
         (command.dirty_ms && *command.dirty_ms < row.dirty_ms && now_.monotonic - row.dirty_received < retransmission);
     if (row.payload != *command.payload)
-      row.other_host_dirty_ms = refused ? command.dirty_ms.value_or(0) : row.dirty_ms;
-    if (refused) return Result::ignored_as_late;
+      row.other_host_dirty_ms = is_late || row.fences(command) ? command.dirty_ms.value_or(0) : row.dirty_ms;
+    if (is_late) return Result::ignored_as_late;
+    if (row.fences(command)) return Result::cancelled;
   } else if (row.fenced > 0) {
-    if (command.incarnation && *command.incarnation <= row.fenced) return Result::cancelled;
+    if (row.fences(command)) return Result::cancelled;
     if (command.rules.registers_after_cancel && command.reported == Status::down && row.left_by_cancel &&
         !row.answered_unknown && now_.monotonic - row.cancelled_at < 3s && row.payload == *command.payload)
       return Result::ignored_as_late;
@@ -121,6 +129,7 @@ Result Reference::execute(const core::Register& command) {
   }
   const bool was_live = row.live;
   const core::Incarnation before = row.incarnation;
+  if (!was_live && before != row.stand_in_left) row.stand_in_left = 0;  // it is remembered for one more life
   if (command.incarnation)
     row.incarnation = *command.incarnation;
   else if (!was_live || (command.rules.always_dated && command.dirty_ms != row.dirty_ms))
@@ -172,6 +181,10 @@ Result Reference::execute(const core::Cancel& command) {
   if (command.incarnation && *command.incarnation < row->newest) return Result::ignored_as_late;
   if (row->stands_in_for(command.incarnation)) return Result::unknown_instance;
   leave(*row, true);
+  if (command.incarnation != row->newest)
+    row->barred = row->fenced;
+  else if (row->incarnation < row->fenced)
+    row->stand_in_left = row->incarnation;
   return Result::ok;
 }
 

@@ -39,13 +39,17 @@ struct Row {
   core::Monotonic left{0};
   core::Monotonic cancelled_at{0};
   core::Incarnation fenced = 0;
+  core::Incarnation barred = 0;         ///< `fenced` at the last cancel that was not the process's own
+  core::Incarnation stand_in_left = 0;  ///< the last incarnation below `fenced` that has cancelled itself
   bool left_by_cancel = false;
   bool answered_unknown = false;  ///< whether a heartbeat after the cancel was refused
   bool remembered = false;        ///< whether there is a tombstone
 
   model::Status visible() const;
-  /// Whether the listed incarnation has registered after this later one was evicted.
+  /// Whether the listed incarnation has registered after this later one had ended.
   bool stands_in_for(std::optional<core::Incarnation> other) const { return other > incarnation && other < rank; }
+  /// Whether a cancel keeps this registration out.
+  bool fences(const core::Register& command) const;
 };
 
 /// A second, simple implementation of the registry's rules, written to be easy to read: a list that is searched from

@@ -32,7 +32,7 @@ class Commands {
       case 8:
         return core::Cancel{key(), maybe_incarnation()};
       case 9:
-        return core::Cancel{key()};
+        return random_.permille(500) ? core::Cancel{key()} : leave_;
       case 10:
         return core::SetStatus{key(), status(), maybe_incarnation()};
       case 11:
@@ -69,6 +69,8 @@ class Commands {
     command.dirty_ms = dirty();
     command.rules = registration_rules(api_);
     if (api_ == Api::native) command.incarnation = maybe_incarnation();
+    command.may_be_return = command.incarnation && random_.permille(500);
+    if (command.incarnation) leave_ = {command.key, command.incarnation};
     model::Instance instance;
     instance.address = "10.0.0." + std::to_string(random_.below(2));
     command.payload = model::pack(instance);
@@ -108,6 +110,7 @@ class Commands {
   Random random_;
   core::WallMs wall_ms_ = 0;
   Api api_ = Api::native;
+  core::Cancel leave_{{"service-0", "0"}};  ///< of the last registration with an incarnation
 };
 
 /// Describes the first difference between the node and the reference. Returns an empty string if they agree.

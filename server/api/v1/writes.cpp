@@ -21,6 +21,7 @@
 #include "server/api/v1/replaced_elsewhere.hpp"
 #include "server/core/values/author.hpp"
 #include "server/core/values/checked_record.hpp"
+#include "server/core/values/replacement.hpp"
 
 namespace muster::api::v1 {
 namespace {
@@ -101,6 +102,12 @@ Response renewal_response(const core::Outcome& outcome, bool may_read) {
   return response;
 }
 
+/// A stand-in does not count as registered for a later process that returns, unless that one does not serve yet.
+bool replaces_stand_in(const core::Register& command, const core::InstanceState& state) {
+  return command.may_be_return && state.entry && command.reported != core::Status::starting &&
+         core::may_return_as(state.entry->record, *command.incarnation);
+}
+
 }  // namespace
 
 std::optional<std::string_view> Writes::body(const Exchange& exchange, std::string& storage) const {
@@ -166,10 +173,13 @@ void Writes::register_instance(const ExchangePtr& exchange) {
 void Writes::register_if_true(const ExchangePtr& exchange, core::Register command, bool wait_for_peer,
                               std::function<void(core::Outcome)> done) {
   if (!registry_.ready()) return refuse(*exchange, not_ready_problem());
+  command.may_be_return = command.incarnation && exchange->request.header("If-None-Match") == "*" &&
+                          !exchange->request.has_header("If-Match");
   core::ReadInstance read{command.key};
   auto check = [this, exchange, write = std::move(command), wait_for_peer,
                 finish = std::move(done)](const core::Outcome& outcome) {
-    if (const auto problem = check_preconditions(exchange->request, outcome.state)) return refuse(*exchange, *problem);
+    const auto problem = check_preconditions(exchange->request, outcome.state);
+    if (problem && !replaces_stand_in(write, outcome.state)) return refuse(*exchange, *problem);
     registry_.execute(exchange->request.caller, write, wait_for_peer, finish);
   };
   registry_.execute(exchange->request.caller, std::move(read), std::move(check));

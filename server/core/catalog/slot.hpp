@@ -137,6 +137,7 @@ struct Slot : TimerHook {
   std::unique_ptr<OtherHosts> other_hosts;  ///< null for most instances
   Monotonic extended{0};                    ///< added to the lease when its scope recovered from a preservation
   WallMs renewed_ms = 0;
+  Incarnation offered = 0;  ///< with which this node has last invited a replaced process to return
   /// The latest incarnation received, even if its registration changed nothing. A cancel ends it and all earlier ones.
   Incarnation incarnation = 0;
   std::int64_t dirty_ms = 0;        ///< the latest dirty timestamp received

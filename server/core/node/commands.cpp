@@ -85,26 +85,31 @@ bool misses_its_instance(Result result) {
   return result == Result::unknown_instance || result == Result::ignored_as_late || result == Result::cancelled;
 }
 
+bool is_free(Replacement replacement) {
+  return replacement == Replacement::left || replacement == Replacement::evicted;
+}
+
 /// Adds to the outcome of a refused write what has become of the process that took the id. `slot` may be null.
 Outcome with_replacement(Outcome out, const Slot* slot, std::optional<Incarnation> incarnation) {
   if (!incarnation || !misses_its_instance(out.result)) return out;
   out.replacement = Replacement::unknown;
   if (slot == nullptr) return out;
   out.replacement = replacement_of(slot->entry->record, *incarnation);
-  if (out.replacement == Replacement::left || out.replacement == Replacement::evicted)
-    out.next_incarnation = incarnation_for_return(slot->entry->record, *incarnation);
+  if (is_free(out.replacement)) out.next_incarnation = incarnation_for_start(slot->entry->record, *incarnation);
   return out;
 }
 
-/// Whether a write comes from an evicted process, and would reach the earlier one that has returned in its place.
+/// Whether a write comes from a later process, and would reach the earlier one that has returned in its place.
 bool would_reach_stand_in(const Slot& slot, std::optional<Incarnation> incarnation) {
   return incarnation && stands_in_for(slot.entry->record, *incarnation);
 }
 
-/// Answers a refused heartbeat. If a later process has the id or has left, the outcome has its entry, so that an API
-/// can tell where it runs. `slot` may be null.
-Outcome refused_renewal(Result result, const Slot* slot, Incarnation incarnation) {
+/// Answers a refused heartbeat, and invites its process to return if it may. If a later process has the id or has left,
+/// the outcome has its entry, so that an API can tell where it runs. `slot` may be null.
+Outcome refused_renewal(Result result, Slot* slot, Incarnation incarnation) {
   Outcome out = with_replacement({.result = result}, slot, incarnation);
+  if (is_free(out.replacement))
+    out.next_incarnation = slot->offered = incarnation_for_return(slot->entry->record, incarnation);
   if (out.replacement != Replacement::registered && out.replacement != Replacement::left) return out;
   if (const auto& latest = slot->entry->record.registration; latest && latest->incarnation > incarnation)
     out.state.entry = slot->entry;
@@ -209,8 +214,8 @@ Result Commands::renew(const Renew& command) {
   Slot* slot = records_.find(key);
   if (report) [[unlikely]]
     return slot && slot->live ? take_report(*slot, *report) : unknown();
-  const bool later_incarnation =
-      slot && incarnation && *incarnation > std::max(slot->incarnation, cancelled_incarnation(slot->entry->record));
+  const bool later_incarnation = slot && incarnation && *incarnation > slot->incarnation &&
+                                 (slot->live || *incarnation > cancelled_incarnation(slot->entry->record));
   if (!slot || !slot->live || later_incarnation) {
     ++counts_.renewals_unknown;
     if (slot) slot->answered_unknown = true;
@@ -250,9 +255,8 @@ Outcome Commands::execute(const Register& command) {
     out = with_replacement(std::move(out), slot, command.incarnation);
     // Without an incarnation, a new process would share the registered one, and its leaving would end both for good.
     if (command.incarnation && slot != nullptr && slot->live && slot->incarnation < model::incarnation_max)
-      out.next_incarnation = slot->incarnation + 1;
-    else if (out.replacement == Replacement::evicted)  // a new process whose clock is behind is no stand-in
-      out.next_incarnation = incarnation_after_end(slot->entry->record, *command.incarnation);
+      out.next_incarnation =
+          std::max(slot->incarnation + 1, incarnation_for_start(slot->entry->record, *command.incarnation));
   }
   return out;
 }

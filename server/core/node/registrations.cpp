@@ -14,6 +14,7 @@
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/owner_writes.hpp"
 #include "server/core/values/registration_parts.hpp"
+#include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -31,6 +32,17 @@ bool is_part_of_shutdown(const Register& command, const Slot& slot, Monotonic ru
   return command.rules.registers_after_cancel && command.reported == Status::down && is_cancelled(slot.entry->record) &&
          !slot.answered_unknown && running - slot.fenced_at < shutdown_max && before &&
          *before->payload == *command.payload;
+}
+
+/// A cancel ends its incarnation and all earlier ones. Only a process that returns gets past it. A client may return
+/// without saying so, and is then known by the incarnation that it was offered.
+bool is_ended_by_cancel(const Register& command, const Slot& slot) {
+  const Record& record = slot.entry->record;
+  if (!command.incarnation || slot.archived) return false;
+  const Incarnation incarnation = *command.incarnation;
+  if (incarnation > cancelled_incarnation(record) || is_cancelled_by_gateway(record)) return false;
+  const bool returns = (command.may_be_return || incarnation == slot.offered) && may_return_as(record, incarnation);
+  return !returns && !has_returned_as(record, incarnation);
 }
 
 /// The nodes write the address of such an instance. One that does not know the next registration must not undo that.
@@ -250,11 +262,10 @@ std::optional<Result> Registrations::refusal(const Register& command, Slot* slot
     if (command.dirty_ms && *command.dirty_ms < slot->dirty_ms &&
         time_.running() - slot->dirty_received < retransmission)
       return Result::ignored_as_late;
+    if (command.incarnation > slot->incarnation && is_ended_by_cancel(command, *slot)) return Result::cancelled;
     return std::nullopt;
   }
-  if (command.incarnation && !slot->archived && *command.incarnation <= cancelled_incarnation(slot->entry->record) &&
-      !is_cancelled_by_gateway(slot->entry->record))
-    return Result::cancelled;
+  if (is_ended_by_cancel(command, *slot)) return Result::cancelled;
   if (is_part_of_shutdown(command, *slot, time_.running())) return Result::ignored_as_late;
   return std::nullopt;
 }

@@ -90,6 +90,7 @@ struct Register {
   bool has_unresolved_name = false;                  ///< a check needs it, so a new instance does not start as passed
   std::shared_ptr<const CheckEdit> check_edit = {};  ///< null if it replaces all checks
   std::shared_ptr<const Inheritance> inheritance = {};  ///< ignored if the instance is live
+  bool may_be_return = false;                           ///< of a replaced process; see replacement.hpp
 };
 
 /// What an instance reports for one of its checks with a TTL.
@@ -242,7 +243,7 @@ struct Outcome {
   std::vector<std::string> unanswered =
       {};  ///< ReleasePreservation: addresses of nodes that preserve the scope and did not confirm the release
   Replacement replacement = Replacement::not_asked;  ///< set if the incarnation of a write is not the registered one
-  Incarnation next_incarnation = 0;                  ///< set if the replacement has left or was evicted
+  Incarnation next_incarnation = 0;                  ///< with which the caller can register, or 0
 };
 
 inline Outcome refused_check(CheckRefusal refusal, std::string subject) {

@@ -65,6 +65,7 @@ inline constexpr auto extension_kinds = std::to_array<ExtensionKind>({
     {"status", 1},
     // replacement.cpp
     {"barred", 1},
+    {"left", 1},
     // status_rules.cpp
     {"ended.#", 16, ExtensionUse::ends_other_writes},
     {"ended.", 16, ExtensionUse::ends_other_writes},

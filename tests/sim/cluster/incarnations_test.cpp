@@ -185,6 +185,40 @@ TEST_CASE("a process that has returned during a partition gives way to the later
   }
 }
 
+TEST_CASE("of two processes that have returned on the sides of a partition, the later one gets the id") {
+  constexpr core::Incarnation failed = 3000;
+  const bool old_returns_last = GENERATE(false, true), old_leaves = GENERATE(false, true);
+  Fleet fleet;
+  const auto renew = [&](std::size_t node, core::Incarnation incarnation) {
+    return *fleet.cluster.machine(node).ask(core::Renew{.key = key("a"), .incarnation = incarnation});
+  };
+  const auto come_back = [&](std::size_t node, core::Incarnation replaced) {
+    const core::Outcome told = renew(node, replaced);
+    REQUIRE(told.replacement == core::Replacement::left);
+    REQUIRE(executed(fleet.cluster.machine(node).ask(registration("a", told.next_incarnation, 600, 3000))->result));
+    fleet.cluster.run_for(1s);
+    return told.next_incarnation;
+  };
+  fleet.cluster.machine(0).ask(registration("a", failed, 600, 3000));
+  fleet.cluster.machine(0).ask(core::Cancel{key("a"), failed});
+  fleet.cluster.run_for(1s);
+  fleet.cut_off(2);
+  core::Incarnation old = 1000, later = 2000;
+  if (!old_returns_last) old = come_back(0, old);
+  later = come_back(2, later);
+  if (old_returns_last) old = come_back(0, old);
+  if (old_leaves) REQUIRE(fleet.cluster.machine(0).ask(core::Cancel{key("a"), old})->result == core::Result::ok);
+  fleet.cluster.heal_all();
+  fleet.cluster.run_for(10s);
+
+  if (old_returns_last || old_leaves) later = come_back(2, later);
+  for (const std::size_t node : fleet.cluster.members()) {
+    CHECK(renew(node, later).result == core::Result::unchanged);
+    CHECK(renew(node, old).replacement == (old_leaves ? core::Replacement::cancelled : core::Replacement::registered));
+  }
+  CHECK_NOTHROW(expect_agreement(fleet.cluster));
+}
+
 TEST_CASE("nodes agree after a client's clock was set back to before an earlier cancel") {
   Fleet fleet;
   const auto client = [](std::int64_t dirty) {

@@ -16,6 +16,37 @@ std::string type_of(const Answer& answer) {
   return json_of(answer)["type"].get<std::string>().substr(std::string("urn:muster:problem:").size());
 }
 
+/// Sends the requests of a client library.
+struct Process {
+  Fixture& fixture;
+  std::uint64_t incarnation;
+
+  std::string fence() const { return "?incarnation=" + std::to_string(incarnation); }
+  Answer renew(const std::string& body = {}) const { return fixture.put(path + "/renew" + fence(), body); }
+  Json told() const { return json_of(renew())["replacement"]; }
+  unsigned start() const { return fixture.put(path, Json{{"incarnation", incarnation}}.dump()).status; }
+  unsigned leave() const { return fixture.call("DELETE", path + fence()).status; }
+  unsigned set_down() const {
+    return fixture.put(path + "/status", Json{{"status", "DOWN"}, {"incarnation", incarnation}}.dump()).status;
+  }
+  std::uint64_t offer() const { return json_of(renew()).at("next_incarnation"); }
+  unsigned return_as(std::uint64_t next, const std::string& status = "UP") {
+    Call call;
+    call.method = "PUT";
+    call.target = path;
+    call.headers = {{"If-None-Match", "*"}};
+    call.body = Json{{"incarnation", next}, {"status", status}}.dump();
+    const unsigned answer = send(fixture.api, call).status;
+    if (answer < 300) incarnation = next;
+    return answer;
+  }
+  unsigned come_back() { return return_as(offer()); }
+};
+
+void let_lease_end(Fixture& fixture) {
+  fixture.registry.advance(std::chrono::seconds(91));
+}
+
 }  // namespace
 
 TEST_CASE("a renewal extends the lease, and its response has no body") {
@@ -185,7 +216,7 @@ TEST_CASE("a replaced incarnation learns what has become of its replacement") {
     CHECK(json_of(fixture.put(path, R"({"incarnation": 5})"))["replacement"] == "left");
     CHECK(json_of(fixture.put(path + "/status", R"({"status": "UP", "incarnation": 5})"))["replacement"] == "left");
     CHECK(told("6")["replacement"] == "cancelled");
-    CHECK(told("5")["next_incarnation"] != told("4")["next_incarnation"]);
+    CHECK(told("4")["next_incarnation"] > 6);  // 5 belongs to another process
     start(told("5")["next_incarnation"].dump());
     CHECK(told("4")["replacement"] == "registered");
   }
@@ -216,47 +247,150 @@ TEST_CASE("a replaced incarnation learns what has become of its replacement") {
 
 TEST_CASE("a process that returns after an eviction only stands in") {
   Fixture fixture;
-  const auto start = [&](const std::string& incarnation) {
-    return fixture.put(path, "{\"incarnation\": " + incarnation + "}");
-  };
-  const auto renew = [&](const std::string& incarnation) {
-    return fixture.put(path + "/renew?incarnation=" + incarnation);
-  };
-  const auto come_back = [&](const std::string& incarnation) {
-    const std::string next = json_of(renew(incarnation))["next_incarnation"].dump();
-    REQUIRE(start(next).status == 201);
-    return next;
-  };
-  std::string later = "2000";
-  start("1007");
-  start(later);
-  if (GENERATE(false, true)) {  // a second start fails, and the later process returns
-    start("3000");
-    fixture.call("DELETE", path + "?incarnation=3000");
-    later = come_back(later);
-  }
-  fixture.registry.advance(std::chrono::seconds(91));
-  const std::string stand_in = come_back("1007");
+  const std::uint64_t gap = GENERATE(1, 1000);
+  Process old{fixture, 1000}, waiting{fixture, 1000 + gap}, later{fixture, 1000 + 2 * gap};
+  for (const Process* each : {&old, &waiting, &later}) each->start();
+  let_lease_end(fixture);
+  REQUIRE(old.come_back() == 201);
 
-  SECTION("the evicted one takes the id back, and keeps it") {
-    CHECK(renew(later).status == 404);
-    CHECK(start(later).status == 200);
-    CHECK(json_of(renew(stand_in))["replacement"] == "registered");
-    CHECK(start(stand_in).status == 409);
-    CHECK(renew(later).status == 204);
+  SECTION("the evicted one takes the id back without a wait, and keeps it") {
+    CHECK(later.renew().status == 404);
+    CHECK(later.told() != "evicted");
+    CHECK(later.start() == 200);
+    CHECK(old.told() == "registered");
+    CHECK(old.start() == 409);
+    CHECK(later.renew().status == 204);
   }
   SECTION("the status and the cancel of the evicted one do not reach it") {
-    CHECK(fixture.put(path + "/status", R"({"status": "DOWN", "incarnation": )" + later + "}").status == 404);
-    CHECK(fixture.call("DELETE", path + "?incarnation=" + later).status == 404);
+    CHECK(later.set_down() == 404);
+    CHECK(later.leave() == 404);
     CHECK(json_of(fixture.get(path))["status"] == "UP");
-    CHECK(renew(stand_in).status == 204);
+    CHECK(old.renew().status == 204);
   }
   SECTION("an operator's cancel bars it and those that wait, but not the evicted one") {
     fixture.call("DELETE", path);
-    CHECK(json_of(renew(stand_in))["replacement"] == "cancelled");
-    CHECK(json_of(renew("1500"))["replacement"] == "cancelled");
-    CHECK(start(stand_in).status == 410);
-    CHECK(start(later).status == 201);
+    CHECK(old.told() == "cancelled");
+    CHECK(waiting.told() == "cancelled");
+    CHECK(old.start() == 410);
+    CHECK(later.start() == 201);
+  }
+  SECTION("one that waits takes its place, and gives way to the evicted one too") {
+    CHECK(waiting.come_back() == 200);
+    CHECK(old.told() == "registered");
+    CHECK(later.start() == 200);
+    CHECK(waiting.told() == "registered");
+  }
+}
+
+TEST_CASE("of several processes that wait, the latest gets the id, whichever asks first") {
+  Fixture fixture;
+  Process old{fixture, 1000}, later{fixture, 2000}, failed{fixture, 3000};
+  old.start();
+  later.start();
+  const std::string ends =
+      GENERATE(as<std::string>{}, "l", "e", "ll", "le", "el", "ee");  // each failed start leaves, or is evicted
+  CAPTURE(ends);
+  for (const char end : ends) {
+    failed.incarnation += 1000;
+    REQUIRE(failed.start() == 200);
+    if (end == 'l')
+      failed.leave();
+    else
+      let_lease_end(fixture);
+    REQUIRE(old.come_back() == 201);
+  }
+  const Answer invitation = later.renew(R"({"address": "192.0.2.2", "port": 80})");
+  CHECK(invitation.status == 404);
+  CHECK(json_of(invitation)["replacement"] == "left");
+  CHECK(later.return_as(later.offer(), "STARTING") == 412);
+  CHECK(later.come_back() == 200);
+  CHECK(old.told() == "registered");
+  CHECK(old.return_as(old.incarnation + 1) == 412);
+  CHECK(later.renew().status == 204);
+  CHECK(later.set_down() == 200);
+  CHECK(later.start() == 200);
+}
+
+TEST_CASE("a process that returns below one that has left") {
+  Fixture fixture;
+  Process old{fixture, 1000}, later{fixture, 2000}, failed{fixture, 3000};
+  for (const Process* each : {&old, &later, &failed}) each->start();
+  failed.leave();
+  const auto stays_out = [&](Process& gone) {
+    CHECK(gone.told() == "cancelled");
+    CHECK(gone.start() == 410);
+    CHECK(gone.return_as(gone.incarnation) >= 400);
+    CHECK(gone.set_down() >= 400);
+    CHECK(gone.leave() >= 400);
+  };
+
+  SECTION("needs If-None-Match, or the incarnation that this node has offered") {
+    CHECK(Process{fixture, 1001}.start() == 410);
+    const Process invited{fixture, old.offer()};
+    CHECK(old.start() == 410);
+    CHECK(invited.start() == 201);
+    CHECK(later.start() == 410);
+    CHECK(later.return_as(2001) == 200);
+  }
+  SECTION("does not let that one in again") {
+    stays_out(failed);
+    old.come_back();
+    stays_out(failed);
+    CHECK(old.renew().status == 204);
+  }
+  SECTION("stays out when it has left too") {
+    later.come_back();
+    CHECK(later.leave() == 204);
+    stays_out(later);
+    CHECK(old.come_back() == 201);
+    stays_out(later);
+    stays_out(failed);
+  }
+  SECTION("returns again after its port was closed") {
+    later.come_back();
+    later.leave();
+    --later.incarnation;
+    old.come_back();
+    CHECK(later.come_back() == 200);
+  }
+  SECTION("registers again after its own eviction, as any process does") {
+    later.come_back();
+    let_lease_end(fixture);
+    CHECK(later.told() == "unknown");
+    CHECK(later.start() == 201);
+  }
+  SECTION("gets the id back from one that has stood in for it") {
+    later.come_back();
+    let_lease_end(fixture);
+    CHECK(old.come_back() == 201);
+    CHECK(later.come_back() == 200);
+  }
+  SECTION("is barred by an operator's cancel, and so is one that has just been invited") {
+    old.come_back();
+    const std::uint64_t offer = later.offer();
+    fixture.call("DELETE", path);
+    CHECK(later.return_as(offer) == 410);
+    CHECK(Process{fixture, offer}.start() == 410);
+    stays_out(old);
+    stays_out(later);
+  }
+}
+
+TEST_CASE("a stand-in below a process that has left") {
+  Fixture fixture;
+  Process old{fixture, 1000}, later{fixture, 2000}, failed{fixture, 3000};
+  for (const Process* each : {&old, &later, &failed}) each->start();
+  failed.leave();
+  REQUIRE(old.come_back() == 201);
+
+  SECTION("counts as registered for a new process that sends If-None-Match") {
+    CHECK(Process{fixture, 0}.return_as(4000) == 412);
+  }
+  SECTION("gives way to a new process whose clock is behind, and so do those that wait") {
+    const std::string behind = GENERATE(as<std::string>{}, "500", "1500");
+    const Process fresh{fixture, json_of(fixture.put(path, "{\"incarnation\": " + behind + "}"))["next_incarnation"]};
+    CHECK(fresh.start() == 200);
+    CHECK(later.told() == "registered");
   }
 }
 
