@@ -88,6 +88,23 @@ class Returning(Scenario):
         self.keeps_waiting(first)
         self.assertEqual([node.get(PATH).json()[key] for key in ("incarnation", "status")], [incarnation, "DOWN"])
 
+    def test_of_two_that_wait_the_later_gets_the_id_although_the_earlier_asks_first(self):
+        """The later process sends a request only when the test sets a status."""
+        node, port = self.daemon(), self.port()
+        first = self.server(node, port)
+        later = self.server(node, port, interval_s=200)
+        self.soon_state(first, "shop", "s", state="replaced")
+        leave = self.replace(node)
+        later.ask("status", service="shop", instance="s", status="OUT_OF_SERVICE")
+        self.soon_state(later, "shop", "s", state="replaced")
+        self.keeps_waiting(first)
+        node.delete(leave)
+        self.soon_state(first, "shop", "s", state="registered")
+        later.ask("status", service="shop", instance="s", status="DOWN")
+        self.soon_state(first, "shop", "s", state="replaced")
+        self.keeps_waiting(first)
+        self.is_listed(node, port, "DOWN")
+
     def test_it_returns_after_each_second_start(self):
         node, port = self.daemon(), self.port()
         agent = self.server(node, port)
