@@ -111,7 +111,7 @@ EVERY_COMMIT = [
     test("linters", "linters", reads=EVERYTHING, pace=Pace.COMPUTES, stage=Stage.WHOLE, lock="linters"),
     test("instructions", "instructions", quickstart, reads=("tests/bench/*.py", "tests/bench/instructions.json")),
     test("previous", "previous", cli, reads=RELEASES),
-    suite("upgrade", "upgrade --latest", cli, previous_daemon, reads=RELEASES),
+    suite("upgrade", "upgrade --quick", cli, previous_daemon, reads=RELEASES),
     interop("clients", EUREKA),
     interop("nacos-quick", NACOS),
     interop("consul-quick", CONSUL),
