@@ -111,7 +111,8 @@ muster_functional_test(operation/limits)
 if(NOT MUSTER_SANITIZE)  # the sanitizers need more memory than the limits of these suites
   muster_functional_test(operation/memory SLOW)
   muster_functional_test(operation/endless_writes SLOW)
-  set_tests_properties(functional.endless_writes PROPERTIES TIMEOUT 1800)  # for its long run
+  # They send tens of thousands of requests one after the other, which takes long beside other tests.
+  set_tests_properties(functional.memory functional.endless_writes PROPERTIES TIMEOUT 1800)
 endif()
 muster_functional_test(health/fence LABELS functional threads)
 muster_functional_test(security/callers)
