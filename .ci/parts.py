@@ -76,10 +76,11 @@ quickstart = Part("quickstart", "deploy/quickstart --check", reads=(*DAEMON, "de
 packages = installation("packages", "tests/run all", quickstart)
 cli = build("clients", "release:functional", (*CPP_CLIENT, "tests/balancing/calls.cpp"), quickstart)
 test_programs = build("tests", "release:test_programs", CPP_TESTS, cli)
-simulators = build("simulators", "release:all_programs", (), test_programs)
+simulators = build("simulators", "release:simulators", (*CPP_CLIENT, *CPP_TESTS), quickstart)
+benchmarks = build("benchmarks", "release:all_programs", (), test_programs, simulators, subject=("tests/bench/*/*pp",))
 sync_packages = installation("sync", "tests/run interop sync-unit", packages)
 sync = build("sync", "release:muster_sync release:muster_sync_tests", (*CPP_CLIENT, "client/sync/"), sync_packages)
-release = (simulators, sync)  # after these, a script that builds by itself finds nothing to do or to wait for
+release = (benchmarks, sync)  # after these, a script that builds by itself finds nothing to do or to wait for
 previous_daemon = Part("build-previous-daemon", "tests/run upgrade --latest", (packages,), reads=SCRIPTS,
                        pace=Pace.COMPUTES, stage=Stage.INSTALL)
 earlier_daemons = Part("build-earlier-daemons", "tests/run upgrade", (previous_daemon,), reads=SCRIPTS,
@@ -211,6 +212,7 @@ PACKAGES_AND_PLATFORMS = [
                     "tests/functional/libraries/test_subproject.py"),
            reads=("deploy/", "tests/archive/debian-13", "tests/functional/libraries/"))
       for name in ("debian-13", "subproject", "newest")),
+    benchmarks,
     build("dev", "dev:musterd", DAEMON, subject=CMAKE),
 ]
 
