@@ -10,7 +10,7 @@ class Pace(Enum):
     COMPUTES = "computes"  # it has no deadlines, so it runs at a low priority and takes the CPU time that is left
     INSTALLS = "installs"  # it has a low priority too, but mostly downloads, and so needs no core of its own
     WAITS = "waits"  # it has deadlines, and mostly waits
-    ALONE = "alone"  # it measures time or memory, so only parts without deadlines run beside it
+    ALONE = "alone"  # it measures, or needs a core to meet its deadlines, so only parts without any run beside it
 
     @property
     def has_deadlines(self) -> bool:

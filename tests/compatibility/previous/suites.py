@@ -61,9 +61,10 @@ class Running:
         environment = {"GOCACHE": str(ROOT / "build" / "go-cache"), **inherited, **suite.environment, "CI": "true"}
         python, *script = suite.command
         with self.log.open("wb") as log:
+            # With a session of its own, Linux would give each suite as much CPU time as all other parts of CI together.
             self.process = subprocess.Popen(
                 [ISOLATED, python, recorder.__file__, self.records, json.dumps(left_out), *script],
-                cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+                cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
         self.ended = os.pidfd_open(self.process.pid)
 
     def fileno(self) -> int:
