@@ -130,6 +130,7 @@ def main() -> int:
             figures = f"{cost.cpu_s:7} {cost.wall_s:7}" if part.name in usual else f"{'?':>7} {'?':>7}"
             stage = f"TEST_STAGE={part.stage.value} " if part.stage.value else ""
             print(f"{figures}  {part.name:<28} {stage}{part.command}")
+        print(f"{sum(usual[part.name].cpu_s for part in plan if part.name in usual):7} {'':>7}  all that were measured")
         return 0
 
     commit = checkout.git("describe", "--always", "--dirty").strip()
