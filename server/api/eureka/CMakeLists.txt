@@ -16,6 +16,7 @@ target_sources(muster_api PRIVATE
   readers/short_deltas.cpp
   reads.cpp
   registration.cpp
+  responses.cpp
   resting.cpp
   run.cpp
   status_page.cpp

@@ -13,7 +13,7 @@
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/entry_out.hpp"
 #include "server/api/eureka/errors.hpp"
-#include "server/api/eureka/reads.hpp"
+#include "server/api/eureka/responses.hpp"
 #include "server/api/eureka/writes.hpp"
 #include "server/core/values/metadata_undo.hpp"
 #include "server/core/values/write_times.hpp"

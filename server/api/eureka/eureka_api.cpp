@@ -17,6 +17,7 @@
 #include "server/api/eureka/path_names.hpp"
 #include "server/api/eureka/python_refusals.hpp"
 #include "server/api/eureka/reads.hpp"
+#include "server/api/eureka/responses.hpp"
 #include "server/api/eureka/writes.hpp"
 
 namespace muster::api::eureka {

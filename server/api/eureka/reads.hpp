@@ -72,17 +72,4 @@ class Reads {
   Resting resting_{registry_};
 };
 
-/// Responds with a document, or with 304 if the client has it already.
-void respond_document(const Exchange& exchange, const DocumentPtr& document, std::chrono::milliseconds age,
-                      std::string_view warning = {});
-
-/// Responds with one instance. The request is a read, or comes from another server whose instance is outdated (409).
-void respond_instance(Responder& responder, unsigned status, const core::InstanceState& state, Form form,
-                      const Presentation& presentation);
-
-/// Responds without a body.
-void respond_empty(Responder& responder, unsigned status, std::string_view warning = {});
-/// 503: this node has not received the registry of the other nodes yet.
-void respond_not_ready(Responder& responder, Format error_format);
-
 }  // namespace muster::api::eureka

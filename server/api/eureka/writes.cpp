@@ -10,7 +10,7 @@
 #include "server/api/common/memory_refusal.hpp"
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/errors.hpp"
-#include "server/api/eureka/reads.hpp"
+#include "server/api/eureka/responses.hpp"
 #include "server/api/http/warning.hpp"
 
 namespace muster::api::eureka {
