@@ -165,7 +165,7 @@ void Session::start_response(api::Response&& response, bool keep_alive, bool str
   form.keep_alive = !closing_;
   form.http_1_0 = reader_.http_1_0();
   if (!response.shared.empty() && !streamed && !connection().secure)
-    writer_.use_file(server_->body_files.find(response));
+    writer_.use_file(server_->body_files.find(response, server_->limits.unsent_bytes / 4));
   writer_.start(std::move(response), form, server_->clock.date());
   writer_.skip(probe_.take_sent());
 }

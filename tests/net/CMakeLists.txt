@@ -31,6 +31,7 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
     toy_server.cpp
   BATCH
     peers/balanced_addresses_test.cpp
+    http/body_files_test.cpp
     io/deadline_checks_test.cpp
     overload/departures_test.cpp
     overload/handshake_turns_test.cpp

@@ -14,24 +14,35 @@
 namespace muster::net {
 namespace {
 
-/// A smaller body gains nothing, and a larger one would block the loop for milliseconds while it is copied.
-constexpr std::size_t filed_bytes_min = std::size_t{64} << 10, filed_bytes_max = std::size_t{4} << 20;
+/// A smaller body gains nothing.
+constexpr std::size_t filed_bytes_min = std::size_t{64} << 10;
+constexpr std::size_t fill_step_bytes = std::size_t{2} << 20;
 constexpr std::size_t filed_bodies_max = 4;
 /// Making a file copies the body, so a body that is read only once or twice gets none.
 constexpr std::size_t reads_for_a_file = 3;
 
 }  // namespace
 
-std::shared_ptr<const BodyFile> BodyFile::of(std::span<const api::SharedBytes> body) {
-  std::size_t size = 0;
-  for (const api::SharedBytes& part : body) size += part.bytes.size();
+std::shared_ptr<BodyFile> BodyFile::create(std::size_t size) {
   const int descriptor = ::memfd_create("body", MFD_CLOEXEC);
   if (descriptor < 0) return nullptr;
-  auto file = std::make_shared<const BodyFile>(descriptor, size);
-  const auto is_written = [descriptor](const api::SharedBytes& part) {
-    return ::write(descriptor, part.bytes.data(), part.bytes.size()) == std::ssize(part.bytes);
-  };
-  return !is_among_last_descriptors(descriptor) && std::ranges::all_of(body, is_written) ? file : nullptr;
+  auto file = std::make_shared<BodyFile>(descriptor, size);
+  return is_among_last_descriptors(descriptor) ? nullptr : file;
+}
+
+bool BodyFile::fill(std::span<const api::SharedBytes> body) {
+  const std::size_t step_end = std::min(filled_ + fill_step_bytes, size_);
+  std::size_t part_begin = 0;
+  for (const api::SharedBytes& part : body) {
+    if (filled_ == step_end) break;
+    if (filled_ < part_begin + part.bytes.size()) {
+      const std::string_view bytes = part.bytes.substr(filled_ - part_begin, step_end - filled_);
+      if (::write(descriptor_, bytes.data(), bytes.size()) != std::ssize(bytes)) return false;
+      filled_ += bytes.size();
+    }
+    part_begin += part.bytes.size();
+  }
+  return true;
 }
 
 BodyFile::~BodyFile() {
@@ -56,9 +67,9 @@ std::optional<std::size_t> BodyFile::send(int socket, std::string_view head, std
   return sent;
 }
 
-std::weak_ptr<const BodyFile> BodyFiles::find(const api::Response& response) {
+std::weak_ptr<const BodyFile> BodyFiles::find(const api::Response& response, std::size_t bytes_max) {
   const std::size_t size = response.body_size();
-  if (size < filed_bytes_min || size > filed_bytes_max || !response.text.empty()) return {};
+  if (size < filed_bytes_min || size > bytes_max || !response.text.empty()) return {};
   const api::SharedBytes& first = response.shared.front();
   std::erase_if(recent_, [](const Body& body) { return body.owner.expired(); });
   auto found = std::ranges::find_if(recent_, [&](const Body& body) {
@@ -71,8 +82,15 @@ std::weak_ptr<const BodyFile> BodyFiles::find(const api::Response& response) {
   std::rotate(recent_.begin(), found, found + 1);
   Body& body = recent_.front();
   body.was_read = true;
-  if (++body.reads == reads_for_a_file) body.file = BodyFile::of(response.shared);
-  return body.file;
+  if (++body.reads == reads_for_a_file && filed_bytes() + size <= bytes_max) body.file = BodyFile::create(size);
+  if (body.file && !body.file->fill(response.shared)) body.file.reset();
+  return body.file && body.file->is_complete() ? body.file : nullptr;
+}
+
+std::size_t BodyFiles::filed_bytes() const {
+  std::size_t bytes = 0;
+  for (const Body& body : recent_) bytes += body.file ? body.size : 0;
+  return bytes;
 }
 
 void BodyFiles::drop_unread() {
