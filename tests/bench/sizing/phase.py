@@ -17,6 +17,16 @@ class Row:
     fault: bool = False  # it must be 0
 
 
+def add_up(tallies):
+    """Joins what several processes of the load have measured. For a delay, the worst one counts."""
+    total = Counter()
+    for tally in tallies:
+        for name, value in tally.items():
+            is_delay = name.endswith("_ms") or name == "unserved_s"
+            total[name] = max(total[name], value) if is_delay else total[name] + value
+    return total
+
+
 class Phase:
     """`samples` has a pair for each running node: from the beginning and from the end of the phase. `between` has the
     metrics of all nodes from every few seconds."""
@@ -33,10 +43,21 @@ class Phase:
     def most(self, name):
         return max(after.get(name, 0) for _, after in self.samples)
 
-    def rows(self, instances, watchers, eureka):
-        """The arguments are what the parts of the load have measured in this phase."""
-        clients, eureka = Counter(instances), Counter(eureka)
-        clients.update(watchers)
+    def spring_rows(self, clients, of_run, size):
+        """The protocol must send each replacement once to everybody, and the full list to the new application."""
+        ratio = None
+        if clients["cancel"] and clients["sampled_delta_instances"]:
+            replacement = clients["sampled_delta_bytes"] / clients["sampled_delta_instances"]
+            instance = of_run["sampled_list_bytes"] / of_run["sampled_list_instances"]
+            least = size * clients["cancel"] * (replacement + instance)
+            ratio = (clients["delta_bytes"] + clients["first_list_bytes"]) / least
+        return [Row("deltas and first lists, over the protocol's least", ratio),
+                Row("postponed deltas", sum(self.growth("muster_deltas_postponed_total"))),
+                Row("first list, p99, ms", clients.get("first_list_p99_ms")),
+                Row("wrong hashes at the applications that keep a list", clients["wrong_hashes"])]
+
+    def rows(self, clients):
+        """`clients` is what the load has measured in this phase."""
         percent, megabytes = 100 / self.seconds, 1 / MEGA / self.seconds
         preserved = max(one["muster_preserved_instances"] for one in self.between)
         behind = [one.get("muster_behind", 0) for one in self.between]
@@ -46,11 +67,11 @@ class Phase:
             Row(LOOP, max(self.growth("loop_s")) * percent, cost=True),
             Row("memory of the largest node, peak, MB", self.resident_bytes / MEGA, cost=True),
             Row("snapshot, MB", self.most("muster_snapshot_bytes") / MEGA, cost=True),
-            Row("from clients, MB/s", (clients["sent_bytes"] + eureka["sent_bytes"]) * megabytes, cost=True),
+            Row("from clients, MB/s", clients["sent_bytes"] * megabytes, cost=True),
             Row("to instances, MB/s", clients["instance_bytes"] * megabytes, cost=True),
             Row("to watchers, MB/s", clients["watcher_bytes"] * megabytes, cost=True),
-            Row("to Eureka clients, MB/s", (clients + eureka)["eureka_bytes"] * megabytes, cost=True),
-            Row("of that, deltas, MB/s", eureka["delta_bytes"] * megabytes, cost=True),
+            Row("to Eureka clients, MB/s", clients["eureka_bytes"] * megabytes, cost=True),
+            Row("of that, deltas, MB/s", clients["delta_bytes"] * megabytes, cost=True),
             Row("between nodes, MB/s", sum(self.growth("muster_link_sent_bytes_total")) * megabytes, cost=True),
             Row("probes a second", sum(self.growth("muster_probes_total")) / self.seconds, cost=True),
             Row("repairs of Eureka clients a second", sum(self.growth("muster_delta_repairs_total")) / self.seconds),
@@ -60,18 +81,18 @@ class Phase:
               for name in ("heartbeat", "event") for which in ("p50", "p99", "max")),
             Row("registration, p99, ms", clients.get("registration_p99_ms")),
             Row(UNSERVED, clients["unserved_s"]),
-            Row("Eureka delta, p99, ms", eureka.get("delta_p99_ms")),
-            Row("clients that left a node", clients["moves"] + eureka["moves"]),
+            Row("Eureka delta, p99, ms", clients.get("delta_p99_ms")),
+            Row("clients that left a node", clients["moves"]),
             Row("requests above a rate limit", sum(self.growth("muster_access_throttled_total"))),
             Row("late instances at its end", self.most("muster_late_instances")),
-            Row("requests that took over 8 s", clients["slow"] + eureka["slow"]),
-            Row(FAILED, sum(part["failed"] + part["unanswered"] for part in (clients, eureka)), fault=True),
+            Row("requests that took over 8 s", clients["slow"]),
+            Row(FAILED, clients["failed"] + clients["unanswered"], fault=True),
             Row(LEASES_ENDED, sum(self.growth("muster_evictions_total")) + preserved, fault=True),
             Row("nodes are behind, % of the time", 100 * sum(behind) / len(behind)),
             Row("false evictions", sum(self.growth("muster_evictions_total")), fault=True),
             Row("expired but preserved instances at its end", self.most("muster_preserved_instances"), fault=True),
             Row("falsely marked DOWN", sum(self.growth("muster_unreachable_total")), fault=True),
-            Row("load: CPU, % of a core", (clients["cpu_s"] + eureka["cpu_s"]) * percent),
+            Row("load: CPU, % of a core", clients["cpu_s"] * percent),
             Row("load: instances that sent nothing for a whole lease", clients["silent_for_a_lease"]),
             Row("load: lateness, p99, ms", clients.get("lateness_p99_ms")),
             Row("an event loop waits for a core, % of the time", max(self.growth("loop_waiting_s")) * percent),

@@ -1,11 +1,12 @@
-"""Three nodes serve a whole fleet, and one of them is killed. Called by `tests/bench/run fleet`.
-A size takes six minutes. Exits with 1 if a request fails, or an instance expires, is DOWN or is wrongly listed.
-With --busy, requests may fail."""
+"""A cluster serves a whole fleet, and one node is killed. Called by `tests/bench/run fleet`.
+A run takes six minutes or more. Exits with 1 if a request fails, or an instance expires, is DOWN or is wrongly listed.
+With --busy or --half-cpu, requests may fail."""
 import argparse
 import contextlib
 import functools
 import itertools
 import json
+import math
 import resource
 import shutil
 import statistics
@@ -19,20 +20,24 @@ sys.path[1:1] = [str(ROOT / "tests" / "bench"), str(ROOT / "tests" / "support")]
 
 import nodes
 import surroundings
+from cgroup_limit import SMALLEST_SHARE, limited
 from cluster_report import number
 from credentials import Credentials
 from fleet_node import FleetNode
 from load import LoadFailed
-from phase import FAILED, LEASES_ENDED, LOOP, UNSERVED, Phase, Row
+from phase import FAILED, LEASES_ENDED, LOOP, UNSERVED, Phase, Row, add_up
 
 # The seconds of each phase. The instances register for 30 s, and stay in Eureka's delta for 180 s more. The node is
 # killed at the beginning of KILL. A lease of 90 s that was last renewed there ends before the run does.
-KILL, SURVIVORS, RETURN = "kill", "two nodes", "return"
+KILL, SURVIVORS, RETURN = "kill", "survivors", "return"
 PHASES = {"start": 215, "steady": 30, KILL: 30, SURVIVORS: 75}
 QUICK_PHASES = {"start": 60, "steady": 5, KILL: 5, SURVIVORS: 5}
 # At the beginning of RETURN, the killed node starts again without its data. A steady phase has whole snapshot periods.
-LARGE_PHASES = {"start": 100, "steady": 60, KILL: 40, SURVIVORS: 60, RETURN: 30, "three nodes": 30}
+LARGE_PHASES = {"start": 100, "steady": 60, KILL: 40, SURVIVORS: 60, RETURN: 30, "all nodes": 30}
 QUICK_LARGE_PHASES = {"start": 100, "steady": 60}
+# During HALF_CPU, each node gets half of the CPU time that it used in the phase before.
+HALF_CPU = "half the CPU"
+HALF_CPU_PHASES = {HALF_CPU: 120, "recovery": 120, "recovered": 30}
 LOAD_PARTS = ("instances", "watchers", "eureka")
 SIZE_MIN = 1_000
 SPARE_FILES = 1_000  # for the probes of the nodes
@@ -40,14 +45,46 @@ METRICS_PERIOD_S = 5
 
 
 def plan_for(size, options):
+    plan = {"Instances": size, "ReplacementsPerSecond": size * options.churn / 100, "StartSeconds": 30, "Shards": 1}
     if options.large:
-        return {"Large": True, "Instances": size, "Connections": 600, "Services": size // 10,
-                "Watchers": min(size // 10, 15_000), "ReplacementsPerSecond": size / 1_000}
+        return plan | {"Large": True, "Connections": 600, "Services": size // 10, "Watchers": min(size // 10, 15_000),
+                       "StartSeconds": 60}
     if options.spring:
-        return {"Spring": True, "Instances": size, "Connections": size, "Services": size // 20, "Watchers": size // 3,
-                "ReplacementsPerSecond": size / 1_000}
-    return {"Instances": size, "Connections": size // 20, "Services": size // 100, "Watchers": size // 50,
-            "ReplacementsPerSecond": size / 1_000, "EurekaClients": size // 200, "EagerEurekaClients": size // 10_000}
+        # An application that waits for a slow node may open a second connection.
+        return plan | {"Spring": True, "Connections": size, "Services": size // 20, "Watchers": size // 3,
+                       "StartSeconds": options.start, "Shards": math.ceil(1.25 * size / files_for_connections())}
+    return plan | {"Connections": size // 20, "Services": size // 100, "Watchers": size // 50,
+                   "EurekaClients": size // 200, "EagerEurekaClients": size // 10_000}
+
+
+def files_for_connections():
+    return max(resource.getrlimit(resource.RLIMIT_NOFILE)[1] - SPARE_FILES, 1)
+
+
+def phases_for(options):
+    if options.large:
+        return QUICK_LARGE_PHASES if options.quick else LARGE_PHASES
+    if not options.spring:
+        return QUICK_PHASES if options.quick else PHASES
+    if options.quick:
+        return QUICK_PHASES | {"start": options.start + 30}
+    # The start stays in short deltas for a minute. After a sudden one, the nodes get three minutes.
+    calm = {"start": options.start, "settling": max(210 - options.start, 65), "steady": 30}
+    return calm | (HALF_CPU_PHASES if options.half_cpu else {name: PHASES[name] for name in (KILL, SURVIVORS)})
+
+
+def watch_until(end, running):
+    """Returns the metrics of all nodes from every few seconds, and the peak of the largest node's memory."""
+    resident, between, read_at = 0, [], time.time()
+    while True:
+        left = end - time.time()
+        resident = max(resident, *(node.resident_bytes() for node in running))
+        if left <= 0:
+            return between, resident
+        time.sleep(min(left, 0.5))
+        if time.time() >= read_at + METRICS_PERIOD_S and left > METRICS_PERIOD_S:
+            between += [node.metrics() for node in running]
+            read_at = time.time()
 
 
 def follow_phases(cluster, phases, begin, say):
@@ -63,13 +100,12 @@ def follow_phases(cluster, phases, begin, say):
             running.append(cluster[0])
             samples[cluster[0]] = {}
         say(f"    {name}: {seconds} s")
-        end, resident, between, read_at = end + seconds, 0, [], time.time()
-        while (left := end - time.time()) > 0:
-            time.sleep(min(left, 0.5))
-            resident = max(resident, *(node.resident_bytes() for node in running))
-            if time.time() >= read_at + METRICS_PERIOD_S and left > METRICS_PERIOD_S:
-                between += [node.metrics() for node in running]
-                read_at = time.time()
+        end += seconds
+        with contextlib.ExitStack() as limits:
+            if name == HALF_CPU:
+                for node, used_s in zip(running, measured[-1].growth("cpu_s"), strict=True):
+                    limits.enter_context(limited(node.pid(), max(used_s / measured[-1].seconds / 2, SMALLEST_SHARE)))
+            between, resident = watch_until(end, running)
         before, samples = samples, {node: node.sample() for node in running}
         pairs = [(before[node], samples[node]) for node in running]
         measured.append(Phase(seconds, pairs, [*between, *samples.values()], resident))
@@ -82,7 +118,7 @@ def run(size, options, work, say, program=None):
     credentials = None if options.large else Credentials(work)
     # One identity is the worst case for the limits.
     token = credentials.token("fleet", "read", "register:service-*") if credentials else ""
-    cluster = [FleetNode(work / f"node-{index}", credentials, program) for index in range(3)]
+    cluster = [FleetNode(work / f"node-{index}", credentials, program) for index in range(options.nodes)]
     with contextlib.ExitStack() as stack:
         log = stack.enter_context(open(work / "load.log", "w", encoding="utf-8"))
         for node in cluster:
@@ -90,23 +126,31 @@ def run(size, options, work, say, program=None):
             stack.callback(node.clean)
         nodes.Group(cluster).start()
         begin, ends = time.time() + 1, list(itertools.accumulate(options.phases.values()))
-        plan = json.dumps({**plan_for(size, options), "Nodes": [f"127.0.0.1:{node.port}" for node in cluster],
-                           "Token": token, "Begin": int(begin * 1000), "PhaseEnds": ends})
+        addresses = [f"127.0.0.1:{node.port}" for node in cluster]
+        stays_dead = KILL in options.phases and RETURN not in options.phases
+        plan = plan_for(size, options) | {"Nodes": addresses, "Survivors": addresses[1:] if stays_dead else addresses,
+                                          "Token": token, "Begin": int(begin * 1000), "PhaseEnds": ends}
         # Linux may divide the cores among sessions, and each node has its own.
         start = functools.partial(subprocess.Popen, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
                                   start_new_session=True)
         if options.busy:
             spin = ["setpriv", "--pdeathsig", "KILL", "sh", "-c", "while :; do :; done"]
             stack.callback(stack.enter_context(start(spin)).kill)
-        loads = [stack.enter_context(start([options.program, "-part", part, plan])) for part in LOAD_PARTS]
+        loads = [stack.enter_context(start([options.program, "-part", part, json.dumps(plan | {"Shard": shard})]))
+                 for part in LOAD_PARTS for shard in range(plan["Shards"])]
         phases = follow_phases(cluster, options.phases, begin, say)
         say("    checking the lists")
         lines = [load.stdout.readline() for load in loads]
     if not all(lines):
         raise LoadFailed(f"the load ended early: see {log.name}")
-    instances, watchers, _ = parts = [json.loads(line) for line in lines]
-    rows = [phase.rows(*seen) for phase, *seen in zip(phases, *(part["phases"] for part in parts), strict=True)]
-    lists = instances["lists"] | watchers["lists"]
+    results = [json.loads(line) for line in lines]
+    seen = [add_up(of_phase) for of_phase in zip(*(result["phases"] for result in results), strict=True)]
+    rows = [phase.rows(clients) for phase, clients in zip(phases, seen, strict=True)]
+    lists = add_up(result["lists"] or {} for result in results)
+    if options.spring:
+        for of_phase, phase, clients in zip(rows, phases, seen, strict=True):
+            of_phase += phase.spring_rows(clients, add_up(seen), size)
+        rows[-1].append(Row("wrong entries in the last lists of Eureka clients", lists["eureka"], fault=True))
     rows[-1] += [Row("wrong entries in the last lists of nodes", lists["nodes"], fault=True),
                  Row("wrong entries in the last lists of watchers", lists["watchers"], fault=True)]
     if not options.large:
@@ -152,14 +196,14 @@ def report(tables):
                  f"{max(unserved):.1f} s, and {sum(ended):.0f} leases ended.")
     if busy := tables[large][LOOP]["phases"].get(SURVIVORS):
         room = 100 / busy
-        parts.append(f"With two nodes, an event loop is full between {large * room ** 0.5:,.0f} instances (if all its "
+        parts.append(f"After the kill, an event loop is full between {large * room ** 0.5:,.0f} instances (if all its "
                      f"work grows with the square of the fleet) and {large * room:,.0f} (if none does).")
     return "\n\n".join(parts)
 
 
 def publish(tables, options):
     document = {**surroundings.of_this_run(), "phases": options.phases, "rounds": options.rounds, "busy": options.busy,
-                "sizes": tables}
+                "churn": options.churn, "nodes": options.nodes, "sizes": tables}
     (options.out / f"{options.name}.json").write_text(json.dumps(document, indent=1), encoding="utf-8")
     table = f"{document['date']}, {document['machine']}, commit {document['commit']}\n\n{report(tables)}\n"
     (options.out / f"{options.name}.md").write_text(table, encoding="utf-8")
@@ -174,6 +218,11 @@ def main():
     shape.add_argument("--large", action="store_true",
                        help="small instances on 600 connections without TLS, and 15,000 watchers (250000 and 500000)")
     shape.add_argument("--spring", action="store_true", help="each instance is a Spring program (5000 and 15000)")
+    parser.add_argument("--churn", type=float, default=0.1, help="the %% of the fleet replaced each second (0.1)")
+    parser.add_argument("--nodes", type=int, default=3, help="the size of the cluster (3)")
+    parser.add_argument("--start", type=int, default=180, help="with --spring: the seconds in which all start (180)")
+    parser.add_argument("--half-cpu", action="store_true",
+                        help="with --spring: halves the nodes' CPU time for two minutes, and kills none; needs root")
     parser.add_argument("--busy", action="store_true", help="runs a program beside it that takes one core")
     parser.add_argument("--against", metavar="COMMIT|PROGRAM", help="compares the costs with another musterd")
     parser.add_argument("--rounds", type=int, default=1, help="the runs of each size (1)")
@@ -184,13 +233,18 @@ def main():
     sizes = options.size or usual_sizes[:1 if options.quick else 2]
     if min(sizes) < SIZE_MIN or options.rounds < 1:
         parser.error(f"--size must be at least {SIZE_MIN}, and --rounds at least 1")
+    if not 0 < options.churn <= 1 or options.nodes < 3 or options.start < 1:
+        parser.error("--churn must be above 0 and at most 1, --nodes at least 3, and --start at least 1")
+    if options.half_cpu and (options.quick or not options.spring):
+        parser.error("--half-cpu needs --spring, and does not work with --quick")
     largest = plan_for(max(sizes), options)
-    files = max(largest["Connections"], largest["Watchers"]) + SPARE_FILES
-    if files > resource.getrlimit(resource.RLIMIT_NOFILE)[1]:
-        parser.error(f"the load needs {files:,} open files; raise `ulimit -Hn`, or lower --size")
-    options.phases = QUICK_PHASES if options.quick else PHASES
-    if options.large:
-        options.phases = QUICK_LARGE_PHASES if options.quick else LARGE_PHASES
+    files = max(largest["Connections"], largest["Watchers"])
+    if options.spring:
+        files = (2 * largest["Connections"] + largest["Watchers"]) // (options.nodes - 1)
+    if files > files_for_connections():
+        parser.error(f"a process needs {files + SPARE_FILES:,} open files; raise `ulimit -Hn`, or lower --size"
+                     + ", or raise --nodes" * options.spring)
+    options.phases = phases_for(options)
     options.name = "fleet" + "-large" * options.large + "-spring" * options.spring + "-busy" * options.busy
     say, tables, faults = surroundings.Progress(), {}, []
     for size in sizes:
@@ -209,8 +263,9 @@ def main():
                     print(text(f"{size:,} instances, over the other musterd", ratios))
     if tables:
         print(f"\n{publish(tables, options)}\nwritten: {options.out}/{options.name}.json, {options.name}.md")
+    may_fail = options.busy or options.half_cpu
     faults += [f"{what} at {size:,}" for size, rows in tables.items() for what, row in rows.items()
-               if row["fault"] and any(row["phases"].values()) and not (options.busy and what == FAILED)]
+               if row["fault"] and any(row["phases"].values()) and not (may_fail and what == FAILED)]
     if faults:
         sys.exit(f"{'; '.join(faults)}: see the logs in {options.out}/work-fleet-*")
 

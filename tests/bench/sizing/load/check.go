@@ -1,9 +1,6 @@
 package main
 
-import (
-	"bytes"
-	"log"
-)
+import "log"
 
 // checkWatchers compares the lists of all watchers with the instances that run.
 func (f *Fleet) checkWatchers(watchers []*Watcher) map[string]int {
@@ -22,18 +19,14 @@ func (f *Fleet) checkWatchers(watchers []*Watcher) map[string]int {
 // instances to whose port no node has connected, since their crash would not be detected.
 func (f *Fleet) checkNodes() map[string]int {
 	wrong := map[string]int{"nodes": 0, "never_probed": 0}
-	running := plan.Nodes[1:]
-	if plan.Large {
-		running = plan.Nodes
-	}
-	for _, node := range running {
-		client := &Client{kind: "check", nodes: []string{node}}
+	for number := plan.Shard; number < len(plan.Survivors); number += plan.Shards {
+		client := &Client{kind: "check", nodes: plan.Survivors[number : number+1 : number+1], keepsBodies: true}
 		for service := 0; service < plan.Services; service++ {
 			list := read(client, "/v1/services/"+serviceName(service)+"?status=UP")
 			wrong["nodes"] += f.differences(service, instancesIn(list))
 		}
 	}
-	for place := range f.places {
+	for place := plan.Shard; place < plan.Instances; place += plan.Shards {
 		if _, probed := f.probed.Load(f.endpointOf(place)); !probed {
 			wrong["never_probed"]++
 		}
@@ -46,11 +39,11 @@ func read(client *Client, path string) []byte {
 	if client.failures >= 3 {
 		return nil
 	}
-	var body bytes.Buffer
-	if status := client.ask("GET", path, "", "", &body); status != 200 {
-		log.Printf("GET %s failed with status %d", path, status)
+	response := client.ask("GET", path, "", "")
+	if response.status != 200 {
+		log.Printf("GET %s failed with status %d", path, response.status)
 	}
-	return body.Bytes()
+	return response.body
 }
 
 // differences counts the instances that the list of a service lacks, and those that it should not have.

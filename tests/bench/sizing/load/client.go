@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"crypto/tls"
 	"fmt"
 	"io"
 	"log"
@@ -31,16 +30,17 @@ func (c *Client) requestTimeout() time.Duration {
 	return 2 * time.Second
 }
 
-// The nodes are this benchmark's own, on loopback. To check their chain would only cost time.
-var tlsConfig = &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.X25519}}
-
 // countedConn counts the bytes below TLS.
 type countedConn struct {
 	net.Conn
-	receivedAs string
+	receivedAs  string
+	readTimeout time.Duration // if it is not 0, each read gets this time anew, as in Java
 }
 
 func (c countedConn) Read(buffer []byte) (int, error) {
+	if c.readTimeout > 0 {
+		c.SetDeadline(time.Now().Add(c.readTimeout))
+	}
 	count, err := c.Conn.Read(buffer)
 	tally.add(c.receivedAs, now(), float64(count))
 	return count, err
@@ -52,38 +52,22 @@ func (c countedConn) Write(buffer []byte) (int, error) {
 	return count, err
 }
 
-// bodyStart keeps the first bytes that are written to it.
-type bodyStart []byte
-
-const bodyStartMax = 200
-
-func (b *bodyStart) Write(data []byte) (int, error) {
-	kept := data
-	if room := bodyStartMax - len(*b); len(kept) > room {
-		kept = kept[:room]
-	}
-	*b = append(*b, kept...)
-	return len(data), nil
-}
-
-// ReadFrom lets io.Copy drop the rest without a buffer of its own.
-func (b *bodyStart) ReadFrom(body io.Reader) (int64, error) {
-	return io.Copy(io.Discard, io.TeeReader(body, b))
-}
+// A longer body is no empty delta, and is skipped unless the client keeps bodies.
+const shortBodyMax = 200
 
 // Client keeps one connection. It has its own order of the nodes, and stays at a node until that fails.
 type Client struct {
-	kind       string
-	from       net.IP
-	nodes      []string // the first one is in use
-	conn       net.Conn
-	reader     *bufio.Reader
-	request    []byte
-	failures   int // in a row
-	hasStarter bool
-	cookie     string        // as in Spring's default transport, it ends with the connection
-	sentAt     time.Duration // when a request was last written
-	shortBody  bodyStart     // of the last response to measure()
+	kind        string
+	from        net.IP
+	nodes       []string // the first one is in use
+	conn        net.Conn
+	reader      *bufio.Reader
+	request     []byte
+	failures    int // in a row
+	hasStarter  bool
+	cookie      string        // as in Spring's default transport, it ends with the connection
+	sentAt      time.Duration // when a request was last written
+	keepsBodies bool
 }
 
 // newClient returns a client on the host with this number.
@@ -108,16 +92,12 @@ func addressOf(host int) net.IP {
 func (c *Client) send(method, path, headers, body string) (Response, error) {
 	deadline := time.Now().Add(c.requestTimeout())
 	if c.conn == nil {
-		dialer := net.Dialer{Deadline: deadline, LocalAddr: &net.TCPAddr{IP: c.from}, KeepAlive: -1}
-		socket, err := dialer.Dial("tcp4", c.nodes[0])
-		if err != nil {
+		if err := c.connect(deadline); err != nil {
 			return Response{}, err
 		}
-		c.conn = countedConn{socket, c.kind + "_bytes"}
-		if !plan.Large {
-			c.conn = tls.Client(c.conn, tlsConfig)
-		}
-		c.reader = bufio.NewReader(c.conn)
+	}
+	if c.kind == "eureka" {
+		deadline = time.Now().Add(c.requestTimeout()) // the handshake had its own time
 	}
 	c.conn.SetDeadline(deadline)
 	if c.cookie != "" {
@@ -140,6 +120,38 @@ func (c *Client) send(method, path, headers, body string) (Response, error) {
 		c.cookie = response.cookie
 	}
 	return response, err
+}
+
+func (c *Client) connect(deadline time.Time) error {
+	dialer := net.Dialer{Deadline: deadline, LocalAddr: &net.TCPAddr{IP: c.from}, KeepAlive: -1}
+	socket, err := dialer.Dial("tcp4", c.nodes[0])
+	if err != nil {
+		return err
+	}
+	socket.SetDeadline(deadline)
+	counted := countedConn{Conn: socket, receivedAs: c.kind + "_bytes"}
+	if c.kind == "eureka" {
+		counted.readTimeout = c.requestTimeout()
+	}
+	if c.conn = counted; !plan.Large {
+		c.conn, err = startTLS(counted)
+	}
+	c.reader = bufio.NewReaderSize(c.conn, 1024)
+	return err
+}
+
+// readBody returns nil for a body that it has skipped.
+func (c *Client) readBody(length int) ([]byte, error) {
+	if c.keepsBodies || length <= shortBodyMax {
+		body := make([]byte, length)
+		_, err := io.ReadFull(c.reader, body)
+		return body, err
+	}
+	if records, canSkip := c.conn.(*RecordConn); canSkip {
+		return nil, records.skipRest(length - must(c.reader.Discard(c.reader.Buffered())))
+	}
+	_, err := io.CopyN(io.Discard, c.reader, int64(length))
+	return nil, err
 }
 
 func (c *Client) disconnect() {
@@ -170,24 +182,20 @@ func (c *Client) pauseSeconds() float64 {
 	return math.Min(interval.Seconds()/3, math.Pow(2, float64(c.failures-2)))
 }
 
-// ask makes as many attempts as there are nodes, and copies the body of the response to `out`. It returns the status,
-// or 0 if all failed.
-func (c *Client) ask(method, path, headers, body string, out io.Writer) int {
-	for range c.nodes {
+// ask makes up to three attempts. The status is 0 if all failed.
+func (c *Client) ask(method, path, headers, body string) Response {
+	for attempt := 0; attempt < 3 && attempt < len(c.nodes); attempt++ {
 		wasConnected := c.conn != nil
 		response, err := c.send(method, path, headers, body)
 		if err == nil {
-			err = response.copyBody(out)
-			if path == "/eureka/apps/delta" {
-				tally.add("delta_bytes", now(), float64(response.length))
-			}
+			response.body, err = c.readBody(response.length)
 		}
 		if err == nil && (response.status == http.StatusTooManyRequests || response.status >= 500) {
 			err = fmt.Errorf("%s %s: status %d", method, path, response.status)
 		}
 		if err == nil {
 			c.failures = 0
-			return response.status
+			return response
 		}
 		if c.kind == "eureka" && wasConnected {
 			c.disconnect() // Netflix's client spends its second attempt on the same node
@@ -195,14 +203,14 @@ func (c *Client) ask(method, path, headers, body string, out io.Writer) int {
 			c.moveOn(err)
 		}
 	}
-	return 0
+	return Response{}
 }
 
 // measure sends a request that was due at `due`, and records its delay as `name`. A failure counts with its delay, too.
-func (c *Client) measure(name string, due time.Duration, method, path, headers, body string) int {
+func (c *Client) measure(name string, due time.Duration, method, path, headers, body string) Response {
 	tally.add("unanswered", due, 1)
-	c.shortBody = c.shortBody[:0]
-	status := c.ask(method, path, headers, body, &c.shortBody)
+	response := c.ask(method, path, headers, body)
+	status := response.status
 	tally.add("unanswered", due, -1)
 	tally.delay(name, due)
 	took := now() - due
@@ -216,5 +224,5 @@ func (c *Client) measure(name string, due time.Duration, method, path, headers, 
 		log.Printf("%.3f s: %s %s failed with status %d after %v", now().Seconds(), method, path, status, took)
 		tally.add("failed", due, 1)
 	}
-	return status
+	return response
 }

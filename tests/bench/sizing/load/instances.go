@@ -29,7 +29,7 @@ type Place struct {
 	replacedAt atomic.Int64 // when the last replacement was due
 	registered bool
 	renewPath  string
-	sentAt     time.Duration // of its last request that was written to a socket
+	sentAt     atomic.Int64 // see noteSent()
 }
 
 // Instance identifies one instance.
@@ -70,7 +70,7 @@ func (f *Fleet) instanceAt(place int) Instance {
 }
 
 func (f *Fleet) endpointOf(place int) string {
-	if plan.Large {
+	if len(f.ports) == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%s:%d", addressOf(place%plan.Connections), f.ports[place/plan.Connections])
@@ -81,14 +81,14 @@ func startFleet() *Fleet {
 	for !plan.Large && len(fleet.ports)*plan.Connections < plan.Instances {
 		fleet.ports = append(fleet.ports, fleet.acceptProbes())
 	}
+	if plan.Spring {
+		fleet.playPlaces(fleet.startApplication)
+		return fleet
+	}
 	for host := 0; host < plan.Connections; host++ {
 		jobs := make(chan job, 10*(1+plan.Instances/plan.Connections))
 		fleet.hosts = append(fleet.hosts, jobs)
-		if plan.Spring {
-			go (&Program{fleet: fleet, client: newClient("eureka", host)}).run(jobs)
-		} else {
-			go fleet.runHost(newClient("instance", host), jobs)
-		}
+		go fleet.runHost(newClient("instance", host), jobs)
 	}
 	go fleet.renewAll()
 	go deploy(fleet.hand)
@@ -111,14 +111,14 @@ func (p *Place) advance(due time.Duration) {
 }
 
 // noteSent counts the instances that have sent nothing for a whole lease. No node is to blame if these leases end.
-func (p *Place) noteSent(client *Client, began time.Duration) {
+// `sentAt` is when the instance last wrote a request to a socket.
+func noteSent(sentAt *atomic.Int64, client *Client, began time.Duration) {
 	if client.sentAt < began {
 		return
 	}
-	if p.sentAt > 0 && client.sentAt-p.sentAt > 3*interval {
-		tally.add("silent_for_a_lease", p.sentAt+3*interval, 1)
+	if before := time.Duration(sentAt.Swap(int64(client.sentAt))); before > 0 && client.sentAt-before > 3*interval {
+		tally.add("silent_for_a_lease", before+3*interval, 1)
 	}
-	p.sentAt = client.sentAt
 }
 
 // acceptProbes opens a port on all addresses of loopback, and returns its number.
@@ -193,13 +193,14 @@ func (f *Fleet) runHost(client *Client, jobs chan job) {
 		case next.replace:
 			f.replace(client, next)
 		case f.places[next.place].registered:
-			if client.measure("heartbeat", next.due, "PUT", f.places[next.place].renewPath, "", "") == http.StatusNotFound {
+			path := f.places[next.place].renewPath
+			if client.measure("heartbeat", next.due, "PUT", path, "", "").status == http.StatusNotFound {
 				f.register(client, next)
 			}
 		default:
 			f.register(client, next)
 		}
-		f.places[next.place].noteSent(client, began)
+		noteSent(&f.places[next.place].sentAt, client, began)
 	}
 }
 
@@ -231,7 +232,7 @@ func (f *Fleet) register(client *Client, next job) {
 		body := fmt.Sprintf(`{"address":"%s","port":%d,"zone":"zone-%d","metadata":{"version":"1.%d.0","sent":"%d"}}`,
 			addressOf(plan.Connections+next.place), 1000+instance.generation, next.place%3, instance.generation,
 			next.due.Microseconds())
-		f.sendRegistration(client, next, "PUT", instance.path(), "", body)
+		f.places[next.place].registered = sendRegistration(client, next, "PUT", instance.path(), "", body)
 		return
 	}
 	name, port := fmt.Sprintf("host-%05d.example.net", host), f.ports[next.place/plan.Connections]
@@ -240,14 +241,13 @@ func (f *Fleet) register(client *Client, next job) {
 		`"status_page_url":"http://%[2]s:%[3]d/actuator/info","health_check_url":"http://%[2]s:%[3]d/actuator/health",`+
 		`"metadata":{"management.port":"%[3]d","zone":"zone-%[5]d","version":"1.%[6]d.0"}}`,
 		client.from, name, port, time.Now().UnixMilli(), host/len(plan.Nodes)%3, instance.generation)
-	f.sendRegistration(client, next, "PUT", instance.path(), "", body)
+	f.places[next.place].registered = sendRegistration(client, next, "PUT", instance.path(), "", body)
 }
 
-func (f *Fleet) sendRegistration(client *Client, next job, method, path, headers, body string) {
+func sendRegistration(client *Client, next job, method, path, headers, body string) (isAccepted bool) {
 	tally.registering(next.place)
-	status := client.measure("registration", next.due, method, path, headers, body)
-	f.places[next.place].registered = status/100 == 2
-	if status/100 == 2 {
+	if isAccepted = client.measure("registration", next.due, method, path, headers, body).status/100 == 2; isAccepted {
 		tally.registered(next.place)
 	}
+	return isAccepted
 }

@@ -19,6 +19,9 @@ type Plan struct {
 	Token                 string
 	Begin                 int64     // Unix time in milliseconds
 	PhaseEnds             []float64 // seconds
+	StartSeconds          float64   // the instances start within this time
+	Shard, Shards         int       // this process plays the Spring applications and watchers whose number % Shards is Shard
+	Survivors             []string  // the nodes that run at the end
 	Instances             int
 	Connections           int
 	Services              int
@@ -45,14 +48,9 @@ func sleepUntil(due time.Duration) { time.Sleep(due - now()) }
 func seconds(count float64) time.Duration { return time.Duration(count * float64(time.Second)) }
 
 // startIntervals returns for how many intervals the instances register. The readers connect during the next one.
-func startIntervals() int {
-	if plan.Large {
-		return 2
-	}
-	return 1
-}
+func startIntervals() int { return int(allStarted() / interval) }
 
-func allStarted() time.Duration { return time.Duration(startIntervals()) * interval }
+func allStarted() time.Duration { return seconds(plan.StartSeconds) }
 
 func end() time.Duration { return seconds(plan.PhaseEnds[len(plan.PhaseEnds)-1]) }
 
@@ -88,7 +86,7 @@ func main() {
 	case "eureka":
 		startEurekaClients()
 		if plan.Spring {
-			startFetchers()
+			check = startFetchers()
 		}
 	default:
 		log.Fatal("there is no part ", *part)

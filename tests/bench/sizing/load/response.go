@@ -14,6 +14,7 @@ type Response struct {
 	length  int
 	chunked bool
 	cookie  string
+	body    []byte // nil if it was skipped
 	rest    *bufio.Reader
 }
 
@@ -45,10 +46,4 @@ func (r Response) stream() io.Reader {
 		return httputil.NewChunkedReader(r.rest)
 	}
 	return r.rest
-}
-
-// copyBody reads the body of a response with a length.
-func (r Response) copyBody(out io.Writer) error {
-	_, err := io.CopyN(out, r.rest, int64(r.length))
-	return err
 }

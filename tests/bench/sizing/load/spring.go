@@ -2,91 +2,108 @@ package main
 
 import (
 	"fmt"
-	"math/rand"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
-// Program plays the Spring programs of one place. Each registers and renews over a connection of its own, and fetches
-// over a second one, as Netflix's client does.
-type Program struct {
-	fleet  *Fleet
-	client *Client
-	dirty  int64 // Unix time in milliseconds
+// About this many applications keep their list, and check its hash.
+const listKeepers = 20
+
+// Application plays the registration and the heartbeats of one Spring application. As in Netflix's client, its fetches
+// have a connection of their own.
+type Application struct {
+	fleet    *Fleet
+	instance Instance
+	dirty    atomic.Int64 // Unix time in milliseconds; 0 until it has registered
+	sentAt   atomic.Int64 // see noteSent()
 }
 
 func applicationPath(place int) string {
 	return "/eureka/apps/" + strings.ToUpper(serviceName(serviceOf(place)))
 }
 
-// startFetchers plays the second connection of each program.
-func startFetchers() {
-	fleet := &Fleet{}
-	for place := 0; place < plan.Instances; place++ {
-		fleet.hosts = append(fleet.hosts, make(chan job, 10))
-		go runFetcher(newClient("eureka", place), spread(place, plan.Instances, interval), fleet.hosts[place])
+func startOf(place int) time.Duration { return spread(place, plan.Instances, allStarted()) }
+
+// playPlaces calls `start` for each application at the places of this process, and its result when that is replaced.
+func (f *Fleet) playPlaces(start func(Instance, time.Duration) (stop func(time.Duration))) {
+	stops := map[int]func(time.Duration){}
+	for place := plan.Shard; place < plan.Instances; place += plan.Shards {
+		stops[place] = start(f.instanceAt(place), startOf(place))
 	}
-	go deploy(fleet.hand)
+	go deploy(func(next job) {
+		sleepUntil(next.due)
+		f.nextGeneration(next)
+		if stop := stops[next.place]; stop != nil {
+			go stop(next.due)
+			stops[next.place] = start(f.instanceAt(next.place), next.due)
+		}
+	})
 }
 
-// runFetcher fetches the list when its program starts. Like Netflix's client, it then waits for one interval after the
-// end of each fetch.
-func runFetcher(client *Client, due time.Duration, replacements chan job) {
-	for hasList := false; ; due = now() + interval {
-		select {
-		case next := <-replacements:
-			client.disconnect()
-			hasList, due = false, next.due
-		case <-time.After(due - now()):
+// startFetchers plays the second connection of each application. It returns the check of the lists that are kept.
+func startFetchers() func() map[string]int {
+	fleet := &Fleet{places: make([]Place, plan.Instances)}
+	keepers := make([]atomic.Pointer[Fetcher], plan.Instances)
+	fleet.playPlaces(func(instance Instance, due time.Duration) func(time.Duration) {
+		place := int(instance.place)
+		fetcher := &Fetcher{isReplacement: instance.generation > 0,
+			keepsList: place*scatteringPrime%plan.Instances < listKeepers}
+		if fetcher.keepsList {
+			keepers[place].Store(fetcher)
 		}
-		// Netflix's client connects anew about every 20 minutes. A run is shorter, so it does that at random.
-		if rand.Intn(int(20*time.Minute/interval)) == 0 {
-			client.disconnect()
-		}
-		if hasList {
-			client.fetchDelta(due)
-		} else {
-			hasList = client.fetchRegistry(due)
-			if due <= interval {
-				client.backdateLastRepair()
+		supervisor := supervise(place, due, fetcher.fetch)
+		return func(time.Duration) { supervisor.stop(func(*Client) {}) }
+	})
+	return func() map[string]int {
+		wrong := 0
+		for place := range keepers {
+			if fetcher := keepers[place].Load(); fetcher != nil {
+				fetcher.Lock()
+				wrong += fetcher.list.wrongEntries(fleet)
+				fetcher.Unlock()
 			}
 		}
+		return map[string]int{"eureka": wrong}
 	}
 }
 
-func (p *Program) run(jobs chan job) {
-	for next := range jobs {
-		began := now()
-		switch {
-		case next.replace:
-			p.register(next, "DOWN")
-			cancel(p.client, applicationPath(next.place)+"/"+p.fleet.nextGeneration(next).id(), next.due)
-			p.client.disconnect()
-			p.register(next, "UP")
-		case p.fleet.places[next.place].registered:
-			path := fmt.Sprintf("%s/%s?status=UP&lastDirtyTimestamp=%d",
-				applicationPath(next.place), p.fleet.instanceAt(next.place).id(), p.dirty)
-			if p.client.measure("heartbeat", next.due, "PUT", path, "", "") == http.StatusNotFound {
-				p.register(next, "UP")
-			}
-		default:
-			p.register(next, "UP")
-		}
-		p.fleet.places[next.place].noteSent(p.client, began)
+func (f *Fleet) startApplication(instance Instance, due time.Duration) (stop func(time.Duration)) {
+	application := &Application{fleet: f, instance: instance}
+	supervisor := supervise(int(instance.place), due, application.renew)
+	return func(due time.Duration) {
+		supervisor.stop(func(client *Client) {
+			application.register(client, due, "DOWN")
+			cancel(client, application.path(), due)
+		})
 	}
 }
 
-func (p *Program) register(next job, status string) {
-	instance := p.fleet.instanceAt(next.place)
-	p.dirty = time.Now().UnixMilli()
+func (a *Application) path() string {
+	return applicationPath(int(a.instance.place)) + "/" + a.instance.id()
+}
+
+func (a *Application) renew(client *Client, due time.Duration) {
+	path := fmt.Sprintf("%s?status=UP&lastDirtyTimestamp=%d", a.path(), a.dirty.Load())
+	if a.dirty.Load() == 0 || client.measure("heartbeat", due, "PUT", path, "", "").status == http.StatusNotFound {
+		a.register(client, due, "UP")
+	}
+	noteSent(&a.sentAt, client, due)
+}
+
+func (a *Application) register(client *Client, due time.Duration, status string) {
+	place, dirty := int(a.instance.place), time.Now().UnixMilli()
 	body := fmt.Sprintf(`{"instance":{"instanceId":"%s","app":"%s","vipAddress":"%[2]s","secureVipAddress":"%[2]s",`+
 		`"ipAddr":"%s","hostName":"%s","port":{"$":%d,"@enabled":"true"},"status":"%[9]s",`+
 		`"homePageUrl":"http://%[4]s:%[5]d/","statusPageUrl":"http://%[4]s:%[5]d/actuator/info",`+
 		`"healthCheckUrl":"http://%[4]s:%[5]d/actuator/health","dataCenterInfo":{"name":"MyOwn"},`+
 		`"leaseInfo":{"renewalIntervalInSecs":30,"durationInSecs":90},"lastDirtyTimestamp":%[6]d,`+
 		`"metadata":{"management.port":"%[5]d","zone":"zone-%[7]d","version":"1.%[8]d.0"}}}`,
-		instance.id(), serviceName(serviceOf(next.place)), p.client.from, fmt.Sprintf("host-%05d.example.net", next.place),
-		p.fleet.ports[0], p.dirty, next.place/len(plan.Nodes)%3, instance.generation, status)
-	p.fleet.sendRegistration(p.client, next, "POST", applicationPath(next.place), "Content-Type: application/json\r\n", body)
+		a.instance.id(), serviceName(serviceOf(place)), client.from, fmt.Sprintf("host-%05d.example.net", place),
+		a.fleet.ports[0], dirty, place/len(plan.Nodes)%3, a.instance.generation, status)
+	next := job{place: place, due: due}
+	if sendRegistration(client, next, "POST", applicationPath(place), "Content-Type: application/json\r\n", body) {
+		a.dirty.Store(dirty)
+	}
 }

@@ -39,7 +39,7 @@ func startWatchers(fleet *Fleet) (watchers []*Watcher) {
 	if plan.Spring {
 		parameter = "vip"
 	}
-	for number := 0; number < plan.Watchers; number++ {
+	for number := plan.Shard; number < plan.Watchers; number += plan.Shards {
 		watcher := &Watcher{fleet: fleet, lists: map[int]List{}}
 		path := "/v1/watch?alive_ms=" + strconv.FormatInt(aliveEvery().Milliseconds(), 10)
 		for len(watcher.lists) < servicesPerWatcher {
@@ -49,7 +49,11 @@ func startWatchers(fleet *Fleet) (watchers []*Watcher) {
 			path += "&" + parameter + "=" + serviceName(service)
 		}
 		watchers = append(watchers, watcher)
-		go watcher.run(newClient("watcher", number), path, allStarted()+spread(number, plan.Watchers, interval))
+		start := allStarted() + spread(number, plan.Watchers, interval)
+		if plan.Spring {
+			start = spread(number, plan.Watchers, allStarted()) // with its application
+		}
+		go watcher.run(newClient("watcher", number), path, start)
 	}
 	return watchers
 }

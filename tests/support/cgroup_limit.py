@@ -1,11 +1,9 @@
 """Limits the CPU time of processes with control groups of version 1 or 2, as a container engine does."""
 import contextlib
-import ctypes
-import os
 import time
 from pathlib import Path
 
-import world
+from cpu_limit import cpu_clock
 
 PERIOD_US = 100_000  # as in Docker and Kubernetes
 SMALLEST_SHARE = 1000 / PERIOD_US  # the kernel grants no less than 1 ms
@@ -14,10 +12,7 @@ GROUPS = Path("/sys/fs/cgroup")
 
 def used_seconds(pid):
     """The CPU time of a process, more exactly than /proc has it."""
-    clock = ctypes.c_int()
-    if problem := world.libc.clock_getcpuclockid(pid, ctypes.byref(clock)):
-        raise OSError(problem, os.strerror(problem))
-    return time.clock_gettime(clock.value)
+    return time.clock_gettime(cpu_clock(pid))
 
 
 def group_of(pid, controller):
@@ -38,7 +33,7 @@ def limited(pid, share):
         top, controller, files = GROUPS / "cpu", "cpu", {"cpu.cfs_period_us": PERIOD_US, "cpu.cfs_quota_us": quota}
     else:
         top, controller, files = GROUPS, "", {"cpu.max": f"{quota} {PERIOD_US}"}
-    before, group = top / group_of(pid, controller), top / f"muster-ap-or-cp-{pid}"
+    before, group = top / group_of(pid, controller), top / f"muster-limit-{pid}"
     group.mkdir()
     try:
         for name, value in files.items():
