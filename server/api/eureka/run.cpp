@@ -15,8 +15,9 @@ namespace dialect = muster::eureka;
 class RawDeflate {
  public:
   RawDeflate() {
-    // Level 1 compresses a registry to a sixteenth, at 385 MB/s. Negative window bits mean no header and no checksum.
-    if (deflateInit2(&stream_, 1, Z_DEFLATED, -MAX_WBITS, MAX_MEM_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
+    // A run is compressed once, and sent to many. Level 5 takes twice the time of level 1, and saves a seventh of the
+    // bytes; higher levels save little more. Negative window bits mean no header and no checksum.
+    if (deflateInit2(&stream_, 5, Z_DEFLATED, -MAX_WBITS, MAX_MEM_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
       throw std::bad_alloc();
   }
   ~RawDeflate() { deflateEnd(&stream_); }
