@@ -81,10 +81,11 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
       origin_(begin_boot(data_directory_, configuration_.settings.data_dir, log_)),
       events_(loop_, log_, configuration_.settings.limits.events, history_settings()),
       saved_(saved_state_in(data_directory_, configuration_.settings.data_dir, log_)),
-      registry_(loop_, core_settings_at_start(saved_ ? *saved_ : SavedState{}), random_seed(), events_,
+      registry_(loop_, saved_ ? core_settings_at_start(*saved_) : core_settings_at_start({}), random_seed(), events_,
                 [this](core::Node& node) {
                   if (!saved_) return;
-                  for (const core::KeyedRecord& item : saved_->records) node.restore(item);
+                  // The node reuses the memory of each record, which is quicker than touching new pages.
+                  for (auto& left = saved_->records; !left.empty(); left.pop_front()) node.restore(left.front());
                   for (const core::KeyedRecord& item : saved_->later_writes) node.restore(item);
                   if (saved_->found) node.restored(saved_->known, saved_->floors);
                   for (const core::KnownPort& port : read_known_ports(configuration_.settings.data_dir))

@@ -1,7 +1,6 @@
 #include "server/app/registry/saved_state.hpp"
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include "proto/peer/decode.hpp"
@@ -49,7 +48,7 @@ class ChunkReader final : public store::SnapshotSink {
     saved_.retirements.clear();
     saved_.known = saved_.floors = {};
     known_ = floors_ = false;
-    last_run_ = 0;
+    last_run_.clear();
     unusable_ = {};
   }
 
@@ -65,10 +64,10 @@ class ChunkReader final : public store::SnapshotSink {
         add(peer::decode_records(bytes, widest_limits()));
         return true;
       case removed_by_chunk:
-        note(peer::decode_removed_by(bytes, std::span(saved_.records).subspan(last_run_)));
+        note(peer::decode_removed_by(bytes, last_run_));
         return true;
       case unreachable_chunk:
-        note(peer::decode_unreachable(bytes, std::span(saved_.records).subspan(last_run_)));
+        note(peer::decode_unreachable(bytes, last_run_));
         return true;
       case later_chunk:
         add(join_last_run(later_records_from(bytes)));
@@ -82,7 +81,7 @@ class ChunkReader final : public store::SnapshotSink {
   }
 
   bool end() override {
-    std::erase_if(saved_.records, peer::is_unusable);
+    keep_last_run();
     return known_ && floors_;
   }
 
@@ -107,11 +106,11 @@ class ChunkReader final : public store::SnapshotSink {
   /// Moves extensions to their records in the last run, so that an instance is never published without them. Both
   /// chunks have the same order. Returns the other records.
   peer::DecodedRecords join_last_run(peer::DecodedRecords later) {
-    auto next = saved_.records.begin() + static_cast<std::ptrdiff_t>(last_run_);
+    auto next = last_run_.begin();
     std::vector<peer::KeyedRecord> others;
     for (peer::KeyedRecord& item : later.records) {
-      const auto found = std::find_if(next, saved_.records.end(), [&](const auto& one) { return one.key == item.key; });
-      if (found == saved_.records.end()) {
+      const auto found = std::find_if(next, last_run_.end(), [&](const auto& one) { return one.key == item.key; });
+      if (found == last_run_.end()) {
         others.push_back(std::move(item));
       } else {
         found->record = core::merge(found->record, item.record);
@@ -124,9 +123,13 @@ class ChunkReader final : public store::SnapshotSink {
 
   void add(peer::DecodedRecords read) {
     note(read.unusable);
-    last_run_ = saved_.records.size();
-    saved_.records.insert(saved_.records.end(), std::make_move_iterator(read.records.begin()),
-                          std::make_move_iterator(read.records.end()));
+    keep_last_run();
+    last_run_ = std::move(read.records);
+  }
+
+  void keep_last_run() {
+    for (peer::KeyedRecord& item : std::exchange(last_run_, {}))
+      if (!peer::is_unusable(item)) saved_.records.push_back(std::move(item));
   }
 
   void note(const peer::Unusable& more) {
@@ -137,7 +140,7 @@ class ChunkReader final : public store::SnapshotSink {
   }
 
   SavedState& saved_;
-  std::size_t last_run_ = 0;  ///< index of the first record of the last records chunk
+  std::vector<peer::KeyedRecord> last_run_;  ///< of the last records chunk, which the chunks after it complete
   bool known_ = false;
   bool floors_ = false;
   peer::Unusable unusable_;

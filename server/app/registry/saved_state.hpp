@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,7 @@ namespace muster::app {
 
 /// The state that was found on disk at the start.
 struct SavedState {
-  std::vector<core::KeyedRecord> records;
+  std::deque<core::KeyedRecord> records;
   std::vector<core::KeyedRecord> later_writes;  ///< durable writes that the snapshot lacks
   bool has_damaged_database = false;
   std::vector<peer::Retirement> retirements;

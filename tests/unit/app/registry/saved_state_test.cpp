@@ -14,7 +14,7 @@ namespace {
 
 constexpr core::WallMs saved_at_ms = 1'795'000'002'000;
 
-std::unique_ptr<core::Node> node_restored_from(const std::vector<peer::KeyedRecord>& records) {
+std::unique_ptr<core::Node> node_restored_from(const std::deque<peer::KeyedRecord>& records) {
   auto node = std::make_unique<core::Node>(core::Settings{}, core::Now{std::chrono::seconds(1), saved_at_ms}, 1);
   for (const peer::KeyedRecord& item : records) node->restore(item);
   node->restored(test::a_vector(), {});
@@ -25,7 +25,7 @@ peer::KeyedRecord record_with_id(const std::string& id) {
   return {{"orders", id}, test::registered_record().record};
 }
 
-std::vector<std::string> ids_in(const std::vector<peer::KeyedRecord>& records) {
+std::vector<std::string> ids_in(const auto& records) {
   std::vector<std::string> ids(records.size());
   std::transform(records.begin(), records.end(), ids.begin(), [](const auto& item) { return item.key.id; });
   return ids;
