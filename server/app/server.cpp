@@ -226,7 +226,7 @@ void Server::start_reporting() {
                 .watches = apis_.watches(),
                 .access = access_.counts(),
                 .clients_sent_away = apis_.send_away().sent_away(),
-                .eureka_repairs = apis_.eureka().repair_counts(),
+                .eureka_readers = apis_.eureka().reader_counts(),
                 .loop_lag = watch_.lag()};
   };
   status_.emplace(self, reporters, configuration_, registry_, *cluster_, credentials_, retirements_, events_, parts_,

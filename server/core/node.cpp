@@ -444,13 +444,13 @@ bool Node::may_import() const {
 }
 DeltaReach Node::delta_reach() const {
   const ChangeLog& log = impl_->records.log();
-  return {impl_->settings.change_retention,
-          impl_->peer_report.hash_of_reachable(),
-          impl_->records.revision(),
-          log.oldest_revision(),
-          log.size(),
-          impl_->records.catalog().live(),
-          impl_->time.behind()};
+  return {impl_->settings.change_retention, impl_->peer_report.hash_of_reachable(),
+          impl_->records.revision(),        log.size(),
+          impl_->records.catalog().live(),  impl_->time.behind()};
+}
+std::uint64_t Node::revision_before(Monotonic age) const {
+  const std::optional<std::uint64_t> first = impl_->records.log().first_from(impl_->time.awake() - age);
+  return first ? *first - 1 : impl_->records.revision();
 }
 DeltaViewPtr Node::delta_since(std::uint64_t revision) const {
   return impl_->change_feed.delta_since(revision);

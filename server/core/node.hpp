@@ -80,10 +80,9 @@ struct DeltaReach {
   Monotonic retention{0};  ///< those whose last read is no older than this
   /// A hash of this process and the peers that it reaches; never 0. Nodes with the same one get the same changes.
   std::uint32_t cluster = 0;
-  std::uint64_t revision = 0;         ///< of the registry
-  std::uint64_t oldest_revision = 0;  ///< for Node::delta_since()
-  std::size_t changes = 0;            ///< in the whole delta, with those that a later one has replaced
-  std::size_t instances = 0;          ///< in the full list
+  std::uint64_t revision = 0;  ///< of the registry
+  std::size_t changes = 0;     ///< in the whole delta, with those that a later one has replaced
+  std::size_t instances = 0;   ///< in the full list
   bool is_overloaded = false;
 };
 
@@ -138,6 +137,9 @@ class Node {
   DeltaViewPtr delta();
   /// The part of delta() that a reader of this revision lacks. Null if the revision is too old.
   DeltaViewPtr delta_since(std::uint64_t revision) const;
+  /// The revision of `age` ago, without counting pauses of the node, or else the oldest that delta_since() accepts. For
+  /// the same `age`, it never decreases.
+  std::uint64_t revision_before(Monotonic age) const;
   DeltaReach delta_reach() const;
   /// Returns the services with a live instance that lists this VIP address, ordered by name. See pick_vip().
   std::vector<ServiceViewPtr> services_of_vip(std::string_view name, bool secure);

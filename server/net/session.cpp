@@ -266,6 +266,10 @@ void Session::call_handler() {
   if (phase_ != Phase::closed) fail(500, "the server failed to handle this request; see its log");
 }
 
+std::chrono::milliseconds Session::request_age() const {
+  return is_open() ? age_of_input(stream_->descriptor()) : std::chrono::milliseconds{0};
+}
+
 void Session::prefer() {
   note_admitted();
   move_to(*server_->heartbeat_poller);

@@ -132,6 +132,7 @@ class Session final : public api::Responder,
 
   // api::Responder
   void respond(api::Response response) override;
+  std::chrono::milliseconds request_age() const override;
   bool wait(api::LongRequest& request) override;
   api::ResponseStream* open_stream(api::Response head, api::LongRequest& request) override;
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -67,34 +68,51 @@ class PatientResponder : public api::Responder {
   ~PatientResponder() = default;
 };
 
+/// A request that an API has got. Keep it until it has its response.
+class SentRequest final : PatientResponder {
+ public:
+  /// `age` is how long it has waited for the node.
+  SentRequest(api::Handler& api, Call call, api::Connection& connection, std::chrono::milliseconds age = {})
+      : call_(std::move(call)), age_(age) {
+    for (const auto& [name, value] : call_.headers) headers_.push_back({name, value});
+    request_.connection = &connection;
+    request_.method = method_of(call_.method);
+    request_.method_name = call_.method;
+    request_.target = call_.target;
+    request_.headers = headers_;
+    request_.body = call_.body;
+    request_.caller = std::make_shared<const core::Caller>(core::Caller{call_.caller_address, ""});
+    api.handle(request_, *this);
+  }
+  SentRequest(const SentRequest&) = delete;
+  SentRequest& operator=(const SentRequest&) = delete;
+
+  Answer answer;
+  int responses = 0;
+
+ private:
+  std::chrono::milliseconds request_age() const override { return age_; }
+  void respond(api::Response response) override {
+    ++responses;
+    answer.status = response.status;
+    answer.content_type = response.content_type;
+    answer.header_lines = response.header_lines;
+    answer.body = response.text;
+    for (const api::SharedBytes& part : response.shared) answer.body += part.bytes;
+  }
+
+  const Call call_;
+  const std::chrono::milliseconds age_;
+  std::vector<api::Header> headers_;
+  api::Request request_;
+};
+
 /// Precondition: the API responds before handle() returns, as with an inline registry and background.
 inline Answer send(api::Handler& api, const Call& call, api::Connection& connection) {
-  struct Keep final : PatientResponder {
-    Answer answer;
-    int calls = 0;
-    void respond(api::Response response) override {
-      ++calls;
-      answer.status = response.status;
-      answer.content_type = response.content_type;
-      answer.header_lines = response.header_lines;
-      answer.body = response.text;
-      for (const api::SharedBytes& part : response.shared) answer.body += part.bytes;
-    }
-  } keep;
-  std::vector<api::Header> headers;
-  for (const auto& [name, value] : call.headers) headers.push_back({name, value});
-  api::Request request;
-  request.connection = &connection;
-  request.method = method_of(call.method);
-  request.method_name = call.method;
-  request.target = call.target;
-  request.headers = headers;
-  request.body = call.body;
-  request.caller = std::make_shared<const core::Caller>(core::Caller{call.caller_address, ""});
-  api.handle(request, keep);
+  SentRequest sent(api, call, connection);
   // There was no response, or there were two. No test expects status 0, so the test fails.
-  if (keep.calls != 1) keep.answer.status = 0;
-  return keep.answer;
+  if (sent.responses != 1) sent.answer.status = 0;
+  return sent.answer;
 }
 
 /// The same over a new connection.

@@ -9,11 +9,12 @@ target_sources(muster_api PRIVATE
   negotiate.cpp
   path_names.cpp
   python_refusals.cpp
+  readers/delta_cursor.cpp
   readers/reader_record.cpp
   readers/reader_table.cpp
   readers/readers.cpp
   readers/repair_budget.cpp
-  readers/short_deltas.cpp
+  readers/send_budget.cpp
   reads.cpp
   registration.cpp
   responses.cpp

@@ -23,11 +23,11 @@ void append_little_endian(std::string& out, std::uint32_t value, int bytes) {
 }  // namespace
 
 std::shared_ptr<const Document> Document::of(Form form, std::string body, std::string tag,
-                                             std::optional<std::uint64_t> revision) {
+                                             std::optional<ListedState> listed) {
   auto document = std::make_shared<Document>();
   document->form = form;
   document->tag = std::move(tag);
-  document->revision = revision;
+  document->listed = std::move(listed);
   document->text_ = std::move(body);
   document->text_.shrink_to_fit();
   document->parts_.push_back(document->text_);
@@ -89,7 +89,7 @@ void DocumentBuilder::run(RunPtr run) {
   document_->runs_.push_back(std::move(run));
 }
 
-DocumentPtr DocumentBuilder::finish(std::string tag, std::optional<std::uint64_t> revision) {
+DocumentPtr DocumentBuilder::finish(std::string tag, std::optional<ListedState> listed) {
   flush_text();
   if (document_->form.gzip) {
     std::string tail(last_block);
@@ -98,7 +98,7 @@ DocumentPtr DocumentBuilder::finish(std::string tag, std::optional<std::uint64_t
     append_raw(tail);
   }
   document_->tag = std::move(tag);
-  document_->revision = revision;
+  document_->listed = std::move(listed);
   document_->parts_.reserve(parts_.size());
   for (const Part& part : parts_) {
     const std::string_view bytes = part.run != nullptr

@@ -14,19 +14,25 @@
 
 namespace muster::api::eureka {
 
+/// The registry that a reader has when it has applied a full list or a delta.
+struct ListedState {
+  std::uint64_t revision = 0;
+  std::string hash;  ///< `apps__hashcode`
+};
+
 /// A finished response body: runs (see run.hpp) with a little text between them. Immutable and shared: any number of
 /// responses can send it at the same time.
 class Document : public EncodedList {
  public:
   Form form;
-  std::string tag;                        ///< strong entity tag with its quotes; empty if there is none
-  std::optional<std::uint64_t> revision;  ///< of the registry, if this is the full list or a delta
+  std::string tag;                    ///< strong entity tag with its quotes; empty if there is none
+  std::optional<ListedState> listed;  ///< if this is the full list or a delta
 
   std::size_t size() const { return bytes; }
 
   /// Creates a document from one piece. If `form.gzip` is set, `body` must already be compressed.
   static std::shared_ptr<const Document> of(Form form, std::string body, std::string tag,
-                                            std::optional<std::uint64_t> revision = {});
+                                            std::optional<ListedState> listed = {});
 
   /// Makes the document the body of `response`, without copying it.
   static void attach(const std::shared_ptr<const Document>& document, Response& response);
@@ -49,7 +55,7 @@ class DocumentBuilder {
   std::string& text() { return pending_; }
   void run(RunPtr run);
 
-  DocumentPtr finish(std::string tag, std::optional<std::uint64_t> revision = {});
+  DocumentPtr finish(std::string tag, std::optional<ListedState> listed = {});
 
  private:
   struct Part {

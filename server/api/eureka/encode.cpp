@@ -24,10 +24,6 @@ constexpr std::size_t further_run_bytes_max = std::size_t{1} << 20;
 constexpr std::string_view registry_version = "1";
 constexpr std::string_view picked_version = "-1";
 
-std::string delta_version(const core::RegistryView& view, const Presentation& presentation) {
-  return std::to_string(presentation.first_delta_version + view.revision);
-}
-
 const std::string& first_service(const core::Segment& segment) {
   return *segment.entries.front()->service;
 }
@@ -59,7 +55,7 @@ std::vector<std::vector<const core::Entry*>> by_service(std::span<const core::En
 /// Encodes entries in any order. A list of the usual size is compressed as a whole, since none of it is cached.
 DocumentPtr encode_list(std::span<const core::EntryPtr> entries, std::string_view version, std::string_view hash,
                         Form form, const Presentation& presentation, Compression compression, std::string tag = {},
-                        std::optional<std::uint64_t> revision = {}) {
+                        std::optional<ListedState> listed = {}) {
   EntryWriter writer(presentation);
   std::string out;
   std::optional<DocumentBuilder> in_runs;
@@ -85,9 +81,9 @@ DocumentPtr encode_list(std::span<const core::EntryPtr> entries, std::string_vie
   }
   dialect::close_list(out, version, hash, form.format, form.shape);
   if (!in_runs)
-    return Document::of(form, form.gzip ? gzip(out, compression) : std::move(out), std::move(tag), revision);
+    return Document::of(form, form.gzip ? gzip(out, compression) : std::move(out), std::move(tag), std::move(listed));
   end_run();
-  return in_runs->finish(std::move(tag), revision);
+  return in_runs->finish(std::move(tag), std::move(listed));
 }
 
 DocumentPtr encode_changes(core::DeltaView view, Form form, const Presentation& presentation, Compression compression,
@@ -95,9 +91,9 @@ DocumentPtr encode_changes(core::DeltaView view, Form form, const Presentation& 
   std::stable_partition(view.entries.begin(), view.entries.end(), [&](const core::EntryPtr& entry) {
     return (entry->action == core::Action::deleted) == presentation.removes_first;
   });
-  return encode_list(view.entries, delta_version(*view.registry, presentation),
-                     hash_of_registry(*view.registry, presentation), form, presentation, compression, std::move(tag),
-                     view.registry->revision);
+  const ListedState listed{view.registry->revision, hash_of_registry(*view.registry, presentation)};
+  return encode_list(view.entries, std::to_string(presentation.first_delta_version + listed.revision), listed.hash,
+                     form, presentation, compression, std::move(tag), listed);
 }
 
 /// A few entries stand for all, since reading a hundred thousand would block the loop. The rates were measured with
@@ -133,7 +129,7 @@ DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Pre
   }
   if (before != nullptr) dialect::close_application(builder.text(), form.format);
   dialect::close_list(builder.text(), version, hash, form.format, form.shape);
-  return builder.finish(std::move(tag), view.revision);
+  return builder.finish(std::move(tag), ListedState{view.revision, hash});
 }
 
 DocumentPtr encode_delta(const core::DeltaView& view, Form form, const Presentation& presentation, std::string tag) {
@@ -150,8 +146,8 @@ DocumentPtr encode_delta_of_all(core::DeltaView view, Form form, const Presentat
   return encode_changes(std::move(view), form, presentation, Compression::fast, {});
 }
 
-DocumentPtr encode_wrong_hash(Form form, std::uint64_t version) {
-  return encode_list({}, std::to_string(version), "REPAIR_1_", form, {}, Compression::fast);
+DocumentPtr encode_empty_delta(Form form, std::uint64_t version, std::string_view hash, std::string tag) {
+  return encode_list({}, std::to_string(version), hash, form, {}, Compression::fast, std::move(tag));
 }
 
 DocumentPtr encode_service(const core::ServiceView& view, Form form, const Presentation& presentation,

@@ -28,8 +28,8 @@ DocumentPtr encode_delta(const core::DeltaView& view, Form form, const Presentat
 /// instance, its hash differs, and it fetches the full list.
 DocumentPtr encode_delta_of_all(core::DeltaView view, Form form, const Presentation& presentation);
 
-/// An empty delta with a hash code that no list has.
-DocumentPtr encode_wrong_hash(Form form, std::uint64_t version);
+/// A reader whose list has this hash code keeps it. Any other fetches the full list.
+DocumentPtr encode_empty_delta(Form form, std::uint64_t version, std::string_view hash, std::string tag = {});
 
 /// One application.
 DocumentPtr encode_service(const core::ServiceView& view, Form form, const Presentation& presentation, std::string tag);

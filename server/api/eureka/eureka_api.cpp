@@ -160,7 +160,7 @@ class EurekaApi::Impl {
   const Settings& settings() const { return settings_; }
   bool is_batch(const Request& head);
   Batches& batches() { return batches_; }
-  RepairCounts repair_counts() const { return reads_.repair_counts(); }
+  ReaderCounts reader_counts() const { return reads_.reader_counts(); }
 
  private:
   void handle_instance(const EurekaRoute& route, Exchange& exchange, std::vector<core::Key> keys);
@@ -308,8 +308,8 @@ void EurekaApi::set_java_servers(JavaServers* servers) {
   impl_->batches().set_servers(servers);
 }
 
-RepairCounts EurekaApi::repair_counts() const {
-  return impl_->repair_counts();
+ReaderCounts EurekaApi::reader_counts() const {
+  return impl_->reader_counts();
 }
 
 std::vector<Endpoint> EurekaApi::endpoints() {

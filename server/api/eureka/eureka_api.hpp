@@ -27,20 +27,22 @@ struct Settings {
   std::string environment = "production";
   std::string own_id;                       ///< the id under which this server itself is registered, or empty
   std::uint32_t native_interval_s = 0;      ///< see Presentation
-  bool short_deltas = true;                 ///< see ShortDeltas
+  bool short_deltas = true;                 ///< see DeltaCursor
   std::chrono::seconds repair_period{600};  ///< see Readers; 0 leaves only the repairs of readers in doubt
   std::size_t repair_bytes_per_second = 3'000'000;
+  std::size_t large_bytes_min = 16 << 10;  ///< a smaller response needs no room in the SendBudget; tests lower it
   std::optional<std::uint64_t> seed = {};  ///< of all random numbers, for tests; it is read only at the start
 
   Presentation presentation() const { return {own_id, native_interval_s}; }
 };
 
-/// The repairs of readers since the start. See Readers.
-struct RepairCounts {
-  std::uint64_t regular = 0;
-  std::uint64_t in_doubt = 0;
-  std::uint64_t postponed = 0;     ///< requests at which a repair was due, but had to wait
-  std::chrono::seconds period{0};  ///< the present one
+/// What Readers has done since the start.
+struct ReaderCounts {
+  std::uint64_t regular_repairs = 0;
+  std::uint64_t repairs_in_doubt = 0;
+  std::uint64_t postponed_repairs = 0;  ///< requests at which a repair was due, but had to wait
+  std::uint64_t postponed_deltas = 0;
+  std::chrono::seconds repair_period{0};  ///< the present one
 };
 
 /// The limit of a batch, unless that of all bodies is higher. Java sends 250 instances, whatever their size.
@@ -77,7 +79,7 @@ class EurekaApi final : public Handler {
   static void adapt_refusal(const Request& request, Response& refusal);
   /// Batches are accepted only while this is not null.
   void set_java_servers(JavaServers* servers);
-  RepairCounts repair_counts() const;
+  ReaderCounts reader_counts() const;
 
   static std::vector<Endpoint> endpoints();
 

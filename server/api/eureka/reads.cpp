@@ -19,8 +19,12 @@ namespace {
 
 /// A delta is always encoded whole, and a fleet reads it all the time.
 constexpr int delta_period_factor = 25;
-/// A short delta is read for about a second, by those who have last read in the same second.
-constexpr std::chrono::milliseconds short_delta_period{500};
+/// A fleet reads several windows at a time, so each is encoded less often than the whole delta.
+constexpr std::chrono::milliseconds window_period{900};
+/// How long a response may wait for the SendBudget. The least patient clients give up after 5 s.
+constexpr core::Monotonic budget_wait_max = std::chrono::seconds(2);
+/// No list has this hash code.
+constexpr std::string_view wrong_hash = "REPAIR_1_";
 /// When a fleet moves to this node, its handshakes need the processor more than its polls need the newest delta.
 constexpr std::chrono::milliseconds delta_backoff_max{2'000};
 
@@ -53,7 +57,9 @@ constexpr std::uint64_t version_offset_of_all = 1'000'000;
 /// client polls twice in a second, and the connection of a proxy serves many: neither may force an encoding.
 bool would_undo_changes(const LiveList& delta, const ReadPlan& plan) {
   const ListResult last = delta.last();
-  return last.list && last.age >= std::chrono::seconds(1) && last.as<Document>()->revision < plan.revision_min;
+  if (!last.list || last.age < std::chrono::seconds(1)) return false;
+  const std::optional<ListedState>& listed = last.as<Document>()->listed;
+  return listed && listed->revision < plan.revision_min;
 }
 
 }  // namespace
@@ -72,7 +78,7 @@ Reads::Reads(Registry& registry, Background& background, const Settings& setting
 
 void Reads::encode_anew() {
   registry_.drop_views();
-  readers_.short_deltas().forget_until(registry_.core().delta_reach().revision);
+  readers_.outdate_cursors();
   boot_.resize(std::min(boot_.find('+'), boot_.size()));
   model::append_hex(boot_.append("+"), ++presentations_);
 }
@@ -105,9 +111,29 @@ void Reads::respond_list(const ListRead& read, const ListResult& result) {
   const DocumentPtr document = result.as<Document>();
   if (!document) return respond_document(exchange, nullptr, {});
   if (respond_if_known(read, document->tag)) return;
-  Response response = document_response(document, result.age);
-  readers_.served(exchange.request, read.plan, document.get(), response);
-  exchange.respond(std::move(response));
+  if (read.plan.is_urgent || send_budget_.allows(document->size())) return send_list(read, document, result.age);
+  if (const std::optional<ListedState> kept = readers_.postpone(exchange.request, read.plan)) {
+    const Form form = read.plan.form;
+    return respond_document(exchange,
+                            encode_empty_delta(form, first_delta_version_ + kept->revision, kept->hash,
+                                               tag('n', kept->revision, kept->revision, form)),
+                            {});
+  }
+  // The document ages while it waits, so the wait must be a small part of the retention.
+  const core::Monotonic now = registry_.monotonic();
+  const core::Monotonic wait_max = std::min(budget_wait_max, registry_.core().delta_reach().retention / 90);
+  if (exchange.responder->request_age() >= wait_max) return send_list(read, document, result.age);
+  const auto send = [this, read, document, made = now - result.age] {
+    send_list(read, document, std::chrono::duration_cast<std::chrono::milliseconds>(registry_.monotonic() - made));
+  };
+  send_budget_.wait(send, now + wait_max);
+}
+
+void Reads::send_list(const ListRead& read, const DocumentPtr& document, std::chrono::milliseconds age) {
+  Response response = document_response(document, age);
+  send_budget_.spend(document->size());
+  readers_.served(read.exchange->request, read.plan, document.get(), response);
+  read.exchange->respond(std::move(response));
 }
 
 bool Reads::respond_if_known(const ListRead& read, const std::string& its_tag) {
@@ -132,7 +158,7 @@ bool Reads::respond_with_last(const LiveList& list, const ListRead& read) {
 }
 
 void Reads::registry(const ExchangePtr& exchange) {
-  const ListRead read{exchange, readers_.plan(exchange->request, ListReply::full_list)};
+  const ListRead read{exchange, readers_.plan(*exchange, ListReply::full_list)};
   const Form form = read.plan.form;
   const auto list = list_of('r', form);
   if (respond_with_last(*list, read)) return;
@@ -156,7 +182,7 @@ void Reads::registry(const ExchangePtr& exchange) {
 }
 
 void Reads::delta(const ExchangePtr& exchange) {
-  const ListRead read{exchange, readers_.plan(exchange->request, ListReply::delta)};
+  const ListRead read{exchange, readers_.plan(*exchange, ListReply::delta)};
   const ReadPlan& plan = read.plan;
   if (plan.reply == ListReply::refusal) return respond_refilling(*exchange);
   // Unlike Netflix's client, py-eureka-client does not fetch the full list when deltas are disabled.
@@ -164,8 +190,8 @@ void Reads::delta(const ExchangePtr& exchange) {
     return respond_error(*exchange, 403, "apps/delta is disabled on this node (eureka.delta); use apps");
   if (!settings_.delta || plan.reply == ListReply::all_instances) return read_all_as_delta(read);
   if (plan.reply == ListReply::wrong_hash)
-    return respond_list(read, {encode_wrong_hash(plan.form, random_delta_version(random_))});
-  if (!plan.since || !try_read_short_delta(read, *plan.since)) read_whole_delta(read);
+    return respond_list(read, {encode_empty_delta(plan.form, random_delta_version(random_), wrong_hash)});
+  read_delta(read);
 }
 
 void Reads::read_all_as_delta(const ListRead& read) {
@@ -186,7 +212,7 @@ void Reads::read_all_as_delta(const ListRead& read) {
     if (result.list) return respond_list(read, result);
     ListRead plain = read;
     plain.plan.reply = ListReply::delta;
-    read_whole_delta(plain);
+    read_delta(plain);
   };
   const core::DeltaReach reach = registry_.core().delta_reach();
   const ListState state{.numbers = {presentations_, reach.revision, reach.changes}};
@@ -195,51 +221,33 @@ void Reads::read_all_as_delta(const ListRead& read) {
   if (!list->try_read_recent(done)) list->read_recent(state, prepare, done);
 }
 
-bool Reads::try_read_short_delta(const ListRead& read, std::uint64_t since) {
+void Reads::read_delta(const ListRead& read) {
   const Form form = read.plan.form;
-  const std::uint64_t revision = registry_.core().revision();
-  const auto list = list_of('n', form, std::to_string(since));
-  const ListState state{.numbers = {presentations_, revision}};
-  if (ListPtr found = list->find(state)) return respond_list(read, {std::move(found)}), true;
-  if (would_undo_changes(*list, read.plan)) return false;
-  if (list->try_read_recent(list_callback(read))) return true;
-  if (!readers_.short_deltas().take_encoding_quota(revision - since, registry_.monotonic())) return false;
-  Presentation presentation = presentation_now();
-  presentation.shrinks_removed = true;
-  const core::DeltaViewPtr view = resting_.with_affected(registry_.core().delta_since(since));
-  const std::string its_tag = tag('n', revision, since, form);
-  const auto prepare = [&] {
-    return Encoding{.cost = cost_of_delta(view->entries, form),
-                    .encode = [=](const ListPtr&) { return encode_delta(*view, form, presentation, its_tag); },
-                    .period_min = short_delta_period,
-                    .backoff_max = delta_backoff_max};
-  };
-  list->read_recent(state, prepare, list_callback(read));
-  return true;
-}
-
-void Reads::read_whole_delta(const ListRead& read) {
-  const Form form = read.plan.form;
-  const char kind = read.plan.kind.eureka_js_client ? 'D' : 'd';
-  const auto list = list_of(kind, form);
+  const std::optional<std::chrono::seconds> window = read.plan.window;
+  const char kind = window ? 'n' : read.plan.kind.eureka_js_client ? 'D' : 'd';
+  const auto list = list_of(kind, form, window ? std::to_string(window->count()) : "");
   const bool needs_newest = would_undo_changes(*list, read.plan);
   // A view of the delta lists all recent changes. With 100,000 of them, making it blocks the loop for milliseconds.
   if (!needs_newest && (respond_with_last(*list, read) || list->try_read_recent(list_callback(read)))) return;
   Presentation presentation = presentation_now();
   presentation.removes_first = read.plan.kind.eureka_js_client;
-  const core::DeltaViewPtr logged = registry_.delta();
-  // The delta also changes when old entries leave it, without a new revision. So the tag includes the number of
-  // entries.
-  const std::string its_tag = tag(kind, logged->registry->revision, logged->entries.size(), form);
+  presentation.shrinks_removed = window.has_value();
+  const core::Node& node = registry_.core();
+  const core::DeltaViewPtr whole = window ? nullptr : registry_.delta();
+  // A delta also changes when old entries leave it, without a new revision. So its tag says how far it reaches.
+  const std::uint64_t extent = window ? node.revision_before(*window) : whole->entries.size();
+  const std::string its_tag = tag(kind, node.revision(), extent, form);
   if (respond_if_known(read, its_tag)) return;
   const auto prepare = [&] {
-    const core::DeltaViewPtr view = resting_.with_affected(logged);
-    return Encoding{.cost = cost_of_delta(view->entries, form),
-                    .encode = [=](const ListPtr&) { return encode_delta(*view, form, presentation, its_tag); },
-                    .period_factor = delta_period_factor,
-                    .backoff_max = delta_backoff_max};
+    const core::DeltaViewPtr view = resting_.with_affected(window ? node.delta_since(extent) : whole);
+    Encoding encoding{.cost = cost_of_delta(view->entries, form),
+                      .encode = [=](const ListPtr&) { return encode_delta(*view, form, presentation, its_tag); },
+                      .period_factor = delta_period_factor,
+                      .backoff_max = delta_backoff_max};
+    if (window) encoding.period_min = window_period;
+    return encoding;
   };
-  const ListState state{.numbers = {presentations_, logged->registry->revision, logged->entries.size()}};
+  const ListState state{.numbers = {presentations_, node.revision(), extent}};
   if (needs_newest) return list->read(state, prepare, list_callback(read));
   list->read_recent(state, prepare, list_callback(read));
 }

@@ -31,7 +31,7 @@ class Reads {
   void vip(const ExchangePtr& exchange);
   void secure_vip(const ExchangePtr& exchange);
 
-  RepairCounts repair_counts() const { return readers_.repair_counts(); }
+  ReaderCounts reader_counts() const { return readers_.reader_counts(); }
   /// Call it when the presentation has changed: cached documents and their tags are out of date.
   void encode_anew();
 
@@ -47,9 +47,9 @@ class Reads {
     ReadPlan plan;
   };
   void read_all_as_delta(const ListRead& read);
-  bool try_read_short_delta(const ListRead& read, std::uint64_t since);
-  void read_whole_delta(const ListRead& read);
+  void read_delta(const ListRead& read);
   void respond_list(const ListRead& read, const ListResult& result);
+  void send_list(const ListRead& read, const DocumentPtr& document, std::chrono::milliseconds age);
   LiveList::Done list_callback(const ListRead& read);
   bool respond_with_last(const LiveList& list, const ListRead& read);
   bool respond_if_known(const ListRead& read, const std::string& its_tag);
@@ -68,7 +68,8 @@ class Reads {
   std::uint64_t presentations_ = 0;  ///< how often it has changed
   std::mt19937_64 random_;
   const std::uint64_t first_delta_version_;
-  Readers readers_{registry_, settings_, random_};
+  SendBudget send_budget_{registry_, settings_};
+  Readers readers_{registry_, settings_, send_budget_, random_};
   Resting resting_{registry_};
 };
 

@@ -39,6 +39,7 @@ class CountedApi::Counter final : public Responder, public LongRequest {
   void clear() { session_ = nullptr; }
 
   void respond(Response response) override { end(response).respond(std::move(response)); }
+  std::chrono::milliseconds request_age() const override { return session_->request_age(); }
 
   ResponseStream* open_stream(Response head, LongRequest& request) override {
     return end(head).open_stream(std::move(head), request);

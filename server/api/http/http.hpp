@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -132,6 +133,9 @@ class ResponseStream {
 class Responder {
  public:
   virtual void respond(Response response) = 0;
+
+  /// How long ago the request reached this host, or 0 if that is unknown. It costs a system call.
+  virtual std::chrono::milliseconds request_age() const { return {}; }
 
   /// Call this if the response may take long, because the request waits for an event. If the client closes the
   /// connection or its sending side meanwhile, the session calls `request.on_client_gone()`. Returns false if the

@@ -23,7 +23,7 @@ struct Load {
   api::WatchCounts watches;
   api::AccessCounts access;
   std::uint64_t clients_sent_away = 0;
-  api::eureka::RepairCounts eureka_repairs = {};
+  api::eureka::ReaderCounts eureka_readers = {};
   std::chrono::microseconds loop_lag{0};
 };
 

@@ -176,16 +176,18 @@ void add_self_preservation(Families& out, const core::SelfPreservationView& view
   }
 }
 
-void add_eureka_repairs(Families& out, const api::eureka::RepairCounts& repairs) {
+void add_eureka_readers(Families& out, const api::eureka::ReaderCounts& readers) {
   out.begin("muster_delta_repairs_total", "Times that a Eureka client was given the whole registry again, by reason.",
             MetricType::Counter);
-  out.add({{"reason", "regular"}}, static_cast<double>(repairs.regular));
-  out.add({{"reason", "doubt"}}, static_cast<double>(repairs.in_doubt));
+  out.add({{"reason", "regular"}}, static_cast<double>(readers.regular_repairs));
+  out.add({{"reason", "doubt"}}, static_cast<double>(readers.repairs_in_doubt));
   out.counter("muster_delta_repairs_postponed_total", "Fetches at which a repair was due, but had to wait.",
-              repairs.postponed);
+              readers.postponed_repairs);
+  out.counter("muster_deltas_postponed_total", "Fetches that got an empty delta, because the node was overloaded.",
+              readers.postponed_deltas);
   out.gauge("muster_delta_repair_period_seconds",
             "Time between the regular repairs of a Eureka client; longer than configured if their bytes are limited.",
-            repairs.period.count());
+            readers.repair_period.count());
 }
 
 void add_http(Families& out, const MetricsSnapshot& now) {
@@ -391,7 +393,7 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_self_preservation(families, snapshot.self_preservation, snapshot.cluster.address);
   add_cluster(families, snapshot);
   add_http(families, snapshot);
-  add_eureka_repairs(families, snapshot.eureka_repairs);
+  add_eureka_readers(families, snapshot.eureka_readers);
   add_watches(families, snapshot.watches);
   add_security(families, snapshot);
   add_process(families, snapshot);

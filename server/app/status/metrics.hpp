@@ -47,7 +47,7 @@ struct MetricsSnapshot {
   std::vector<std::string> retired_nodes;
   std::optional<std::size_t> nodes_wanted;  ///< only after a retirement
   std::uint64_t clients_sent_away = 0;
-  api::eureka::RepairCounts eureka_repairs = {};
+  api::eureka::ReaderCounts eureka_readers = {};
   std::uint64_t unusable_saved_records = 0;
   std::vector<parts::Metric> reported;  ///< see parts::Reporter
   bool ready = false;

@@ -50,7 +50,7 @@ MetricsSnapshot MetricsPage::collect() {
       now.retired_nodes.push_back(one.name);
   now.cluster_counts = cluster_.counts();
   now.clients_sent_away = load.clients_sent_away;
-  now.eureka_repairs = load.eureka_repairs;
+  now.eureka_readers = load.eureka_readers;
   now.unusable_saved_records = status_.self().unusable_saved_records;
   now.reported = parts::collect(status_.reporters(), &parts::Reporter::metrics);
   now.ready = status_.readyz_refusal().empty();

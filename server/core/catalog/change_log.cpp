@@ -87,6 +87,12 @@ std::optional<std::vector<ContentChange>> ChangeLog::since(std::uint64_t revisio
   return out;
 }
 
+std::optional<std::uint64_t> ChangeLog::first_from(Monotonic awake) const {
+  const auto first = std::partition_point(changes_.begin(), changes_.end(),
+                                          [awake](const Logged& change) { return change.at.awake < awake; });
+  return first != changes_.end() ? std::optional(first->revision) : std::nullopt;
+}
+
 /// Returns the last revision of this service that may have been dropped. If it has no changes, it may be new here, and
 /// an earlier service with its name may have had some.
 std::uint64_t ChangeLog::dropped_before(const Service& service) const {

@@ -55,8 +55,8 @@ class ChangeLog {
   std::optional<std::vector<ContentChange>> since(std::uint64_t revision) const;
   /// Whether all changes after `revision` are in the log, or were replaced by later ones that are.
   bool reaches(std::uint64_t revision) const { return revision >= dropped_; }
-  /// The oldest revision that it reaches.
-  std::uint64_t oldest_revision() const { return dropped_; }
+  /// The revision of the first change from this awake time on, if there is one.
+  std::optional<std::uint64_t> first_from(Monotonic awake) const;
 
   std::size_t size() const { return changes_.size(); }
   bool has(std::uint64_t revision) const { return find(revision) != nullptr; }

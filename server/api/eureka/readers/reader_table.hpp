@@ -8,8 +8,8 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "server/api/common/api_memory.hpp"
+#include "server/api/eureka/readers/delta_cursor.hpp"
 #include "server/api/eureka/readers/reader_record.hpp"
-#include "server/api/eureka/readers/short_deltas.hpp"
 #include "server/api/http/http.hpp"
 
 namespace muster::api::eureka {

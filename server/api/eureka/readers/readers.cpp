@@ -23,12 +23,27 @@ core::Monotonic round_of_reads(const core::DeltaReach& reach) {
   return std::max(reach.retention / 4, usual_fetch_interval(reach));
 }
 
+/// A newcomer can call nobody until it has its first list. Repairs have their own share of the budget. And
+/// py-eureka-client can hang after a timeout.
+bool is_urgent(const ReadPlan& plan, bool has_stayed) {
+  if (plan.kind.py_eureka_client || plan.kind.async_python) return true;
+  if (plan.reply != ListReply::full_list) return plan.reply != ListReply::delta;
+  const KnownBy known_by = plan.reader.known_by;
+  const bool is_newcomer = known_by == KnownBy::nothing || (known_by == KnownBy::source && !has_stayed);
+  return is_newcomer || plan.reader.record->owes_full_read;
+}
+
 }  // namespace
 
-Readers::Readers(Registry& registry, const Settings& settings, std::mt19937_64& random)
-    : registry_(registry), settings_(settings), random_(random), node_(static_cast<std::uint32_t>(random())) {}
+Readers::Readers(Registry& registry, const Settings& settings, const SendBudget& send_budget, std::mt19937_64& random)
+    : registry_(registry),
+      settings_(settings),
+      send_budget_(send_budget),
+      random_(random),
+      node_(static_cast<std::uint32_t>(random())) {}
 
-ReadPlan Readers::plan(const Request& request, ListReply wanted) {
+ReadPlan Readers::plan(const api::Exchange& exchange, ListReply wanted) {
+  const Request& request = exchange.request;
   ReadPlan plan{.reply = wanted, .form = list_form(request), .kind = client_kind(request)};
   if (!request.caller) return plan;
   plan.kind.proxied = plan.kind.proxied || request.caller->through_proxy;
@@ -37,21 +52,41 @@ ReadPlan Readers::plan(const Request& request, ListReply wanted) {
   const bool has_stayed = plan.kind.proxied || request.connection->eureka_reader != nullptr;
   plan.reader = table_.find(request, plan.kind, unknown_reader(wanted, arrival), {arrival.now, registry_.wall_ms()});
   if (wanted == ListReply::delta && must_wait_for_refill(request, plan)) return {.reply = ListReply::refusal};
+  follow_cursor(exchange, plan, arrival);
   note_doubts(plan, arrival);
   arrival.was_away = arrival.is_late && has_stayed && plan.reader.known_by != KnownBy::source;
 
-  ReaderConnection& connection = *request.connection->eureka_reader;
-  if (!settings_.short_deltas || !ShortDeltas::has_sole_reader(connection.cursor, request, plan.kind))
-    connection.cursor.has_ended = true;
-  if (wanted == ListReply::full_list) {
-    const bool is_repair = plan.reader.known_by == KnownBy::cookie && plan.reader.record->owes_full_read;
-    ShortDeltas::note_full_read(connection.cursor, request, is_repair, arrival.now);
-    return plan;
+  if (wanted == ListReply::delta) {
+    if (!plan.kind.proxied) plan.revision_min = request.connection->eureka_reader->revision;
+    if (settings_.delta && may_repair(plan, arrival) && take_repair(plan, arrival)) {
+      plan.reply = kind_of_repair(plan);
+      plan.window.reset();
+    }
   }
-  plan.since = short_deltas_.note_delta_read(connection.cursor, arrival.reach, arrival.now);
-  if (!plan.kind.proxied) plan.revision_min = connection.revision;
-  if (settings_.delta && may_repair(plan, arrival) && take_repair(plan, arrival)) plan.reply = kind_of_repair(plan);
+  plan.is_urgent = is_urgent(plan, has_stayed);
   return plan;
+}
+
+void Readers::follow_cursor(const api::Exchange& exchange, ReadPlan& plan, const Arrival& arrival) const {
+  const Request& request = exchange.request;
+  DeltaCursor& cursor = request.connection->eureka_reader->cursor;
+  if (!settings_.short_deltas || !settings_.delta || !cursor.has_sole_reader(request, plan.kind)) cursor.end();
+  if (cursor.has_ended()) return;
+  const core::Monotonic arrived = arrival.now - exchange.responder->request_age();
+  if (plan.reply == ListReply::full_list) {
+    const bool is_repair = plan.reader.known_by == KnownBy::cookie && plan.reader.record->owes_full_read;
+    return cursor.note_full_read(request, is_repair, arrived);
+  }
+  cursor.note_delta_read(arrived, arrival.reach.retention);
+  plan.window = cursor.window(registry_.core(), cursor_revision_min_, arrival.now);
+}
+
+std::optional<ListedState> Readers::postpone(const Request& request, const ReadPlan& plan) {
+  if (!request.caller || plan.reply != ListReply::delta) return std::nullopt;
+  std::optional<ListedState> kept = request.connection->eureka_reader->cursor.postpone(
+      registry_.core().delta_reach().retention, registry_.monotonic());
+  if (kept) ++counts_.postponed_deltas;
+  return kept;
 }
 
 ReaderRecord Readers::unknown_reader(ListReply wanted, const Arrival& arrival) {
@@ -103,7 +138,7 @@ void Readers::note_doubts(const ReadPlan& plan, Arrival& arrival) const {
 
   // A busy node serves documents that are some seconds old.
   const auto document_age_max = std::max<core::Monotonic>(reach.retention / 18, std::chrono::milliseconds(500));
-  arrival.is_late = pause > reach.retention - document_age_max;
+  arrival.is_late = !plan.window && pause > reach.retention - document_age_max;
   // Moving is harmless among nodes that have stayed connected, since their deltas have the same changes.
   const bool may_have_moved =
       known_by == KnownBy::cookie ? record.node != node_ : known_by == KnownBy::source || record.is_shared();
@@ -136,19 +171,19 @@ bool Readers::take_repair(const ReadPlan& plan, const Arrival& arrival) {
   std::size_t bytes = bytes_per_instance_.at(plan.form.index());
   if (bytes == 0) bytes = plan.form.gzip ? usual_compressed_instance_bytes : usual_instance_bytes;
   bytes *= arrival.reach.instances;
-  budget_.note_reader(bytes, interval, arrival.now);
+  repair_budget_.note_reader(bytes, interval, arrival.now);
 
   std::optional<core::Monotonic> advance = advance_for_doubt(plan.reader, arrival);
-  std::uint64_t& count = advance ? counts_.in_doubt : counts_.regular;
-  if (const core::Monotonic period = budget_.period(arrival.now); !advance && period.count() > 0) {
+  std::uint64_t& count = advance ? counts_.repairs_in_doubt : counts_.regular_repairs;
+  if (const core::Monotonic period = repair_budget_.period(arrival.now); !advance && period.count() > 0) {
     const core::Monotonic overdue = arrival.now - record.repaired_at - period;
     if (overdue.count() >= 0 || (is_random && random_below(period) < std::min(interval, period / 3)))
       advance = std::chrono::seconds(1) + std::max(overdue, core::Monotonic{0}) / 30;
+    if (advance && arrival.reach.is_overloaded) advance = core::Monotonic{0};  // only what readers in doubt leave
   }
   if (!advance) return false;
-  const bool is_allowed =
-      (arrival.was_away || !arrival.reach.is_overloaded) && budget_.take(bytes, *advance, arrival.now);
-  ++(is_allowed ? count : counts_.postponed);
+  const bool is_allowed = repair_budget_.take(bytes, *advance, send_budget_.bytes_per_second(), arrival.now);
+  ++(is_allowed ? count : counts_.postponed_repairs);
   return is_allowed;
 }
 
@@ -198,13 +233,13 @@ void Readers::served(const Request& request, const ReadPlan& plan, const Documen
     bytes_per_instance_.at(plan.form.index()) = document->size() / reach.instances + 1;
 
   ReaderConnection& connection = *request.connection->eureka_reader;
-  const std::optional<std::uint64_t> revision = document != nullptr ? document->revision : std::nullopt;
-  if (revision) connection.revision = *revision;
+  const std::optional<ListedState> listed = document != nullptr ? document->listed : std::nullopt;
+  if (listed) connection.revision = listed->revision;
   if (plan.kind.script || plan.kind.bare || plan.kind.steeltoe) return;
   const std::string cookie =
       to_cookie(reader.new_record ? *reader.new_record : *reader.record, static_cast<std::uint32_t>(random_()), now);
   response.add_header("Set-Cookie", cookie + "; Path=/");  // a proxy may add a prefix to the path
-  short_deltas_.note_response(connection.cursor, revision, cookie.substr(cookie.rfind('.')), now.monotonic);
+  connection.cursor.note_response(listed, cookie.substr(cookie.rfind('.')), now.monotonic);
 }
 
 void Readers::note_served(ReaderRecord& record, ListReply reply, const core::DeltaReach& reach) {
@@ -228,12 +263,12 @@ void Readers::note_repaired(ReaderRecord& record, const core::DeltaReach& reach)
 }
 
 void Readers::refused(Connection& connection) {
-  if (connection.eureka_reader) connection.eureka_reader->cursor.has_ended = true;
+  if (connection.eureka_reader) connection.eureka_reader->cursor.end();
 }
 
-RepairCounts Readers::repair_counts() const {
-  RepairCounts out = counts_;
-  out.period = std::chrono::ceil<std::chrono::seconds>(budget_.period(registry_.monotonic()));
+ReaderCounts Readers::reader_counts() const {
+  ReaderCounts out = counts_;
+  out.repair_period = std::chrono::ceil<std::chrono::seconds>(repair_budget_.period(registry_.monotonic()));
   return out;
 }
 

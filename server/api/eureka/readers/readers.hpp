@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,7 +13,8 @@
 #include "server/api/eureka/eureka_api.hpp"
 #include "server/api/eureka/readers/reader_table.hpp"
 #include "server/api/eureka/readers/repair_budget.hpp"
-#include "server/api/eureka/readers/short_deltas.hpp"
+#include "server/api/eureka/readers/send_budget.hpp"
+#include "server/api/http/exchange.hpp"
 
 namespace muster::api::eureka {
 
@@ -27,8 +29,9 @@ enum class ListReply : std::uint8_t {
 /// How to respond to one request for the full list or the delta.
 struct ReadPlan {
   ListReply reply = ListReply::delta;
-  std::optional<std::uint64_t> since = {};  ///< the delta may leave out the changes up to this revision
-  std::uint64_t revision_min = 0;           ///< an older delta would undo changes that the reader has
+  std::optional<std::chrono::seconds> window = {};  ///< the delta may leave out older changes
+  std::uint64_t revision_min = 0;                   ///< an older delta would undo changes that the reader has
+  bool is_urgent = false;                           ///< the response does not wait for the SendBudget
   Form form = {};
   ClientKind kind = {};
   FoundReader reader = {};
@@ -40,17 +43,20 @@ struct ReadPlan {
 class Readers {
  public:
   /// The references must outlive this object.
-  Readers(Registry& registry, const Settings& settings, std::mt19937_64& random);
+  Readers(Registry& registry, const Settings& settings, const SendBudget& send_budget, std::mt19937_64& random);
 
   /// `wanted` is `full_list` or `delta`.
-  ReadPlan plan(const Request& request, ListReply wanted);
+  ReadPlan plan(const api::Exchange& exchange, ListReply wanted);
   /// Call it only for a response that succeeds. Adds the cookie to it. `document` is null for a 304.
   void served(const Request& request, const ReadPlan& plan, const Document* document, Response& response);
+  /// See DeltaCursor::postpone(). If it succeeds, do not call served(): the reader keeps its last cookie.
+  std::optional<ListedState> postpone(const Request& request, const ReadPlan& plan);
   /// Call it for each response with an error, after which a client may read from other nodes.
   static void refused(Connection& connection);
 
-  ShortDeltas& short_deltas() { return short_deltas_; }
-  RepairCounts repair_counts() const;
+  /// Call it when the presentation has changed: all readers then get the whole delta again.
+  void outdate_cursors() { cursor_revision_min_ = registry_.core().revision() + 1; }
+  ReaderCounts reader_counts() const;
 
  private:
   /// What the time of a request shows.
@@ -65,6 +71,7 @@ class Readers {
 
   ReaderRecord unknown_reader(ListReply wanted, const Arrival& arrival);
   bool must_wait_for_refill(const Request& request, const ReadPlan& plan);
+  void follow_cursor(const api::Exchange& exchange, ReadPlan& plan, const Arrival& arrival) const;
   void note_doubts(const ReadPlan& plan, Arrival& arrival) const;
   bool may_repair(const ReadPlan& plan, const Arrival& arrival) const;
   bool take_repair(const ReadPlan& plan, const Arrival& arrival);
@@ -76,13 +83,14 @@ class Readers {
 
   Registry& registry_;
   const Settings& settings_;
+  const SendBudget& send_budget_;
   std::mt19937_64& random_;
   const std::uint32_t node_;
   ReaderTable table_{registry_.memory().shares};
-  RepairBudget budget_{settings_};
-  ShortDeltas short_deltas_;
+  RepairBudget repair_budget_{settings_};
+  std::uint64_t cursor_revision_min_ = 0;
   std::array<std::size_t, segment_forms> bytes_per_instance_{};  ///< in the last full list of each form, or 0
-  RepairCounts counts_;
+  ReaderCounts counts_;
 };
 
 }  // namespace muster::api::eureka

@@ -22,10 +22,14 @@ core::Monotonic RepairBudget::period(core::Monotonic now) const {
   return std::max<core::Monotonic>(settings_.repair_period, time_to_send(bytes_of_all_lists_ / regular_share));
 }
 
-bool RepairBudget::take(std::size_t bytes, core::Monotonic advance, core::Monotonic now) {
-  const std::chrono::duration<double> passed = now - std::exchange(settled_at_, now);
-  owed_bytes_ = std::max(owed_bytes_ - passed.count() * static_cast<double>(settings_.repair_bytes_per_second), 0.0);
-  if (time_to_send(owed_bytes_) > std::min(advance, advance_max)) return false;
+bool RepairBudget::take(std::size_t bytes, core::Monotonic advance, std::optional<double> overload_rate,
+                        core::Monotonic now) {
+  using Seconds = std::chrono::duration<double>;
+  constexpr double overload_share = 0.25;
+  auto rate = static_cast<double>(settings_.repair_bytes_per_second);
+  if (overload_rate) rate = std::min(rate, *overload_rate * overload_share);
+  owed_bytes_ = std::max(owed_bytes_ - Seconds(now - std::exchange(settled_at_, now)).count() * rate, 0.0);
+  if (owed_bytes_ > Seconds(std::min(advance, advance_max)).count() * rate) return false;
   owed_bytes_ += static_cast<double>(bytes);
   return true;
 }

@@ -2,7 +2,7 @@
 
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
+#include <optional>
 
 #include "server/api/eureka/eureka_api.hpp"
 #include "server/core/base/time.hpp"
@@ -23,8 +23,8 @@ class RepairBudget {
   /// The period of the settings, or a longer one if the budget is too small for that. 0 if regular repairs are off.
   core::Monotonic period(core::Monotonic now) const;
   /// Pays for a repair, unless earlier ones have used the budget for longer than `advance` from now. So the repairs
-  /// with the largest advance come first.
-  bool take(std::size_t bytes, core::Monotonic advance, core::Monotonic now);
+  /// with the largest advance come first. `overload_rate` is SendBudget::bytes_per_second(), of which they get a share.
+  bool take(std::size_t bytes, core::Monotonic advance, std::optional<double> overload_rate, core::Monotonic now);
 
  private:
   core::Monotonic time_to_send(double bytes) const;

@@ -109,6 +109,12 @@ void disturb_reader(Site& site, Reader& reader, Time length) {
   }
 }
 
+void overload_nodes(Site& site, Time length) {
+  announce(site, "the nodes are overloaded", length);
+  for (const std::size_t node : site.cluster().members())
+    if (site.daemon(node)) site.daemon(node)->overload(length);
+}
+
 void disturb_disks(Site& site, Time length) {
   for (const std::size_t node : site.cluster().members()) {
     if (site.random().permille(400)) continue;

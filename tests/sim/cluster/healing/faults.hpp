@@ -11,6 +11,8 @@ namespace muster::sim::healing {
 void disturb_nodes(Site& site, Time length);
 /// `hosts` are the addresses of all clients.
 void disturb_network(Site& site, const std::vector<std::string>& hosts, Time length);
+/// All nodes count as overloaded, so they postpone deltas, and end no lease.
+void overload_nodes(Site& site, Time length);
 void disturb_disks(Site& site, Time length);
 void drop_large_packets(Site& site, Time length);
 void disturb_reader(Site& site, Reader& reader, Time length);

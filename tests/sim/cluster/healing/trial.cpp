@@ -37,6 +37,7 @@ class Trial {
   Trial(std::uint64_t seed, Tally& tally, std::ostream* story)
       : random_(seed),
         has_rare_round_(seed % 5 == 0),
+        has_overload_round_(seed % 5 == 1),
         proxy_{.names_clients = random_.permille(700), .balances = random_.permille(400)},
         skew_(random_.permille(100) ? 2s : 80ms),
         site_{draw_cluster(random_),
@@ -61,8 +62,8 @@ class Trial {
       // Some faults show only when a timer ends.
       judge_.await_healing(round < rounds ? 2 * interval : random_.permille(30) ? 70s : lease + interval);
     }
-    if (!has_rare_round_) return;
-    run_rare_round();
+    if (!has_rare_round_ && !has_overload_round_) return;
+    has_rare_round_ ? run_rare_round() : run_overload_round();
     judge_.await_healing(lease + interval);
   }
 
@@ -124,6 +125,13 @@ class Trial {
     workload_.patch_often();
   }
 
+  void run_overload_round() {
+    const Time length = random_.pick<Time>({8s, 18s});
+    workload_.patch_often();
+    overload_nodes(site_, length);
+    run_writes(length);
+  }
+
   /// No node is killed beside a broken disk, since the manual allows the loss of what no disk has stored.
   void run_rare_round() {
     if (random_.permille(300)) return run_round(90s);  // longer than Nacos's lease, and its memory of a removal
@@ -157,7 +165,7 @@ class Trial {
   }
 
   Random random_;
-  const bool has_rare_round_;
+  const bool has_rare_round_, has_overload_round_;
   Proxy proxy_;
   const Time skew_;  ///< the most by which the nodes' wall clocks are stepped apart
   Site site_;

@@ -8,6 +8,7 @@ muster_test_program(muster_unit_api_eureka TEST unit_api_eureka LABELS unit SLOW
     hostile_test.cpp
     names_test.cpp
     negotiate_test.cpp
+    overload_test.cpp
     read_test.cpp
     short_deltas_test.cpp
   BATCH

@@ -118,7 +118,7 @@ TEST_CASE("a delta of many megabytes is written in parts, and has the same text 
   api::Response response;
   Document::attach(document, response);
   CHECK(response.shared.size() > 1);
-  CHECK(document->revision == delta.registry->revision);
+  CHECK(document->listed->revision == delta.registry->revision);
   const bool is_same = plain_of(document) == plain_of(encode_registry(*delta.registry, form, {}, ""));
   CHECK(is_same);
 }

@@ -90,8 +90,8 @@ TEST_CASE_METHOD(SettledServer, "a reader that can be told apart is repaired onc
     CHECK(is_right(reader));
     CHECK(waited_s >= earliest_s);
   }
-  CHECK(api.repair_counts().regular == 3);
-  CHECK(api.repair_counts().in_doubt == 0);
+  CHECK(api.reader_counts().regular_repairs == 3);
+  CHECK(api.reader_counts().repairs_in_doubt == 0);
 }
 
 TEST_CASE_METHOD(SettledServer, "readers that look alike are repaired at random, as often on average") {
@@ -121,8 +121,8 @@ TEST_CASE_METHOD(SettledServer,
     send("DELETE", "/eureka/apps/BILLING/i" + std::to_string(turn));
     repairs_after(30, reader);
   }
-  CHECK(api.repair_counts().regular >= 2);
-  CHECK(api.repair_counts().in_doubt == 1);
+  CHECK(api.reader_counts().regular_repairs >= 2);
+  CHECK(api.reader_counts().repairs_in_doubt == 1);
   CHECK(reader.full_lists == 0);
 }
 
@@ -134,7 +134,7 @@ TEST_CASE_METHOD(SettledServer, "scripts are never repaired, and nobody regularl
   ListKeeper reader("spring");
   reader.poll(*this);
   for (int turn = 0; turn < 45; ++turn) CHECK_FALSE(repairs_after(30, reader));
-  CHECK(api.repair_counts().period.count() == 0);
+  CHECK(api.reader_counts().repair_period.count() == 0);
 }
 
 TEST_CASE_METHOD(SettledServer, "an unknown reader is repaired once, by its third fetch but not at its first") {
@@ -243,7 +243,28 @@ TEST_CASE_METHOD(SettledServer, "the readers of a dead node are repaired at the 
   CHECK(one_round(readers) == 0);
   for (int turn = 0; turn < 4; ++turn) CHECK(one_round(readers) <= 35);
   CHECK(std::ranges::all_of(readers, is_right));
-  CHECK(api.repair_counts().postponed > 0);
+  CHECK(api.reader_counts().postponed_repairs > 0);
+}
+
+TEST_CASE_METHOD(SettledServer, "an overloaded node goes on repairing, and first the readers in doubt") {
+  for (int number = 0; number < 30; ++number) add("i" + std::to_string(number));
+  pass(200);
+  configure(30);
+  std::vector<ListKeeper> readers = readers_at_one_address("spring", 80);
+  one_round(readers);
+  registry.node().handle(core::Backlog{true}, registry.now());
+  const int regular = one_round(readers);
+  CHECK(regular >= 10);
+  CHECK(regular <= 20);
+  for (std::size_t at = 0; at < readers.size(); at += 2) {  // as after a failover
+    readers[at].reconnect();
+    readers[at].cookie.clear();
+  }
+  one_round(readers);
+  const std::uint64_t before = api.reader_counts().regular_repairs;
+  one_round(readers);
+  CHECK(api.reader_counts().repairs_in_doubt >= 10);
+  CHECK(api.reader_counts().regular_repairs == before);
 }
 
 TEST_CASE_METHOD(SettledServer, "old cookies make no crowd of readers that fail over to their former node") {
@@ -259,7 +280,7 @@ TEST_CASE_METHOD(SettledServer, "beyond the limit the period grows, and every re
   configure(60, ListKeeper("spring", "10.9.0.1").request(*this, "").body.size() / 3);
   std::vector<ListKeeper> readers = readers_at_one_address("spring", 80);
   for (int turn = 0; turn < 20; ++turn) one_round(readers);
-  CHECK(api.repair_counts().period.count() == Approx(300).margin(10));
+  CHECK(api.reader_counts().repair_period.count() == Approx(300).margin(10));
   std::ranges::for_each(readers, corrupt);
   for (int turn = 0; turn < 12; ++turn) CHECK(one_round(readers) <= 12);
   CHECK(std::ranges::all_of(readers, is_right));

@@ -3,127 +3,19 @@
 #include <catch2/catch.hpp>
 
 #include <algorithm>
-#include <deque>
 #include <random>
 #include <set>
 
-#include "server/api/eureka/readers/short_deltas.hpp"
-#include "server/api/http/counted_api.hpp"
-#include "tests/support/strict_decoder.hpp"
-#include "tests/unit/api/eureka/fixture.hpp"
+#include "tests/unit/api/eureka/spring_reader.hpp"
 
 namespace muster::test {
-namespace {
-
-constexpr const char* delta_path = "/eureka/apps/delta";
-
-std::vector<StrictInstance> instances_in(const Answer& answer) {
-  const auto format = answer.body.starts_with('<') ? eureka::Format::xml : eureka::Format::json;
-  std::vector<StrictInstance> all;
-  for (const StrictApplication& each : decode_list(answer.body, format, eureka::Shape::full).applications)
-    all.insert(all.end(), each.instances.begin(), each.instances.end());
-  return all;
-}
-
-/// Replaces one of its 20 instances each second, so the whole delta has 180 removed ones.
-struct ChurningServer : EurekaServer {
-  static constexpr std::size_t size = 20, whole_size = 200;
-
-  ChurningServer() {
-    set_short_deltas(true);
-    counted.set_refusal_adapter(&api::eureka::EurekaApi::adapt_refusal);
-    while (live.size() < size) add();
-    pass(200);
-  }
-  void add() {
-    Body body;
-    body.id = live.emplace_back("i" + std::to_string(++added));
-    body.lease = R"({"renewalIntervalInSecs":1200,"durationInSecs":3600})";
-    REQUIRE(post(body).status == 204);
-  }
-  void replace() {
-    REQUIRE(send("DELETE", "/eureka/apps/BILLING/" + live.front()).status == 200);
-    live.pop_front();
-    add();
-  }
-  void pass(int span_s) {
-    for (int second = 0; second < span_s; ++second) {
-      replace();
-      registry.advance(std::chrono::seconds(1));
-    }
-  }
-  void set_short_deltas(bool is_on) {
-    api::eureka::Settings settings;
-    settings.short_deltas = is_on;
-    settings.repair_period = {};  // repairs would hide a missed change
-    api.reconfigure(settings);
-  }
-
-  api::CountedApi counted{api};
-  std::deque<std::string> live;
-  int added = 0;
-};
-
-struct SpringReader {
-  explicit SpringReader(ChurningServer& its_server) : server(its_server) {}
-
-  Answer request(const std::string& path) {
-    Headers all = headers;
-    if (!cookie.empty()) all.emplace_back("Cookie", "other=1; " + cookie);
-    return test::send(server.counted, {"GET", path, "", all}, *connection);
-  }
-  void keep_cookie(const Answer& answer) {
-    const std::optional<std::string> given = answer.header("Set-Cookie");
-    if (given && returns_cookies) cookie = given->substr(0, given->find(';'));
-  }
-  /// Returns how many instances the response had.
-  std::size_t fetch(const std::string& path = delta_path) {
-    last = request(path);
-    REQUIRE(last.status == 200);
-    keep_cookie(last);
-    if (path != delta_path) ids.clear();
-    const std::vector<StrictInstance> instances = instances_in(last);
-    for (const StrictInstance& each : instances) {
-      if (each.texts.at("actionType") == "DELETED")
-        ids.erase(each.id);
-      else
-        ids.insert(each.id);
-    }
-    REQUIRE(ids == std::set(server.live.begin(), server.live.end()));
-    return instances.size();
-  }
-  bool gets_short_delta(int pause_s = 10) {
-    server.pass(pause_s);
-    return fetch() < ChurningServer::whole_size - 5;
-  }
-  void reconnect() { connection = std::make_shared<api::Connection>(); }
-
-  ChurningServer& server;
-  Headers headers = {{"User-Agent", "Apache-HttpClient/5.5.1 (Java/17.0.16)"}, {"Accept", "application/json"}};
-  std::shared_ptr<api::Connection> connection = std::make_shared<api::Connection>();
-  bool returns_cookies = true;
-  std::string cookie;
-  std::set<std::string> ids;
-  Answer last;
-};
-
-/// Its reader has just got a short delta.
-struct FollowedServer : ChurningServer {
-  FollowedServer() {
-    reader.fetch("/eureka/apps/");
-    REQUIRE(reader.gets_short_delta());
-  }
-  SpringReader reader{*this};
-};
-
-}  // namespace
 
 TEST_CASE_METHOD(FollowedServer, "a Spring client gets each change twice") {
   for (int turn = 0; turn < 3; ++turn) {
     pass(10);
-    CHECK(reader.fetch() == 40);
+    CHECK(reader.fetch() == size + 22);  // the window has 22 s
   }
-  for (const std::size_t repeated : {20U, 0U}) {
+  for (const std::size_t repeated : {24U, 0U}) {
     registry.advance(std::chrono::seconds(10));
     CHECK(reader.fetch() == repeated);
   }
@@ -183,31 +75,33 @@ TEST_CASE_METHOD(FollowedServer, "a reader may drop a response after it has kept
     pass(10);
     reader.keep_cookie(reader.request(delta_path));
     reader.reconnect();
+    CHECK_FALSE(reader.gets_short_delta());
   }
   SECTION("a proxy has cut the body, and it retries at once") {
     pass(10);
     reader.keep_cookie(reader.request(delta_path));
-    CHECK_FALSE(reader.gets_short_delta(1));
+    pass(1);
+    reader.keep_cookie(reader.request(delta_path));  // lost too
   }
   SECTION("it has waited long, and meanwhile asked on another connection") {
     pass(40);
     reader.keep_cookie(reader.request(delta_path));
-    CHECK_FALSE(reader.gets_short_delta(25));
+    CHECK(reader.gets_short_delta(25));
   }
   SECTION("it was that other connection") {
     pass(40);
     reader.reconnect();
     reader.keep_cookie(reader.request(delta_path));
+    CHECK_FALSE(reader.gets_short_delta());
   }
-  CHECK_FALSE(reader.gets_short_delta());
-  reader.gets_short_delta();
+  reader.gets_short_delta();  // each fetch checks the list
   CHECK(reader.gets_short_delta());
 }
 
 TEST_CASE_METHOD(FollowedServer, "an application may fetch the full list without storing it") {
   pass(3);
   reader.keep_cookie(reader.request("/eureka/apps/"));
-  CHECK_FALSE(reader.gets_short_delta(7));
+  CHECK(reader.gets_short_delta(7));
   CHECK(reader.gets_short_delta());
 }
 
@@ -218,7 +112,7 @@ TEST_CASE_METHOD(FollowedServer, "if such a list begins a connection, the second
   reader.keep_cookie(reader.request("/eureka/apps/"));
   pass(7);
   reader.keep_cookie(reader.request(delta_path));
-  CHECK_FALSE(reader.gets_short_delta());
+  CHECK(reader.gets_short_delta());
   CHECK(reader.gets_short_delta());
 }
 
@@ -253,9 +147,9 @@ TEST_CASE_METHOD(FollowedServer, "a change of the presentation reaches the insta
   CHECK(reader.gets_short_delta());
 }
 
-TEST_CASE_METHOD(FollowedServer, "readers of the same second share a document") {
+TEST_CASE_METHOD(FollowedServer, "readers with about the same interval share a document") {
   SpringReader other(*this);
-  replace();
+  pass(1);
   other.fetch("/eureka/apps");
   for (int turn = 0; turn < 2; ++turn) {
     REQUIRE(reader.gets_short_delta());
@@ -282,18 +176,28 @@ TEST_CASE_METHOD(FollowedServer, "a removed instance keeps its keys, and what id
   CHECK(removed_in(reader.last) == expected);
 }
 
-TEST_CASE_METHOD(FollowedServer, "short deltas have a quota, beyond which readers share the whole one") {
-  for (std::size_t changes = 0; changes <= api::eureka::ShortDeltas::encoded_per_second_max; changes += 2) {
-    Body body;
-    body.id = live.front();
-    for (const char* status : {"DOWN", "UP"}) {
-      body.status = status;
-      post(body);
-    }
-  }
-  CHECK_FALSE(reader.gets_short_delta());
-  CHECK_FALSE(reader.gets_short_delta());
+TEST_CASE_METHOD(FollowedServer, "a delta stays short however many changes there are") {
+  for (int changes = 0; changes <= 10'000; changes += 2)
+    for (const char* status : {"DOWN", "UP"}) post({.id = live.front(), .status = status});
   CHECK(reader.gets_short_delta());
+}
+
+TEST_CASE_METHOD(FollowedServer, "a reader that is a little late gets a little more") {
+  REQUIRE(reader.gets_short_delta());
+  for (const auto& [pause_s, window_s] : {std::pair(18, 32U), {10, 32U}, {10, 22U}}) {
+    pass(pause_s);
+    CHECK(reader.fetch() == size + window_s);
+  }
+}
+
+TEST_CASE_METHOD(FollowedServer, "the time that a request waits for the node does not count against its reader") {
+  // A reader pauses after the response, or after it has given up, or it keeps a fixed rate.
+  const auto [delay_s, pause_s] = GENERATE(table<int, int>({{9, 10}, {40, 10}, {10, 20}, {25, 5}, {9, 1}}));
+  CAPTURE(delay_s, pause_s);
+  reader.waited = std::chrono::seconds(delay_s);
+  CHECK(reader.gets_short_delta(10 + delay_s));
+  CHECK(reader.gets_short_delta(pause_s));
+  for (int turn = 0; turn < 2; ++turn) CHECK(reader.gets_short_delta());
 }
 
 TEST_CASE_METHOD(ChurningServer, "no reader misses a change, whatever happens to responses and connections", "[slow]") {

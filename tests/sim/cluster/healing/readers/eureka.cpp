@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <stdexcept>
 
 namespace muster::sim::healing {
 namespace {
@@ -72,6 +73,10 @@ void EurekaReader::receive(const Reply& reply, bool full) {
   const JsonValue& applications = document["applications"]["application"];
   if (client.site().has_story())
     tell((full ? "full list of " : "delta of ") + std::to_string(reply.body.size()) + " bytes");
+  postponed_in_a_row_ = reply.headers("Set-Cookie").empty() ? postponed_in_a_row_ + 1 : 0;
+  if (postponed_in_a_row_ > 0) tell("has its delta postponed");
+  if (postponed_in_a_row_ > (returns_cookies_ ? 2 : 0))
+    throw std::runtime_error(name + " has too many deltas postponed");
   if (full) {
     known_.clear();
     for (const JsonValue* application : applications.items()) put_application(known_, *application);

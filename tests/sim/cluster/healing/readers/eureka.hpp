@@ -37,6 +37,7 @@ class EurekaReader final : public Reader {
   const bool keeps_cookies_ = client.site().random().permille(300);
   std::map<std::string, std::string> cookies_;  ///< NAME=VALUE, by name
   Listing known_;
+  int postponed_in_a_row_ = 0;  ///< only a postponed delta has no new cookie
 };
 
 }  // namespace muster::sim::healing

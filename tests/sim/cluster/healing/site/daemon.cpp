@@ -18,6 +18,7 @@ namespace {
 api::Apis::Settings api_settings(const Machine& machine, const ApiOptions& options, std::uint64_t seed) {
   api::Apis::Settings out;
   out.eureka.repair_period = options.repair_period;
+  out.eureka.large_bytes_min = 1;
   out.eureka.seed = seed;
   out.native.checks_allow = machine.settings().checks.allow;
   if (const auto proxy = model::parse_ip_network(options.trusted_proxy)) out.filter.trusted_proxies = {*proxy};
@@ -219,6 +220,12 @@ void Daemon::receive(std::uint64_t connection, const Call& call) {
 
 void Daemon::close(std::uint64_t connection) {
   sessions_.at(connection - 1)->end(/*by_client=*/true);
+}
+
+void Daemon::overload(Time length) {
+  Machine& machine = parts_->machine;
+  parts_->registry.after(0s, [&machine] { machine.deliver(core::Backlog{true}); });
+  parts_->registry.after(length, [&machine] { machine.deliver(core::Backlog{false}); });
 }
 
 void Daemon::update(std::size_t running_peers) {

@@ -29,6 +29,7 @@ class Daemon {
   std::uint64_t accept(const std::string& address, Send send);
   void receive(std::uint64_t connection, const Call& call);
   void close(std::uint64_t connection);
+  void overload(Time length);
   /// Tells the APIs whether the node is isolated or refilling. Call it regularly.
   void update(std::size_t running_peers);
 
