@@ -84,8 +84,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
       registry_(loop_, saved_ ? core_settings_at_start(*saved_) : core_settings_at_start({}), random_seed(), events_,
                 [this](core::Node& node) {
                   if (!saved_) return;
-                  // The node reuses the memory of each record, which is quicker than touching new pages.
-                  for (auto& left = saved_->records; !left.empty(); left.pop_front()) node.restore(left.front());
+                  node.restore_all(std::move(saved_->records));
                   for (const core::KeyedRecord& item : saved_->later_writes) node.restore(item);
                   if (saved_->found) node.restored(saved_->known, saved_->floors);
                   for (const core::KnownPort& port : read_known_ports(configuration_.settings.data_dir))

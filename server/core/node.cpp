@@ -518,6 +518,12 @@ void Node::restore(const KeyedRecord& item) {
   impl_->budget.restored(item.key);
   impl_->readiness.restored_record();
 }
+void Node::restore_all(std::deque<KeyedRecord> records) {
+  for (std::size_t reports = 0; !records.empty(); records.pop_front()) {
+    restore(records.front());
+    reports = impl_->records.drop_reports(reports);
+  }
+}
 void Node::restored(const VersionVector& known, const VersionVector& floors) {
   impl_->replica.restored(known, floors);
   impl_->readiness.restored();

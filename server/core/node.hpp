@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -195,6 +196,8 @@ class Node {
   /// Call restore() for each record of a snapshot before the first event, then restored() once. Leases start a full
   /// term.
   void restore(const KeyedRecord& item);
+  /// Calls restore() for each. It frees each record and its report at once, so that the next reuses their memory.
+  void restore_all(std::deque<KeyedRecord> records);
   void restored(const VersionVector& known, const VersionVector& floors);
   /// Store these beside the snapshot, and pass each to restore_port() after restored(). Losing them does no damage.
   KnownPorts known_ports() const;

@@ -2,7 +2,8 @@
 
 #include <cstdint>
 #include <optional>
-#include <unordered_map>
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "server/app/events/event.hpp"
 
@@ -43,7 +44,7 @@ class ToldEvents {
   bool judge(const Event& event, Source source);
   bool repeats(const Last& last, const Event& event, Source source) const;
 
-  std::unordered_map<std::uint64_t, Last> last_;  ///< by a hash of the subject; only remember() adds to it
+  boost::unordered_flat_map<std::uint64_t, Last> last_;  ///< by a hash of the subject; only remember() adds to it
   core::WallMs since_ms_ = 0, until_ms_ = 0;
   bool settled_ = false;
 };

@@ -53,7 +53,7 @@ void PortIndex::remove(Slot& slot) {
     const auto shared = shared_.find(endpoint);
     shared->second.erase(&slot);
     if (shared->second.size() == instances_max || shared->second.size() == neighbours_max)
-      changed_.insert(endpoint);  // it is within a limit again
+      mark(endpoint);  // it is within a limit again
     if (shared->second.size() > 1) continue;
     place->second = *shared->second.begin();
     shared_.erase(shared);
@@ -88,12 +88,20 @@ bool PortIndex::has_others(const Endpoints& endpoints, const Slot& slot) const {
 }
 
 void PortIndex::mark_changed(const Slot& slot) {
-  for (const std::uint64_t endpoint : endpoints_of(slot.entry->record)) changed_.insert(endpoint);
+  for (const std::uint64_t endpoint : endpoints_of(slot.entry->record)) mark(endpoint);
+}
+
+void PortIndex::mark(std::uint64_t endpoint) {
+  if (changed_.insert(endpoint).second) changed_in_order_.push_back(endpoint);
 }
 
 std::optional<std::uint64_t> PortIndex::take_changed() {
-  if (changed_.empty()) return std::nullopt;
-  return changed_.extract(changed_.begin()).value();
+  while (!changed_in_order_.empty()) {
+    const std::uint64_t endpoint = changed_in_order_.front();
+    changed_in_order_.pop_front();
+    if (changed_.erase(endpoint) > 0) return endpoint;
+  }
+  return std::nullopt;
 }
 
 }  // namespace muster::core

@@ -2,8 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include <boost/container/static_vector.hpp>
@@ -44,9 +44,12 @@ class PortIndex {
   std::optional<std::uint64_t> take_changed();
 
  private:
+  void mark(std::uint64_t endpoint);
+
   boost::unordered_flat_map<std::uint64_t, Slot*> single_;  ///< null if the endpoint is in `shared_`
   boost::unordered_flat_map<std::uint64_t, boost::unordered_flat_set<Slot*>> shared_;
-  std::set<std::uint64_t> changed_;
+  boost::unordered_flat_set<std::uint64_t> changed_;
+  std::deque<std::uint64_t> changed_in_order_;  ///< it may still have endpoints that have left `changed_`
 };
 
 }  // namespace muster::core

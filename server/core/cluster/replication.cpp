@@ -368,12 +368,9 @@ void Replication::receive_chunk(const model::Origin& peer, const StateChunk& chu
 }
 
 void Replication::note_transferred(const Record& record) {
-  while (transferred_.clocks().size() < Membership::boots_max) {
-    const auto rest = lacking(record, transferred_);
-    const Version latest = rest ? newest(*rest) : Version{};
-    if (transferred_.at(latest.origin) >= latest.clock) return;
-    transferred_.raise(latest.origin, latest.clock);
-  }
+  for_each_version(record, [this](const Version& version) {
+    if (transferred_.clocks().size() < Membership::boots_max) transferred_.raise(version.origin, version.clock);
+  });
 }
 
 /// Applies a part of the head. The state counts as full, so that records missing from it are dropped, only if the peer

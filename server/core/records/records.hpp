@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -112,8 +113,12 @@ class Records {
   /// Returns the reports since the last call, in order.
   std::vector<Change> take_changes() { return std::exchange(changes_, {}); }
   /// Call it after the start: restored records did not change now. What happened in the past is still reported.
-  void drop_reports() {
-    std::erase_if(changes_, [](const Change& change) { return !change.past; });
+  /// It skips the first `kept` reports, and returns how many are left.
+  std::size_t drop_reports(std::size_t kept = 0) {
+    const auto first = changes_.begin() + static_cast<std::ptrdiff_t>(kept);
+    changes_.erase(std::remove_if(first, changes_.end(), [](const Change& change) { return !change.past; }),
+                   changes_.end());
+    return changes_.size();
   }
 
   /// Forgets the whole record, except an override that is still set. This node then no longer knows that the instance

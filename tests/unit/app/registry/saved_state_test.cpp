@@ -16,7 +16,7 @@ constexpr core::WallMs saved_at_ms = 1'795'000'002'000;
 
 std::unique_ptr<core::Node> node_restored_from(const std::deque<peer::KeyedRecord>& records) {
   auto node = std::make_unique<core::Node>(core::Settings{}, core::Now{std::chrono::seconds(1), saved_at_ms}, 1);
-  for (const peer::KeyedRecord& item : records) node->restore(item);
+  node->restore_all(records);
   node->restored(test::a_vector(), {});
   return node;
 }
