@@ -54,7 +54,7 @@ class Phase:
         return [Row("deltas and first lists, over the protocol's least", ratio),
                 Row("postponed deltas", sum(self.growth("muster_deltas_postponed_total"))),
                 Row("first list, p99, ms", clients.get("first_list_p99_ms")),
-                Row("wrong hashes at the applications that keep a list", clients["wrong_hashes"])]
+                Row("wrong hashes at the applications that keep a list", clients["wrong_hashes"], fault=True)]
 
     def rows(self, clients):
         """`clients` is what the load has measured in this phase."""

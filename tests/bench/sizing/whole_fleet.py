@@ -1,6 +1,6 @@
 """A cluster serves a whole fleet, and one node is killed. Called by `tests/bench/run fleet`.
 A run takes six minutes or more. Exits with 1 if a request fails, or an instance expires, is DOWN or is wrongly listed.
-With --busy or --half-cpu, requests may fail."""
+With --busy, requests may fail, and with --half-cpu until the nodes have had two minutes to recover."""
 import argparse
 import contextlib
 import functools
@@ -39,6 +39,7 @@ QUICK_LARGE_PHASES = {"start": 100, "steady": 60}
 HALF_CPU = "half the CPU"
 HALF_CPU_PHASES = {HALF_CPU: 120, "recovery": 120, "recovered": 30}
 LOAD_PARTS = ("instances", "watchers", "eureka")
+USUAL_CHURN = 0.1
 SIZE_MIN = 1_000
 SPARE_FILES = 1_000  # for the probes of the nodes
 METRICS_PERIOD_S = 5
@@ -218,7 +219,7 @@ def main():
     shape.add_argument("--large", action="store_true",
                        help="small instances on 600 connections without TLS, and 15,000 watchers (250000 and 500000)")
     shape.add_argument("--spring", action="store_true", help="each instance is a Spring program (5000 and 15000)")
-    parser.add_argument("--churn", type=float, default=0.1, help="the %% of the fleet replaced each second (0.1)")
+    parser.add_argument("--churn", type=float, default=USUAL_CHURN, help="the %% replaced each second (%(default)s)")
     parser.add_argument("--nodes", type=int, default=3, help="the size of the cluster (3)")
     parser.add_argument("--start", type=int, default=180, help="with --spring: the seconds in which all start (180)")
     parser.add_argument("--half-cpu", action="store_true",
@@ -246,6 +247,7 @@ def main():
                      + ", or raise --nodes" * options.spring)
     options.phases = phases_for(options)
     options.name = "fleet" + "-large" * options.large + "-spring" * options.spring + "-busy" * options.busy
+    options.name += "-half-cpu" * options.half_cpu + f"-{options.churn:g}" * (options.churn != USUAL_CHURN)
     say, tables, faults = surroundings.Progress(), {}, []
     for size in sizes:
         rounds, other_rounds = [], []
@@ -263,9 +265,10 @@ def main():
                     print(text(f"{size:,} instances, over the other musterd", ratios))
     if tables:
         print(f"\n{publish(tables, options)}\nwritten: {options.out}/{options.name}.json, {options.name}.md")
-    may_fail = options.busy or options.half_cpu
-    faults += [f"{what} at {size:,}" for size, rows in tables.items() for what, row in rows.items()
-               if row["fault"] and any(row["phases"].values()) and not (may_fail and what == FAILED)]
+    may_fail = options.phases if options.busy else (HALF_CPU, "recovery")
+    faults += [f"{what} at {size:,} ({phase})" for size, rows in tables.items() for what, row in rows.items()
+               for phase, count in row["phases"].items()
+               if row["fault"] and count and not (what == FAILED and phase in may_fail)]
     if faults:
         sys.exit(f"{'; '.join(faults)}: see the logs in {options.out}/work-fleet-*")
 

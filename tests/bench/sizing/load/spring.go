@@ -14,10 +14,11 @@ const listKeepers = 20
 // Application plays the registration and the heartbeats of one Spring application. As in Netflix's client, its fetches
 // have a connection of their own.
 type Application struct {
-	fleet    *Fleet
-	instance Instance
-	dirty    atomic.Int64 // Unix time in milliseconds; 0 until it has registered
-	sentAt   atomic.Int64 // see noteSent()
+	fleet      *Fleet
+	instance   Instance
+	dirty      int64 // Unix time in milliseconds
+	registered atomic.Bool
+	sentAt     atomic.Int64 // see noteSent()
 }
 
 func applicationPath(place int) string {
@@ -70,10 +71,11 @@ func startFetchers() func() map[string]int {
 }
 
 func (f *Fleet) startApplication(instance Instance, due time.Duration) (stop func(time.Duration)) {
-	application := &Application{fleet: f, instance: instance}
+	application := &Application{fleet: f, instance: instance, dirty: begin.Add(due).UnixMilli()}
 	supervisor := supervise(int(instance.place), due, application.renew)
 	return func(due time.Duration) {
 		supervisor.stop(func(client *Client) {
+			application.dirty = time.Now().UnixMilli()
 			application.register(client, due, "DOWN")
 			cancel(client, application.path(), due)
 		})
@@ -85,15 +87,15 @@ func (a *Application) path() string {
 }
 
 func (a *Application) renew(client *Client, due time.Duration) {
-	path := fmt.Sprintf("%s?status=UP&lastDirtyTimestamp=%d", a.path(), a.dirty.Load())
-	if a.dirty.Load() == 0 || client.measure("heartbeat", due, "PUT", path, "", "").status == http.StatusNotFound {
+	path := fmt.Sprintf("%s?status=UP&lastDirtyTimestamp=%d", a.path(), a.dirty)
+	if !a.registered.Load() || client.measure("heartbeat", due, "PUT", path, "", "").status == http.StatusNotFound {
 		a.register(client, due, "UP")
 	}
 	noteSent(&a.sentAt, client, due)
 }
 
 func (a *Application) register(client *Client, due time.Duration, status string) {
-	place, dirty := int(a.instance.place), time.Now().UnixMilli()
+	place := int(a.instance.place)
 	body := fmt.Sprintf(`{"instance":{"instanceId":"%s","app":"%s","vipAddress":"%[2]s","secureVipAddress":"%[2]s",`+
 		`"ipAddr":"%s","hostName":"%s","port":{"$":%d,"@enabled":"true"},"status":"%[9]s",`+
 		`"homePageUrl":"http://%[4]s:%[5]d/","statusPageUrl":"http://%[4]s:%[5]d/actuator/info",`+
@@ -101,9 +103,9 @@ func (a *Application) register(client *Client, due time.Duration, status string)
 		`"leaseInfo":{"renewalIntervalInSecs":30,"durationInSecs":90},"lastDirtyTimestamp":%[6]d,`+
 		`"metadata":{"management.port":"%[5]d","zone":"zone-%[7]d","version":"1.%[8]d.0"}}}`,
 		a.instance.id(), serviceName(serviceOf(place)), client.from, fmt.Sprintf("host-%05d.example.net", place),
-		a.fleet.ports[0], dirty, place/len(plan.Nodes)%3, a.instance.generation, status)
+		a.fleet.ports[0], a.dirty, place/len(plan.Nodes)%3, a.instance.generation, status)
 	next := job{place: place, due: due}
 	if sendRegistration(client, next, "POST", applicationPath(place), "Content-Type: application/json\r\n", body) {
-		a.dirty.Store(dirty)
+		a.registered.Store(true)
 	}
 }
