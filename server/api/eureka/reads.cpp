@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <new>
 #include <random>
 
 #include "proto/model/hex.hpp"
 #include "proto/model/service_name.hpp"
-#include "server/api/common/client_kind.hpp"
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/negotiate.hpp"
 #include "server/api/eureka/responses.hpp"
@@ -17,16 +15,25 @@
 namespace muster::api::eureka {
 namespace {
 
-/// A delta is always encoded whole, and a fleet reads it all the time.
+/// A delta is always encoded from scratch, and a fleet reads it all the time.
 constexpr int delta_period_factor = 25;
 /// A fleet reads several windows at a time, so each is encoded less often than the whole delta.
 constexpr std::chrono::milliseconds window_period{900};
-/// How long a response may wait for the SendBudget. The least patient clients give up after 5 s.
-constexpr core::Monotonic budget_wait_max = std::chrono::seconds(2);
 /// No list has this hash code.
 constexpr std::string_view wrong_hash = "REPAIR_1_";
 /// When a fleet moves to this node, its handshakes need the processor more than its polls need the newest delta.
 constexpr std::chrono::milliseconds delta_backoff_max{2'000};
+
+/// How long a response may wait for the SendBudget. The least patient clients give up after 5 s. Its document ages
+/// meanwhile, so a retention below the default shortens the wait in proportion.
+core::Monotonic budget_wait_max(const core::DeltaReach& reach) {
+  return std::min<core::Monotonic>(std::chrono::seconds(2), reach.retention / 90);
+}
+
+/// How often an overloaded node encodes a large delta. Under a CPU limit, the encoding takes time from the loop.
+std::chrono::milliseconds overloaded_delta_period(const core::DeltaReach& reach) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(2 * budget_wait_max(reach));
+}
 
 /// The instances with one VIP address.
 struct VipList : EncodedList {
@@ -109,21 +116,21 @@ std::shared_ptr<LiveList> Reads::list_of(char kind, Form form, std::string_view 
 void Reads::respond_list(const ListRead& read, const ListResult& result) {
   const Exchange& exchange = *read.exchange;
   const DocumentPtr document = result.as<Document>();
-  if (!document) return respond_document(exchange, nullptr, {});
+  if (!document) return respond_busy(exchange);
   if (respond_if_known(read, document->tag)) return;
   if (read.plan.is_urgent || send_budget_.allows(document->size())) return send_list(read, document, result.age);
-  if (const std::optional<ListedState> kept = readers_.postpone(exchange.request, read.plan)) {
-    const Form form = read.plan.form;
-    return respond_document(exchange,
-                            encode_empty_delta(form, first_delta_version_ + kept->revision, kept->hash,
-                                               tag('n', kept->revision, kept->revision, form)),
-                            {});
-  }
-  // The document ages while it waits, so the wait must be a small part of the retention.
+  const std::optional<ListedState> kept = readers_.postpone(exchange.request, read.plan);
+  if (!kept) return wait_for_budget(read, document, result.age);
+  const Form form = read.plan.form;
+  const std::string its_tag = tag('n', kept->revision, kept->revision, form);
+  respond_document(exchange, encode_empty_delta(form, first_delta_version_ + kept->revision, kept->hash, its_tag));
+}
+
+void Reads::wait_for_budget(const ListRead& read, const DocumentPtr& document, std::chrono::milliseconds age) {
+  const core::Monotonic wait_max = budget_wait_max(registry_.core().delta_reach());
+  if (read.exchange->responder->request_age() >= wait_max) return send_list(read, document, age);
   const core::Monotonic now = registry_.monotonic();
-  const core::Monotonic wait_max = std::min(budget_wait_max, registry_.core().delta_reach().retention / 90);
-  if (exchange.responder->request_age() >= wait_max) return send_list(read, document, result.age);
-  const auto send = [this, read, document, made = now - result.age] {
+  const auto send = [this, read, document, made = now - age] {
     send_list(read, document, std::chrono::duration_cast<std::chrono::milliseconds>(registry_.monotonic() - made));
   };
   send_budget_.wait(send, now + wait_max);
@@ -233,18 +240,21 @@ void Reads::read_delta(const ListRead& read) {
   presentation.removes_first = read.plan.kind.eureka_js_client;
   presentation.shrinks_removed = window.has_value();
   const core::Node& node = registry_.core();
+  const std::uint64_t since = window ? node.revision_before(*window) : 0;
   const core::DeltaViewPtr whole = window ? nullptr : registry_.delta();
   // A delta also changes when old entries leave it, without a new revision. So its tag says how far it reaches.
-  const std::uint64_t extent = window ? node.revision_before(*window) : whole->entries.size();
+  const std::uint64_t extent = whole ? whole->entries.size() : since;
   const std::string its_tag = tag(kind, node.revision(), extent, form);
   if (respond_if_known(read, its_tag)) return;
   const auto prepare = [&] {
-    const core::DeltaViewPtr view = resting_.with_affected(window ? node.delta_since(extent) : whole);
+    const core::DeltaViewPtr view = resting_.with_affected(whole ? whole : node.delta_since(since));
     Encoding encoding{.cost = cost_of_delta(view->entries, form),
                       .encode = [=](const ListPtr&) { return encode_delta(*view, form, presentation, its_tag); },
                       .period_factor = delta_period_factor,
                       .backoff_max = delta_backoff_max};
     if (window) encoding.period_min = window_period;
+    if (const core::DeltaReach reach = node.delta_reach(); reach.is_overloaded)
+      encoding.period_min = std::max(encoding.period_min, overloaded_delta_period(reach));
     return encoding;
   };
   const ListState state{.numbers = {presentations_, node.revision(), extent}};
@@ -273,7 +283,7 @@ void Reads::respond_service(const ExchangePtr& exchange, const core::ServiceView
                     [=](const ListPtr&) { return encode_service(*view, form, presentation, its_tag); }};
   };
   list_of('s', form, view->name)->read({view}, prepare, [exchange](const ListResult& result) {
-    respond_document(*exchange, result.as<Document>(), {});
+    respond_document(*exchange, result.as<Document>());
   });
 }
 
@@ -294,7 +304,7 @@ void Reads::read_vip(const ExchangePtr& exchange, bool secure) {
   const bool is_part = std::erase_if(services, [&](const auto& each) { return !readable.shows(each->name); }) > 0;
   Form form = list_form(exchange->request);
   if (services.empty())
-    return respond_document(*exchange, encode_picked({}, form.plain(), presentation), {},
+    return respond_document(*exchange, encode_picked({}, form.plain(), presentation),
                             comma_warning("the VIP address", *name, "Request each VIP address on its own."));
   // A service that gains the address has a higher revision than any before, and one that loses it is missing.
   std::uint64_t revision = 0;
@@ -312,7 +322,7 @@ void Reads::read_vip(const ExchangePtr& exchange, bool secure) {
   };
   list_of(secure ? 'V' : 'v', form, list_key({*name, is_part ? readable.key() : ""}))
       ->read({.numbers = {presentations_, revision, services.size()}}, prepare, [exchange](const ListResult& result) {
-        respond_document(*exchange, result.list ? result.as<VipList>()->document : nullptr, {});
+        respond_document(*exchange, result.list ? result.as<VipList>()->document : nullptr);
       });
 }
 
@@ -333,7 +343,7 @@ void Reads::read_instance(const ExchangePtr& exchange, core::Key key) {
 void Reads::by_id(const ExchangePtr& exchange) {
   const core::RegistryViewPtr view = registry_.registry();
   by_id_.when_ready(view, cache_, ListPriority::whole, [this, exchange, view](bool is_ready) {
-    if (!is_ready) return respond_document(*exchange, nullptr, {});
+    if (!is_ready) return respond_busy(*exchange);
     for (const std::string& id : exchange->names)
       for (const core::EntryPtr& found : by_id_.find(view, view->segments, id, 1, [&](const core::Entry& entry) {
              return entry.id == id && exchange->request.readable().shows(*entry.service);

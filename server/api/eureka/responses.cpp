@@ -13,6 +13,10 @@ namespace {
 constexpr std::string_view vary_header =
     "Vary: Accept, Accept-Encoding, X-Eureka-Accept\r\nCache-Control: no-cache\r\n";
 
+Response unavailable_response(std::string_view reason, std::string_view retry_after_s, Format format) {
+  return error_response(503, reason, format).add_header("Retry-After", retry_after_s);
+}
+
 }  // namespace
 
 bool is_known(const Exchange& exchange, const std::string& tag) {
@@ -28,11 +32,9 @@ Response unchanged_response(const std::string& tag) {
 }
 
 void respond_refilling(const Exchange& exchange) {
-  Response response = error_response(
-      503, "the registry has started without its data, and instances are registering again; keep your list for now",
-      exchange.error_format);
-  response.add_header("Retry-After", "5");
-  exchange.respond(std::move(response));
+  exchange.respond(unavailable_response(
+      "the registry has started without its data, and instances are registering again; keep your list for now", "5",
+      exchange.error_format));
 }
 
 Response document_response(const DocumentPtr& document, std::chrono::milliseconds age) {
@@ -55,24 +57,21 @@ void respond_empty(Responder& responder, unsigned status, std::string_view warni
 }
 
 void respond_not_ready(Responder& responder, Format error_format) {
-  Response response = error_response(
-      503, "this node has not received the registry of the other nodes yet; use another node, or try again in a second",
-      error_format);
-  response.add_header("Retry-After", "1");
-  responder.respond(std::move(response));
+  responder.respond(unavailable_response(
+      "this node has not received the registry of the other nodes yet; use another node, or try again in a second", "1",
+      error_format));
 }
 
-void respond_document(const Exchange& exchange, const DocumentPtr& document, std::chrono::milliseconds age,
-                      std::string_view warning) {
-  if (!document) {  // too many responses are waiting, or memory is short
-    Response busy =
-        error_response(503, "too many long responses are being encoded, or memory is short; try again in a second",
-                       exchange.error_format);
-    busy.add_header("Retry-After", "1");
-    return exchange.respond(std::move(busy));
-  }
+void respond_busy(const Exchange& exchange) {
+  exchange.respond(
+      unavailable_response("too many long responses are being encoded, or memory is short; try again in a second", "1",
+                           exchange.error_format));
+}
+
+void respond_document(const Exchange& exchange, const DocumentPtr& document, std::string_view warning) {
+  if (!document) return respond_busy(exchange);
   if (is_known(exchange, document->tag)) return exchange.respond(unchanged_response(document->tag));
-  Response response = document_response(document, age);
+  Response response = document_response(document, {});
   add_warning(response, warning);
   exchange.respond(std::move(response));
 }

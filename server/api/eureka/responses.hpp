@@ -15,8 +15,9 @@ Response unchanged_response(const std::string& tag);
 Response document_response(const DocumentPtr& document, std::chrono::milliseconds age);
 
 /// Responds with a document, or with 304 if the client has it already.
-void respond_document(const Exchange& exchange, const DocumentPtr& document, std::chrono::milliseconds age,
-                      std::string_view warning = {});
+void respond_document(const Exchange& exchange, const DocumentPtr& document, std::string_view warning = {});
+/// 503: a document could not be encoded. respond_document() calls it for a null one.
+void respond_busy(const Exchange& exchange);
 
 /// Responds with one instance. The request is a read, or comes from another server whose instance is outdated (409).
 void respond_instance(Responder& responder, unsigned status, const core::InstanceState& state, Form form,

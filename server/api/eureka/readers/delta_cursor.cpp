@@ -9,9 +9,10 @@ namespace {
 
 /// A *window* is a delta with the changes of this many seconds. All readers share it, and it is encoded only while it
 /// is read. A reader needs two intervals and the age of a document, so one that fetches every 30 s usually gets 62 s.
-constexpr std::array windows_s{4, 7, 12, 22, 32, 42, 62, 70, 95, 125, 160, 250, 610};
+/// The long ones are far apart, since they cost most to encode, and are read when the node is busiest.
+constexpr std::array windows_s{3, 5, 7, 9, 11, 13, 17, 22, 26, 32, 42, 52, 62, 72, 95, 125, 155, 250, 610};
 /// A delta with fewer changes stays whole, since little would be saved.
-constexpr std::size_t whole_changes_min = 200;
+constexpr std::size_t changes_for_a_window_min = 200;
 constexpr int postponed_in_a_row_max = 2;
 constexpr std::chrono::milliseconds timer_jitter{250};
 
@@ -28,36 +29,39 @@ bool DeltaCursor::has_sole_reader(const Request& request, const ClientKind& kind
 void DeltaCursor::note_full_read(const Request& request, bool is_repair, core::Monotonic arrived) {
   const bool is_start = nonce_.empty() && !request.has_header("Cookie");
   is_fetch_ = is_start || is_repair;
-  began_with_list_ = began_with_list_ || is_start;
+  if (is_start) deltas_since_start_ = 0;
   if (!fetch_answered_) fetch_arrived_ = arrived;
 }
 
 void DeltaCursor::note_delta_read(core::Monotonic arrived, core::Monotonic retention) {
   is_fetch_ = true;
-  ++delta_fetches_;
+  if (deltas_since_start_) ++*deltas_since_start_;
   const core::Monotonic last_arrived = std::exchange(fetch_arrived_, arrived);
   if (!fetch_answered_) return;
-  const core::Monotonic usual = interval_.value_or(retention / 6);
+  const core::Monotonic usual = usual_interval(retention);
   const core::Monotonic pause = arrived - *fetch_answered_, node_delay = *fetch_answered_ - last_arrived;
 
   // Netflix's client waits for a response for one interval. After that, it pauses for two.
   const core::Monotonic nearly_usual = usual * 9 / 10;
   has_skipped_a_fetch_ = pause > (node_delay > nearly_usual ? 2 : 1) * usual + nearly_usual;
   const bool is_retry = interval_ && node_delay + pause + timer_jitter < usual / 2;
-  if (is_retry) last_ = before_last_;
-  if (is_retry || has_skipped_a_fetch_) reader_has_.reset();
-  // A starting client waits for a whole interval after its list. If it did not, an application has asked for that.
-  if (began_with_list_ && delta_fetches_ == 2 && before_last_ && pause > usual + timer_jitter)
-    before_last_->is_sure = false;
-  // A slow response shifts the reader's next fetch, so that pause says nothing about its interval.
-  if (node_delay <= std::max<core::Monotonic>(usual / 4, timer_jitter)) interval_ = pause;
+  if (is_retry || has_skipped_a_fetch_) {
+    last_ = before_last_;  // it has probably lost the last response
+    reader_has_.reset();
+  }
+  // A starting client pauses for a whole interval after its list. If that pause was shorter than the second, the list
+  // may have gone to getApplications(String), which does not store it.
+  if (deltas_since_start_ == 2U && before_last_ && pause > usual + timer_jitter) before_last_->is_sure = false;
+  // A slow response shifts the reader's next fetch, so that pause is no measure of its interval. But an interval that
+  // is too short must not last, or every fetch would get the whole delta.
+  if (has_skipped_a_fetch_ || node_delay <= std::max<core::Monotonic>(usual / 4, timer_jitter)) interval_ = pause;
 }
 
-std::optional<std::chrono::seconds> DeltaCursor::window(const core::Node& node, std::uint64_t revision_min,
+std::optional<std::chrono::seconds> DeltaCursor::window(const core::Node& node, std::uint64_t first_usable_revision,
                                                         core::Monotonic now) const {
-  if (has_ended_ || has_skipped_a_fetch_ || !last_ || !before_last_) return std::nullopt;
+  if (has_skipped_a_fetch_ || !last_ || !before_last_) return std::nullopt;
   const std::uint64_t since = std::min(last_->revision, before_last_->revision);
-  if (since < revision_min || node.delta_reach().changes < whole_changes_min) return std::nullopt;
+  if (since < first_usable_revision || node.delta_reach().changes < changes_for_a_window_min) return std::nullopt;
   const core::Monotonic length_min =
       before_last_->is_sure ? core::Monotonic{0} : now - before_last_->at + interval_.value_or(now - last_->at);
   for (const int length_s : windows_s)
@@ -78,16 +82,16 @@ void DeltaCursor::note_response(const std::optional<ListedState>& listed, std::s
     return;
   }
   before_last_ = std::exchange(last_, Received{listed->revision, now});
-  if (began_with_list_ && delta_fetches_ == 0) before_last_ = last_;
+  if (deltas_since_start_ == 0U) before_last_ = last_;
   postponed_in_a_row_ = 0;
 }
 
 std::optional<ListedState> DeltaCursor::postpone(core::Monotonic retention, core::Monotonic now) {
-  if (has_ended_ || !reader_has_ || !last_ || !interval_ || postponed_in_a_row_ == postponed_in_a_row_max)
-    return std::nullopt;
-  // At the next fetch, the node must still have the changes that it owes for the second time.
-  const core::Monotonic owed_since = before_last_ ? before_last_->at : last_->at - *interval_;
-  if (now + *interval_ - owed_since > retention * 7 / 8) return std::nullopt;
+  if (has_ended_ || !reader_has_ || !last_ || postponed_in_a_row_ == postponed_in_a_row_max) return std::nullopt;
+  // At the next fetch, even a slightly late one, the node must still have the changes that it owes for the second time.
+  const core::Monotonic interval = usual_interval(retention), margin = retention / 8;
+  const core::Monotonic owed_since = before_last_ ? before_last_->at : last_->at - interval;
+  if (now + interval + margin > owed_since + retention) return std::nullopt;
   ++postponed_in_a_row_;
   fetch_answered_ = now;
   return reader_has_;

@@ -38,8 +38,8 @@ class DeltaCursor {
   void note_delta_read(core::Monotonic arrived, core::Monotonic retention);
 
   /// Returns the shortest window that has all changes for the present request, or nothing for the whole delta. What the
-  /// reader has from revisions below `revision_min` does not count.
-  std::optional<std::chrono::seconds> window(const core::Node& node, std::uint64_t revision_min,
+  /// reader has from revisions below `first_usable_revision` does not count.
+  std::optional<std::chrono::seconds> window(const core::Node& node, std::uint64_t first_usable_revision,
                                              core::Monotonic now) const;
   /// `listed` is what the reader has if it applies the response. `nonce` is the end of the response's cookie.
   void note_response(const std::optional<ListedState>& listed, std::string nonce, core::Monotonic now);
@@ -55,6 +55,9 @@ class DeltaCursor {
     bool is_sure = true;  ///< if not, the reader may have only what it fetched one interval before
   };
 
+  /// Until it is known, it is that of the defaults: six fetches within the retention.
+  core::Monotonic usual_interval(core::Monotonic retention) const { return interval_.value_or(retention / 6); }
+
   bool has_ended_ = false;
   std::string nonce_;
   std::optional<Received> last_, before_last_;
@@ -64,8 +67,7 @@ class DeltaCursor {
   // A *fetch* is a read by the client's timer. The application may make other reads through the same client.
   bool is_fetch_ = false;  ///< of the present request
   bool has_skipped_a_fetch_ = false;
-  bool began_with_list_ = false;
-  std::size_t delta_fetches_ = 0;
+  std::optional<std::size_t> deltas_since_start_;  ///< empty unless the connection began with a starting client's list
   core::Monotonic fetch_arrived_{0};
   std::optional<core::Monotonic> fetch_answered_, interval_;
 };

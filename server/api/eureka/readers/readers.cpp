@@ -27,7 +27,8 @@ core::Monotonic round_of_reads(const core::DeltaReach& reach) {
 /// py-eureka-client can hang after a timeout.
 bool is_urgent(const ReadPlan& plan, bool has_stayed) {
   if (plan.kind.py_eureka_client || plan.kind.async_python) return true;
-  if (plan.reply != ListReply::full_list) return plan.reply != ListReply::delta;
+  if (plan.reply == ListReply::wrong_hash || plan.reply == ListReply::all_instances) return true;
+  if (plan.reply == ListReply::delta) return false;
   const KnownBy known_by = plan.reader.known_by;
   const bool is_newcomer = known_by == KnownBy::nothing || (known_by == KnownBy::source && !has_stayed);
   return is_newcomer || plan.reader.record->owes_full_read;
@@ -49,6 +50,7 @@ ReadPlan Readers::plan(const api::Exchange& exchange, ListReply wanted) {
   plan.kind.proxied = plan.kind.proxied || request.caller->through_proxy;
   plan.kind.script = plan.kind.script || request.method != Method::get;
   Arrival arrival{registry_.monotonic(), registry_.core().delta_reach()};
+  // A new connection suggests a start or a failover, unless it is that of a proxy.
   const bool has_stayed = plan.kind.proxied || request.connection->eureka_reader != nullptr;
   plan.reader = table_.find(request, plan.kind, unknown_reader(wanted, arrival), {arrival.now, registry_.wall_ms()});
   if (wanted == ListReply::delta && must_wait_for_refill(request, plan)) return {.reply = ListReply::refusal};
@@ -78,7 +80,7 @@ void Readers::follow_cursor(const api::Exchange& exchange, ReadPlan& plan, const
     return cursor.note_full_read(request, is_repair, arrived);
   }
   cursor.note_delta_read(arrived, arrival.reach.retention);
-  plan.window = cursor.window(registry_.core(), cursor_revision_min_, arrival.now);
+  plan.window = cursor.window(registry_.core(), first_usable_revision_, arrival.now);
 }
 
 std::optional<ListedState> Readers::postpone(const Request& request, const ReadPlan& plan) {

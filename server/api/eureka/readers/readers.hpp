@@ -55,7 +55,7 @@ class Readers {
   static void refused(Connection& connection);
 
   /// Call it when the presentation has changed: all readers then get the whole delta again.
-  void outdate_cursors() { cursor_revision_min_ = registry_.core().revision() + 1; }
+  void outdate_cursors() { first_usable_revision_ = registry_.core().revision() + 1; }
   ReaderCounts reader_counts() const;
 
  private:
@@ -88,7 +88,7 @@ class Readers {
   const std::uint32_t node_;
   ReaderTable table_{registry_.memory().shares};
   RepairBudget repair_budget_{settings_};
-  std::uint64_t cursor_revision_min_ = 0;
+  std::uint64_t first_usable_revision_ = 0;
   std::array<std::size_t, segment_forms> bytes_per_instance_{};  ///< in the last full list of each form, or 0
   ReaderCounts counts_;
 };

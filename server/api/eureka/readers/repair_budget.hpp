@@ -27,15 +27,14 @@ class RepairBudget {
   bool take(std::size_t bytes, core::Monotonic advance, std::optional<double> overload_rate, core::Monotonic now);
 
  private:
-  core::Monotonic time_to_send(double bytes) const;
-  core::Monotonic window() const;
+  core::Monotonic sample_length() const;
 
   const Settings& settings_;
   double owed_bytes_ = 0;  ///< what earlier repairs had used in advance at `settled_at_`
   core::Monotonic settled_at_{0};
-  core::Monotonic window_began_{0};
-  double byte_seconds_ = 0;        ///< the sum of list size times interval, over the reads in this window
-  double bytes_of_all_lists_ = 0;  ///< that sum of the last window, divided by its length
+  core::Monotonic sample_began_{0};
+  double byte_seconds_ = 0;        ///< the sum of list size times interval, over the reads in this sample
+  double bytes_of_all_lists_ = 0;  ///< that sum of the last sample, divided by its length
 };
 
 }  // namespace muster::api::eureka

@@ -28,7 +28,7 @@ std::optional<double> SendBudget::bytes_per_second() const {
 }
 
 bool SendBudget::allows(std::size_t bytes) {
-  return bytes < settings_.large_bytes_min || !bytes_per_second() || (waiting_.empty() && has_room());
+  return bytes < settings_.large_bytes_min || (waiting_.empty() && has_room());
 }
 
 void SendBudget::spend(std::size_t bytes) {

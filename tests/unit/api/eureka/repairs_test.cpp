@@ -254,8 +254,8 @@ TEST_CASE_METHOD(SettledServer, "an overloaded node goes on repairing, and first
   one_round(readers);
   registry.node().handle(core::Backlog{true}, registry.now());
   const int regular = one_round(readers);
-  CHECK(regular >= 10);
-  CHECK(regular <= 20);
+  CHECK(regular >= 4);
+  CHECK(regular <= 8);
   for (std::size_t at = 0; at < readers.size(); at += 2) {  // as after a failover
     readers[at].reconnect();
     readers[at].cookie.clear();
@@ -263,7 +263,7 @@ TEST_CASE_METHOD(SettledServer, "an overloaded node goes on repairing, and first
   one_round(readers);
   const std::uint64_t before = api.reader_counts().regular_repairs;
   one_round(readers);
-  CHECK(api.reader_counts().repairs_in_doubt >= 10);
+  CHECK(api.reader_counts().repairs_in_doubt >= 4);
   CHECK(api.reader_counts().regular_repairs == before);
 }
 

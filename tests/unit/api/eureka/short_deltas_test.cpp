@@ -200,6 +200,24 @@ TEST_CASE_METHOD(FollowedServer, "the time that a request waits for the node doe
   for (int turn = 0; turn < 2; ++turn) CHECK(reader.gets_short_delta());
 }
 
+TEST_CASE_METHOD(FollowedServer, "one early fetch does not make a slow node send whole deltas from then on") {
+  reader.gets_short_delta(1);
+  int whole_deltas = 0;
+  for (int turn = 0; turn < 5; ++turn) {
+    reader.waited = std::chrono::seconds(4);
+    whole_deltas += reader.gets_short_delta(14) ? 0 : 1;
+  }
+  CHECK(whole_deltas == 1);
+}
+
+TEST_CASE_METHOD(FollowedServer, "a reader may lose the responses before and after its back-off") {
+  for (const int pause_s : {10, 20}) {
+    pass(pause_s);
+    reader.keep_cookie(reader.request(delta_path));
+  }
+  CHECK(reader.gets_short_delta());
+}
+
 TEST_CASE_METHOD(ChurningServer, "no reader misses a change, whatever happens to responses and connections", "[slow]") {
   std::mt19937 random(GENERATE(1U, 2U, 3U));
   std::vector<SpringReader> readers(4, SpringReader(*this));
