@@ -52,7 +52,7 @@ func (c countedConn) Write(buffer []byte) (int, error) {
 	return count, err
 }
 
-// A longer body is no empty delta, and is skipped unless the client keeps bodies.
+// An empty delta fits into this size. Longer bodies are skipped, unless the client has keepsBodies set.
 const shortBodyMax = 200
 
 // Client keeps one connection. It has its own order of the nodes, and stays at a node until that fails.
