@@ -144,10 +144,12 @@ def main() -> int:
     for part in chosen:
         if part not in plan:
             report.add(part, Verdict.PASSED_EARLIER, earlier[part])
-    run_parts(plan, marks, report)
-    if arguments.record:
-        names = {part.name for part in with_needs(parts.ALL)}
-        costs.write(costs.USUAL, {name: cost for name, cost in (usual | report.measured).items() if name in names})
+    try:
+        run_parts(plan, marks, report)
+    finally:
+        if arguments.record:  # also after an interruption: the run that resumes will leave these parts out
+            names = {part.name for part in with_needs(parts.ALL)}
+            costs.write(costs.USUAL, {name: cost for name, cost in (usual | report.measured).items() if name in names})
     return 0 if report.finish() else 1
 
 
