@@ -13,7 +13,7 @@ target_sources(muster_api PRIVATE
   readers/reader_record.cpp
   readers/reader_table.cpp
   readers/readers.cpp
-  readers/repair_budget.cpp
+  readers/repair_period.cpp
   readers/send_budget.cpp
   reads.cpp
   registration.cpp

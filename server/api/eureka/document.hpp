@@ -14,7 +14,7 @@
 
 namespace muster::api::eureka {
 
-/// The registry that a reader has when it has applied a full list or a delta.
+/// Identifies the state of the registry to which a full list or a delta brings its reader.
 struct ListedState {
   std::uint64_t revision = 0;
   std::string hash;  ///< `apps__hashcode`

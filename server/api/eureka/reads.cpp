@@ -24,15 +24,12 @@ constexpr std::string_view wrong_hash = "REPAIR_1_";
 /// When a fleet moves to this node, its handshakes need the processor more than its polls need the newest delta.
 constexpr std::chrono::milliseconds delta_backoff_max{2'000};
 
-/// How long a response may wait for the SendBudget. The least patient clients give up after 5 s. Its document ages
-/// meanwhile, so a retention below the default shortens the wait in proportion.
-core::Monotonic budget_wait_max(const core::DeltaReach& reach) {
-  return std::min<core::Monotonic>(std::chrono::seconds(2), reach.retention / 90);
-}
-
-/// How often an overloaded node encodes a large delta. Under a CPU limit, the encoding takes time from the loop.
-std::chrono::milliseconds overloaded_delta_period(const core::DeltaReach& reach) {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(2 * budget_wait_max(reach));
+/// An overloaded node encodes a large list less often, since under a CPU limit that takes time from the loop.
+Encoding slowed_if_overloaded(Encoding encoding, const core::DeltaReach& reach) {
+  const auto period = std::min<core::Monotonic>(std::chrono::seconds(4), reach.retention / 45);
+  if (reach.is_overloaded)
+    encoding.period_min = std::max(encoding.period_min, std::chrono::duration_cast<std::chrono::milliseconds>(period));
+  return encoding;
 }
 
 /// The instances with one VIP address.
@@ -120,20 +117,15 @@ void Reads::respond_list(const ListRead& read, const ListResult& result) {
   if (respond_if_known(read, document->tag)) return;
   if (read.plan.is_urgent || send_budget_.allows(document->size())) return send_list(read, document, result.age);
   const std::optional<ListedState> kept = readers_.postpone(exchange.request, read.plan);
-  if (!kept) return wait_for_budget(read, document, result.age);
+  if (!kept) {
+    const auto send = [this, read, document, made = registry_.monotonic() - result.age] {
+      send_list(read, document, std::chrono::duration_cast<std::chrono::milliseconds>(registry_.monotonic() - made));
+    };
+    return send_budget_.wait(send, exchange.responder->request_age());
+  }
   const Form form = read.plan.form;
   const std::string its_tag = tag('n', kept->revision, kept->revision, form);
   respond_document(exchange, encode_empty_delta(form, first_delta_version_ + kept->revision, kept->hash, its_tag));
-}
-
-void Reads::wait_for_budget(const ListRead& read, const DocumentPtr& document, std::chrono::milliseconds age) {
-  const core::Monotonic wait_max = budget_wait_max(registry_.core().delta_reach());
-  if (read.exchange->responder->request_age() >= wait_max) return send_list(read, document, age);
-  const core::Monotonic now = registry_.monotonic();
-  const auto send = [this, read, document, made = now - age] {
-    send_list(read, document, std::chrono::duration_cast<std::chrono::milliseconds>(registry_.monotonic() - made));
-  };
-  send_budget_.wait(send, now + wait_max);
 }
 
 void Reads::send_list(const ListRead& read, const DocumentPtr& document, std::chrono::milliseconds age) {
@@ -253,9 +245,7 @@ void Reads::read_delta(const ListRead& read) {
                       .period_factor = delta_period_factor,
                       .backoff_max = delta_backoff_max};
     if (window) encoding.period_min = window_period;
-    if (const core::DeltaReach reach = node.delta_reach(); reach.is_overloaded)
-      encoding.period_min = std::max(encoding.period_min, overloaded_delta_period(reach));
-    return encoding;
+    return slowed_if_overloaded(std::move(encoding), node.delta_reach());
   };
   const ListState state{.numbers = {presentations_, node.revision(), extent}};
   if (needs_newest) return list->read(state, prepare, list_callback(read));

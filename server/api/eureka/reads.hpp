@@ -49,7 +49,6 @@ class Reads {
   void read_all_as_delta(const ListRead& read);
   void read_delta(const ListRead& read);
   void respond_list(const ListRead& read, const ListResult& result);
-  void wait_for_budget(const ListRead& read, const DocumentPtr& document, std::chrono::milliseconds age);
   void send_list(const ListRead& read, const DocumentPtr& document, std::chrono::milliseconds age);
   LiveList::Done list_callback(const ListRead& read);
   bool respond_with_last(const LiveList& list, const ListRead& read);

@@ -36,7 +36,7 @@ bool is_urgent(const ReadPlan& plan, bool has_stayed) {
 
 }  // namespace
 
-Readers::Readers(Registry& registry, const Settings& settings, const SendBudget& send_budget, std::mt19937_64& random)
+Readers::Readers(Registry& registry, const Settings& settings, SendBudget& send_budget, std::mt19937_64& random)
     : registry_(registry),
       settings_(settings),
       send_budget_(send_budget),
@@ -173,29 +173,29 @@ bool Readers::take_repair(const ReadPlan& plan, const Arrival& arrival) {
   std::size_t bytes = bytes_per_instance_.at(plan.form.index());
   if (bytes == 0) bytes = plan.form.gzip ? usual_compressed_instance_bytes : usual_instance_bytes;
   bytes *= arrival.reach.instances;
-  repair_budget_.note_reader(bytes, interval, arrival.now);
+  repair_period_.note_reader(bytes, interval, arrival.now);
 
   std::optional<core::Monotonic> advance = advance_for_doubt(plan.reader, arrival);
   std::uint64_t& count = advance ? counts_.repairs_in_doubt : counts_.regular_repairs;
-  if (const core::Monotonic period = repair_budget_.period(arrival.now); !advance && period.count() > 0) {
+  if (const core::Monotonic period = repair_period_.value(arrival.now); !advance && period.count() > 0) {
     const core::Monotonic overdue = arrival.now - record.repaired_at - period;
     if (overdue.count() >= 0 || (is_random && random_below(period) < std::min(interval, period / 3)))
       advance = std::chrono::seconds(1) + std::max(overdue, core::Monotonic{0}) / 30;
     if (advance && arrival.reach.is_overloaded) advance = core::Monotonic{0};  // only what readers in doubt leave
   }
   if (!advance) return false;
-  const bool is_allowed = repair_budget_.take(bytes, *advance, send_budget_.bytes_per_second(), arrival.now);
+  const bool is_allowed = send_budget_.take_repair(bytes, *advance);
   ++(is_allowed ? count : counts_.postponed_repairs);
   return is_allowed;
 }
 
-/// Returns nothing unless a doubt calls for a repair now. See RepairBudget::take() for the result.
+/// Returns nothing unless a doubt calls for a repair now. See SendBudget::take_repair() for the result.
 std::optional<core::Monotonic> Readers::advance_for_doubt(const FoundReader& reader, const Arrival& arrival) {
   constexpr core::Monotonic advance_min = std::chrono::seconds(1);
   const ReaderRecord& record = *reader.record;
   const core::Monotonic round = round_of_reads(arrival.reach);
   const bool is_same_reader = reader.known_by != KnownBy::source;
-  if (arrival.is_late) return arrival.was_away ? RepairBudget::advance_max : advance_min;
+  if (arrival.is_late) return arrival.was_away ? SendBudget::repair_advance_max : advance_min;
   if (record.owes_full_read && !record.doubted_at && !record.is_shared()) return advance_min;
   // The first read after a failover comes while the node is busiest, so a doubt waits for the second.
   if (record.doubted_at && *record.doubted_at < arrival.now) {
@@ -270,7 +270,7 @@ void Readers::refused(Connection& connection) {
 
 ReaderCounts Readers::reader_counts() const {
   ReaderCounts out = counts_;
-  out.repair_period = std::chrono::ceil<std::chrono::seconds>(repair_budget_.period(registry_.monotonic()));
+  out.repair_period = std::chrono::ceil<std::chrono::seconds>(repair_period_.value(registry_.monotonic()));
   return out;
 }
 

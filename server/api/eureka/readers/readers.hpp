@@ -12,7 +12,7 @@
 #include "server/api/eureka/document.hpp"
 #include "server/api/eureka/eureka_api.hpp"
 #include "server/api/eureka/readers/reader_table.hpp"
-#include "server/api/eureka/readers/repair_budget.hpp"
+#include "server/api/eureka/readers/repair_period.hpp"
 #include "server/api/eureka/readers/send_budget.hpp"
 #include "server/api/http/exchange.hpp"
 
@@ -43,7 +43,7 @@ struct ReadPlan {
 class Readers {
  public:
   /// The references must outlive this object.
-  Readers(Registry& registry, const Settings& settings, const SendBudget& send_budget, std::mt19937_64& random);
+  Readers(Registry& registry, const Settings& settings, SendBudget& send_budget, std::mt19937_64& random);
 
   /// `wanted` is `full_list` or `delta`.
   ReadPlan plan(const api::Exchange& exchange, ListReply wanted);
@@ -83,11 +83,11 @@ class Readers {
 
   Registry& registry_;
   const Settings& settings_;
-  const SendBudget& send_budget_;
+  SendBudget& send_budget_;
   std::mt19937_64& random_;
   const std::uint32_t node_;
   ReaderTable table_{registry_.memory().shares};
-  RepairBudget repair_budget_{settings_};
+  RepairPeriod repair_period_{settings_};
   std::uint64_t first_usable_revision_ = 0;
   std::array<std::size_t, segment_forms> bytes_per_instance_{};  ///< in the last full list of each form, or 0
   ReaderCounts counts_;

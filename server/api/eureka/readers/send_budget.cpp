@@ -18,14 +18,13 @@ constexpr double burst_s = 1, debt_max_s = 3;
 constexpr std::chrono::milliseconds queue_check_period{10};
 /// About a millisecond with TLS. The loop then reads heartbeats again.
 constexpr int responses_per_turn = 4;
+constexpr double repair_share_in_overload = 0.1;
+
+double in_seconds(core::Monotonic time) {
+  return std::chrono::duration<double>(time).count();
+}
 
 }  // namespace
-
-std::optional<double> SendBudget::bytes_per_second() const {
-  if (!registry_.core().delta_reach().is_overloaded) return std::nullopt;
-  return std::max(calm_bytes_per_second_ / 2,
-                  large_responses_per_second_min * static_cast<double>(settings_.large_bytes_min));
-}
 
 bool SendBudget::allows(std::size_t bytes) {
   return bytes < settings_.large_bytes_min || (waiting_.empty() && has_room());
@@ -39,9 +38,28 @@ void SendBudget::spend(std::size_t bytes) {
     calm_bytes_per_second_ += static_cast<double>(bytes) / calm_average_s;
 }
 
-void SendBudget::wait(std::function<void()> send, core::Monotonic deadline) {
+void SendBudget::wait(std::function<void()> send, core::Monotonic request_age) {
+  // The least patient clients give up after 5 s. The response ages while it waits, so a retention below the default
+  // shortens the wait in proportion.
+  const auto wait_max =
+      std::min<core::Monotonic>(std::chrono::seconds(2), registry_.core().delta_reach().retention / 90);
+  if (request_age >= wait_max) return send();
   if (waiting_.empty()) timer_->wake_at(registry_.monotonic() + queue_check_period);
-  waiting_.push_back({std::move(send), deadline});
+  waiting_.push_back({std::move(send), registry_.monotonic() + wait_max});
+}
+
+bool SendBudget::take_repair(std::size_t bytes, core::Monotonic advance) {
+  const std::optional<double> overload_rate = settle();
+  const double rate = repair_rate(overload_rate);
+  if (owed_repair_bytes_ <= in_seconds(std::min(advance, repair_advance_max)) * rate) {
+    owed_repair_bytes_ += static_cast<double>(bytes);
+    return true;
+  }
+  // At the low rate of an overload, a debt from before it could stop all repairs for minutes.
+  if (overload_rate)
+    owed_repair_bytes_ =
+        std::min(owed_repair_bytes_, in_seconds(repair_advance_max) * rate + static_cast<double>(bytes));
+  return false;
 }
 
 void SendBudget::on_time() {
@@ -55,14 +73,25 @@ void SendBudget::on_time() {
   }
 }
 
-/// Accounts for the time since the last call, and returns bytes_per_second().
+/// Pays off the debts for the time since the last call. Returns the bytes per second of an overloaded node, and nothing
+/// for a calm one.
 std::optional<double> SendBudget::settle() {
   const core::Monotonic now = registry_.monotonic();
-  const double passed_s = std::chrono::duration<double>(now - std::exchange(settled_at_, now)).count();
-  const std::optional<double> rate = bytes_per_second();
+  const double passed_s = in_seconds(now - std::exchange(settled_at_, now));
+  std::optional<double> rate;
+  if (registry_.core().delta_reach().is_overloaded)
+    rate = std::max(calm_bytes_per_second_ / 2,
+                    large_responses_per_second_min * static_cast<double>(settings_.large_bytes_min));
+  else
+    calm_bytes_per_second_ *= std::exp(-passed_s / calm_average_s);
   owed_bytes_ = rate ? std::max(owed_bytes_ - passed_s * *rate, 0.0) : 0;
-  if (!rate) calm_bytes_per_second_ *= std::exp(-passed_s / calm_average_s);
+  owed_repair_bytes_ = std::max(owed_repair_bytes_ - passed_s * repair_rate(rate), 0.0);
   return rate;
+}
+
+double SendBudget::repair_rate(std::optional<double> overload_rate) const {
+  const auto configured = static_cast<double>(settings_.repair_bytes_per_second);
+  return overload_rate ? std::min(configured, *overload_rate * repair_share_in_overload) : configured;
 }
 
 bool SendBudget::has_room() {

@@ -1,5 +1,5 @@
 // Goal: an overloaded node sends less, refuses nobody, and loses no change.
-// Method: the core is told that it is behind. Newcomers use up the budget, since their lists never wait.
+// Method: the core is told that it is overloaded. Newcomers use up the budget, since their lists never wait.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/api/eureka/spring_reader.hpp"
