@@ -96,17 +96,6 @@ DocumentPtr encode_changes(core::DeltaView view, Form form, const Presentation& 
                      form, presentation, compression, std::move(tag), listed);
 }
 
-/// A few entries stand for all, since reading a hundred thousand would block the loop. The rates were measured with
-/// the instances of Spring's clients.
-EncodingCost cost_of_entries(std::span<const core::EntryPtr> entries, Form form) {
-  constexpr std::size_t samples_max = 8;
-  constexpr std::array<std::size_t, segment_forms> nanoseconds_per_work{3, 6, 2, 3, 3, 8, 2, 4};
-  const std::size_t samples = std::min(entries.size(), samples_max);
-  std::size_t work = 0;
-  for (std::size_t at = 0; at < samples; ++at) work += work_of(*entries[at * entries.size() / samples]);
-  return EncodingCost(samples == 0 ? 0 : work * entries.size() / samples * nanoseconds_per_work[form.index()]);
-}
-
 }  // namespace
 
 DocumentPtr encode_registry(const core::RegistryView& view, Form form, const Presentation& presentation,
@@ -178,8 +167,15 @@ EncodingCost cost_of_runs(const Segments& segments, Form form) {
   return cost;
 }
 
-EncodingCost cost_of_delta(std::span<const core::EntryPtr> entries, Form form) {
-  return cost_of_entries(entries, form) * (form.gzip ? 2 : 1);
+/// A few entries stand for all, since reading a hundred thousand would block the loop. The rates were measured with
+/// the instances of Spring's clients.
+EncodingCost cost_of_entries(std::span<const core::EntryPtr> entries, Form form) {
+  constexpr std::size_t samples_max = 8;
+  constexpr std::array<std::size_t, segment_forms> nanoseconds_per_work{3, 12, 2, 6, 3, 16, 2, 8};
+  const std::size_t samples = std::min(entries.size(), samples_max);
+  std::size_t work = 0;
+  for (std::size_t at = 0; at < samples; ++at) work += work_of(*entries[at * entries.size() / samples]);
+  return EncodingCost(samples == 0 ? 0 : work * entries.size() / samples * nanoseconds_per_work[form.index()]);
 }
 
 bool is_worth_compressing(const Segments& segments) {

@@ -39,7 +39,7 @@ DocumentPtr encode_picked(const core::ListView& entries, Form form, const Presen
 
 /// The cost of encoding those of the segments whose runs are not cached.
 EncodingCost cost_of_runs(const Segments& segments, Form form);
-EncodingCost cost_of_delta(std::span<const core::EntryPtr> entries, Form form);
+EncodingCost cost_of_entries(std::span<const core::EntryPtr> entries, Form form);
 /// The content alone decides this. Otherwise the entity tag of a list would change between two reads.
 bool is_worth_compressing(const Segments& segments);
 

@@ -161,6 +161,8 @@ void Reads::registry(const ExchangePtr& exchange) {
   const Form form = read.plan.form;
   const auto list = list_of('r', form);
   if (respond_with_last(*list, read)) return;
+  const core::DeltaReach reach = registry_.core().delta_reach();
+  if (reach.is_overloaded && !read.plan.kind.py_eureka_client && list->try_read_recent(list_callback(read))) return;
   const Presentation presentation = presentation_now();
   const core::RegistryViewPtr view = registry_.registry();
   const std::string its_tag = tag('r', view->revision, view->size, form);
@@ -168,8 +170,8 @@ void Reads::registry(const ExchangePtr& exchange) {
   const ListState state{.numbers = {presentations_, view->revision, view->size}};
   if (ListPtr found = list->find(state)) return respond_list(read, {std::move(found)});
   const auto prepare = [=] {
-    return Encoding{cost_of_runs(view->segments, form),
-                    [=](const ListPtr&) { return encode_registry(*view, form, presentation, its_tag); }};
+    const auto encode = [=](const ListPtr&) { return encode_registry(*view, form, presentation, its_tag); };
+    return slowed_if_overloaded({cost_of_runs(view->segments, form), encode}, reach);
   };
   if (!read.plan.kind.py_eureka_client) return list->read_recent(state, prepare, list_callback(read));
   // A refusal would cost py-eureka-client its list. So if the background is busy, the loop encodes what has changed.
@@ -200,8 +202,8 @@ void Reads::read_all_as_delta(const ListRead& read) {
   presentation.removes_first = read.plan.kind.eureka_js_client;
   const auto prepare = [&] {
     const core::DeltaViewPtr view = resting_.with_affected(registry_.delta());
-    EncodingCost cost = cost_of_delta(view->entries, form);
-    for (const core::SegmentPtr& segment : view->registry->segments) cost += cost_of_delta(segment->entries, form);
+    EncodingCost cost = cost_of_entries(view->entries, form);
+    for (const core::SegmentPtr& segment : view->registry->segments) cost += cost_of_entries(segment->entries, form);
     return Encoding{.cost = cost,
                     .encode = [=](const ListPtr&) { return encode_delta_of_all(*view, form, presentation); },
                     .period_factor = delta_period_factor};
@@ -240,7 +242,7 @@ void Reads::read_delta(const ListRead& read) {
   if (respond_if_known(read, its_tag)) return;
   const auto prepare = [&] {
     const core::DeltaViewPtr view = resting_.with_affected(whole ? whole : node.delta_since(since));
-    Encoding encoding{.cost = cost_of_delta(view->entries, form),
+    Encoding encoding{.cost = cost_of_entries(view->entries, form),
                       .encode = [=](const ListPtr&) { return encode_delta(*view, form, presentation, its_tag); },
                       .period_factor = delta_period_factor,
                       .backoff_max = delta_backoff_max};
