@@ -8,9 +8,9 @@ namespace muster::api::eureka {
 namespace {
 
 /// A *window* is a delta with the changes of this many seconds. All readers share it, and it is encoded only while it
-/// is read. A reader needs two intervals and the age of a document, so one that fetches every 30 s usually gets 62 s.
-/// The long ones are far apart, since they cost most to encode, and are read when the node is busiest.
-constexpr std::array windows_s{3, 5, 7, 9, 11, 13, 17, 22, 26, 32, 42, 52, 62, 72, 95, 125, 155, 250, 610};
+/// is read. Each change goes twice, so a reader that fetches every 30 s needs a little over 60 s. The lengths lie just
+/// above twice the usual intervals. Long windows cost most to encode, so there are few of them.
+constexpr std::array windows_s{3, 5, 7, 11, 13, 17, 21, 24, 31, 41, 52, 61, 63, 72, 95, 125, 155, 250, 610};
 /// A delta with fewer changes stays whole, since little would be saved.
 constexpr std::size_t changes_for_a_window_min = 200;
 constexpr int postponed_in_a_row_max = 2;
