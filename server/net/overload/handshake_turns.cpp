@@ -16,6 +16,7 @@ constexpr unsigned steps_per_new_handshake = 5;
 /// Clients wait 2 s, and have spent a part of that in the kernel's queue.
 constexpr std::chrono::seconds late_after{1};
 constexpr unsigned steps_per_late_handshake = 16;
+constexpr std::chrono::milliseconds patient_after{2'500};
 /// Beyond this number of networks, idle ones are forgotten. The limit of connections bounds the others.
 constexpr std::size_t remembered_networks_max = 65'536;
 
@@ -81,6 +82,7 @@ void HandshakeTurns::add(Waiting& waiting, std::uint64_t network, bool begun) {
   if (waiting.Hook::is_linked()) return;
   waiting.network_key_ = network;
   (begun ? begun_ : new_).add(waiting, network, precedence_->behind());
+  if (!begun) arrivals_.push_back(waiting);
   if (!std::exchange(running_, true)) post_turn();
 }
 
@@ -94,6 +96,7 @@ void HandshakeTurns::take_turn() {
   if (precedence_->sits_out(Work::handshakes)) return post_turn();
   const auto until = std::chrono::steady_clock::now() + handshakes_turn;
   while (Waiting* const next = take_next()) {
+    next->ArrivalHook::unlink();
     next->on_turn();
     if (std::chrono::steady_clock::now() >= until) return post_turn();
   }
@@ -101,12 +104,23 @@ void HandshakeTurns::take_turn() {
 }
 
 HandshakeTurns::Waiting* HandshakeTurns::take_next() {
+  if (Waiting* const patient = take_patient()) return patient;
   steps_ = (steps_ + 1) % steps_per_new_handshake;
   steps_since_late_ = (steps_since_late_ + 1) % steps_per_late_handshake;
   const unsigned steps_per_oldest = precedence_->behind() ? 8 : 2;
   Waiting* next = steps_since_late_ == 0 ? late_.take(steps_per_oldest) : nullptr;
   if (!next) next = take_in_time(steps_per_oldest);
   return next ? next : late_.take(steps_per_oldest);
+}
+
+/// Returns null at every other call, and if no patient client waits.
+HandshakeTurns::Waiting* HandshakeTurns::take_patient() {
+  patient_is_next_ = !patient_is_next_;
+  if (!patient_is_next_ || !precedence_->behind() || arrivals_.empty()) return nullptr;
+  Waiting& oldest = arrivals_.front();
+  if (std::chrono::steady_clock::now() - oldest.connected_ < patient_after) return nullptr;
+  oldest.Hook::unlink();
+  return &oldest;
 }
 
 /// Moves the late handshakes that it meets to their own queue.

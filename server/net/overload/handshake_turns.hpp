@@ -25,13 +25,19 @@ namespace muster::net {
 /// * Handshakes that have begun get four steps in five, so they end before their clients give up.
 /// * While the server is behind, handshakes whose connection is over a second old are late. They get one step in
 ///   sixteen, and those that no other needs.
+/// * A client that still waits for its first step after the usual timeout is patient, as Eureka's clients are. While
+/// the
+///   server is behind, those get every other step, oldest first. Otherwise they would wait until the overload ends.
 class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
  public:
   using Hook = boost::intrusive::list_base_hook<boost::intrusive::tag<HandshakeTurns>,
                                                 boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
+  struct ArrivalTag;
+  using ArrivalHook = boost::intrusive::list_base_hook<boost::intrusive::tag<ArrivalTag>,
+                                                       boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
 
   /// It stops waiting when it is destroyed.
-  class Waiting : public Hook {
+  class Waiting : public Hook, public ArrivalHook {
    public:
     /// Takes one step. May destroy this object, or add it again.
     virtual void on_turn() = 0;
@@ -61,9 +67,9 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
   void note_admitted(std::uint64_t network);
 
  private:
-  template <typename Item>
+  template <typename Item, typename ItsHook = Hook>
   using List =
-      boost::intrusive::list<Item, boost::intrusive::base_hook<Hook>, boost::intrusive::constant_time_size<false>>;
+      boost::intrusive::list<Item, boost::intrusive::base_hook<ItsHook>, boost::intrusive::constant_time_size<false>>;
 
   class Queue {
    public:
@@ -92,6 +98,7 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
   void post_turn();
   void take_turn();
   Waiting* take_next();
+  Waiting* take_patient();
   Waiting* take_in_time(unsigned steps_per_oldest);
 
   boost::asio::io_context& loop_;
@@ -99,6 +106,8 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
   Queue new_;
   Queue begun_;
   Queue late_;
+  List<Waiting, ArrivalHook> arrivals_;  ///< those that wait for their first step; each is in a queue too
+  bool patient_is_next_ = false;
   unsigned steps_ = 0;
   unsigned steps_since_late_ = 0;
   bool running_ = false;  ///< a turn is posted or runs

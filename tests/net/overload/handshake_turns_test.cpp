@@ -163,6 +163,19 @@ TEST_CASE("only at a server that is behind, old connections get one step in sixt
   CHECK(all.run() == (behind ? "nnnnnnnnnnnnnnnonnnnnoo" : "ooonnnnnnnnnnnnnnnnnnnn"));
 }
 
+TEST_CASE("at an overloaded server, patient clients get every other step, oldest first") {
+  const bool share_a_network = GENERATE(true, false);
+  LetteredSteps all;
+  all.precedence->set_behind(true);
+  std::uint64_t network = 1;
+  all.connected -= std::chrono::hours(2);
+  for (const char letter : std::string("xabcd")) all.add(letter, share_a_network ? 1 : ++network);
+  all.steps.pop_front();
+  all.connected += std::chrono::hours(2);
+  for (int i = 0; i < 6; ++i) all.add('n', share_a_network ? 1 : ++network);
+  CHECK(all.run() == "anbncndnnn");
+}
+
 TEST_CASE("handshakes that have begun go first, but do not stop new ones") {
   LetteredSteps all;
   for (int i = 0; i < 4; ++i) all.add('n', 1);
