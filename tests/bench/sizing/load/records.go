@@ -2,18 +2,11 @@ package main
 
 import (
 	"bufio"
-	"bytes"
-	"crypto/aes"
 	"crypto/cipher"
-	"crypto/hmac"
-	"crypto/sha256"
-	"crypto/tls"
 	"encoding/binary"
-	"encoding/hex"
 	"io"
 	"log"
 	"net"
-	"strings"
 	"sync"
 )
 
@@ -22,6 +15,7 @@ const (
 	recordHeaderBytes = 5
 	recordExtraBytes  = 17 // the type of the content, and the tag
 	alertRecord       = 21
+	handshakeRecord   = 22
 	dataRecord        = 23
 )
 
@@ -42,37 +36,11 @@ type direction struct {
 
 var skipBuffers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 128<<10) }}
 
-// startTLS lets crypto/tls make the handshake, and takes over its keys.
-func startTLS(socket net.Conn) (net.Conn, error) {
-	var keyLog bytes.Buffer
-	// The nodes are this benchmark's own, on loopback. To check their chain would only cost time.
-	session := tls.Client(socket, &tls.Config{InsecureSkipVerify: true, KeyLogWriter: &keyLog,
-		CurvePreferences: []tls.CurveID{tls.X25519}})
-	if err := session.Handshake(); err != nil || session.ConnectionState().CipherSuite != tls.TLS_AES_128_GCM_SHA256 {
-		return session, err
-	}
-	return &RecordConn{Conn: socket, raw: bufio.NewReaderSize(socket, 1024),
-		in:  newDirection(keyLog.String(), "SERVER_TRAFFIC_SECRET_0"),
-		out: newDirection(keyLog.String(), "CLIENT_TRAFFIC_SECRET_0")}, nil
-}
-
 func must[Value any](value Value, err error) Value {
 	if err != nil {
 		log.Fatal(err)
 	}
 	return value
-}
-
-func newDirection(keyLog, name string) direction {
-	_, line, _ := strings.Cut(keyLog, name)
-	secret := must(hex.DecodeString(strings.Fields(line)[1]))
-	expand := func(label string, size byte) []byte { // RFC 8446, 7.1
-		mac := hmac.New(sha256.New, secret)
-		mac.Write(append(append([]byte{0, size, byte(len(label))}, label...), 0, 1))
-		return mac.Sum(nil)[:size]
-	}
-	block := must(aes.NewCipher(expand("tls13 key", 16)))
-	return direction{AEAD: must(cipher.NewGCM(block)), iv: expand("tls13 iv", 12)}
 }
 
 func (d *direction) nextNonce() []byte {
@@ -83,11 +51,15 @@ func (d *direction) nextNonce() []byte {
 
 // Write sends one record, which is enough for any request.
 func (c *RecordConn) Write(data []byte) (int, error) {
+	return len(data), c.writeSealed(dataRecord, data)
+}
+
+func (c *RecordConn) writeSealed(kind byte, data []byte) error {
 	size := len(data) + recordExtraBytes
 	header := []byte{dataRecord, 3, 3, byte(size >> 8), byte(size)}
-	record := append(append(append(make([]byte, 0, len(header)+size), header...), data...), dataRecord)
+	record := append(append(append(make([]byte, 0, len(header)+size), header...), data...), kind)
 	_, err := c.Conn.Write(c.out.Seal(record[:len(header)], c.out.nextNonce(), record[len(header):], header))
-	return len(data), err
+	return err
 }
 
 // nextRecordSize includes the header, which it leaves unread.
@@ -99,22 +71,42 @@ func nextRecordSize(from *bufio.Reader) (int, error) {
 	return recordHeaderBytes + int(binary.BigEndian.Uint16(header[3:])), nil
 }
 
+func (c *RecordConn) readRecord() (header, content []byte, err error) {
+	size, err := nextRecordSize(c.raw)
+	if err != nil {
+		return nil, nil, err
+	}
+	record := make([]byte, size)
+	_, err = io.ReadFull(c.raw, record)
+	return record[:recordHeaderBytes], record[recordHeaderBytes:], err
+}
+
+// readSealed decrypts the next encrypted record. An alert counts as the end of the connection.
+func (c *RecordConn) readSealed() (kind byte, content []byte, err error) {
+	for {
+		header, sealed, err := c.readRecord()
+		if err != nil {
+			return 0, nil, err
+		}
+		if header[0] != dataRecord {
+			continue // ChangeCipherSpec, which means nothing in TLS 1.3
+		}
+		plain := must(c.in.Open(sealed[:0], c.in.nextNonce(), sealed, header))
+		if kind = plain[len(plain)-1]; kind == alertRecord {
+			err = io.EOF
+		}
+		return kind, plain[:len(plain)-1], err
+	}
+}
+
 func (c *RecordConn) Read(buffer []byte) (int, error) {
 	for len(c.plain) == 0 {
-		size, err := nextRecordSize(c.raw)
+		kind, content, err := c.readSealed()
 		if err != nil {
 			return 0, err
 		}
-		record := make([]byte, size)
-		if _, err := io.ReadFull(c.raw, record); err != nil {
-			return 0, err
-		}
-		header, sealed := record[:recordHeaderBytes], record[recordHeaderBytes:]
-		switch plain := must(c.in.Open(sealed[:0], c.in.nextNonce(), sealed, header)); plain[len(plain)-1] {
-		case alertRecord:
-			return 0, io.EOF
-		case dataRecord:
-			c.plain = plain[:len(plain)-1]
+		if kind == dataRecord {
+			c.plain = content
 		}
 	}
 	count := copy(buffer, c.plain)
