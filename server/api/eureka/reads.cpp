@@ -57,10 +57,10 @@ std::uint64_t random_delta_version(std::mt19937_64& random) {
 /// All instances may follow a delta of the same revision, so they need another version.
 constexpr std::uint64_t version_offset_of_all = 1'000'000;
 
-/// Whether the cached delta is older than the list that the reader has, and so would bring back removed instances. No
+/// Whether the cached document is older than the reader's list, and so would bring back removed instances. No
 /// client polls twice in a second, and the connection of a proxy serves many: neither may force an encoding.
-bool would_undo_changes(const LiveList& delta, const ReadPlan& plan) {
-  const ListResult last = delta.last();
+bool would_undo_changes(const LiveList& cached, const ReadPlan& plan) {
+  const ListResult last = cached.last();
   if (!last.list || last.age < std::chrono::seconds(1)) return false;
   const std::optional<ListedState>& listed = last.as<Document>()->listed;
   return listed && listed->revision < plan.revision_min;
@@ -162,24 +162,26 @@ void Reads::registry(const ExchangePtr& exchange) {
   const auto list = list_of('r', form);
   if (respond_with_last(*list, read)) return;
   const core::DeltaReach reach = registry_.core().delta_reach();
-  if (reach.is_overloaded && !read.plan.kind.py_eureka_client && list->try_read_recent(list_callback(read))) return;
+  const bool needs_newest = would_undo_changes(*list, read.plan);
+  if (reach.is_overloaded && !needs_newest && list->try_read_recent(list_callback(read))) return;
   const Presentation presentation = presentation_now();
   const core::RegistryViewPtr view = registry_.registry();
   const std::string its_tag = tag('r', view->revision, view->size, form);
   if (respond_if_known(read, its_tag)) return;
   const ListState state{.numbers = {presentations_, view->revision, view->size}};
-  if (ListPtr found = list->find(state)) return respond_list(read, {std::move(found)});
   const auto prepare = [=] {
     const auto encode = [=](const ListPtr&) { return encode_registry(*view, form, presentation, its_tag); };
     return slowed_if_overloaded({cost_of_runs(view->segments, form), encode}, reach);
   };
-  if (!read.plan.kind.py_eureka_client) return list->read_recent(state, prepare, list_callback(read));
   // A refusal would cost py-eureka-client its list. So if the background is busy, the loop encodes what has changed.
-  list->read_recent(state, prepare, [this, read, prepare](const ListResult& result) {
+  const auto done = [this, read, prepare](const ListResult& result) {
     ListPtr encoded;
-    const bool is_encoded = result.was_refused && background_.run_on_loop([&] { encoded = prepare().encode(nullptr); });
+    const bool is_encoded = result.was_refused && read.plan.kind.py_eureka_client &&
+                            background_.run_on_loop([&] { encoded = prepare().encode(nullptr); });
     respond_list(read, is_encoded ? ListResult{encoded} : result);
-  });
+  };
+  if (needs_newest) return list->read(state, prepare, done);
+  list->read_recent(state, prepare, done);
 }
 
 void Reads::delta(const ExchangePtr& exchange) {

@@ -58,12 +58,10 @@ ReadPlan Readers::plan(const api::Exchange& exchange, ListReply wanted) {
   note_doubts(plan, arrival);
   arrival.was_away = arrival.is_late && has_stayed && plan.reader.known_by != KnownBy::source;
 
-  if (wanted == ListReply::delta) {
-    if (!plan.kind.proxied) plan.revision_min = request.connection->eureka_reader->revision;
-    if (settings_.delta && may_repair(plan, arrival) && take_repair(plan, arrival)) {
-      plan.reply = kind_of_repair(plan);
-      plan.window.reset();
-    }
+  if (!plan.kind.proxied) plan.revision_min = request.connection->eureka_reader->revision;
+  if (wanted == ListReply::delta && settings_.delta && may_repair(plan, arrival) && take_repair(plan, arrival)) {
+    plan.reply = kind_of_repair(plan);
+    plan.window.reset();
   }
   plan.is_urgent = is_urgent(plan, has_stayed);
   return plan;

@@ -30,7 +30,7 @@ enum class ListReply : std::uint8_t {
 struct ReadPlan {
   ListReply reply = ListReply::delta;
   std::optional<std::chrono::seconds> window = {};  ///< the delta may leave out older changes
-  std::uint64_t revision_min = 0;                   ///< an older delta would undo changes that the reader has
+  std::uint64_t revision_min = 0;                   ///< an older document would undo changes that the reader has
   bool is_urgent = false;                           ///< the response does not wait for the SendBudget
   Form form = {};
   ClientKind kind = {};

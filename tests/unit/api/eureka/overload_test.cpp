@@ -108,4 +108,27 @@ TEST_CASE_METHOD(OverloadedServer, "a reader that asks for the full list without
   CHECK(bytes / 10 == Approx(4 * api.settings().large_bytes_min).epsilon(0.2));
 }
 
+TEST_CASE_METHOD(OverloadedServer, "a large list is kept for four seconds, but not for a reader with a newer delta") {
+  const auto newcomer_is_right = [&] {
+    SpringReader newcomer(*this);
+    newcomer.apply("/eureka/apps");
+    return newcomer.is_right();
+  };
+  while (live.size() < 2'000) add();
+  CHECK(newcomer_is_right());
+  pass(2);
+  CHECK_FALSE(newcomer_is_right());
+  SECTION("later") {
+    pass(3);
+    CHECK(newcomer_is_right());
+  }
+  SECTION("after a newer delta") {
+    reader.reconnect();
+    for (const char* path : {delta_path, "/eureka/apps"}) {
+      reader.waited = std::chrono::seconds(2);  // so no time passes in the budget's queue
+      reader.fetch(path);
+    }
+  }
+}
+
 }  // namespace muster::test
