@@ -19,10 +19,10 @@ constexpr std::chrono::milliseconds queue_check_period{10};
 /// About a millisecond with TLS. The loop then reads heartbeats again.
 constexpr int responses_per_turn = 4;
 constexpr double repair_share_in_overload = 0.1;
-
-double in_seconds(core::Monotonic time) {
-  return std::chrono::duration<double>(time).count();
-}
+/// However small that share is, repairs go on at this pace, unless the setting for a calm node is lower still.
+constexpr double overload_repair_pause_max_s = 5;
+/// A longer time without large responses may be a hang, which says nothing about what the readers need.
+constexpr double counted_silence_max_s = 1;
 
 }  // namespace
 
@@ -49,17 +49,15 @@ void SendBudget::wait(std::function<void()> send, core::Monotonic request_age) {
 }
 
 bool SendBudget::take_repair(std::size_t bytes, core::Monotonic advance) {
-  const std::optional<double> overload_rate = settle();
-  const double rate = repair_rate(overload_rate);
-  if (owed_repair_bytes_ <= in_seconds(std::min(advance, repair_advance_max)) * rate) {
-    owed_repair_bytes_ += static_cast<double>(bytes);
-    return true;
-  }
-  // At the low rate of an overload, a debt from before it could stop all repairs for minutes.
-  if (overload_rate)
-    owed_repair_bytes_ =
-        std::min(owed_repair_bytes_, in_seconds(repair_advance_max) * rate + static_cast<double>(bytes));
-  return false;
+  const core::Monotonic now = registry_.monotonic();
+  if (repairs_paid_at_ > now + std::min(advance, repair_advance_max)) return false;
+  const auto size = static_cast<double>(bytes);
+  double cost_s = size / static_cast<double>(settings_.repair_bytes_per_second);
+  if (const std::optional<double> rate = settle())
+    cost_s = std::max(cost_s, std::min(size / (*rate * repair_share_in_overload), overload_repair_pause_max_s));
+  repairs_paid_at_ = std::max(repairs_paid_at_, now) +
+                     std::chrono::duration_cast<core::Monotonic>(std::chrono::duration<double>(cost_s));
+  return true;
 }
 
 void SendBudget::on_time() {
@@ -73,25 +71,19 @@ void SendBudget::on_time() {
   }
 }
 
-/// Pays off the debts for the time since the last call. Returns the bytes per second of an overloaded node, and nothing
+/// Pays off the debt for the time since the last call. Returns the bytes per second of an overloaded node, and nothing
 /// for a calm one.
 std::optional<double> SendBudget::settle() {
   const core::Monotonic now = registry_.monotonic();
-  const double passed_s = in_seconds(now - std::exchange(settled_at_, now));
+  const double passed_s = std::chrono::duration<double>(now - std::exchange(settled_at_, now)).count();
   std::optional<double> rate;
   if (registry_.core().delta_reach().is_overloaded)
     rate = std::max(calm_bytes_per_second_ / 2,
                     large_responses_per_second_min * static_cast<double>(settings_.large_bytes_min));
   else
-    calm_bytes_per_second_ *= std::exp(-passed_s / calm_average_s);
+    calm_bytes_per_second_ *= std::exp(-std::min(passed_s, counted_silence_max_s) / calm_average_s);
   owed_bytes_ = rate ? std::max(owed_bytes_ - passed_s * *rate, 0.0) : 0;
-  owed_repair_bytes_ = std::max(owed_repair_bytes_ - passed_s * repair_rate(rate), 0.0);
   return rate;
-}
-
-double SendBudget::repair_rate(std::optional<double> overload_rate) const {
-  const auto configured = static_cast<double>(settings_.repair_bytes_per_second);
-  return overload_rate ? std::min(configured, *overload_rate * repair_share_in_overload) : configured;
 }
 
 bool SendBudget::has_room() {

@@ -26,15 +26,15 @@ class SendBudget final : Follower {
   SendBudget(const SendBudget&) = delete;
   SendBudget& operator=(const SendBudget&) = delete;
 
-  /// Whether a response of this size may go now, ahead of none that waits.
+  /// Whether a response of this size may go now. A large one may not while others wait.
   bool allows(std::size_t bytes);
   /// Counts a response that is sent, whether or not the budget had room for it.
   void spend(std::size_t bytes);
   /// Calls `send` when there is room, in the order of the calls, but in any case before a client would give up. A
   /// connection has one request at a time, so the limit of connections bounds the queue.
   void wait(std::function<void()> send, core::Monotonic request_age);
-  /// Pays for a repair, unless earlier ones have used the share of repairs for longer than `advance` from now. So the
-  /// repairs with the largest advance come first.
+  /// Pays for a repair. Returns false instead if repairs are more than `advance` ahead of their rate, so those with the
+  /// largest advance come first.
   bool take_repair(std::size_t bytes, core::Monotonic advance);
 
  private:
@@ -46,15 +46,14 @@ class SendBudget final : Follower {
   void on_changes(const std::vector<core::Change>& /*changes*/) override {}
   void on_time() override;
   std::optional<double> settle();
-  double repair_rate(std::optional<double> overload_rate) const;
   bool has_room();
 
   Registry& registry_;
   const Settings& settings_;
   core::Monotonic settled_at_{0};
-  double calm_bytes_per_second_ = 0;  ///< a moving average, which stands still during an overload
-  double owed_bytes_ = 0;             ///< sent in advance during the present overload
-  double owed_repair_bytes_ = 0;
+  double calm_bytes_per_second_ = 0;    ///< a moving average, which stands still during an overload
+  double owed_bytes_ = 0;               ///< sent in advance during the present overload
+  core::Monotonic repairs_paid_at_{0};  ///< when their rate will have covered all repairs so far
   std::deque<Waiting> waiting_;
   const std::unique_ptr<Subscription> timer_;
 };

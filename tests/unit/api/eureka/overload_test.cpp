@@ -2,6 +2,7 @@
 // Method: the core is told that it is overloaded. Newcomers use up the budget, since their lists never wait.
 #include <catch2/catch.hpp>
 
+#include "server/api/eureka/readers/send_budget.hpp"
 #include "tests/unit/api/eureka/spring_reader.hpp"
 
 namespace muster::test {
@@ -129,6 +130,36 @@ TEST_CASE_METHOD(OverloadedServer, "a large list is kept for four seconds, but n
       reader.fetch(path);
     }
   }
+}
+
+TEST_CASE_METHOD(OverloadedServer, "a hang does not shrink the budget of the overload after it") {
+  constexpr std::size_t response_bytes = 100'000;
+  api::eureka::SendBudget budget(registry, api.settings());
+  set_overloaded(false);
+  for (int second = 0; second < 120; ++second) {
+    registry.advance(std::chrono::seconds(1));
+    budget.spend(20 * response_bytes);
+  }
+  registry.advance(std::chrono::seconds(120));
+  budget.spend(response_bytes);
+  set_overloaded(true);
+  int burst = 0;
+  for (; burst < 100 && budget.allows(response_bytes); ++burst) budget.spend(response_bytes);
+  CHECK(burst == 10);
+}
+
+TEST_CASE_METHOD(OverloadedServer, "repairs neither stop nor exceed their rate, however overloads come and go") {
+  const bool flaps = GENERATE(true, false);
+  const std::size_t one_second = api.settings().repair_bytes_per_second;
+  api::eureka::SendBudget budget(registry, api.settings());
+  int repairs = 0;
+  for (int second = 0; second < 60; ++second) {
+    set_overloaded(!flaps || second / 4 % 2 == 1);
+    while (budget.take_repair(one_second, api::eureka::SendBudget::repair_advance_max)) ++repairs;
+    registry.advance(std::chrono::seconds(1));
+  }
+  CHECK(repairs >= 90 / 5);
+  CHECK(repairs <= 90);
 }
 
 }  // namespace muster::test
