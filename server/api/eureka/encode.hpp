@@ -39,6 +39,7 @@ DocumentPtr encode_picked(const core::ListView& entries, Form form, const Presen
 
 /// The cost of encoding those of the segments whose runs are not cached.
 EncodingCost cost_of_runs(const Segments& segments, Form form);
+/// The cost of encoding all of them anew.
 EncodingCost cost_of_entries(std::span<const core::EntryPtr> entries, Form form);
 /// The content alone decides this. Otherwise the entity tag of a list would change between two reads.
 bool is_worth_compressing(const Segments& segments);

@@ -281,14 +281,6 @@ void Reads::respond_service(const ExchangePtr& exchange, const core::ServiceView
   });
 }
 
-void Reads::vip(const ExchangePtr& exchange) {
-  read_vip(exchange, /*secure=*/false);
-}
-
-void Reads::secure_vip(const ExchangePtr& exchange) {
-  read_vip(exchange, /*secure=*/true);
-}
-
 void Reads::read_vip(const ExchangePtr& exchange, bool secure) {
   const Presentation presentation = presentation_now();
   auto name = exchange->names.begin();  // a path without a name was refused
@@ -318,10 +310,6 @@ void Reads::read_vip(const ExchangePtr& exchange, bool secure) {
       ->read({.numbers = {presentations_, revision, services.size()}}, prepare, [exchange](const ListResult& result) {
         respond_document(*exchange, result.list ? result.as<VipList>()->document : nullptr);
       });
-}
-
-void Reads::instance(const ExchangePtr& exchange) {
-  read_instance(exchange, exchange->key);
 }
 
 void Reads::read_instance(const ExchangePtr& exchange, core::Key key) {

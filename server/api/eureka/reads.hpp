@@ -24,12 +24,12 @@ class Reads {
 
   void registry(const ExchangePtr& exchange);
   void delta(const ExchangePtr& exchange);
-  void instance(const ExchangePtr& exchange);
+  void instance(const ExchangePtr& exchange) { read_instance(exchange, exchange->key); }
   // These read the first of Exchange::names that exists.
   void service(const ExchangePtr& exchange);
   void by_id(const ExchangePtr& exchange);
-  void vip(const ExchangePtr& exchange);
-  void secure_vip(const ExchangePtr& exchange);
+  void vip(const ExchangePtr& exchange) { read_vip(exchange, /*secure=*/false); }
+  void secure_vip(const ExchangePtr& exchange) { read_vip(exchange, /*secure=*/true); }
 
   ReaderCounts reader_counts() const { return readers_.reader_counts(); }
   /// Call it when the presentation has changed: cached documents and their tags are out of date.

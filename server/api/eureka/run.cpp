@@ -45,21 +45,21 @@ class RawDeflate {
   std::string scratch_;
 };
 
-RunPtr plain_run(std::string_view bytes) {
-  return std::make_shared<const Run>(Run{std::string(bytes), 0, bytes.size()});
-}
-
-RunPtr compressed_run(std::string_view plain) {
-  thread_local RawDeflate deflate;
-  return std::make_shared<const Run>(
-      Run{deflate.compress(plain), libdeflate_crc32(0, plain.data(), plain.size()), plain.size()});
-}
-
 /// Encodes into a buffer of the thread and copies the result, so that cached runs have no unused capacity.
 RunPtr encode(std::span<const core::EntryPtr> entries, EntryWriter& writer, Form form) {
   thread_local std::string scratch;
   scratch.clear();
-  write_run(scratch, entries, writer, form.format, form.shape);
+  const core::Entry* before = nullptr;
+  for (const core::EntryPtr& entry : entries) {
+    if (before != nullptr) {
+      if (before->service != entry->service && *before->service != *entry->service)
+        write_border(scratch, writer.app_of(*entry), form.format);
+      else if (form.format == Format::json)
+        scratch.push_back(',');
+    }
+    writer.write(scratch, *entry, form.format, form.shape);
+    before = entry.get();
+  }
   return run_of_text(scratch, form);
 }
 
@@ -70,7 +70,10 @@ RunPtr find(const core::Segment& segment, Form form) {
 }  // namespace
 
 RunPtr run_of_text(std::string_view plain, Form form) {
-  return form.gzip ? compressed_run(plain) : plain_run(plain);
+  if (!form.gzip) return std::make_shared<const Run>(Run{std::string(plain), 0, plain.size()});
+  thread_local RawDeflate deflate;
+  return std::make_shared<const Run>(
+      Run{deflate.compress(plain), libdeflate_crc32(0, plain.data(), plain.size()), plain.size()});
 }
 
 void write_border(std::string& out, std::string_view app_after, Format format) {
@@ -79,30 +82,10 @@ void write_border(std::string& out, std::string_view app_after, Format format) {
   dialect::open_application(out, app_after, format);
 }
 
-void write_run(std::string& out, std::span<const core::EntryPtr> entries, EntryWriter& writer, Format format,
-               Shape shape) {
-  const core::Entry* before = nullptr;
-  for (const core::EntryPtr& entry : entries) {
-    if (before != nullptr) {
-      if (before->service != entry->service && *before->service != *entry->service)
-        write_border(out, writer.app_of(*entry), format);
-      else if (format == Format::json)
-        out.push_back(',');
-    }
-    writer.write(out, *entry, format, shape);
-    before = entry.get();
-  }
-}
-
 RunPtr run_of(const core::Segment& segment, EntryWriter& writer, Form form) {
   if (RunPtr cached = find(segment, form)) return cached;
-  RunPtr made;
   const RunPtr plain = form.gzip ? find(segment, form.plain()) : nullptr;
-  if (plain) {
-    made = compressed_run(plain->bytes);
-  } else {
-    made = encode(segment.entries, writer, form);
-  }
+  RunPtr made = plain ? run_of_text(plain->bytes, form) : encode(segment.entries, writer, form);
   return std::static_pointer_cast<const Run>(segment.bodies.put(form.index(), std::move(made)));
 }
 

@@ -22,10 +22,6 @@ struct Run {
 };
 using RunPtr = std::shared_ptr<const Run>;
 
-/// Appends `entries` (sorted by service) as a run.
-void write_run(std::string& out, std::span<const core::EntryPtr> entries, EntryWriter& writer, Format format,
-               Shape shape);
-
 /// Makes a run of any part of a document.
 RunPtr run_of_text(std::string_view plain, Form form);
 
