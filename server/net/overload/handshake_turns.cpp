@@ -16,6 +16,7 @@ constexpr unsigned steps_per_new_handshake = 5;
 /// Clients wait 2 s, and have spent a part of that in the kernel's queue.
 constexpr std::chrono::seconds late_after{1};
 constexpr unsigned steps_per_late_handshake = 16;
+/// By then, the clients that wait 2 s have left.
 constexpr std::chrono::milliseconds patient_after{2'500};
 /// Beyond this number of networks, idle ones are forgotten. The limit of connections bounds the others.
 constexpr std::size_t remembered_networks_max = 65'536;
@@ -81,7 +82,8 @@ void HandshakeTurns::note_admitted(std::uint64_t network) {
 void HandshakeTurns::add(Waiting& waiting, std::uint64_t network, bool begun) {
   if (waiting.Hook::is_linked()) return;
   waiting.network_key_ = network;
-  (begun ? begun_ : new_).add(waiting, network, precedence_->behind());
+  Queue& usual = begun ? begun_ : new_;
+  (waiting.is_patient_ ? patient_ : usual).add(waiting, network, precedence_->behind());
   if (!begun) arrivals_.push_back(waiting);
   if (!std::exchange(running_, true)) post_turn();
 }
@@ -104,23 +106,31 @@ void HandshakeTurns::take_turn() {
 }
 
 HandshakeTurns::Waiting* HandshakeTurns::take_next() {
-  if (Waiting* const patient = take_patient()) return patient;
+  if (precedence_->behind()) find_patient();
+  patient_is_next_ = !patient_is_next_;
+  Waiting* next = patient_is_next_ ? patient_.take(/*steps_per_oldest=*/1) : nullptr;
+  if (!next) next = take_impatient();
+  return next ? next : patient_.take(/*steps_per_oldest=*/1);
+}
+
+void HandshakeTurns::find_patient() {
+  const auto now = std::chrono::steady_clock::now();
+  while (!arrivals_.empty() && now - arrivals_.front().connected_ >= patient_after) {
+    Waiting& oldest = arrivals_.front();
+    arrivals_.pop_front();
+    oldest.Hook::unlink();
+    oldest.is_patient_ = true;
+    patient_.add(oldest, oldest.network_key_, /*behind=*/false);
+  }
+}
+
+HandshakeTurns::Waiting* HandshakeTurns::take_impatient() {
   steps_ = (steps_ + 1) % steps_per_new_handshake;
   steps_since_late_ = (steps_since_late_ + 1) % steps_per_late_handshake;
   const unsigned steps_per_oldest = precedence_->behind() ? 8 : 2;
   Waiting* next = steps_since_late_ == 0 ? late_.take(steps_per_oldest) : nullptr;
   if (!next) next = take_in_time(steps_per_oldest);
   return next ? next : late_.take(steps_per_oldest);
-}
-
-/// Returns null at every other call, and if no patient client waits.
-HandshakeTurns::Waiting* HandshakeTurns::take_patient() {
-  patient_is_next_ = !patient_is_next_;
-  if (!patient_is_next_ || !precedence_->behind() || arrivals_.empty()) return nullptr;
-  Waiting& oldest = arrivals_.front();
-  if (std::chrono::steady_clock::now() - oldest.connected_ < patient_after) return nullptr;
-  oldest.Hook::unlink();
-  return &oldest;
 }
 
 /// Moves the late handshakes that it meets to their own queue.

@@ -25,9 +25,10 @@ namespace muster::net {
 /// * Handshakes that have begun get four steps in five, so they end before their clients give up.
 /// * While the server is behind, handshakes whose connection is over a second old are late. They get one step in
 ///   sixteen, and those that no other needs.
-/// * A client that still waits for its first step after the usual timeout is patient, as Eureka's clients are. While
-/// the
-///   server is behind, those get every other step, oldest first. Otherwise they would wait until the overload ends.
+///
+/// muster's own clients give up after 2 s, but others, such as Eureka's, would wait until the overload ends. So a
+/// client that has waited longer for its first step is *patient*. Patient clients get every other step, oldest first
+/// within each network, and the rules above divide the remaining steps.
 class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
  public:
   using Hook = boost::intrusive::list_base_hook<boost::intrusive::tag<HandshakeTurns>,
@@ -51,6 +52,7 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
     friend HandshakeTurns;
     std::chrono::steady_clock::time_point connected_;
     std::uint64_t network_key_ = 0;
+    bool is_patient_ = false;
   };
 
   HandshakeTurns(boost::asio::io_context& loop, std::shared_ptr<Precedence> precedence)
@@ -98,7 +100,8 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
   void post_turn();
   void take_turn();
   Waiting* take_next();
-  Waiting* take_patient();
+  void find_patient();
+  Waiting* take_impatient();
   Waiting* take_in_time(unsigned steps_per_oldest);
 
   boost::asio::io_context& loop_;
@@ -106,7 +109,8 @@ class HandshakeTurns : public std::enable_shared_from_this<HandshakeTurns> {
   Queue new_;
   Queue begun_;
   Queue late_;
-  List<Waiting, ArrivalHook> arrivals_;  ///< those that wait for their first step; each is in a queue too
+  Queue patient_;
+  List<Waiting, ArrivalHook> arrivals_;  ///< those of `new_` and `late_` that have had no step, oldest first
   bool patient_is_next_ = false;
   unsigned steps_ = 0;
   unsigned steps_since_late_ = 0;

@@ -176,6 +176,20 @@ TEST_CASE("at an overloaded server, patient clients get every other step, oldest
   CHECK(all.run() == "anbncndnnn");
 }
 
+TEST_CASE("a patient client waits neither for a patient flood, nor again after its second hello") {
+  LetteredSteps all;
+  all.precedence->set_behind(true);
+  all.connected -= std::chrono::hours(2);
+  for (int i = 0; i < 100; ++i) all.add('f', 1);
+  LetteredSteps::Step* patient = nullptr;
+  patient = &all.add('p', 2, /*begun=*/false, [&] {
+    if (patient != nullptr) all.turns->add(*std::exchange(patient, nullptr), 2, /*begun=*/true);
+  });
+  all.connected += std::chrono::hours(2);
+  for (std::uint64_t network = 3; network < 100; ++network) all.add('n', network);
+  CHECK(all.run().substr(0, 10) == "fnfnpnfnpn");
+}
+
 TEST_CASE("handshakes that have begun go first, but do not stop new ones") {
   LetteredSteps all;
   for (int i = 0; i < 4; ++i) all.add('n', 1);
