@@ -254,7 +254,7 @@ def main():
     options.phases = phases_for(options)
     options.name = "fleet" + "-large" * options.large + "-spring" * options.spring + "-busy" * options.busy
     options.name += "-half-cpu" * options.half_cpu + f"-{options.churn:g}" * (options.churn != USUAL_CHURN)
-    options.name += "-quota" if options.quota else ""
+    options.name += f"-quota-{options.quota:g}" if options.quota else ""
     say, tables, faults = surroundings.Progress(), {}, []
     for size in sizes:
         rounds, other_rounds = [], []
