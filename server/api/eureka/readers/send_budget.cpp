@@ -49,14 +49,13 @@ void SendBudget::wait(std::function<void()> send, core::Monotonic request_age) {
 }
 
 bool SendBudget::take_repair(std::size_t bytes, core::Monotonic advance) {
-  const core::Monotonic now = registry_.monotonic();
-  if (repairs_paid_at_ > now + std::min(advance, repair_advance_max)) return false;
-  const auto size = static_cast<double>(bytes);
-  double cost_s = size / static_cast<double>(settings_.repair_bytes_per_second);
-  if (const std::optional<double> rate = settle())
-    cost_s = std::max(cost_s, std::min(size / (*rate * repair_share_in_overload), overload_repair_pause_max_s));
-  repairs_paid_at_ = std::max(repairs_paid_at_, now) +
-                     std::chrono::duration_cast<core::Monotonic>(std::chrono::duration<double>(cost_s));
+  const std::optional<double> overload_rate = settle();
+  const auto rate = static_cast<double>(settings_.repair_bytes_per_second), size = static_cast<double>(bytes);
+  if (owed_repair_bytes_ > std::chrono::duration<double>(std::min(advance, repair_advance_max)).count() * rate)
+    return false;
+  // An overloaded node counts a repair as larger than it is, so that the next one comes later.
+  const double pause_s = overload_rate ? size / (*overload_rate * repair_share_in_overload) : 0;
+  owed_repair_bytes_ += std::max(size, std::min(pause_s, overload_repair_pause_max_s) * rate);
   return true;
 }
 
@@ -71,7 +70,7 @@ void SendBudget::on_time() {
   }
 }
 
-/// Pays off the debt for the time since the last call. Returns the bytes per second of an overloaded node, and nothing
+/// Pays off the debts for the time since the last call. Returns the bytes per second of an overloaded node, and nothing
 /// for a calm one.
 std::optional<double> SendBudget::settle() {
   const core::Monotonic now = registry_.monotonic();
@@ -83,6 +82,8 @@ std::optional<double> SendBudget::settle() {
   else
     calm_bytes_per_second_ *= std::exp(-std::min(passed_s, counted_silence_max_s) / calm_average_s);
   owed_bytes_ = rate ? std::max(owed_bytes_ - passed_s * *rate, 0.0) : 0;
+  owed_repair_bytes_ =
+      std::max(owed_repair_bytes_ - passed_s * static_cast<double>(settings_.repair_bytes_per_second), 0.0);
   return rate;
 }
 

@@ -51,9 +51,9 @@ class SendBudget final : Follower {
   Registry& registry_;
   const Settings& settings_;
   core::Monotonic settled_at_{0};
-  double calm_bytes_per_second_ = 0;    ///< a moving average, which stands still during an overload
-  double owed_bytes_ = 0;               ///< sent in advance during the present overload
-  core::Monotonic repairs_paid_at_{0};  ///< when their rate will have covered all repairs so far
+  double calm_bytes_per_second_ = 0;  ///< a moving average, which stands still during an overload
+  double owed_bytes_ = 0;             ///< sent in advance during the present overload
+  double owed_repair_bytes_ = 0;      ///< kept in bytes, so that a higher rate in the settings applies at once
   std::deque<Waiting> waiting_;
   const std::unique_ptr<Subscription> timer_;
 };
