@@ -13,9 +13,9 @@ namespace muster::test {
 TEST_CASE_METHOD(FollowedServer, "a Spring client gets each change twice") {
   for (int turn = 0; turn < 3; ++turn) {
     pass(10);
-    CHECK(reader.fetch() == size + 22);  // the window has 22 s
+    CHECK(reader.fetch() == size + 21);  // the window has 21 s
   }
-  for (const std::size_t repeated : {24U, 0U}) {
+  for (const std::size_t repeated : {22U, 0U}) {
     registry.advance(std::chrono::seconds(10));
     CHECK(reader.fetch() == repeated);
   }
@@ -184,7 +184,7 @@ TEST_CASE_METHOD(FollowedServer, "a delta stays short however many changes there
 
 TEST_CASE_METHOD(FollowedServer, "a reader that is a little late gets a little more") {
   REQUIRE(reader.gets_short_delta());
-  for (const auto& [pause_s, window_s] : {std::pair(18, 32U), {10, 32U}, {10, 22U}}) {
+  for (const auto& [pause_s, window_s] : {std::pair(18, 31U), {10, 31U}, {10, 21U}}) {
     pass(pause_s);
     CHECK(reader.fetch() == size + window_s);
   }
