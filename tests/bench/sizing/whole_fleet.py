@@ -126,9 +126,6 @@ def run(size, options, work, say, program=None):
             node.set_peers([each.port for each in cluster])
             stack.callback(node.clean)
         nodes.Group(cluster).start()
-        if options.quota:
-            for node in cluster:
-                stack.enter_context(limited(node.pid(), options.quota))
         begin, ends = time.time() + 1, list(itertools.accumulate(options.phases.values()))
         addresses = [f"127.0.0.1:{node.port}" for node in cluster]
         stays_dead = KILL in options.phases and RETURN not in options.phases
@@ -207,7 +204,7 @@ def report(tables):
 
 def publish(tables, options):
     document = {**surroundings.of_this_run(), "phases": options.phases, "rounds": options.rounds, "busy": options.busy,
-                "churn": options.churn, "nodes": options.nodes, "quota": options.quota, "sizes": tables}
+                "churn": options.churn, "nodes": options.nodes, "sizes": tables}
     (options.out / f"{options.name}.json").write_text(json.dumps(document, indent=1), encoding="utf-8")
     table = f"{document['date']}, {document['machine']}, commit {document['commit']}\n\n{report(tables)}\n"
     (options.out / f"{options.name}.md").write_text(table, encoding="utf-8")
@@ -227,7 +224,6 @@ def main():
     parser.add_argument("--start", type=int, default=180, help="with --spring: the seconds in which all start (180)")
     parser.add_argument("--half-cpu", action="store_true",
                         help="with --spring: halves the nodes' CPU time for two minutes, and kills none; needs root")
-    parser.add_argument("--quota", type=float, metavar="CORES", help="the CPU limit of each node; needs root")
     parser.add_argument("--busy", action="store_true", help="runs a program beside it that takes one core")
     parser.add_argument("--against", metavar="COMMIT|PROGRAM", help="compares the costs with another musterd")
     parser.add_argument("--rounds", type=int, default=1, help="the runs of each size (1)")
@@ -242,8 +238,6 @@ def main():
         parser.error("--churn must be above 0 and at most 1, --nodes at least 3, and --start at least 1")
     if options.half_cpu and (options.quick or not options.spring):
         parser.error("--half-cpu needs --spring, and does not work with --quick")
-    if options.quota is not None and (not 0.01 <= options.quota <= 100 or options.half_cpu or options.large):
-        parser.error("--quota must be from 0.01 to 100, and does not work with --half-cpu or --large")
     largest = plan_for(max(sizes), options)
     files = max(largest["Connections"], largest["Watchers"])
     if options.spring:
@@ -254,7 +248,6 @@ def main():
     options.phases = phases_for(options)
     options.name = "fleet" + "-large" * options.large + "-spring" * options.spring + "-busy" * options.busy
     options.name += "-half-cpu" * options.half_cpu + f"-{options.churn:g}" * (options.churn != USUAL_CHURN)
-    options.name += f"-quota-{options.quota:g}" if options.quota else ""
     say, tables, faults = surroundings.Progress(), {}, []
     for size in sizes:
         rounds, other_rounds = [], []
