@@ -5,6 +5,8 @@
 
 #include <stdexcept>
 
+#include "server/api/http/content.hpp"
+
 namespace muster::api::eureka {
 namespace {
 
@@ -14,10 +16,9 @@ namespace dialect = muster::eureka;
 /// uses zlib because libdeflate cannot end a block without ending the stream.
 class RawDeflate {
  public:
-  RawDeflate() {
-    // A run is compressed once, and sent to many. Level 5 takes twice the time of level 1, and saves a seventh of the
-    // bytes; higher levels save little more. Negative window bits mean no header and no checksum.
-    if (deflateInit2(&stream_, 5, Z_DEFLATED, -MAX_WBITS, MAX_MEM_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
+  explicit RawDeflate(int level) {
+    // Negative window bits mean no header and no checksum.
+    if (deflateInit2(&stream_, level, Z_DEFLATED, -MAX_WBITS, MAX_MEM_LEVEL, Z_DEFAULT_STRATEGY) != Z_OK)
       throw std::bad_alloc();
   }
   ~RawDeflate() { deflateEnd(&stream_); }
@@ -45,6 +46,19 @@ class RawDeflate {
   std::string scratch_;
 };
 
+/// A run is compressed once, and sent to many. Level 5 takes twice the time of level 1, and saves a seventh of the
+/// bytes of usual instances. Text with few repetitions, such as keys in the metadata, is far slower to compress, and
+/// gains little from the higher level.
+RawDeflate& deflate_for(std::string_view plain) {
+  constexpr std::size_t sample_bytes = 16 << 10;
+  if (plain.size() > sample_bytes && gzip(plain.substr(0, sample_bytes), Compression::fast).size() > sample_bytes / 4) {
+    thread_local RawDeflate fast(1);
+    return fast;
+  }
+  thread_local RawDeflate thorough(5);
+  return thorough;
+}
+
 /// Encodes into a buffer of the thread and copies the result, so that cached runs have no unused capacity.
 RunPtr encode(std::span<const core::EntryPtr> entries, EntryWriter& writer, Form form) {
   thread_local std::string scratch;
@@ -71,9 +85,8 @@ RunPtr find(const core::Segment& segment, Form form) {
 
 RunPtr run_of_text(std::string_view plain, Form form) {
   if (!form.gzip) return std::make_shared<const Run>(Run{std::string(plain), 0, plain.size()});
-  thread_local RawDeflate deflate;
   return std::make_shared<const Run>(
-      Run{deflate.compress(plain), libdeflate_crc32(0, plain.data(), plain.size()), plain.size()});
+      Run{deflate_for(plain).compress(plain), libdeflate_crc32(0, plain.data(), plain.size()), plain.size()});
 }
 
 void write_border(std::string& out, std::string_view app_after, Format format) {

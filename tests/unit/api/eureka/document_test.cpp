@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <random>
 
 #include "fixture.hpp"
 #include "server/api/eureka/encode.hpp"
@@ -181,4 +182,25 @@ TEST_CASE("the hash code of a list of selected instances counts only these insta
   const auto list = test::decode_list(plain_of(encode_picked(entries, {}, {})), Format::xml, Shape::full);
   CHECK(list.version == "-1");
   CHECK(list.hash == "DOWN_1_UP_1_");
+}
+
+TEST_CASE("only text with many repetitions is compressed thoroughly") {
+  const bool repeats = GENERATE(true, false);
+  std::mt19937 random(1);
+  std::string text;
+  while (text.size() < 100'000)
+    text += repeats ? test::Body{.id = std::to_string(random())}.json() : std::to_string(random());
+  const auto size_at = [&](int level) {
+    const std::vector<Bytef> plain(text.begin(), text.end());
+    std::vector<Bytef> packed(plain.size());
+    uLongf size = packed.size();
+    REQUIRE(compress2(packed.data(), &size, plain.data(), plain.size(), level) == Z_OK);
+    return size;
+  };
+  const Form form{.gzip = true};
+  DocumentBuilder builder(form);
+  builder.run(run_of_text(text, form));
+  const DocumentPtr document = builder.finish({});
+  CHECK(plain_of(document) == text);
+  CHECK((document->size() < (size_at(1) + size_at(5)) / 2) == repeats);
 }
