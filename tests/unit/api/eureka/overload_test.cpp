@@ -109,7 +109,8 @@ TEST_CASE_METHOD(OverloadedServer, "a reader that asks for the full list without
   CHECK(bytes / 10 == Approx(4 * api.settings().large_bytes_min).epsilon(0.2));
 }
 
-TEST_CASE_METHOD(OverloadedServer, "a large list is kept for four seconds, but not for a reader with a newer delta") {
+TEST_CASE_METHOD(OverloadedServer, "a large list is kept for four seconds, but not for a reader with a newer delta",
+                 "[slow]") {
   const auto newcomer_is_right = [&] {
     SpringReader newcomer(*this);
     newcomer.apply("/eureka/apps");
