@@ -290,10 +290,13 @@ class Runs(unittest.TestCase):
 
     def test_the_costs_include_the_processes_that_a_part_has_started(self):
         self.write("build/work.py", "import time\nheld = b'x' * 200 * 2**20\nwhile time.process_time() < 1: pass")
+        earlier = costs.Cost(1, 2, 3)
+        costs.write(self.root / ".ci/costs.txt", {"nacos": earlier, "removed-part": earlier})
         done = self.ci("helm", "--record", STEP="python3 build/work.py; true")
         _, cpu_s, wall_s, memory_mib = self.table(done)["helm"]
         self.assertTrue(1 <= cpu_s <= wall_s and memory_mib >= 200, (cpu_s, wall_s, memory_mib))
-        self.assertEqual(costs.read(self.root / ".ci/costs.txt"), {"helm": (cpu_s, wall_s, memory_mib)})
+        self.assertEqual(costs.read(self.root / ".ci/costs.txt"),
+                         {"helm": (cpu_s, wall_s, memory_mib), "nacos": earlier})
 
     def test_a_failure_is_shown_and_stops_only_the_parts_that_need_it(self):
         done = self.ci("all", STEP='[ "$1" != build ] || { echo the cause; false; }')
