@@ -43,6 +43,7 @@ target_sources(muster_app PRIVATE
   memory/memory_watch.cpp
   process/allocation_guard.cpp
   process/background.cpp
+  process/host_addresses.cpp
   process/log.cpp
   process/loop_watch.cpp
   process/process.cpp

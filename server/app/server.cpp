@@ -334,6 +334,7 @@ core::Settings Server::core_settings_now() const {
   core::Settings out = core_settings(configuration_.settings, origin_);
   out.has_disk = data_directory_.has_value();
   out.crash_detection.loopback = inputs_.exposed_by.empty();
+  out.crash_detection.host_addresses = host_addresses_.all();
   return out;
 }
 

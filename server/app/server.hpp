@@ -19,6 +19,7 @@
 #include "server/app/events/event_log.hpp"
 #include "server/app/memory/memory_watch.hpp"
 #include "server/app/process/background.hpp"
+#include "server/app/process/host_addresses.hpp"
 #include "server/app/process/log.hpp"
 #include "server/app/process/loop_watch.hpp"
 #include "server/app/process/signals.hpp"
@@ -103,6 +104,7 @@ class Server {
   std::optional<SavedState> saved_;  ///< the state read from disk, until the registry has loaded it
   const std::uint64_t unusable_saved_records_ = saved_ ? saved_->unusable : 0;
   const std::optional<store::EmptyMark> empty_mark_ = mark_empty_start(configuration_.settings, saved_);
+  HostAddresses host_addresses_{loop_, [this] { reconfigure_registry(); }};
   RegistryLoop registry_;
   MemoryWatch memory_watch_{loop_, log_, configuration_.settings.memory, registry_};
   NearLimits near_limits_{[this] { return limit_uses(); }};

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ struct CrashDetectionSettings {
   std::vector<model::IpNetwork> allow = {};  ///< also connect to instances here if another address renews them
   bool loopback = false;                     ///< also connect to instances on this host
   unsigned probes_per_second = 2'000;
+  std::set<std::string> host_addresses = {};  ///< of the node's own host, as model::to_string() writes them
 };
 
 struct CheckSettings {

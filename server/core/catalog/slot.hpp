@@ -79,7 +79,7 @@ struct PortState {
   std::uint8_t short_connections : 2 = 0;        ///< how many it has closed after one request, up to 3
   bool keeps_connections : 1 = false;            ///< the instance has renewed more than once over a connection
   bool followed : 1 = false;                     ///< the detector waits for the end of this connection
-  bool own_address : 1 = false;                  ///< the instance calls from the address that it registered
+  bool own_address : 1 = false;                  ///< the instance calls from the host that it registered
   bool second_port : 1 = false;                  ///< probes go to the second of its two ports
   bool note_due : 1 = false;                     ///< the record does not have `obstacle` yet
   bool queued : 1 = false;                       ///< its first probe waits for the allowance

@@ -111,7 +111,7 @@ bool CrashDetector::has_moved_here(const Slot& slot, const Caller& caller) const
   const Monotonic interval = std::chrono::seconds(registration.lease.interval_s);
   if (time_.monotonic() > slot.renewed_here + interval * 3 / 2) return false;
   const auto target = target_of(*registration.payload);
-  return target && calls_from(caller, *target);
+  return target && calls_from_host_of(caller, *target, settings_.crash_detection);
 }
 
 std::vector<Slot*> CrashDetector::live_slots(std::span<const std::uint64_t> hashes) const {

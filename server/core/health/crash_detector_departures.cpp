@@ -33,7 +33,7 @@ void CrashDetector::departed(Slot& slot, const KeptConnections::End& end) {
   if (departures_.size() < settings_.limits.instances) departures_.push_back({slot.key(), record.home.version, end});
   if (const auto earlier = checks_.find(slot.port.check); earlier != checks_.end()) drop(earlier);
   const auto target = target_of(*record.registration->payload, slot.port.second_port);
-  if (target) slot.port.own_address = calls_from(Caller{end.address}, *target);
+  if (target) slot.port.own_address = calls_from_host_of(Caller{end.address}, *target, settings_.crash_detection);
   if (target && may_connect(slot, *target) && checks_.size() < checks_max) {
     const auto place = check_of(slot, *target);
     place->second.departure = end;

@@ -36,7 +36,7 @@ void CrashDetector::learn_port(Slot& slot, const Caller* caller) {
   PortState& port = slot.port;
   if (port.failures >= failures_max || port.check != 0) return;
   const auto target = target_of(*slot.entry->record.registration->payload, port.second_port);
-  if (target && caller) port.own_address = calls_from(*caller, *target);
+  if (target && caller) port.own_address = calls_from_host_of(*caller, *target, settings_.crash_detection);
   if (!should_listen(slot.entry->record)) return;
   const bool allowed = target && may_connect(slot, *target);
   if (!can_decide()) {

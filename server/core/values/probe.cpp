@@ -36,6 +36,13 @@ bool calls_from(const Caller& caller, const ProbeTarget& target) {
   return from && from == model::parse_ip_address(target.address);
 }
 
+bool calls_from_host_of(const Caller& caller, const ProbeTarget& target, const CrashDetectionSettings& settings) {
+  if (calls_from(caller, target)) return true;
+  if (!settings.host_addresses.contains(target.address)) return false;
+  const auto from = model::parse_ip_address(caller.address);
+  return from && (model::is_loopback(*from) || settings.host_addresses.contains(model::to_string(*from)));
+}
+
 bool may_probe(const ProbeTarget& target, const Caller& caller, const CrashDetectionSettings& settings) {
   if (settings.allow.empty() && !calls_from(caller, target)) return false;
   const auto address = model::parse_ip_address(target.address);

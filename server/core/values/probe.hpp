@@ -54,6 +54,10 @@ ProbeObstacle obstacle_in(std::string_view payload);
 /// Whether the caller has the address of the target.
 bool calls_from(const Caller& caller, const ProbeTarget& target);
 
+/// Whether the caller runs on the host of the target. That is also so if both are on the node's own host, as when an
+/// application calls localhost and registers the address of a network interface.
+bool calls_from_host_of(const Caller& caller, const ProbeTarget& target, const CrashDetectionSettings& settings);
+
 /// Whether this node may connect to the target on behalf of `caller`, who renews the instance. Anybody can register any
 /// address. So a node connects only to the address that the instance itself calls from, and to networks that the
 /// operator allows.

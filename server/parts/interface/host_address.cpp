@@ -45,29 +45,35 @@ std::optional<model::IpAddress> usable_address_of(const ifaddrs& interface) {
 
 std::optional<std::string> best_interface_address(const config::Cluster& cluster) {
   std::optional<std::string> out;
-  ifaddrs* first = nullptr;
-  if (getifaddrs(&first) != 0) return out;
-  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owner(first, freeifaddrs);
   const std::string routed = interface_of_default_route();
   std::optional<std::tuple<bool, bool, bool, bool>> best;
-  for (const ifaddrs* each = first; each != nullptr; each = each->ifa_next) {
-    const auto address = usable_address_of(*each);
-    if (!address) continue;
+  for (const InterfaceAddress& each : interface_addresses()) {
     const auto has_it = [&](const std::string& url) {
       const auto parsed = model::parse_peer_address(url);
       const auto* const peer = std::get_if<model::PeerAddress>(&parsed);
-      return peer != nullptr && model::parse_ip_address(peer->host) == address;
+      return peer != nullptr && model::parse_ip_address(peer->host) == each.address;
     };
     const std::tuple rank(has_it(cluster.advertise_url), std::ranges::any_of(cluster.peers, has_it),
-                          routed == each->ifa_name, each->ifa_addr->sa_family == AF_INET);
+                          routed == each.interface, each.is_ipv4);
     if (best && rank <= *best) continue;
     best = rank;
-    out = model::to_string(*address);
+    out = model::to_string(each.address);
   }
   return out;
 }
 
 }  // namespace
+
+std::vector<InterfaceAddress> interface_addresses() {
+  std::vector<InterfaceAddress> out;
+  ifaddrs* first = nullptr;
+  if (getifaddrs(&first) != 0) return out;
+  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> owner(first, freeifaddrs);
+  for (const ifaddrs* each = first; each != nullptr; each = each->ifa_next)
+    if (const auto address = usable_address_of(*each))
+      out.push_back({each->ifa_name, *address, each->ifa_addr->sa_family == AF_INET});
+  return out;
+}
 
 std::optional<std::string> host_address(const config::Settings& settings, const std::string& listen_host) {
   const std::string main_host = config::parse_endpoint(settings.listen).value_or(config::Endpoint{}).host;

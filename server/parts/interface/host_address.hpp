@@ -2,10 +2,20 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "config/settings.hpp"
+#include "proto/model/ip_address.hpp"
 
 namespace muster::parts {
+
+struct InterfaceAddress {
+  std::string interface;
+  model::IpAddress address;
+  bool is_ipv4 = true;
+};
+/// The addresses of this host that other hosts can use. Empty if a sandbox hides them.
+std::vector<InterfaceAddress> interface_addresses();
 
 /// The IP address at which other hosts reach this one, for a part that listens at the address `listen_host`.
 ///
