@@ -28,6 +28,11 @@ constexpr Monotonic closes_after_response{250'000};
 constexpr WallMs clocks_differ_ms = 250;
 constexpr Monotonic until_allowance{100'000};
 constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
+/// A port may close after the connection, as when a wrapper is killed and its child follows. So an open port is probed
+/// again after pauses that double up to this one: 1, 3 and 7 s after the connection has closed.
+constexpr Monotonic pause_after_close_max{4'000'000};
+/// Pools close idle connections all the time. This keeps those further probes near 100 a second.
+constexpr std::size_t checks_after_close_max = 256;
 
 }  // namespace
 
@@ -147,6 +152,7 @@ void CrashDetector::port_refuses(Slot& slot) {
 }
 
 void CrashDetector::late(Slot& slot) {
+  end_waiting(slot);
   if (const auto place = begin_check(slot); place != checks_.end()) check_late(place, slot);
 }
 
@@ -170,6 +176,7 @@ void CrashDetector::check_late(Checks::iterator place, Slot& slot) {
 }
 
 void CrashDetector::suspect(Slot& slot) {
+  end_waiting(slot);
   if (const auto place = begin_check(slot); place != checks_.end()) probe(place, Step::suspected, 1, false);
 }
 
@@ -310,7 +317,7 @@ void CrashDetector::evaluate(Checks::iterator place) {
       if (complete) evaluate_opening(place, *slot);
       return;
     case Step::suspected:
-      if (connected) return wait_until_late(place, *slot);
+      if (connected) return probe_again_later(place, *slot);
       if (!check.was_refused && time_.running() - check.since < reset_within &&
           !std::exchange(check.has_repeated, true))
         return probe(place, Step::suspected, 1, false);
@@ -328,11 +335,11 @@ void CrashDetector::evaluate(Checks::iterator place) {
 void CrashDetector::evaluate_decision(Checks::iterator place, Slot& slot) {
   Check& check = place->second;
   if (check.there == ProbeResult::connected) check.was_refused = false;
-  if (!check.was_refused) return wait_until_late(place, slot);
+  if (!check.was_refused) return probe_again_later(place, slot);
   if (check.here != ProbeResult::refused || check.there == ProbeResult::refused) return decide(place, slot);
   // Only this node is refused. Either a firewall does that, or the address has vanished just now.
   if (!std::exchange(check.has_repeated, true)) return probe(place, Step::deciding, 1, true);
-  wait_until_late(place, slot);
+  probe_again_later(place, slot);
 }
 
 /// Those that were found dead earlier do not count. A firewall may refuse instances one by one, so such a finding is
@@ -354,7 +361,7 @@ void CrashDetector::decide(Checks::iterator place, Slot& slot) {
   if (!can_accuse(place->second, slot)) return drop(place);    // the witness has changed meanwhile
   const bool has_vanished = place->second.here != ProbeResult::refused;
   if (time_.running() < leases_.late_at(slot) && do_many_fail_with(slot, has_vanished))
-    return wait_until_late(place, slot);
+    return probe_again_later(place, slot);
   std::string reason = place->second.target.text();
   reason += has_vanished ? " refused a connection, and then could not be reached from " : " refuses connections from ";
   reason += names_.name(settings_.origin.node);
@@ -362,16 +369,19 @@ void CrashDetector::decide(Checks::iterator place, Slot& slot) {
   report_unreachable(slot, std::move(reason));
 }
 
-/// The suspicion is not confirmed. It counts again while the next renewal is late.
-void CrashDetector::wait_until_late(Checks::iterator place, Slot& slot) {
-  if (slot.lease == LeaseState::ok) return drop(place);
+/// The suspicion is not confirmed. It counts again while the next renewal is late, and for a few seconds after a
+/// connection has closed.
+void CrashDetector::probe_again_later(Checks::iterator place, Slot& slot) {
   Check& check = place->second;
+  const bool may_be_closing = check.here == ProbeResult::connected && slot.renewed <= check.since &&
+                              check.pause < pause_after_close_max && checks_.size() <= checks_after_close_max;
+  if (slot.lease == LeaseState::ok && !may_be_closing) return drop(place);
   check.step = Step::waiting;
   const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
   check.pause = std::max(probe_pause_min, std::min({check.pause * 2, interval, probe_pause_max}));
   if (slot.evidence.failed && !slot.evidence.closed()) check.pause = probe_pause_min;  // one failure proves nothing
   check.due = time_.running() + check.pause;
-  if (!check.departure) check.due = std::max(check.due, leases_.late_at(slot));
+  if (!check.departure && !may_be_closing) check.due = std::max(check.due, leases_.late_at(slot));
 }
 
 void CrashDetector::report_unreachable(Slot& slot, std::string reason) {
@@ -415,8 +425,11 @@ void CrashDetector::resume(Checks::iterator place) {
   if (!slot) return drop(place);
   const Check& check = place->second;
   if (check.step == Step::queued) return probe(place, Step::suspected, 1, false);
-  if (check.step == Step::waiting)
-    return slot->lease != LeaseState::ok && can_accuse(check, *slot) ? check_late(place, *slot) : drop(place);
+  if (check.step == Step::waiting) {
+    if ((slot->lease == LeaseState::ok && slot->renewed > check.since) || !can_accuse(check, *slot)) return drop(place);
+    const bool is_late = check.departure || time_.running() >= leases_.late_at(*slot);
+    return is_late ? check_late(place, *slot) : probe(place, Step::suspected, 1, false);
+  }
   if (!check.there) choose_witness();
   drop(place);
 }

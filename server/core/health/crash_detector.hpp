@@ -178,7 +178,7 @@ class CrashDetector {
   void evaluate_decision(Checks::iterator place, Slot& slot);
   bool do_many_fail_with(const Slot& slot, bool has_vanished) const;
   void decide(Checks::iterator place, Slot& slot);
-  void wait_until_late(Checks::iterator place, Slot& slot);
+  void probe_again_later(Checks::iterator place, Slot& slot);
   void report_unreachable(Slot& slot, std::string reason);
   void make_room();
   void resume(Checks::iterator place);
