@@ -19,7 +19,6 @@
 #include "server/app/process/clock.hpp"
 #include "server/app/process/process.hpp"
 #include "server/app/process/version.hpp"
-#include "server/app/registry/known_ports_file.hpp"
 #include "server/app/settings/connection_limits.hpp"
 #include "server/app/settings/exposure.hpp"
 #include "server/app/settings/settings_map.hpp"
@@ -87,8 +86,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
                   node.restore_all(std::move(saved_->records));
                   for (const core::KeyedRecord& item : saved_->later_writes) node.restore(item);
                   if (saved_->found) node.restored(saved_->known, saved_->floors);
-                  for (const core::KnownPort& port : read_known_ports(configuration_.settings.data_dir))
-                    node.restore_port(port);
+                  for (const core::KnownPort& port : saved_->ports) node.restore_port(port);
                 }),
       prober_(loop_),
       background_(loop_, log_, configuration_.settings.http.long_responses),

@@ -21,9 +21,9 @@ std::string known_ports_path(const std::string& data_directory) {
 
 }  // namespace
 
-std::vector<core::KnownPort> read_known_ports(const std::string& data_directory) {
+std::vector<core::KnownPort> decode_known_ports(std::string_view content) {
   std::vector<core::KnownPort> out;
-  std::istringstream file(store::read_patiently(known_ports_path(data_directory), SIZE_MAX).text);
+  std::istringstream file{std::string(content)};
   for (StoredPortBytes bytes{}; file.read(bytes.data(), bytes.size());) {
     const auto stored = std::bit_cast<StoredPort>(bytes);
     out.push_back({stored[0], stored[1]});
@@ -31,12 +31,21 @@ std::vector<core::KnownPort> read_known_ports(const std::string& data_directory)
   return out;
 }
 
-store::Problem write_known_ports(const std::string& data_directory, const std::vector<core::KnownPort>& ports) {
+std::string encode_known_ports(std::span<const core::KnownPort> ports) {
   std::string content;
   for (const core::KnownPort& port : ports) {
     const auto bytes = std::bit_cast<StoredPortBytes>(StoredPort{port.key_hash, port.fingerprint});
     content.append(bytes.data(), bytes.size());
   }
+  return content;
+}
+
+std::vector<core::KnownPort> read_known_ports(const std::string& data_directory) {
+  return decode_known_ports(store::read_patiently(known_ports_path(data_directory), SIZE_MAX).text);
+}
+
+store::Problem write_known_ports(const std::string& data_directory, const std::vector<core::KnownPort>& ports) {
+  const std::string content = encode_known_ports(ports);
   const std::string path = known_ports_path(data_directory), temporary = path + ".new";
   store::FileDescriptor file = store::create_file(temporary);
   if (const int error = file.is_open() ? store::write_all(file, content) : errno)

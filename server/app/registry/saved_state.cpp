@@ -1,11 +1,13 @@
 #include "server/app/registry/saved_state.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "proto/peer/decode.hpp"
 #include "proto/peer/dialect.hpp"
 #include "proto/peer/encode.hpp"
+#include "server/app/registry/known_ports_file.hpp"
 #include "server/app/registry/stored_retirements.hpp"
 #include "server/app/settings/settings_map.hpp"
 #include "server/core/values/owner_writes.hpp"
@@ -35,6 +37,8 @@ constexpr char unreachable_chunk = 'U';  ///< which records in the records chunk
 /// chunk is a peer::Repair message, so it refers to no other chunk, and can grow as messages do.
 constexpr char later_chunk = 'L';
 constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements; earlier releases skip it
+constexpr char ports_chunk = 'P';    ///< known ports, only in backups; 0.5.0 and earlier releases skip it
+constexpr std::size_t ports_per_chunk = 16'384;
 constexpr peer::Dialect records_dialect = peer::Dialect::unicode_services;
 constexpr std::size_t records_per_chunk = 256;
 constexpr core::WallMs clock_setback_min_ms = 1'000;  ///< file systems round their times
@@ -46,6 +50,7 @@ class ChunkReader final : public store::SnapshotSink {
   void begin() override {
     saved_.records.clear();
     saved_.retirements.clear();
+    saved_.ports.clear();
     saved_.known = saved_.floors = {};
     known_ = floors_ = false;
     last_run_.clear();
@@ -74,6 +79,9 @@ class ChunkReader final : public store::SnapshotSink {
         return true;
       case notices_chunk:
         saved_.retirements = peer::decode_notices(bytes).value_or(peer::Notices{}).retirements;
+        return true;
+      case ports_chunk:
+        std::ranges::copy(decode_known_ports(bytes), std::back_inserter(saved_.ports));
         return true;
       default:
         return true;  // written by a newer version
@@ -272,6 +280,7 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
     log->info("restored file={} age_s={} records={} bytes={}", read.file,
               std::max<core::WallMs>(now_ms - read.written_wall_ms, 0) / 1000, saved.records.size(), read.bytes);
   add_database(directory, now_ms, saved, log);
+  std::ranges::copy(read_known_ports(directory), std::back_inserter(saved.ports));
   if (saved.served_before)
     log->warn("this data directory has been used before but has no valid snapshot: starting with {}",
               saved.later_writes.empty() ? "an empty registry"
@@ -287,11 +296,14 @@ store::Problem read_saved_file(const std::string& path, SavedState& saved) {
 }
 
 std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotOutput& file,
-                                const std::vector<peer::Retirement>& retirements) {
+                                const std::vector<peer::Retirement>& retirements,
+                                std::span<const core::KnownPort> ports) {
   ChunkWriter writer(file);
   bool good = writer.add(known_chunk, peer::encode_vector(snapshot.known)) &&
               writer.add(floors_chunk, peer::encode_vector(snapshot.floors));
   if (!retirements.empty()) good = good && writer.add(notices_chunk, peer::encode_notices({{}, retirements}));
+  for (std::size_t at = 0; good && at < ports.size(); at += ports_per_chunk)
+    good = writer.add(ports_chunk, encode_known_ports(ports.subspan(at, std::min(ports_per_chunk, ports.size() - at))));
   const auto add = [&](const core::EntryPtr& entry) { good = good && writer.add(entry); };
   snapshot.live.for_each(add);
   snapshot.dead.for_each(add);

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,7 @@ struct SavedState {
   std::vector<core::KeyedRecord> later_writes;  ///< durable writes that the snapshot lacks
   bool has_damaged_database = false;
   std::vector<peer::Retirement> retirements;
+  std::vector<core::KnownPort> ports;  ///< from a restored backup, and from the file `known-ports`
   model::VersionVector known;
   model::VersionVector floors;
   bool found = false;                 ///< there was a valid snapshot
@@ -42,7 +44,8 @@ store::Problem read_saved_file(const std::string& path, SavedState& saved);
 
 /// Adds the chunks of the snapshot to the file. Returns their size in bytes. The file reports errors at its commit.
 std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotOutput& file,
-                                const std::vector<peer::Retirement>& retirements = {});
+                                const std::vector<peer::Retirement>& retirements = {},
+                                std::span<const core::KnownPort> ports = {});
 
 // The rows of the database. Each is a message of the peer protocol.
 store::Row row_of(const core::Entry& entry);

@@ -66,6 +66,15 @@ bool Liveness::is_missing(const Slot& slot) const {
          (refused ? Monotonic(interval) * 3 / 2 : Monotonic(std::max(duration, interval + failover_time)));
 }
 
+/// Whether the port refuses, and the lease is late at a home node that no longer exists, as after a restart or a
+/// restore. That node would have found a crash, for which no service fails open.
+bool Liveness::has_crashed_without_home(const Slot& slot) const {
+  if (slot.evidence.port != Port::refused || leases_.is_home(slot) || slot.scopes.home == nullptr) return false;
+  const bool would_hear_heartbeats = settings_.peers == 0 || (membership_.any_linked() && !slot.scopes.home->silent);
+  const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
+  return would_hear_heartbeats && unheard_for(slot) >= interval * 3 / 2;
+}
+
 Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t all) {
   Census out{.all = all};
   for (const Slot* slot : overdue) {
@@ -129,6 +138,7 @@ void Liveness::review_service(std::span<Slot* const> overdue, const Census& regi
     FailOpen fail_open = std::max(fail_open_after(service.shortage, census, interval),
                                   fail_open_after(registry_shortage_, registry, interval));
     if (may_be_short && !slot->entry->presumed_dead()) fail_open = std::max(fail_open, FailOpen::too_many_fail);
+    if (fail_open != FailOpen::no && has_crashed_without_home(*slot)) fail_open = FailOpen::no;
     apply(*slot, settings_.self_preservation.floor_percent == 100 ? FailOpen::always : fail_open, interval);
   }
 }

@@ -59,6 +59,7 @@ class Liveness {
   Observations observe_lease(const Slot& slot) const;
   Monotonic unheard_for(const Slot& slot) const;
   bool is_missing(const Slot& slot) const;
+  bool has_crashed_without_home(const Slot& slot) const;
   static Census census_of(std::span<Slot* const> overdue, std::size_t all);
   bool is_below_floor(std::size_t failing, std::size_t all) const;
   FailOpen fail_open_after(const Shortage& shortage, const Census& now, Monotonic interval) const;
