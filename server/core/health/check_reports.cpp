@@ -23,6 +23,10 @@ constexpr Monotonic report_delay{200'000};
 constexpr Monotonic doubt_to_try_port{1'000'000};
 /// The longest TTL never runs out. It stands for a status that stays until somebody sets another.
 constexpr Monotonic endless_ttl = std::chrono::seconds(model::Check::span_max_s);
+constexpr WallMs skew_max_ms = 100;
+/// Results from behind a partition arrive within this time after a link has come up. Later ones are fresh, so wrong
+/// clocks must not undo them.
+constexpr std::chrono::seconds time_to_merge{10};
 
 std::uint64_t hash_of_id(std::string_view id) {
   return XXH3_64bits(id.data(), id.size());
@@ -47,6 +51,7 @@ void Checks::follow_stored_states(State& state, const Record& record) {
     Ttl ttl{hash_of_id(check.id), check.interval(), check.state, time_.running()};
     if (const auto known = std::ranges::find(before, ttl.id, &Ttl::id); known != before.end()) {
       ttl.paths = known->paths;
+      ttl.reported_anywhere_ms = known->reported_anywhere_ms;
       if (known->state == ttl.state) ttl.reported_here_ms = known->reported_here_ms;
       const bool goes_on = check.state == CheckState::expired || (known->state == ttl.state && known->span == ttl.span);
       if (goes_on && !has_restarted) ttl.reported_at = known->reported_at;
@@ -68,7 +73,7 @@ Result Checks::report(Slot& slot, const CheckReport& report, const Caller* calle
   Ttl* const ttl = note_report(key, state, id, settings_.origin.node, is_direct);
   if (ttl == nullptr) return Result::unknown_instance;
   if (membership_.any_linked()) reports_to_tell_[{key, id}] = is_direct;
-  ttl->reported_here_ms = records_.clock().now_ms(time_.trusted().ms());
+  ttl->reported_here_ms = ttl->reported_anywhere_ms;
   if (ttl->state == report.state && !(state.target.stands_in && is_unreachable(slot.entry->record))) {
     // A note says nothing about health, so the counts and timers of the other checks go on.
     std::vector<model::Check> checks = checks_of(slot.entry->record);
@@ -89,6 +94,7 @@ Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id,
   const auto ttl = std::ranges::find(state.ttls, id, &Ttl::id);
   if (ttl == state.ttls.end()) return nullptr;
   ttl->reported_at = time_.running();
+  ttl->reported_anywhere_ms = records_.clock().now_ms(time_.trusted().ms());
   ttl->paths.add(node, is_direct);
   note_pass(state);
   state.slot->renewed_ms = time_.wall_ms();
@@ -189,12 +195,10 @@ void Checks::restored(const Slot& slot) {
 }
 
 bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
-  constexpr WallMs skew_max_ms = 100;
   const std::vector<Ttl>& ttls = state_of(slot).ttls;
   const WallMs now_ms = records_.clock().now_ms(time_.trusted().ms());
   std::vector<model::Check> checks = ttls.empty() ? std::vector<model::Check>() : checks_of(merged);
-  // On a link that has been up, a result arrives at once. Wrong clocks must not undo a failure there.
-  const bool has_just_linked = time_.running() - link_came_up_ < std::chrono::seconds(10);
+  const bool has_just_linked = time_.running() - link_came_up_ < time_to_merge;
   bool changed = false;
   for (model::Check& check : checks) {
     const auto ttl = std::ranges::find(ttls, hash_of_id(check.id), &Ttl::id);
@@ -202,7 +206,9 @@ bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
         (check.fails() && !has_just_linked))
       continue;
     const auto result_ms = static_cast<WallMs>(HybridClock::physical_ms(version_of_result(merged, check.id)));
-    if (ttl->reported_here_ms < std::max(result_ms + skew_max_ms, now_ms - ttl->span.count() / 1000)) continue;
+    // A peer does not pass on the state of a report, but a report of any state shows that the TTL has not run out.
+    const WallMs reported_ms = check.state == CheckState::expired ? ttl->reported_anywhere_ms : ttl->reported_here_ms;
+    if (reported_ms < std::max(result_ms + skew_max_ms, now_ms - ttl->span.count() / 1000)) continue;
     check.state = ttl->state;
     check.note.clear();
     changed = true;
@@ -211,6 +217,15 @@ bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
   set_checks(merged, checks);
   merged.registration->reported = model::reported_by(checks);
   return true;
+}
+
+bool Checks::has_passed_since_failure(const Slot& slot, const Record& merged) const {
+  const State& state = state_of(slot);
+  if (time_.running() - link_came_up_ >= time_to_merge || awaits_first_check(merged) ||
+      observe(slot).sign != Sign::on_time ||
+      hash_of(check_target_of(*merged.registration->payload)) != state.target_hash)
+    return false;
+  return state.passed_ms > static_cast<WallMs>(HybridClock::physical_ms(merged.unreachable->version)) + skew_max_ms;
 }
 
 void Checks::note_pass(State& state) const {

@@ -175,6 +175,13 @@ std::string Leases::home_name(const Slot& slot) const {
   return is_home(slot) ? std::string{} : model::node_name(slot.entry->record.home.node.node);
 }
 
+bool Leases::is_renewed_at_peer(const Slot& slot) const {
+  const Record& record = slot.entry->record;
+  // Beacons confirm no lease while a merge is under way, so the last confirmation may be some seconds old.
+  return slot.lease == LeaseState::ok && !is_unreachable(record) && membership_.linked(record.home.node) &&
+         membership_.confirmed(record.home.node) >= membership_.find(record.home.node)->linked_at;
+}
+
 void Leases::follow_home(Slot& slot) {
   if (is_checked(slot.entry->record)) return;
   begin_term(slot);

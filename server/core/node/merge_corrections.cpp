@@ -53,8 +53,10 @@ void MergeCorrections::apply(const Slot& slot, Record& record) {
   if (const Record merged = record;
       slot.live && is_checked(slot.entry->record) && checks_.apply_later_reports(slot, record))
     rewrite_registration(record, merged, records_.next_version(record));
+  if (!is_unreachable(record)) return;
   // No check would ever end the failure of one that was removed at the same time.
-  if (is_unreachable(record) && !can_be_run(check_target_of(*record.registration->payload)))
+  if (!can_be_run(check_target_of(*record.registration->payload)) ||
+      (slot.live && is_checked(slot.entry->record) && checks_.has_passed_since_failure(slot, record)))
     set_check_passed(record, records_.next_version(record));
 }
 
@@ -81,6 +83,8 @@ void MergeCorrections::end_rewrite_of_removed(const Slot& slot, Record& record) 
   record = merge(record, ended);
 }
 
+/// A process deregisters at node A, and then its successor registers at node B, which has not heard of that. B keeps
+/// the incarnation, which the cancel fences. So each node that merges the two gives the instance a higher one.
 void MergeCorrections::undo_earlier_cancel(Record& record) {
   if (!is_registered_after_cancel(record) || fenced(record) == model::incarnation_max) return;
   record.registration->incarnation = std::max(record.registration->rank, fenced(record) + 1);

@@ -129,13 +129,14 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
   ++accepted_;
   Outcome out;
   if (slot.live && only_renews(command, slot, lease.terms)) {
+    const bool is_restart = !has_check && may_be_restart(command, slot, caller);
     if (command.rules.always_dated) {
       const std::int64_t dirty = command.dirty_ms.value_or(time_.wall_ms());
       lifecycle_.note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
-      if (command.dirty_ms) replicate_dirty(slot, dirty);
     }
     if (has_check) repeat_checked(command, slot, caller);
     if (slot.entry->record.override_) status_writes_.confirm_reported_status(slot);
+    if (is_restart) repeat_lease(command, slot);
     if (is_gateway(caller) || slot.via_gateway) note_gateway(slot, caller);
     slot.caller = sender;
     slot.renewed_once = false;
@@ -312,14 +313,39 @@ bool Registrations::only_renews(const Register& command, const Slot& slot, const
          *stored.payload == *command.payload;
 }
 
-/// Sends a newer dirty timestamp to the other nodes, since they also compare heartbeats with it. Otherwise a client
-/// behind a load balancer would be asked to register again and again. Readers do not see this change.
-void Registrations::replicate_dirty(Slot& slot, std::int64_t dirty_ms) {
-  if (dirty_ms <= slot.entry->record.registration->dirty_ms || !membership_.any_linked()) return;
-  Record record = slot.entry->record;
+/// Whether a registration of a live lease may come from a new process, and the peers must learn of it. The old process
+/// may have deregistered or crashed at a node that this one does not hear. A client's own incarnation needs no help.
+bool Registrations::may_be_restart(const Register& command, const Slot& slot, const Caller* caller) const {
+  if (command.incarnation || (settings_.peers == 0 && membership_.members().empty())) return false;
+  if (command.dirty_ms) return *command.dirty_ms > slot.entry->record.registration->dirty_ms;
+  // Some clients register instead of renewing. A proxy keeps its connection when its client restarts.
+  const bool has_same_connection = caller != nullptr && !caller->through_proxy && caller->connection != 0 &&
+                                   caller->connection == slot.port.connection;
+  return !has_same_connection || is_peer_missing();
+}
+
+/// Lets the new registration in `record` outlast what the old process has written behind a partition: see
+/// MergeCorrections::undo_earlier_cancel(). A higher rank would also beat a status that is set at another node just
+/// now, so time raises it only while a peer is missing.
+void Registrations::date_restart(const Register& command, Record& record, const Slot& slot) const {
+  if (command.rules.registers_after_cancel && command.reported == Status::down) return;  // it may be shutting down
+  record.registration->rank = std::max(record.registration->rank, slot.incarnation);
+  is_peer_missing() ? date_registration(record) : date_without_ranking(record);
+}
+
+/// Writes an equal registration again, which readers do not see. It also brings a newer dirty timestamp to the peers,
+/// or a client behind a load balancer would be asked to register again and again.
+void Registrations::repeat_lease(const Register& command, Slot& slot) {
+  const Record& before = slot.entry->record;
+  Record record = before;
   record.registration->version = records_.next_version(record);
-  record.registration->dirty_ms = dirty_ms;
-  records_.replace_quietly(slot, std::move(record));
+  set_home(record, {record.registration->version, settings_.origin});
+  date_restart(command, record, slot);
+  if (command.dirty_ms)
+    record.registration->dirty_ms = *command.dirty_ms;
+  else
+    mark_repetition(record, shown_version(before));
+  records_.write(slot, std::move(record), Cause::reachable_again);  // readers see only the end of a crash
 }
 
 /// A client that sends no incarnation, or only a dirty timestamp, gets one above all that were received or cancelled
@@ -374,7 +400,10 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
       registration.dirty_ms);
   record.registration = std::move(registration);
   if (is_checked(record)) begin_check(record, was_live ? &before : nullptr, command.has_unresolved_name);
-  if (is_checked(record) || (was_live && is_checked(before))) note_owners_write(command, record, before);
+  if (is_checked(record) || (was_live && is_checked(before)))
+    note_owners_write(command, record, before);
+  else if (same_incarnation && may_be_restart(command, slot, /*caller=*/nullptr))
+    date_restart(command, record, slot);
   if (was_live && record.metadata_overrides) correct_patches(record, record.registration->version);
   if (was_live && command.rules.replaces_patches && record.metadata_overrides)
     follow_changed_metadata(record, *before.registration->payload);

@@ -259,20 +259,33 @@ void Replica::install(Slot& slot, const Record& own, const Record& news) {
   }
 }
 
-/// Whether the client renewed here after the deletes that the sender of the last full state has forgotten. Renewals
+/// Whether the lease was renewed after the deletes that the sender of the last full state has forgotten. Renewals
 /// before the start of this node do not count: the instance may have been cancelled since.
 bool Replica::renewed_since_forgotten(const Slot& slot) const {
-  const WallMs renewed_ms = time_.trusted().ms() - (time_.monotonic() - slot.renewed_here).count() / 1000;
-  return leases_.has_renewed_since_start(slot) && HybridClock::clock_at(renewed_ms) > full_state_.forgotten;
+  Monotonic age = time_.monotonic() - slot.renewed_here;
+  if (leases_.is_renewed_at_peer(slot))
+    age = std::min<Monotonic>(age, 2 * std::chrono::seconds(slot.entry->record.registration->lease.interval_s));
+  else if (!leases_.has_renewed_since_start(slot))
+    return false;
+  return HybridClock::clock_at(time_.trusted().ms() - age.count() / 1000) > full_state_.forgotten;
 }
 
-/// Takes back a lease that another node evicted although the client renews here. This node writes itself as the home
-/// node, because an eviction does not end a lease that has moved since. If the eviction is already forgotten and the
-/// client renewed after it, the whole record is written anew. Changes nothing if the client did not renew here in time,
-/// or if the record has ended for another reason, too.
+/// Takes back a lease that another node has evicted, although the client renews here or at a linked peer. That peer
+/// does so too, but the eviction may reach this node first, when a long partition ends.
+///
+/// It writes the home node again, because an eviction does not end a lease that has moved since. If the eviction is
+/// already forgotten and the client renewed after it, the whole record is written anew. Changes nothing if the record
+/// has ended for another reason, too.
 void Replica::defend(const Slot& slot, Record& record) {
-  if (!applies(Rule::home_defends) || !leases_.renewed_in_time(slot)) return;
-  if (!leases_.has_renewed_since_start(slot) && record.registration && noted_failure(record)) return;
+  if (!applies(Rule::home_defends)) return;
+  model::Origin home = settings_.origin;
+  if (!leases_.renewed_in_time(slot)) {
+    home = slot.entry->record.home.node;
+    const model::Origin& remover = record.tombstone ? record.tombstone->evicted.origin : full_state_.sender;
+    if (!leases_.is_renewed_at_peer(slot) || remover.node == home.node) return;
+  } else if (!leases_.has_renewed_since_start(slot) && record.registration && noted_failure(record)) {
+    return;
+  }
   Record reclaimed = record;
   if (!record.registration && renewed_since_forgotten(slot)) {
     // A node that forgets an instance keeps its drains. So if none has come with the state, they were ended.
@@ -281,7 +294,7 @@ void Replica::defend(const Slot& slot, Record& record) {
     if (!is_reported_status_replaced(slot.entry->record))  // with the version of the override, it would count as such
       reclaimed.registration->version = records_.next_version(reclaimed);
   }
-  set_home(reclaimed, {records_.next_version(reclaimed), settings_.origin});
+  set_home(reclaimed, {records_.next_version(reclaimed), home});
   if (!is_live(reclaimed)) return;
   record = std::move(reclaimed);
   ++defended_;

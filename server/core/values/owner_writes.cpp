@@ -68,6 +68,11 @@ void date_registration(Record& record) {
   if (!applies(Rule::owners_times_decide)) return;
   Registration& registration = *record.registration;
   registration.rank = std::max(registration.rank, HybridClock::physical_ms(registration.version));
+  date_without_ranking(record);
+}
+
+void date_without_ranking(Record& record) {
+  const Registration& registration = *record.registration;
   set_extension(record, owner_extension, {registration.version, std::to_string(registration.rank)});
 }
 

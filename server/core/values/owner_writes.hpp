@@ -24,7 +24,9 @@ Record bare_removal(Record record);
 
 /// Marks the registration, which has just been written, as its owner's, and ranks it by its time.
 void date_registration(Record& record);
-/// Whether date_registration() has ranked the present registration. Precondition of this and the next two: there is
+/// Marks it too, so that no earlier cancel ends it, but leaves its rank as it is.
+void date_without_ranking(Record& record);
+/// Whether one of these has marked the present registration. Precondition of this and the next two: there is
 /// one.
 bool is_dated(const Record& record);
 /// The version with which the owner last registered the instance. Without a date, the version of the registration.
