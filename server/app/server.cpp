@@ -13,8 +13,10 @@
 #include <boost/system/system_error.hpp>
 
 #include "config/input_file.hpp"
+#include "config/printable.hpp"
 #include "config/reload.hpp"
 #include "proto/model/peer_address.hpp"
+#include "server/api/common/doubt.hpp"
 #include "server/api/http/problem.hpp"
 #include "server/app/process/clock.hpp"
 #include "server/app/process/process.hpp"
@@ -156,6 +158,19 @@ void Server::start_listening() {
     log_->info("try: curl -X PUT http://{}:{}/v1/services/demo/instances/a -d '{{\"port\": 8080}}'", here, net_.port());
 }
 
+void Server::follow_completeness(core::Completeness before, core::Completeness now) {
+  apis_.set_refilling(now != core::Completeness::complete);
+  if (now == core::Completeness::refilling) {
+    const core::Refill& refill = registry_.core().refill_details();
+    log_->warn(
+        "the registry seems to have lost its data, because {}. Until the instances have had {} s to register again, "
+        "reads that would make a caller forget some get 503, or SERVFAIL in DNS",
+        config::printable(refill.first_sign()), std::chrono::ceil<std::chrono::seconds>(refill.span()).count());
+  } else if (before == core::Completeness::refilling) {
+    log_->info("the instances have had their time to register again: all reads are served");
+  }
+}
+
 void Server::join_cluster() {
   const config::Settings& settings = configuration_.settings;
   const auto log_state = [this](core::NodeState state) {
@@ -172,8 +187,12 @@ void Server::join_cluster() {
   };
   if (!registry_.ready())
     log_->info("state={}: reads respond with 503 until READY", core::to_string(registry_.state()));
-  registry_.on_state(log_state);
-  registry_.on_refill([this](bool refilling) { apis_.set_refilling(refilling); });
+  registry_.on_state([this, log_state](core::NodeState state) {
+    log_state(state);
+    if (data_wait_) data_wait_->review();
+  });
+  registry_.on_completeness(
+      [this](core::Completeness before, core::Completeness now) { follow_completeness(before, now); });
   net::PeerIdentity identity;
   identity.origin = origin_;
   identity.cluster = settings.cluster.id;
@@ -365,7 +384,7 @@ api::Apis::Sources Server::api_sources() {
                     .events =
                         [this](const auto& query, const auto& done) {
                           EventHistory& history = events_.history();
-                          const bool refills = registry_.core().refill().may_lack;
+                          const bool refills = api::may_lack_instances(registry_);
                           history.find(refills ? history.without_stale_removals(query) : query, done);
                         },
                     .watchers = [this](const api::v1::WatchersQuery& query,

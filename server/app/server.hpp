@@ -81,6 +81,7 @@ class Server {
   void check_next_start(const config::Settings& settings);
   void apply(const config::Settings& settings);
   void reconfigure_registry();
+  void follow_completeness(core::Completeness before, core::Completeness now);
   net::Limits connection_limits();
 
   const CommandLine command_line_;

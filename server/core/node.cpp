@@ -626,8 +626,16 @@ bool Node::is_behind(const VersionVector& known) const {
 RefillView Node::refill() const {
   // Clients that move here from another registry look like those of a cluster that has lost its data.
   const bool imports = impl_->settings.import == Import::pending || impl_->settings.import == Import::done;
-  return {impl_->refill.phase(), impl_->refill.may_lack(impl_->time.running()), impl_->records.catalog().live() == 0,
+  return {impl_->refill.phase(), impl_->records.catalog().live() == 0,
           impl_->settings.peers == 0 && !impl_->membership.any_linked(), impl_->refill.saw_sign() && !imports};
+}
+
+Completeness Node::completeness() const {
+  return impl_->refill.completeness(impl_->time.running());
+}
+
+const Refill& Node::refill_details() const {
+  return impl_->refill;
 }
 
 WallMs Node::trusted_ms() const {

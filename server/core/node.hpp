@@ -17,6 +17,7 @@
 #include "server/core/catalog/entry_table.hpp"
 #include "server/core/cluster/anti_entropy.hpp"
 #include "server/core/cluster/peer_view.hpp"
+#include "server/core/cluster/refill.hpp"
 #include "server/core/cluster/replication.hpp"
 #include "server/core/cluster/startup.hpp"
 #include "server/core/values/change.hpp"
@@ -70,7 +71,6 @@ struct Gauges {
 /// See Refill.
 struct RefillView {
   peer::RefillPhase phase = peer::RefillPhase::complete;
-  bool may_lack = false;  ///< lists may lack instances that have not registered again yet
   bool empty = false;     ///< there is no live instance
   bool single = false;    ///< the node neither has nor expects a peer
   bool saw_sign = false;  ///< see Refill::saw_sign()
@@ -207,6 +207,8 @@ class Node {
 
   NodeState state() const;
   RefillView refill() const;
+  Completeness completeness() const;
+  const Refill& refill_details() const;  ///< for the log
   /// See Startup::has_waited().
   bool may_import() const;
   /// Whether the node needs to know when this connection is closed.

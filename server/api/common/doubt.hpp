@@ -1,26 +1,42 @@
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 #include "server/api/common/registry.hpp"
 
-// For APIs whose clients cannot be warned that a list may be incomplete. They fail the read instead.
+// Decides for all APIs what a node may claim about its lists. Most clients cannot be warned that a list may be
+// incomplete, so their API fails the read instead. docs/explanations/starting.md has the result for each.
 namespace muster::api {
 
-/// Whether the cluster is known to have lost its data, and instances are still returning.
-inline bool is_refilling(const Registry& registry) {
-  return registry.core().refill().phase == peer::RefillPhase::refilling;
-}
+/// What a response would tell its caller. Each needs more certainty than the one before.
+enum class Claim : std::uint8_t {
+  these_exist,
+  no_others_exist,
+  none_exists,          ///< of those that the caller has asked for
+  none_has_registered,  ///< the same, from a node that knows of no such registration since its start
+};
 
-/// Returns why this node must not say that there is no instance to use, or an empty text if it may. `knows_some` is
-/// true if it has instances of what was asked for, but none that can be used.
-inline std::string_view doubt_about_absence(const Registry& registry, bool knows_some) {
+/// Returns why this node must not make the claim, or an empty text if it may.
+inline std::string_view doubt_about(Claim claim, const Registry& registry) {
   if (!registry.ready()) return "this node is starting";
-  if (is_refilling(registry)) return "instances are registering again after a loss of data";
+  if (claim == Claim::these_exist) return {};
+  const core::Completeness lists = registry.core().completeness();
+  if (lists == core::Completeness::refilling) return "instances are registering again after a loss of data";
+  if (claim == Claim::no_others_exist) return {};
   if (registry.core().gauges().isolated) return "this node is cut off from its peers";
-  if (!knows_some && registry.core().refill().may_lack)
+  if (claim == Claim::none_has_registered && lists == core::Completeness::unproven)
     return "this node has just started without data, so instances may be missing";
   return {};
+}
+
+inline bool may_claim(Claim claim, const Registry& registry) {
+  return doubt_about(claim, registry).empty();
+}
+
+/// Whether a list that a caller has from before this cluster's start may be better than the node's own.
+inline bool may_lack_instances(const Registry& registry) {
+  return registry.core().completeness() != core::Completeness::complete;
 }
 
 }  // namespace muster::api

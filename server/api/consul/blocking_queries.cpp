@@ -7,6 +7,7 @@
 
 #include "proto/consul/scalars.hpp"
 #include "proto/model/service_alias.hpp"
+#include "server/api/common/client_kind.hpp"
 #include "server/api/common/doubt.hpp"
 #include "server/api/http/content.hpp"
 
@@ -55,6 +56,10 @@ void BlockingQueries::ask(const Exchange& exchange, Question question) {
     return exchange.fail(503, "This node is cut off from its peers. Use another node, or leave out `consistent`.");
   const Question& asked = client.question;
   if (index->value() == 0) {
+    if (may_lack_instances(registry_)) {
+      const ClientKind kind = client_kind(exchange.request);
+      client.is_script = kind.script || kind.bare;
+    }
     if (asked.is_of_one_service()) hub_.note_poll(exchange.request, asked.name, {});
     return respond_with_newest(std::move(client));
   }
@@ -93,17 +98,21 @@ void BlockingQueries::respond_with_newest(Client client) {
 }
 
 /// A list that lacks instances would make a proxy forget them. An error does not.
-bool BlockingQueries::doubts_absence(const Client& client, const Answer& answer) const {
+bool BlockingQueries::doubts_absence(const Client& client, const Answer& answer) {
   const Question& question = client.question;
   const bool of_one = question.is_of_one_service();
   if (client.index.is_of_another_life(started_s_, wire::index_seconds(registry_.wall_ms())) &&
-      registry_.core().refill().may_lack) {
+      may_lack_instances(registry_)) {
+    has_seen_earlier_index_ = true;
     registry_.notice(core::Reader::of_earlier_life);
     return !of_one || answer.empty();
   }
-  if (!of_one && is_refilling(registry_)) return true;
   const bool is_absent = of_one ? !answer.has_instances : registry_.core().refill().empty;
-  return is_absent && (is_refilling(registry_) || is_isolated());
+  if (is_absent && is_isolated()) return true;
+  if (may_claim(Claim::no_others_exist, registry_)) return false;
+  // A script has no catalog to lose, and its own heartbeat may be all that points to a loss of data. But a watcher
+  // looks the same after a refusal, since it then drops its index.
+  return of_one ? is_absent : !client.is_script || has_seen_earlier_index_;
 }
 
 void BlockingQueries::respond(const Client& client, const AnswerPtr& answer, bool has_changed) {

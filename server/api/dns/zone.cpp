@@ -67,7 +67,7 @@ bool Zone::contains(std::string_view name) const {
 
 Outcome Zone::answer(const wire::Query& query, const model::IpAddress& client, wire::ResponseWriter& out,
                      bool has_waited) {
-  if (!registry_.ready()) return cannot_tell(doubt_about_absence(registry_, false));
+  if (!registry_.ready()) return cannot_tell(doubt_about(Claim::these_exist, registry_));
   has_waited_ = has_waited;
   if (query.name.size() == name_.size()) return answer_top(query, out);
   const std::string_view below = std::string_view(query.name).substr(0, query.name.size() - name_.size() - 1);
@@ -143,9 +143,8 @@ Outcome Zone::answer_with(const Records& known, const wire::Query& query, const 
 Outcome Zone::deny_unless_in_doubt(bool exists, const wire::Query& query, wire::ResponseWriter& out) const {
   // After a loss of data, a heartbeat gives that away before its instance returns. So the first one shows a new
   // cluster.
-  const bool has_had_instances = registry_.core().revision() > 0;
-  if (const std::string_view doubt = doubt_about_absence(registry_, has_had_instances); !doubt.empty())
-    return cannot_tell(doubt);
+  const Claim claim = registry_.core().revision() > 0 ? Claim::none_exists : Claim::none_has_registered;
+  if (const std::string_view doubt = doubt_about(claim, registry_); !doubt.empty()) return cannot_tell(doubt);
   return deny(exists ? Code::no_error : Code::no_such_name, query, out);
 }
 
@@ -163,7 +162,7 @@ WantedRecords Zone::wanted_by(const wire::Query& query) const {
 std::shared_ptr<const Records> Zone::records_of(const core::ServiceViewPtr& service, const wire::Query& query,
                                                 Outcome& otherwise) {
   WantedRecords wanted = wanted_by(query);
-  if (is_refilling(registry_)) wanted.ttl_s = std::min(wanted.ttl_s, refilling_ttl_s);
+  if (!may_claim(Claim::no_others_exist, registry_)) wanted.ttl_s = std::min(wanted.ttl_s, refilling_ttl_s);
   // This is quicker than list_key(). No tag has a blank.
   const std::array<std::uint32_t, 2> form{
       wanted.ttl_s, static_cast<unsigned>(wanted.type) * 4U + (wanted.only_srv ? 2U : 0U) + (has_tags_ ? 1U : 0U)};

@@ -4,7 +4,6 @@
 #include <functional>
 #include <string>
 
-#include "server/api/common/doubt.hpp"
 #include "server/api/http/client_address.hpp"
 
 namespace muster::api::nacos {
@@ -42,7 +41,7 @@ std::int64_t EarlierReaders::backdating_ms(ClientKind client) const {
 bool EarlierReaders::holds_first_push(const core::Caller& caller, ClientKind client, core::Monotonic since,
                                       bool empty) const {
   if (!may_lack() || !is_early(since) || !client.nacos_java || is_on_host_of_single_node(caller)) return false;
-  return empty || is_refilling(registry_) || waits_without_a_sign(caller, client);
+  return empty || !may_claim(Claim::no_others_exist, registry_) || waits_without_a_sign(caller, client);
 }
 
 bool EarlierReaders::refuses_poll(const core::Caller& caller, ClientKind client, std::string_view push_port,
@@ -56,7 +55,7 @@ bool EarlierReaders::refuses_poll(const core::Caller& caller, ClientKind client,
   constexpr std::size_t poller_bytes = 48;
   if (early && early_pollers_.size() < registry_.memory().shares.table_rows(pollers_max, poller_bytes))
     early_pollers_.insert(poller);
-  if (is_refilling(registry_)) return empty || early || early_pollers_.contains(poller);
+  if (!may_claim(Claim::no_others_exist, registry_)) return empty || early || early_pollers_.contains(poller);
   return early && (empty || waits_without_a_sign(caller, client));
 }
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "server/api/common/client_kind.hpp"
-#include "server/api/common/registry.hpp"
+#include "server/api/common/doubt.hpp"
 
 namespace muster::api::nacos {
 
@@ -27,7 +27,7 @@ class EarlierReaders {
 
   explicit EarlierReaders(Registry& registry) : registry_(registry), began_(registry.monotonic()) {}
 
-  bool may_lack() const { return registry_.core().refill().may_lack; }
+  bool may_lack() const { return may_lack_instances(registry_); }
   /// Call it when a client acts as if this node knew it.
   void note_data_loss(const core::Caller& caller);
   /// Call it when a client is refused because the node is starting. Its first seconds are still to come.

@@ -48,9 +48,10 @@ void PrometheusApi::handle(const Request& request, Responder& responder) {
     if (const auto problem = access_.check_service(admitted, Role::read, name))
       return responder.respond(problem_response(*problem));
   Segments instances;
-  if (!collect(*services, instances) || !registry_.ready() || is_refilling(registry_))
-    if (const std::string_view doubt = doubt_about_absence(registry_, !instances.empty()); !doubt.empty())
-      return responder.respond(failure(503, "The list may be incomplete: " + std::string(doubt) + "."));
+  Claim claim = Claim::no_others_exist;
+  if (!collect(*services, instances)) claim = instances.empty() ? Claim::none_has_registered : Claim::none_exists;
+  if (const std::string_view doubt = doubt_about(claim, registry_); !doubt.empty())
+    return responder.respond(failure(503, "The list may be incomplete: " + std::string(doubt) + "."));
   encode(admitted, responder, *services, instances);
 }
 

@@ -104,6 +104,7 @@ EmptyStart::View DataWait::view() const {
   EmptyStart::View out{.since_start = now - started_,
                        .saw_sign = refill.saw_sign || registry_.saw_unknown_check(),
                        .refill_complete = refill.phase == peer::RefillPhase::complete,
+                       .serves_reads = registry_.ready(),
                        .absent = absent_peers(cluster_.peers().status())};
   std::erase(out.absent.silent, own_address_);  // it looks silent until the node has dialed itself
   const auto& links = cluster_.data_reports().links();

@@ -34,6 +34,8 @@ class DataWait final : public parts::Reporter {
 
   /// Why the node waits at this moment. Empty if it does not.
   std::string reason();
+  /// Call it when the node begins to serve reads, before it takes further requests.
+  void review();
   /// Ends the wait for good. Returns false, and changes nothing, if the node does not wait.
   bool end(const core::Caller& caller);
   /// Call it when the node begins to stop. The links that then end say nothing about the peers.
@@ -46,7 +48,6 @@ class DataWait final : public parts::Reporter {
 
  private:
   void review_periodically();
-  void review();
   EmptyStart::View view() const;
   void publish();
   void save();

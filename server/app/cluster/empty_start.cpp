@@ -49,16 +49,18 @@ void EmptyStart::update(const View& view) {
   if (!mark_) return;
   awaited_ = view.absent.silent;
   bool evidence = view.saw_sign;
-  bool peer_misses_one = false;
+  bool peer_misses_one = false, has_copied_a_peer = false;
   for (const LinkedPeer& linked : view.linked) {
     const auto said = linked.sends_reports ? linked.report : report_of_earlier_release(linked, *mark_);
     if (!said || !linked.copied) awaited_.push_back(linked.address);
     if (!said) continue;
     if (said->has_data && linked.copied) return end();
+    has_copied_a_peer = has_copied_a_peer || linked.copied;
     evidence = evidence || said->has_evidence;
     peer_misses_one = peer_misses_one || said->misses_peer;
   }
   if (evidence && (!view.refill_complete || view.since_start < evidence_time)) mark_->has_evidence = true;
+  if (view.serves_reads && has_copied_a_peer && !mark_->has_evidence) return end();
   const bool has_met_all = !view.linked.empty() && !view.absent.some_are_gone;
   if (!awaited_.empty() || peer_misses_one)
     last_missed_ = view.since_start;

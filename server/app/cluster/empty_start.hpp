@@ -27,6 +27,9 @@ AbsentPeers absent_peers(const net::PeersStatus& status);
 /// The node lacks that data, whatever clients register meanwhile, until it has copied the registry of a peer that has
 /// the data, or until no peer is left that could have it. That is final. Before, it waits while it has evidence of an
 /// earlier cluster and a peer is silent.
+///
+/// Nodes that become ready together without such evidence are a new cluster. That is final too, or one stray heartbeat
+/// would take all of them out of their load balancer.
 class EmptyStart {
  public:
   /// By then all clients of an earlier cluster have shown up. A stray heartbeat must not take a node out later.
@@ -47,6 +50,7 @@ class EmptyStart {
     core::Monotonic since_start{0};
     bool saw_sign = false;  ///< see core::RefillView
     bool refill_complete = false;
+    bool serves_reads = false;
     AbsentPeers absent = {};
     std::vector<LinkedPeer> linked = {};
   };

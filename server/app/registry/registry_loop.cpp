@@ -160,7 +160,8 @@ void RegistryLoop::on_subscribers_changed() {
 void RegistryLoop::notify(core::Event event) {
   const core::Now now = Clock::now();
   core::Effects effects = node_.handle(std::move(event), now);
-  if (refill_changed_ && node_.refill().may_lack != may_lack_) refill_changed_(may_lack_ = !may_lack_);
+  if (const core::Completeness lists = node_.completeness(); lists != completeness_ && completeness_changed_)
+    completeness_changed_(std::exchange(completeness_, lists), lists);
   apply(effects, now.wall_ms);
   for (core::Reply& reply : effects.replies) complete(std::move(reply));
 }
@@ -170,9 +171,10 @@ void RegistryLoop::on_save(std::function<void(core::Save)> save) {
   if (first_save_) save_(std::move(first_save_));
 }
 
-void RegistryLoop::on_refill(std::function<void(bool)> changed) {
-  refill_changed_ = std::move(changed);
-  refill_changed_(may_lack_ = node_.refill().may_lack);
+void RegistryLoop::on_completeness(CompletenessChanged changed) {
+  completeness_changed_ = std::move(changed);
+  completeness_ = node_.completeness();
+  completeness_changed_(completeness_, completeness_);
 }
 
 /// This may be called while a request is executed. So the core is told later, and only if it needs to know: clients

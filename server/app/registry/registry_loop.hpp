@@ -77,8 +77,9 @@ class RegistryLoop final : public api::Registry {
   void on_save(std::function<void(core::Save)> save);
   /// Sets the function to call when the state of the node has changed.
   void on_state(std::function<void(core::NodeState)> changed) { state_changed_ = std::move(changed); }
-  /// Sets the function to call with core::RefillView::may_lack, now and whenever that has changed.
-  void on_refill(std::function<void(bool)> changed);
+  using CompletenessChanged = std::function<void(core::Completeness before, core::Completeness now)>;
+  /// Sets the function to call at once, and after each change of core::Node::completeness().
+  void on_completeness(CompletenessChanged changed);
 
   using api::Registry::execute;
   void execute(core::CallerPtr caller, core::Command command, bool confirm,
@@ -152,10 +153,10 @@ class RegistryLoop final : public api::Registry {
   CheckHandler* checks_ = nullptr;
   std::function<void(const core::Probe&)> probe_;
   std::function<void(core::NodeState)> state_changed_;
-  std::function<void(bool)> refill_changed_;
+  CompletenessChanged completeness_changed_;
   core::Save first_save_;  ///< of the restored records, until on_save() is called
   std::function<void(core::Save)> save_ = [this](core::Save entries) { first_save_ = std::move(entries); };
-  bool may_lack_ = false;
+  core::Completeness completeness_ = core::Completeness::complete;
   core::NodeState state_ = core::NodeState::cold;
   std::vector<Subscriber*> subscribers_;
   bool follows_commands_ = false;  ///< one of the subscribers does

@@ -176,7 +176,7 @@ std::string Alerts::document(const api::ServiceFilter& readable) {
   });
   facts.notes.starting = starting_instances(registry_, *services);
   facts.preserved = registry_.gauges().preserved;
-  facts.may_lack = registry_.core().refill().may_lack;
+  facts.may_lack = registry_.core().completeness() != core::Completeness::complete;
   facts.warnings = status_.warnings();
   if (!readable.shows_all()) keep_readable(facts, registry_.core(), readable);
   return alerts_document(facts);

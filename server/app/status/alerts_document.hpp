@@ -27,7 +27,7 @@ struct AlertFacts {
   std::vector<std::string> services_empty;
   std::size_t preserved = 0;
   NoteFacts notes;
-  bool may_lack = false;              ///< see core::RefillView
+  bool may_lack = false;              ///< see core::Completeness
   std::vector<std::string> warnings;  ///< those of GET /v1/node
 };
 

@@ -31,7 +31,7 @@ std::string NodeStatus::readyz_refusal() const {
 std::vector<std::string> NodeStatus::warnings() const {
   std::vector<std::string> out = exposure_warnings(configuration_.settings, self_.only_loopback);
   std::ranges::move(parts::collect(reporters_, &parts::Reporter::warnings), std::back_inserter(out));
-  if (const core::RefillView refill = registry_.core().refill(); refill.phase == peer::RefillPhase::refilling)
+  if (registry_.core().completeness() == core::Completeness::refilling)
     out.emplace_back(
         "the registry has lost its data, and is refilling: lists lack instances until each has sent its "
         "next heartbeat, and checked ones until they are registered again");

@@ -28,15 +28,16 @@ void Refill::gave_list() {
   if (phase_ == RefillPhase::unread) phase_ = RefillPhase::read;
 }
 
-void Refill::sign(Monotonic now) {
+void Refill::sign(std::string_view what, Monotonic now) {
   saw_sign_ = true;
   if (phase_ == RefillPhase::complete || phase_ == RefillPhase::refilling) return;
   phase_ = RefillPhase::refilling;
+  first_sign_ = what;
   since_ = now;
 }
 
 void Refill::unknown_heartbeat(const model::Key& key, Monotonic now) {
-  sign(now);
+  sign("the unknown instance " + key.service + '/' + key.id + " has sent a heartbeat", now);
   if (phase_ == RefillPhase::refilling && awaited_.size() < awaited_max) awaited_.insert(key);
 }
 
@@ -49,7 +50,7 @@ void Refill::hear(const peer::BeaconNotes& notes, Monotonic now) {
   if (notes.refill != RefillPhase::refilling || phase_ == RefillPhase::complete) return;
   const Monotonic left = std::min<Monotonic>(std::chrono::seconds(notes.refill_s), span_max);
   if (phase_ != RefillPhase::refilling) {
-    sign(now);
+    sign("a peer has met a client of an earlier cluster", now);
     span_ = left;
   } else if (now + left > *since_ + span_ + refill_tolerance) {
     span_ = std::min(now + left - *since_, span_max);
@@ -62,8 +63,9 @@ std::uint64_t Refill::seconds_left(Monotonic now) const {
   return static_cast<std::uint64_t>(left.count());
 }
 
-bool Refill::may_lack(Monotonic now) const {
-  return phase_ == RefillPhase::refilling || (phase_ != RefillPhase::complete && now - began_ < span_max);
+Completeness Refill::completeness(Monotonic now) const {
+  if (phase_ == RefillPhase::refilling) return Completeness::refilling;
+  return phase_ != RefillPhase::complete && now - began_ < span_max ? Completeness::unproven : Completeness::complete;
 }
 
 }  // namespace muster::core

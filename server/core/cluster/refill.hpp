@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string>
+#include <string_view>
 
 #include "proto/peer/message.hpp"
 #include "server/core/base/time.hpp"
@@ -11,6 +13,13 @@
 namespace muster::core {
 
 using peer::RefillPhase;
+
+/// Whether the lists have every instance that runs. docs/explanations/starting.md says what each API makes of it.
+enum class Completeness : std::uint8_t {
+  complete,
+  unproven,   ///< the cluster has just started empty, and may be new
+  refilling,  ///< a client has shown that it is not new, so instances are missing until they register again
+};
 
 /// Tells a new cluster from one that has lost its data. Both start empty, but only the second has clients that remember
 /// instances. Its lists are incomplete until every instance has sent a heartbeat and registered again.
@@ -32,7 +41,8 @@ class Refill {
   void complete();
   /// A reader has got a list with instances, so a reader with a list is no sign any more.
   void gave_list();
-  void sign(Monotonic now);
+  /// `what` completes the sentence "the registry has lost its data, because".
+  void sign(std::string_view what, Monotonic now);
   /// An instance that was never known has sent a heartbeat. That is a sign.
   void unknown_heartbeat(const model::Key& key, Monotonic now);
   void registered(const model::Key& key, std::uint32_t interval_s);
@@ -42,14 +52,17 @@ class Refill {
   /// Whether this node has seen a sign, even when it was complete: its snapshot may be that of an empty start.
   bool saw_sign() const { return saw_sign_; }
   std::uint64_t seconds_left(Monotonic now) const;
-  /// Whether to warn readers that lists may be incomplete. Without a sign, that ends after `span_max`.
-  bool may_lack(Monotonic now) const;
+  /// Without a sign, an empty cluster is taken for new after `span_max`.
+  Completeness completeness(Monotonic now) const;
+  const std::string& first_sign() const { return first_sign_; }
+  Monotonic span() const { return span_; }
 
  private:
   static Monotonic span_of(std::uint64_t interval_s);
 
   RefillPhase phase_ = RefillPhase::unread;
   bool saw_sign_ = false;
+  std::string first_sign_;
   Monotonic span_;
   Monotonic began_;
   std::optional<Monotonic> since_;  ///< the first sign; without one, the first instance

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <string>
 
+#include "server/api/common/doubt.hpp"
 #include "server/api/eureka/negotiate.hpp"
 #include "server/api/http/client_address.hpp"
 
@@ -114,7 +115,7 @@ bool Readers::must_wait_for_refill(const Request& request, const ReadPlan& plan)
   if (plan.reader.known_by == KnownBy::cookie &&
       (record.node == node_ || record.cluster == registry_.core().delta_reach().cluster))
     return false;
-  if (refill.phase != peer::RefillPhase::refilling) {
+  if (may_claim(Claim::no_others_exist, registry_)) {
     const bool list_is_older = refill.phase == peer::RefillPhase::unread && (refill.empty || !is_on_own_host(caller));
     if (record.got_full_list || !list_is_older) return false;
     registry_.notice(core::Reader::of_earlier_life);
@@ -153,7 +154,7 @@ bool Readers::may_repair(const ReadPlan& plan, const Arrival& arrival) const {
   // Scripts keep no list, and ask for the delta to see the recent changes.
   if (plan.kind.script || (plan.kind.bare && !arrival.is_steady) || plan.reader.known_by == KnownBy::nothing)
     return false;
-  if (registry_.core().refill().phase == peer::RefillPhase::refilling) return false;
+  if (!may_claim(Claim::no_others_exist, registry_)) return false;
   if (!plan.kind.py_eureka_client && !plan.kind.async_python) return true;
   // That client hangs if it needs the full list right after a failure. A doubt or an uneven interval suggests one.
   const ReaderRecord& record = *plan.reader.record;

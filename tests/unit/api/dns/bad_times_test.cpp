@@ -43,7 +43,7 @@ TEST_CASE("a node that does not hear its peers answers nothing at first, and the
   REQUIRE(!node.registry.ready());
   CHECK(node.data("orders.service.muster") == Texts{"SERVFAIL"});
   node.registry.advance(60s);
-  REQUIRE(!node.registry.core().refill().may_lack);
+  REQUIRE(node.registry.core().completeness() == core::Completeness::complete);
   CHECK(node.data("orders.service.muster") == Texts{"10.0.0.1"});
   CHECK(node.data("orders.service.muster", Type::aaaa) == Texts{"NODATA"});
   CHECK(node.data("carts.service.muster") == Texts{"SERVFAIL"});

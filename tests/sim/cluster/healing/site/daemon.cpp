@@ -231,7 +231,7 @@ void Daemon::overload(Time length) {
 void Daemon::update(std::size_t running_peers) {
   Machine& machine = parts_->machine;
   api::Apis& apis = parts_->apis;
-  apis.set_refilling(machine.node().refill().may_lack);
+  apis.set_refilling(machine.node().completeness() != core::Completeness::complete);
   const bool isolated = machine.node().gauges().announces_isolation;
   if (std::exchange(parts_->isolated, isolated) != isolated) apis.set_isolated(isolated);
   if (!isolated) return apis.send_away().set({});
