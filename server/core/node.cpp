@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/cluster/confirmations.hpp"
@@ -239,7 +240,7 @@ void Node::Impl::on_timer(Slot& slot) {
   if (slot.live) {
     const bool was_ok = slot.lease == LeaseState::ok;
     successors.judge_lease(slot);
-    if (leases.has_expired(slot))
+    if (leases.has_expired(slot) && applies(Guess::lease_ends))
       lifecycle.evict(slot, Cause::expired);
     else if (was_ok && slot.lease != LeaseState::ok && leases.is_home(slot))
       crashes.late(slot);

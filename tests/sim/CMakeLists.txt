@@ -77,6 +77,7 @@ muster_test_program(sim_tests
     cluster/replication_test.cpp
     cluster/return_test.cpp
     cluster/rules_test.cpp
+    cluster/split_end_test.cpp
     cluster/times_test.cpp
     random_test.cpp
     record_merge_test.cpp
@@ -103,3 +104,7 @@ add_test(NAME sim_scenarios COMMAND sim_tests "~random*")
 set_tests_properties(sim_random sim_scenarios PROPERTIES LABELS sim)
 add_subdirectory(cluster/callers)
 add_subdirectory(cluster/healing)
+
+add_executable(sim_guesses guesses_main.cpp)
+target_link_libraries(sim_guesses PRIVATE muster_sim_callers muster_sim_healing muster_sim)
+add_dependencies(simulators sim_guesses)

@@ -1,8 +1,14 @@
 #include "server/core/base/rules.hpp"
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::core {
 
 bool applies(Rule /*rule*/) {
+  return true;
+}
+
+bool applies(Guess /*guess*/) {
   return true;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -22,7 +24,7 @@ void RunningTime::advance(Now now) {
   // A call that is in time proves that the node runs, even if its timer waits behind requests.
   const Monotonic late = monotonic_ - std::max(wake_up_, before);
   const bool is_stutter = late < stutter_max && before < stutter_until_;
-  const Monotonic pause = late >= pause_min && !is_stutter ? late : Monotonic{0};
+  const Monotonic pause = late >= pause_min && !is_stutter && applies(Guess::pause) ? late : Monotonic{0};
   paused_ += pause;
   if (behind_ || stood_lately_ + to_make_up_ > Monotonic{0}) stand(monotonic_ - before - pause);
   if (pause > Monotonic{0}) note_pause(pause);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 
 namespace muster::core {
@@ -230,7 +231,8 @@ bool Membership::is_reachable(std::uint64_t node, Monotonic now) const {
 }
 
 bool Membership::all_have_ended() const {
-  return !members_.empty() && std::ranges::all_of(members_, [](const auto& item) { return item.second.closed_link; });
+  return !members_.empty() && std::ranges::all_of(members_, [](const auto& item) { return item.second.closed_link; }) &&
+         applies(Guess::peers_have_ended);
 }
 
 bool Membership::isolated(std::size_t expected, Monotonic now) const {

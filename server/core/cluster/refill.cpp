@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -30,7 +32,7 @@ void Refill::gave_list() {
 
 void Refill::sign(std::string_view what, Monotonic now) {
   saw_sign_ = true;
-  if (phase_ == RefillPhase::complete || phase_ == RefillPhase::refilling) return;
+  if (phase_ == RefillPhase::complete || phase_ == RefillPhase::refilling || !applies(Guess::lost_data)) return;
   phase_ = RefillPhase::refilling;
   first_sign_ = what;
   since_ = now;

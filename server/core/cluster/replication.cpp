@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
 
@@ -273,7 +274,9 @@ void Replication::receive(const model::Origin& peer, const Pull& message, Monoto
   if (full || !theirs.covers(known()) || has_unnamed_writes()) {
     // The peer may serve reads meanwhile, and a part of a service would get all its calls. It also forgets tombstones
     // in the order of their arrival. But a peer that only lags must not hold up a node that is busy too.
-    const StateCut cut = full || is_far_behind(theirs, known()) ? store_->ordered_cut() : store_->cut();
+    const StateCut cut = full || (is_far_behind(theirs, known()) && applies(Guess::ordered_pull))
+                             ? store_->ordered_cut()
+                             : store_->cut();
     for (const EntryPages* part : {&cut.live, &cut.dead})
       transfer.pages.insert(transfer.pages.end(), part->pages.begin(), part->pages.end());
   }

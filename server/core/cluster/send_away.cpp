@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -30,7 +32,8 @@ void SendAway::set(const Situation& situation) {
   if (isolated_ && !situation.isolated) clients_ = decltype(clients_)();
   isolated_ = situation.isolated;
   // Each of the silent peers reaches the other silent ones at best.
-  active_ = isolated_ && !situation.behind && situation.silent > 1 && 2 * (situation.silent - 1) >= situation.peers;
+  active_ = isolated_ && !situation.behind && situation.silent > 1 && 2 * (situation.silent - 1) >= situation.peers &&
+            applies(Guess::send_away);
 }
 
 void SendAway::set_bytes_max(std::size_t bytes) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::core {
 
 std::string_view to_string(NodeState state) {
@@ -41,7 +43,7 @@ void Startup::advance(const View& view, Monotonic now) {
   const bool has_state = view.restored || view.import == Import::done;
   if (view.refused && view.linked == 0 && !has_state) return;
   const bool nobody_reached = ((view.linked == 0 && view.expected > 0) || view.import == Import::failed) && !has_state;
-  if (view.empty && !view.ready_merged && (served_before_ || nobody_reached || given_up)) {
+  if (view.empty && !view.ready_merged && (served_before_ || nobody_reached || given_up) && applies(Guess::warming)) {
     state_ = NodeState::warming;
     warm_ = now + warming_time;
   } else {

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/health/checks.hpp"
 #include "server/core/values/probe.hpp"
 #include "server/core/values/registration_parts.hpp"
@@ -135,7 +136,7 @@ bool Checks::may_have_missed(const Ttl& ttl) const {
     const Monotonic silence = now - member.last_message;
     if (silence > limit || membership_.retired(member, settings_.peers)) return false;
     // An isolated node may have lost the instance together with its peers.
-    const bool may_lead_there = ttl.paths.may_lead_to(node) ||
+    const bool may_lead_there = ttl.paths.may_lead_to(node) || !applies(Guess::report_paths) ||
                                 (is_isolated() && ttl.reported_at < member.last_message + Membership::silence_max);
     if (!may_lead_there && silence > Membership::silence_max) return false;
     if (may_lead_there && member.linked && now < member.linked_at + ttl.span) return true;
@@ -158,9 +159,9 @@ void Checks::review_ttls(const Key& key, State& state, const std::vector<model::
   for (const Ttl& ttl : state.ttls) {
     const Monotonic overdue = time_.running() - ttl.reported_at - ttl.span;
     if (overdue.count() <= 0 || ttl.state == CheckState::expired || ttl.span >= endless_ttl) continue;
-    if (may_have_missed(ttl)) {
+    if (may_have_missed(ttl) && applies(Guess::lost_report)) {
       in_doubt = in_doubt || overdue > doubt_to_try_port;
-    } else if (owner_among(peers, *state.slot) == settings_.origin.node) {
+    } else if (owner_among(peers, *state.slot) == settings_.origin.node && applies(Guess::ttl_ends)) {
       return record_report(state, ttl.id, CheckState::expired, {});
     }
   }
@@ -260,7 +261,7 @@ std::vector<Slot*> Checks::review(bool ready) {
       due.push_back(&state);
     place = state.ttls.empty() && !state.remove_after ? with_timers_.erase(place) : std::next(place);
   }
-  const bool most_fail = !due.empty() && most_are_down();
+  const bool most_fail = !due.empty() && most_are_down() && applies(Guess::removal_waits);
   std::vector<Slot*> to_remove;
   for (const State* state : due)
     if (is_due_for_removal(*state, most_fail)) to_remove.push_back(state->slot);

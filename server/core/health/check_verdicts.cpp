@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "proto/model/sorting.hpp"
+#include "server/core/base/guesses.hpp"
 #include "server/core/health/checks.hpp"
 #include "server/core/health/successor_rules.hpp"
 #include "server/core/values/failure_notes.hpp"
@@ -74,7 +75,7 @@ void Checks::conclude(State& state, const RoundResults& round) {
     state.failures = 0;
     return;
   }
-  const bool isolated = state.began_in_isolation || is_isolated();
+  const bool isolated = (state.began_in_isolation || is_isolated()) && applies(Guess::isolated_check);
   const bool all_were_able = std::ranges::none_of(
       round.by_node, [](const auto& item) { return item.second.outcome == model::CheckOutcome::untried; });
   const bool decides_alone = isolated && (state.passed_in_isolation || membership_.all_have_ended());
@@ -205,6 +206,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   }
   // A new instance gets a second try in any case, since many register just before they listen.
   if (state.failures < rounds_to_change && (is_new || !state.target.is_named)) return;
+  if (!is_new && !silence && !state.last.result.is_answer() && !applies(Guess::refused_check)) return;
   const std::string kind(model::to_string(state.target.check.kind));
   std::string reason =
       (state.target.further.empty() ? "its " + kind : "a") + " check failed at " + names_.name(state.last.node);
@@ -301,7 +303,8 @@ Observations Checks::observe(const Slot& slot) const {
   if (std::ranges::any_of(state.ttls, [](const Ttl& ttl) { return ttl.state >= model::CheckState::failing; }))
     return {Proof::check, Sign::failed};
   if (is_unreachable(record)) return {Proof::check, awaits_first_check(record) ? Sign::pending : Sign::failed};
-  if (slot.lease != LeaseState::ok) return {Proof::check, slot.evidence.closed() ? Sign::missing : Sign::late};
+  if (slot.lease != LeaseState::ok)
+    return {Proof::check, slot.evidence.closed() && applies(Guess::silent_check) ? Sign::missing : Sign::late};
   if (state.in_doubt && state.target.stands_in) return {Proof::check, Sign::late};
   return {is_run(state) || !state.ttls.empty() ? Proof::check : Proof::none, Sign::on_time};
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/health/successor_rules.hpp"
 #include "server/core/values/checked_record.hpp"
@@ -169,7 +170,7 @@ const Slot* CrashDetector::replacement_of(const Slot& slot) const {
 void CrashDetector::check_late(Checks::iterator place, Slot& slot) {
   const ProbeTarget& target = place->second.target;
   const Slot* found = replacement_of(slot);
-  if (!found) return probe(place, Step::suspected, 1, false);
+  if (!found || !applies(Guess::successor_is_crash)) return probe(place, Step::suspected, 1, false);
   // A reader of this service may not be allowed to know the name of another one.
   const std::string successor = found->service == slot.service ? found->entry->id : "an instance of another service";
   report_unreachable(slot, successor + " has registered with the same address and port, " + target.text());
@@ -358,9 +359,10 @@ bool CrashDetector::do_many_fail_with(const Slot& slot, bool has_vanished) const
 
 void CrashDetector::decide(Checks::iterator place, Slot& slot) {
   if (slot.renewed > place->second.since) return drop(place);  // it runs, whatever its port does
-  if (!can_accuse(place->second, slot)) return drop(place);    // the witness has changed meanwhile
+  if (!can_accuse(place->second, slot) || !applies(Guess::refusal))
+    return drop(place);  // the witness has changed meanwhile
   const bool has_vanished = place->second.here != ProbeResult::refused;
-  if (time_.running() < leases_.late_at(slot) && do_many_fail_with(slot, has_vanished))
+  if (time_.running() < leases_.late_at(slot) && do_many_fail_with(slot, has_vanished) && applies(Guess::many_refusals))
     return probe_again_later(place, slot);
   std::string reason = place->second.target.text();
   reason += has_vanished ? " refused a connection, and then could not be reached from " : " refuses connections from ";
@@ -374,7 +376,8 @@ void CrashDetector::decide(Checks::iterator place, Slot& slot) {
 void CrashDetector::probe_again_later(Checks::iterator place, Slot& slot) {
   Check& check = place->second;
   const bool may_be_closing = check.here == ProbeResult::connected && slot.renewed <= check.since &&
-                              check.pause < pause_after_close_max && checks_.size() <= checks_after_close_max;
+                              check.pause < pause_after_close_max && checks_.size() <= checks_after_close_max &&
+                              applies(Guess::late_refusal);
   if (slot.lease == LeaseState::ok && !may_be_closing) return drop(place);
   check.step = Step::waiting;
   const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);

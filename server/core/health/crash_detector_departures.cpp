@@ -2,6 +2,7 @@
 #include <chrono>
 #include <map>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/health/crash_detector.hpp"
 
 // Judges instances whose client has ended a connection that it keeps while it runs.
@@ -94,10 +95,12 @@ void CrashDetector::judge_departures() {
     if (is_unreachable(slot->entry->record) || may_be_open(*slot)) continue;
     const KeptConnections::Others others = kept_.others(end);
     if (others == KeptConnections::Others::ended || leases_.self_preservation().would_preserve(*slot)) continue;
-    if (others == KeptConnections::Others::none && settings_.peers > 0 &&
-        remembered(left_elsewhere, end.at, [&] { return others_left_elsewhere(*slot, end); }))
+    if (others == KeptConnections::Others::none && settings_.peers > 0 && remembered(left_elsewhere, end.at, [&] {
+          return others_left_elsewhere(*slot, end) && applies(Guess::left_elsewhere);
+        }))
       continue;
     if (!remembered(served, slot->service, [&] { return records_.catalog().serving(*slot->service) > 0; })) continue;
+    if (!applies(Guess::departure)) continue;
     report_unreachable(*slot, "it has ended its connection to " + names_.name(settings_.origin.node) +
                                   ", has not returned within " + std::to_string(time_to_return.count()) +
                                   " s, and no probe has found its port open");

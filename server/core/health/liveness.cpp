@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -41,7 +43,9 @@ Observations Liveness::observe(const Slot& slot) const {
 Observations Liveness::observe_lease(const Slot& slot) const {
   if (is_unreachable(slot.entry->record)) return {.sign = Sign::failed};
   if (slot.lease == LeaseState::ok) return {.sign = Sign::on_time};
-  if (is_missing(slot)) return {.sign = Sign::missing};
+  if (is_missing(slot) && applies(Guess::closed_port)) return {.sign = Sign::missing};
+  if (slot.lease == LeaseState::preserved && slot.evidence.port == Port::unknown && !applies(Guess::unprobed))
+    return {.sign = Sign::missing};
   const bool is_in_grace = slot.had_grace && slot.evidence.port == Port::open;
   return {.sign = slot.lease == LeaseState::late && !is_in_grace ? Sign::late : Sign::expired};
 }
@@ -72,7 +76,7 @@ bool Liveness::has_crashed_without_home(const Slot& slot) const {
   if (slot.evidence.port != Port::refused || leases_.is_home(slot) || slot.scopes.home == nullptr) return false;
   const bool would_hear_heartbeats = settings_.peers == 0 || (membership_.any_linked() && !slot.scopes.home->silent);
   const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
-  return would_hear_heartbeats && unheard_for(slot) >= interval * 3 / 2;
+  return would_hear_heartbeats && unheard_for(slot) >= interval * 3 / 2 && applies(Guess::refusal_without_home);
 }
 
 Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t all) {
@@ -165,6 +169,7 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   // Leases that fail together become late within one interval. Until then it is open whether this one failed alone.
   if (seen.proof == Proof::lease && !slot.evidence.expired && unheard_for(slot) < interval * 5 / 2 + second_look)
     return;
+  if (!applies(Guess::hidden_earlier)) return;
   slot.evidence.hidden_earlier = true;
   seen.proof == Proof::lease ? ports_.found_dead(slot) : checks_.found_dead(slot);
 }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::core {
@@ -139,7 +140,7 @@ void PortWatch::note(Slot& slot, ProbeResult result) {
 
 /// The peer probes again after one period, so this node need not.
 void PortWatch::note_open_to_peer(Slot& slot) {
-  if (slot.lease == LeaseState::ok) return;
+  if (slot.lease == LeaseState::ok || !applies(Guess::open_to_peer)) return;
   PortEvidence& evidence = slot.evidence;
   evidence.port = Port::open;
   evidence.failed = false;

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/health/successor_rules.hpp"
 
 namespace muster::core {
@@ -122,8 +123,9 @@ void Successors::judge_lease(Slot& slot) {
   }
   // One that is hidden already must not return with the port of its successor.
   if (time_.running() < leases_.end_of(slot) && !slot.entry->presumed_dead()) return;
-  if (const auto place = unheard_.find(slot.key_hash);
-      place != unheard_.end() && place->second.newcomer_ms > last_heard_ms(slot.entry->record))
+  if (const auto place = unheard_.find(slot.key_hash); place != unheard_.end() &&
+                                                       place->second.newcomer_ms > last_heard_ms(slot.entry->record) &&
+                                                       applies(Guess::successor))
     note({place->second.newcomer_ms, place->second.newcomer_ms});
 }
 
@@ -163,7 +165,7 @@ void Successors::review_suspected(SuccessorsByInstance& of_one_service) {
   const auto serves = [](const Slot* slot) {
     return slot->entry->visible == Status::up && slot->lease == LeaseState::ok;
   };
-  const bool hides = settings_.checks.hide_succeeded &&
+  const bool hides = settings_.checks.hide_succeeded && applies(Guess::checked_successor) &&
                      std::cmp_greater(catalog.serving(*suspects[0]->service), std::ranges::count_if(suspects, serves));
   for (Slot* slot : suspects) checks_.set_suspicion(*slot, hides ? Suspicion::hides : Suspicion::warns);
 }

@@ -1,5 +1,7 @@
 #include "server/core/health/verdict.hpp"
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::core {
 namespace {
 
@@ -22,7 +24,7 @@ Verdict verdict_on(const Observations& seen, FailOpen service) {
     case Sign::pending:
       return {check_pending, true};
     case Sign::missing:
-      if (is_spared(seen, service)) return {leased ? service_short : check_short, false};
+      if (is_spared(seen, service) && applies(Guess::fails_open)) return {leased ? service_short : check_short, false};
       return {leased ? port_closed : check_silent, true};
     case Sign::expired:
       return {seen.port == Port::open ? port_open : not_probed, false};

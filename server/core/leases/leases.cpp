@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::core {
@@ -46,8 +47,8 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 bool Leases::may_leave_isolated_node(const Slot& slot) const {
   const NodeChoice choice = slot.scopes.node_choice;
   if (choice == NodeChoice::avoids_isolated) return true;
-  return self_preservation_.isolated() &&
-         (!membership_.all_have_ended() || slot.port_speaks_for_it() || (choice == NodeChoice::any && slot.roams));
+  return self_preservation_.isolated() && (!membership_.all_have_ended() || slot.port_speaks_for_it() ||
+                                           (choice == NodeChoice::any && slot.roams && applies(Guess::roamer)));
 }
 
 void Leases::renew(Slot& slot) {
@@ -132,7 +133,8 @@ bool Leases::has_expired(Slot& slot) {
     if (may_back_off_after_pause(slot)) self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
     if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) {
       states_.set(slot, LeaseState::preserved);
-    } else if (may_wait_for_home(slot) && !settings_.lease.doubled && !std::exchange(slot.had_grace, true)) {
+    } else if (may_wait_for_home(slot) && !settings_.lease.doubled && !std::exchange(slot.had_grace, true) &&
+               applies(Guess::eureka_grace)) {
       slot.evidence.expired = true;
       slot.extended += 2 * seconds(slot.entry->record.registration->lease.interval_s);
       schedule(slot);
@@ -148,7 +150,8 @@ bool Leases::has_expired(Slot& slot) {
 bool Leases::may_back_off_after_pause(const Slot& slot) const {
   const RunningTime::Pause pause = time_.last_long_pause();
   const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
-  return pause.length >= interval && slot.renewed < pause.end + interval && may_wait_for_home(slot);
+  return pause.length >= interval && slot.renewed < pause.end + interval && may_wait_for_home(slot) &&
+         applies(Guess::eureka_after_pause);
 }
 
 /// Keeps an expired lease whose client was sent away. If the isolation has just ended, the further term lets the writes
@@ -160,7 +163,7 @@ void Leases::keep_sent_away(Slot& slot) {
       return states_.set(slot, LeaseState::preserved);
   }
   slot.sent_away = false;
-  slot.extended += seconds(slot.entry->record.registration->lease.duration_s);
+  if (applies(Guess::term_when_sent_away)) slot.extended += seconds(slot.entry->record.registration->lease.duration_s);
   schedule(slot);
 }
 
@@ -336,13 +339,14 @@ void Leases::update_scopes(Slot& slot, const Record* before) {
 
 SelfPreservation::Progress Leases::pass_time() {
   std::vector<SelfPreservation::Eviction> expired;
-  self_preservation_.set_isolated(membership_.announces_isolation() && membership_.most_expected() > 1);
+  self_preservation_.set_isolated(membership_.announces_isolation() && membership_.most_expected() > 1 &&
+                                  applies(Guess::isolation));
   self_preservation_.set_alone(membership_.announces_isolation());
   review_overdue(expired);
   auto progress = self_preservation_.advance(time_.running(), time_.wall_ms());
   for (Slot* slot : std::exchange(progress.recovered, {})) {
     // The other leases of a recovering scope may be about to renew as well, so each gets one more lease.
-    slot->extended = time_.running() - slot->renewed;
+    if (applies(Guess::term_after_recovery)) slot->extended = time_.running() - slot->renewed;
     if (is_home(*slot)) {
       slot->sent_away = false;
       self_preservation_.set_home(*slot, {});

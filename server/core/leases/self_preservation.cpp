@@ -10,6 +10,7 @@
 #include <xxhash.h>
 
 #include "proto/model/ip_address.hpp"
+#include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/catalog/slot.hpp"
 
@@ -33,8 +34,9 @@ bool is_of_copy(const Scopes& scopes) {
 
 bool most_clients_may_have_stayed(const Scope& home) {
   if (!home.ended && home.sticky_clients.now + home.any_node_clients.now > 0) return true;
-  return home.clients.most_may_have_stayed() || home.sticky_clients.most_may_have_stayed() ||
-         home.any_node_clients.most_may_have_stayed();
+  return home.clients.most_may_have_stayed() ||
+         ((home.sticky_clients.most_may_have_stayed() || home.any_node_clients.most_may_have_stayed()) &&
+          applies(Guess::by_kind));
 }
 
 /// `change` is 1 or -1.
@@ -189,13 +191,14 @@ void SelfPreservation::stop_preserving(Slot& slot) {
 
 bool SelfPreservation::too_many_fail(const Scope& scope) const {
   if (scope.kind == ScopeKind::home)
-    return (isolated_ ? scope.members > 0 : scope.silent && most_clients_may_have_stayed(scope)) &&
-           applies(Rule::silent_home_preserved);
+    return (isolated_ ? scope.members > 0
+                      : scope.silent && (most_clients_may_have_stayed(scope) || !applies(Guess::clients_have_moved))) &&
+           applies(Rule::silent_home_preserved) && applies(Guess::silent_home);
   const std::size_t failing = scope.addresses.failing(), all = scope.addresses.all();
   const unsigned percent = infrastructure(scope) ? most_percent : settings_.failing_percent;
   // The instances count too: if most of them renew, many short-lived ones at new addresses are not a network fault.
   return all >= settings_.instances_min && failing >= settings_.failing_min && failing * 100 >= all * percent &&
-         scope.failing * 100 >= scope.members * percent;
+         scope.failing * 100 >= scope.members * percent && applies(Guess::failing_together);
 }
 
 bool SelfPreservation::several_services_fail(const Scope& scope) const {
@@ -228,8 +231,11 @@ Scope* SelfPreservation::failing_scope_of(const Slot& slot) const {
 
 /// `scope` is the home node or the service of the instance.
 bool SelfPreservation::is_kept_by_open_port(const Slot& slot, const Scope& scope) const {
-  if (!slot.port_speaks_for_it() || is_unreachable(slot.entry->record) || is_of_copy(slot.scopes)) return false;
-  if (scope.kind != ScopeKind::service) return scope.silent || may_wait_for_home(slot);
+  if (!slot.port_speaks_for_it() || is_unreachable(slot.entry->record) || is_of_copy(slot.scopes) ||
+      !applies(Guess::open_port))
+    return false;
+  if (scope.kind != ScopeKind::service)
+    return scope.silent || (may_wait_for_home(slot) && applies(Guess::eureka_waits));
   const Service& service = *slot.service;
   const std::size_t overdue = service.lease_states.size();
   const bool most_fail = (service.size - overdue) * 2 < std::max(scope.members, service.size);

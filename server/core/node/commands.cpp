@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "proto/model/utf8.hpp"
+#include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/values/author.hpp"
 #include "server/core/values/gateway.hpp"
@@ -227,8 +228,9 @@ Result Commands::renew(const Renew& command) {
     if (rules.needs_known_status) return Result::unknown_status;
     if (is_reported_status_replaced(slot->entry->record)) return unknown();  // a registration tells its own status
   }
-  if (const OtherHosts::Host* other =
-          slot->other_hosts ? sender_of(*slot, command, hash_of_caller(caller_)) : nullptr) {
+  if (const OtherHosts::Host* other = slot->other_hosts && applies(Guess::other_host)
+                                          ? sender_of(*slot, command, hash_of_caller(caller_))
+                                          : nullptr) {
     registrations_.report_conflict(*slot, other->place);
     return slot->lease == LeaseState::ok ? Result::replaced : unknown();
   }

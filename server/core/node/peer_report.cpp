@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::core {
 
 void PeerReport::down(const model::Origin& peer, bool left) {
@@ -101,7 +103,7 @@ SelfPreservation::HomeState PeerReport::state_of_home(const std::string& home) c
     return member.closed_link ? State::ended : State::silent;
   }
   const bool has_all_peers = settings_.peers > 0 && membership_.linked() >= settings_.peers;
-  return !may_have_met && has_all_peers ? State::explained : State::silent;
+  return !may_have_met && has_all_peers && applies(Guess::unmet_home) ? State::explained : State::silent;
 }
 
 Reach PeerReport::reach_of(const Membership::Member& member, Monotonic running) const {

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/leases/lease_terms.hpp"
 #include "server/core/values/failure_notes.hpp"
@@ -31,7 +32,7 @@ bool is_part_of_shutdown(const Register& command, const Slot& slot, Monotonic ru
   const auto& before = slot.entry->record.registration;
   return command.rules.registers_after_cancel && command.reported == Status::down && is_cancelled(slot.entry->record) &&
          !slot.answered_unknown && running - slot.fenced_at < shutdown_max && before &&
-         *before->payload == *command.payload;
+         *before->payload == *command.payload && applies(Guess::shutdown);
 }
 
 /// A cancel ends its incarnation and all earlier ones. Only a process that returns gets past it. A client may return
@@ -261,7 +262,7 @@ std::optional<Result> Registrations::refusal(const Register& command, Slot* slot
     if (slot->via_gateway && command.incarnation) return std::nullopt;
     if (command.incarnation && *command.incarnation < slot->incarnation) return Result::ignored_as_late;
     if (command.dirty_ms && *command.dirty_ms < slot->dirty_ms &&
-        time_.running() - slot->dirty_received < retransmission)
+        time_.running() - slot->dirty_received < retransmission && applies(Guess::older_timestamp))
       return Result::ignored_as_late;
     if (command.incarnation > slot->incarnation && is_ended_by_cancel(command, *slot)) return Result::cancelled;
     return std::nullopt;

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/values/extensions.hpp"
 #include "server/core/values/failure_notes.hpp"
@@ -283,7 +284,8 @@ void Replica::defend(const Slot& slot, Record& record) {
     home = slot.entry->record.home.node;
     const model::Origin& remover = record.tombstone ? record.tombstone->evicted.origin : full_state_.sender;
     if (!leases_.is_renewed_at_peer(slot) || remover.node == home.node) return;
-  } else if (!leases_.has_renewed_since_start(slot) && record.registration && noted_failure(record)) {
+  } else if (!leases_.has_renewed_since_start(slot) &&
+             ((record.registration && noted_failure(record)) || !applies(Guess::taken_back_at_start))) {
     return;
   }
   Record reclaimed = record;

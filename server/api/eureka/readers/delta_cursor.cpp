@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "server/core/base/guesses.hpp"
+
 namespace muster::api::eureka {
 namespace {
 
@@ -61,7 +63,9 @@ std::optional<std::chrono::seconds> DeltaCursor::window(const core::Node& node, 
                                                         core::Monotonic now) const {
   if (has_skipped_a_fetch_ || !last_ || !before_last_) return std::nullopt;
   const std::uint64_t since = std::min(last_->revision, before_last_->revision);
-  if (since < first_usable_revision || node.delta_reach().changes < changes_for_a_window_min) return std::nullopt;
+  if (since < first_usable_revision || node.delta_reach().changes < changes_for_a_window_min ||
+      !applies(core::Guess::short_delta))
+    return std::nullopt;
   const core::Monotonic length_min =
       before_last_->is_sure ? core::Monotonic{0} : now - before_last_->at + interval_.value_or(now - last_->at);
   for (const int length_s : windows_s)
@@ -91,7 +95,7 @@ std::optional<ListedState> DeltaCursor::postpone(core::Monotonic retention, core
   // At the next fetch, even a slightly late one, the node must still have the changes that it owes for the second time.
   const core::Monotonic interval = usual_interval(retention), margin = retention / 8;
   const core::Monotonic owed_since = before_last_ ? before_last_->at : last_->at - interval;
-  if (now + interval + margin > owed_since + retention) return std::nullopt;
+  if (now + interval + margin > owed_since + retention || !applies(core::Guess::postponed_delta)) return std::nullopt;
   ++postponed_in_a_row_;
   fetch_answered_ = now;
   return reader_has_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "proto/model/hex.hpp"
+#include "server/core/base/guesses.hpp"
 
 namespace muster::api::eureka {
 namespace {
@@ -40,13 +41,13 @@ bool ReaderRecord::note_interval(core::Monotonic pause, core::Monotonic usual_in
   // No client reads more than twice a second. Readers that have started in turn may also read in turn.
   const core::Monotonic pause_min = saw_two_starts ? usual_interval * 2 / 3 : milliseconds(400);
   const bool is_even = pause >= pause_min && std::chrono::abs(pause - before) <= before / 10 + milliseconds(250);
-  irregularity =
-      static_cast<std::uint8_t>(std::clamp(irregularity + (is_even ? -1 : irregularity_step), 0, irregularity_max));
+  irregularity = static_cast<std::uint8_t>(std::clamp(
+      irregularity + (is_even && applies(core::Guess::even_reads) ? -1 : irregularity_step), 0, irregularity_max));
   return is_even;
 }
 
 bool ReaderRecord::is_shared() const {
-  return irregularity > irregularity_of_one_reader_max;
+  return irregularity > irregularity_of_one_reader_max && applies(core::Guess::uneven_reads);
 }
 
 std::string to_cookie(const ReaderRecord& record, std::uint32_t nonce, core::Now now) {

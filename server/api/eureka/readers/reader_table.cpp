@@ -5,6 +5,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "server/api/http/client_address.hpp"
+#include "server/core/base/guesses.hpp"
 
 namespace muster::api::eureka {
 
@@ -27,7 +28,7 @@ FoundReader ReaderTable::find(const Request& request, const ClientKind& kind, co
   if (connection.is_of_proxy || model::equal_ignoring_case(request.header("Connection"), "close")) return found;
   if (connection.source) return {KnownBy::connection, connection.record, found.new_record};
 
-  found.has_neighbour = source.use_count() > 1;
+  found.has_neighbour = source.use_count() > 1 || !applies(core::Guess::same_source);
   if (found.has_neighbour) {
     // The neighbour keeps its record. The source goes on with a copy, for readers that connect for each request.
     found.record = source->record = std::make_shared<ReaderRecord>(*source->record);

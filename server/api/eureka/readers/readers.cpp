@@ -7,6 +7,7 @@
 #include "server/api/common/doubt.hpp"
 #include "server/api/eureka/negotiate.hpp"
 #include "server/api/http/client_address.hpp"
+#include "server/core/base/guesses.hpp"
 
 namespace muster::api::eureka {
 namespace {
@@ -143,7 +144,8 @@ void Readers::note_doubts(const ReadPlan& plan, Arrival& arrival) const {
   // Moving is harmless among nodes that have stayed connected, since their deltas have the same changes.
   const bool may_have_moved =
       known_by == KnownBy::cookie ? record.node != node_ : known_by == KnownBy::source || record.is_shared();
-  const bool may_have_other_list = may_have_moved && record.cluster != reach.cluster;
+  const bool may_have_other_list =
+      may_have_moved && (record.cluster != reach.cluster || !applies(core::Guess::same_peers));
   if (record.cluster != reach.cluster) record.cluster = may_have_moved ? reach.cluster : 0;
 
   if (!record.doubted_at && (arrival.is_late || may_have_other_list)) record.doubted_at = arrival.now;
@@ -168,7 +170,8 @@ bool Readers::take_repair(const ReadPlan& plan, const Arrival& arrival) {
   const core::Monotonic usual = usual_fetch_interval(arrival.reach);
   const bool is_random = record.is_shared() && arrival.now - record.first_read >= usual;
   const core::Monotonic interval =
-      std::clamp(record.interval, is_random ? usual : core::Monotonic{0}, arrival.reach.retention);
+      std::clamp(record.interval, is_random && applies(core::Guess::shared_interval) ? usual : core::Monotonic{0},
+                 arrival.reach.retention);
   std::size_t bytes = bytes_per_instance_.at(plan.form.index());
   if (bytes == 0) bytes = plan.form.gzip ? usual_compressed_instance_bytes : usual_instance_bytes;
   bytes *= arrival.reach.instances;

@@ -61,7 +61,7 @@ void print_worse_cells(std::ostream& out, const Figures& before, const Figures& 
 
 Figures measure(std::uint64_t seeds, std::string_view which) {
   Figures figures;
-  for (const Trial& trial : all_trials(seeds))
+  for (const Trial& trial : which == "+spring" ? spring_trials(seeds) : all_trials(seeds))
     if (is_selected(trial.kind, which)) figures[trial] = run(trial);
   if (figures.empty()) throw std::invalid_argument("no trial matches these seeds and '" + std::string(which) + "'");
   return figures;

@@ -8,6 +8,8 @@
 namespace muster::sim::callers {
 namespace {
 
+constexpr int backoff_max = 10;
+
 Api api_of(Manner manner) {
   return manner == Manner::muster ? Api::native : manner == Manner::eureka ? Api::eureka : Api::nacos;
 }
@@ -74,8 +76,10 @@ void Instance::act() {
     const bool moved = options_.manner == Manner::nacos_grpc && route_.connection(node) != registered_over_;
     return renews && !moved ? renew(node) : enrol(node);
   };
-  route_.send(request, [this](bool served) {
-    act_after(pause_after(served));
+  route_.send(request, [this, sent = nodes_.now()](bool served) {
+    const bool timed_out = nodes_.now() - sent >= std::chrono::seconds(options_.lease.interval_s);
+    backoff_ = options_.backs_off && timed_out ? std::min(2 * backoff_, backoff_max) : 1;
+    act_after(pause_after(served) * backoff_);
     if (!closes_idle_) return;
     nodes_.schedule().after(1s, [this, plan = plan_] {
       if (plan == plan_) route_.close_all();

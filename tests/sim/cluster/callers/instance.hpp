@@ -27,6 +27,7 @@ struct InstanceOptions {
   std::optional<model::Check> check = {};  ///< for Health::check, in place of the usual one
   const Instance* server = nullptr;        ///< it registers the address and port of this one, and has none of its own
   bool registers_once = false;             ///< a third party does that, and does not notice a restart
+  bool backs_off = false;  ///< it doubles its interval after each request that has timed out, as Spring does
 };
 
 /// A program that serves on a port, and keeps itself registered. Its id is the number of its host. Faults may overlap:
@@ -76,6 +77,7 @@ class Instance {
   std::uint64_t plan_ = 0;     ///< the number of the latest timer; earlier timers are ignored
   core::WallMs dated_ms_ = 0;  ///< the incarnation, or Eureka's dirty timestamp
   Time port_opens_{0};
+  int backoff_ = 1;  ///< in intervals
   bool closes_idle_ = false;
   bool registered_ = false;
   std::uint64_t registered_over_ = 0;  ///< a connection

@@ -122,6 +122,7 @@ InstanceOptions Site::draw_instance(std::size_t service, const Host& host) {
                           [zone = host.zone](std::size_t node) { return Nodes::host(node).zone == zone; });
   if (random_.permille(options_.one_node_permille)) options.order.resize(1);
   options.lease = options_.lease;
+  options.backs_off = options_.clients_back_off;
   options.names_zone = options_.name_zones;
   options.behind_nat = options_.probes == Probes::behind_nat;
   return options;

@@ -30,6 +30,7 @@ struct SiteOptions {
   std::optional<Time> poll_period = {};  ///< of the callers; if empty, a third of the interval
   bool probes_any_address = false;       ///< sets `crash_detection.allow`
   bool hides_succeeded = false;          ///< sets `checks.hide_succeeded`
+  bool clients_back_off = false;         ///< see InstanceOptions::backs_off
 
   std::string describe() const;
 };

@@ -12,6 +12,8 @@
 namespace muster::sim::callers {
 namespace {
 
+constexpr const char* spring_suffix = "+spring";
+
 /// Depends on the name of the kind, so that a new kind changes no trial of a single fault.
 std::uint64_t seed_of(const Trial& trial) {
   std::uint64_t seed = trial.seed;
@@ -67,6 +69,8 @@ Harms run_kind(const Kind& kind, Health health, const Trial& trial, std::ostream
   Random random(seed_of(trial));
   SiteOptions options = random_site(trial, random);
   options.health = health;
+  options.clients_back_off = trial.kind.ends_with(spring_suffix);
+  if (options.clients_back_off) options.manner = Manner::eureka;
   Site site(std::move(options));
   if (story) *story << site.options().describe() << '\n';
   const Time from{random.between(0, site.interval().count())};
@@ -109,11 +113,20 @@ std::vector<Trial> all_trials(std::uint64_t seeds) {
   return out;
 }
 
+std::vector<Trial> spring_trials(std::uint64_t seeds) {
+  std::vector<Trial> out;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed)
+    for (const Kind& kind : kinds()) out.push_back({std::string(kind.name) + spring_suffix, true, seed});
+  return out;
+}
+
 Harms run(const Trial& trial, std::ostream* story) {
   if (const Scene* scene = find_scene(trial.kind)) return run_scene(*scene, trial, story);
-  for (const Kind& kind : kinds())
+  for (const Kind& kind : kinds()) {
+    if (trial.kind == std::string(kind.name) + spring_suffix) return run_kind(kind, Health::lease, trial, story);
     for (const auto& [health, suffix] : health_suffixes)
       if (trial.kind == std::string(kind.name) + suffix) return run_kind(kind, health, trial, story);
+  }
   throw std::invalid_argument("no kind of fault has the name " + trial.kind);
 }
 
