@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shlex
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -47,9 +48,18 @@ class ExampleTest(musterd.DaemonTest):
         self.assertRegex(text, r"(localhost|127\.0\.0\.1):8761")
         return re.sub(r"(localhost|127\.0\.0\.1):8761", rf"\1:{self.daemon.port}", text)
 
+    def replace_node_by_one_that_knows_only_an_earlier_cancel(self, example, target):
+        example.send_signal(signal.SIGSTOP)
+        self.daemon.stop()
+        self.daemon.listen, self.daemon.data_dir = f"127.0.0.1:{self.daemon.port}", None
+        self.daemon.start()
+        self.expect(self.daemon.put(target, {"port": 9000, "incarnation": 1}), 201)
+        self.expect(self.daemon.delete(target), 204)
+        example.send_signal(signal.SIGCONT)
+
     def keeps_alive(self, instance_id, text, short, name, *command):
-        """Runs an example until it has renewed its lease. `short`: the interval in the example, and a shorter one for
-        the test."""
+        """Runs an example until it has renewed its lease, also at a node that has missed its start. `short`: the
+        interval in the example, and a shorter one for the test."""
         self.assertIn(short[0], text)
         path = os.path.join(self.daemon.folder, name)
         with open(path, "w", encoding="utf-8") as file:
@@ -74,6 +84,8 @@ class ExampleTest(musterd.DaemonTest):
                 first = musterd.eventually(RUN_SECONDS, instance, "its registration")
                 self.assertEqual(first["port"], 9000)
                 musterd.eventually(RUN_SECONDS, renewed, "its renewal")
+                self.replace_node_by_one_that_knows_only_an_earlier_cancel(process, target)
+                musterd.eventually(RUN_SECONDS, renewed, "its return")
             except AssertionError as error:
                 log.seek(0)
                 raise AssertionError(f"{error}\nOutput:\n{log.read(1000)}") from error
