@@ -26,6 +26,7 @@ test_packages=(
   golang-go nodejs  # for client/go and client/node
   zsh fish groff-base  # for the completions and the manual page of client/cli
   python3-h2  # for tests/support/nacos_grpc.py
+  iproute2  # for tests/support/isolated
   bind9-dnsutils  # for tests/support/dig.py
 )
 # For deploy/package. dpkg-shlibdeps finds the libraries that the program needs; it uses `file`.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Goal: an empty node holds /readyz back while a silent peer may have the only copy of the data, and at no other time.
-Method: start two of three nodes empty. The third is frozen, stopped or empty too. Two nodes that link serve reads after
-three seconds, so a 503 from then on is this wait."""
+Method: start two of three nodes empty. The third is frozen, stopped or empty too. The first gets a heartbeat before or
+after it has met the second. Two nodes that link serve reads after three seconds, so a 503 from then on is this wait."""
 import signal
 import socket
 import sys
@@ -41,6 +41,14 @@ class EmptyNodes(CommandTest):
         for node in nodes:
             eventually(SECONDS, lambda node=node: node.ids("db"))
 
+    def start_alone(self):
+        self.first.restart(wipe=True, wait_ready=False)
+        self.soon(lambda: self.assertIn("WARMING", self.first.get("/readyz").text))
+
+    def add_second(self):
+        self.start_serving(self.second, wipe=True)
+        eventually(SECONDS, lambda: self.first.ids("db"))
+
     def earlier_client_renews(self, node):
         self.assertEqual(node.put(path("orders", "earlier") + "/renew").status, 404)
 
@@ -64,16 +72,17 @@ class LastCopyIsSilent(EmptyNodes):
         self.fill()
         self.third.signal(signal.SIGSTOP)
         self.all.together(cluster.Node.crash, self.two)
-        self.start_serving(*self.two, wipe=True)
+        self.start_alone()
 
     def begin_waiting(self):
-        self.earlier_client_renews(self.first)
+        self.soon(lambda: self.earlier_client_renews(self.first))
+        self.add_second()
         self.assertEqual(self.first.get("/readyz").status, 503)
         self.expect_readyz(503, self.second)
 
-    def save_a_lease(self):
+    def save_a_lease(self, *nodes):
         register(self.first, "orders", "meanwhile")
-        for node in self.two:
+        for node in nodes:
             self.soon(lambda node=node: self.assertTrue(
                 any(b"meanwhile" in file.read_bytes() for file in Path(node.data_dir).glob("snapshot-*"))))
 
@@ -99,7 +108,7 @@ class LastCopyIsSilent(EmptyNodes):
 
     def test_the_wait_survives_leases_snapshots_and_restarts_and_passes_to_a_new_node(self):
         self.begin_waiting()
-        self.save_a_lease()
+        self.save_a_lease(*self.two)
         self.soon(lambda: self.assertIn("earlier-cluster", mark(self.first).read_text()))
         self.all.together(cluster.Node.crash, self.two)
         self.first.restart(wait_ready=False)
@@ -111,9 +120,9 @@ class LastCopyIsSilent(EmptyNodes):
         self.assertEqual(self.second.get("/readyz").status, 503)
 
     def test_evidence_counts_after_a_restart_too(self):
-        self.save_a_lease()
-        self.all.together(cluster.Node.crash, self.two)
-        self.start_serving(*self.two)
+        self.save_a_lease(self.first)
+        self.first.crash()
+        self.first.restart(wait_ready=False)
         self.begin_waiting()
 
     def test_the_command_ends_the_wait_of_all_linked_nodes_for_good(self):
@@ -149,14 +158,31 @@ class OtherStarts(EmptyNodes):
         self.assertEqual(self.first.put(path("orders", "new") + "/renew").status, 204)
         self.expect_readyz(200, *self.two)
 
-    def test_a_report_for_an_unknown_ttl_check_is_evidence_only_for_readyz(self):
+    def test_stray_heartbeats_close_neither_a_new_cluster_nor_its_catalog(self):
         self.make("--consul-listen", "127.0.0.1:0")
         self.silence_third()
         self.start_serving(*self.two)
+        for node in self.two:
+            self.earlier_client_renews(node)
+            with Connection(consul_port(node)) as consul:
+                self.assertEqual(consul.exchange("PUT", "/v1/agent/check/pass/service:a").status, 404)
+                self.assertEqual(consul.exchange("GET", "/v1/catalog/services").status, 200)
+            self.assertEqual(node.get("/readyz").status, 200)
+        self.first.wait_for_log("lost its data, because the unknown instance orders/earlier .* 40 s")
+        self.first.stop()
+        self.start_serving(self.first)
+        self.earlier_client_renews(self.first)
+        self.assertEqual([node.get("/readyz").status for node in self.two], [200, 200])
+
+    def test_a_report_for_an_unknown_ttl_check_is_evidence_only_for_readyz(self):
+        self.make("--consul-listen", "127.0.0.1:0")
+        self.silence_third()
+        self.start_alone()
         with Connection(consul_port(self.first)) as consul:
             consul.exchange("PUT", "/v1/agent/check/deregister/other")
-            self.assertEqual(self.first.get("/readyz").status, 200)
-            self.assertEqual(consul.exchange("PUT", "/v1/agent/check/pass/service:a").status, 404)
+            self.assertNotIn("started empty", self.first.get("/readyz").text)
+            consul.exchange("PUT", "/v1/agent/check/pass/service:a")
+            self.add_second()
             self.expect_readyz(503, *self.two)
             for route in ("/v1/status/leader", "/v1/health/service/web"):
                 self.assertEqual(consul.exchange("GET", route).status, 200)
@@ -192,9 +218,10 @@ class OtherStarts(EmptyNodes):
         self.second.wait_for_log("list copied")
         self.assertEqual([node.get("/readyz").status for node in self.two], [200, 200])
 
-    def test_a_heartbeat_during_an_import_that_fails_is_evidence(self):
+    def test_a_heartbeat_during_an_import_that_fails_leaves_linked_nodes_ready(self):
         self.renew_during_an_import((500, {}))
-        self.expect_readyz(503, self.second)
+        self.second.wait_for_log("warn.*500")
+        self.assertEqual([node.get("/readyz").status for node in self.two], [200, 200])
 
     def test_a_move_from_eureka_is_ready_while_a_listed_host_still_runs_eureka(self):
         self.make()
@@ -207,8 +234,9 @@ class OtherStarts(EmptyNodes):
         self.fill()
         self.all.together(cluster.Node.crash)
         with socket.create_server(("127.0.0.1", self.third.port)):
-            self.start_serving(*self.two, wipe=True)
+            self.start_alone()
             self.earlier_client_renews(self.first)
+            self.add_second()
             self.expect_readyz(503, *self.two)
         self.start_serving(self.third, wipe=True)
         self.expect_readyz(200, *self.all)

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Goal: the commands that save, inspect and restore a snapshot never lose good data, and explain each refusal.
 Method: run them on one node, with damaged files, full disks and missing roles. test_backup.py restores a cluster."""
+import contextlib
 import ctypes
 import http.server
 import os
+import shutil
 import socket
 import subprocess
 import sys
@@ -64,6 +66,25 @@ class SnapshotTest(CommandTest):
 
     def stop(self):
         self.node.stop()
+
+
+class DeadInstances(SnapshotTest):
+    def test_those_of_a_backup_are_down_long_before_their_leases_end_also_on_a_new_disk(self):
+        with socket.create_server(("127.0.0.1", 0)) as dead, socket.create_server(("127.0.0.1", 0)) as alive:
+            for service, server in ("dead", dead), ("alive", alive):
+                register(self.node, service, "a", address="127.0.0.1", port=server.getsockname()[1],
+                         lease={"interval_s": 1, "duration_s": 600})
+                server.settimeout(SECONDS)
+                with server.accept()[0] as probe, contextlib.suppress(ConnectionResetError):
+                    probe.recv(1)
+            self.save()
+            self.stop()
+            dead.close()
+            shutil.rmtree(self.data)
+            self.restore()
+            self.node.restart()
+            self.soon(lambda: self.assertEqual(self.node.get(path("dead", "a")).json()["status"], "DOWN"))
+            self.assertEqual(self.node.get(path("alive", "a")).json()["status"], "UP")
 
 
 class Save(SnapshotTest):

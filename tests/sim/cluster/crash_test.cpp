@@ -46,8 +46,8 @@ const Trouble troubles[] = {
 };
 
 /// Registers an instance of another service.
-void register_other(Machine& machine, const std::string& id, const core::ProbeTarget& at,
-                    const std::string& text = {}) {
+void register_other(Machine& machine, const std::string& id, const core::ProbeTarget& at, const std::string& text = {},
+                    std::uint64_t connection = 0) {
   model::Instance instance;
   instance.host_name = instance.address = at.address;
   instance.port = {at.port, true};
@@ -56,7 +56,8 @@ void register_other(Machine& machine, const std::string& id, const core::ProbeTa
   command.key = {"other", id};
   command.payload = model::pack(instance);
   command.lease = {30, 90};
-  REQUIRE(machine.ask(command, std::make_shared<core::Caller>(core::Caller{at.address})));
+  REQUIRE(machine.ask(command,
+                      std::make_shared<core::Caller>(core::Caller{.address = at.address, .connection = connection})));
 }
 
 }  // namespace
@@ -76,6 +77,61 @@ TEST_CASE("a killed program is DOWN everywhere within a second if it kept its co
   all.cluster.run_for(60s);
   CHECK(all.accusations() == all.cluster.size());
   expect_agreement(all.cluster);
+}
+
+TEST_CASE("a crash is found if the port closes some seconds after the connection") {
+  const Time gap = GENERATE(values<Time>({20ms, 500ms, 2s}));
+  Programs all;
+  Program& program = *all.programs[0];
+  program.start();
+  all.cluster.run_for(10'500ms);
+  program.close_connection();
+  all.cluster.run_for(gap);
+  program.kill();
+  all.cluster.run_for(2s);
+  CHECK(all.all_show("0", Status::down));
+}
+
+TEST_CASE("an idle connection that closes costs four probes, and many at once cost hardly more than one each") {
+  const std::uint64_t count = GENERATE(1U, 1'500U);
+  ClusterOptions options;
+  options.machines = 1;
+  Fleet fleet(options);
+  Machine& machine = fleet.cluster.machine(0);
+  machine.connect_by([](const core::ProbeTarget&) { return core::ProbeResult::connected; });
+  for (std::uint64_t i = 1; i <= count; ++i)
+    register_other(machine, std::to_string(i), {"10.0.0.1", static_cast<std::uint16_t>(i)}, {}, i);
+  fleet.cluster.run_for(5s);
+  const std::uint64_t before = machine.node().counters().crashes.probes;
+  for (std::uint64_t i = 1; i <= count; ++i) machine.deliver(core::ConnectionClosed{i});
+  fleet.cluster.run_for(30s);
+  CHECK(machine.node().counters().crashes.probes - before == count + 3 * std::min<std::uint64_t>(count, 256));
+}
+
+TEST_CASE("a caller on the node's host has the addresses of that host probed, and no others") {
+  const core::CrashDetectionSettings settings{.host_addresses = {"127.0.0.1", "10.0.0.1", "172.17.0.1"}};
+  const auto is_probed = [&](const char* caller, const char* address) {
+    return core::calls_from_host_of({caller}, {address, 80}, settings);
+  };
+  for (const char* caller : {"127.0.0.1", "127.0.0.6", "::1", "172.17.0.1"}) {
+    CHECK(is_probed(caller, "10.0.0.1"));
+    CHECK_FALSE(is_probed(caller, "10.0.0.2"));
+  }
+  CHECK_FALSE(is_probed("10.0.0.2", "10.0.0.1"));
+}
+
+TEST_CASE("a whole service that has crashed while all nodes were down is DOWN once its renewals are late") {
+  ClusterOptions options;
+  options.machines = GENERATE(1U, 3U);
+  options.snapshot_period = 5s;
+  Programs all(GENERATE(2U, 20U), options);
+  for (const auto& program : all.programs) program->start();
+  all.cluster.run_for(12s);
+  for (const std::size_t i : all.cluster.members()) all.cluster.machine(i).kill();
+  for (const auto& program : all.programs) program->kill();
+  for (const std::size_t i : all.cluster.members()) all.cluster.machine(i).start();
+  all.cluster.run_for(12s);
+  for (const auto& program : all.programs) CHECK(all.all_show(program->id(), Status::down));
 }
 
 TEST_CASE("more new programs than the limit for probes wait for the second node, and all their crashes are found") {

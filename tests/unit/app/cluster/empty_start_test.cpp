@@ -40,6 +40,16 @@ TEST_CASE("an empty start ends with the copy, not with the link, and for good") 
   CHECK(start.report() == peer::DataReport{.has_data = true});
 }
 
+TEST_CASE("an empty start ignores evidence once the node has served together with a peer") {
+  const bool served = GENERATE(false, true), had_peer = GENERATE(false, true);
+  EmptyStart::View view{.serves_reads = served, .absent = {.silent = {"c:1"}}};
+  if (had_peer) view.linked = {peer_that_reports({.misses_peer = true})};
+  EmptyStart start(store::EmptyMark{});
+  start.update(view);
+  start.update(view_with_silent_peer());
+  CHECK(start.waits() == !(served && had_peer));
+}
+
 TEST_CASE("an empty start claims no data while a linked node misses a peer") {
   EmptyStart start(store::EmptyMark{});
   start.update({.since_start = std::chrono::hours(1), .linked = {peer_that_reports({.misses_peer = true})}});
