@@ -89,6 +89,7 @@ void MergeCorrections::undo_earlier_cancel(Record& record) {
   if (!is_registered_after_cancel(record) || fenced(record) == model::incarnation_max) return;
   record.registration->incarnation = std::max(record.registration->rank, fenced(record) + 1);
   set_rewrite_version(record, records_.next_version(record));
+  record.registration->rank = record.registration->incarnation;
 }
 
 /// Does what the node that took the registration would have done, had it known of the cancel.

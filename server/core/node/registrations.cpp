@@ -330,8 +330,11 @@ bool Registrations::may_be_restart(const Register& command, const Slot& slot, co
 /// now, so time raises it only while a peer is missing.
 void Registrations::date_restart(const Register& command, Record& record, const Slot& slot) const {
   if (command.rules.registers_after_cancel && command.reported == Status::down) return;  // it may be shutting down
-  record.registration->rank = std::max(record.registration->rank, slot.incarnation);
-  is_peer_missing() ? date_registration(record) : date_without_ranking(record);
+  Registration& registration = *record.registration;
+  registration.rank = std::max(registration.rank, slot.incarnation);
+  if (is_peer_missing())
+    registration.rank = std::max(registration.rank, HybridClock::physical_ms(registration.version));
+  note_restart(record);
 }
 
 /// Writes an equal registration again, which readers do not see. It also brings a newer dirty timestamp to the peers,

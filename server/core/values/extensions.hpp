@@ -54,6 +54,7 @@ inline constexpr auto extension_kinds = std::to_array<ExtensionKind>({
     {"owner", 1},
     {"owner.cancel", 1, ExtensionUse::ends_other_writes},
     {"repeats", 1},
+    {"restart", 1},
     {"rewrite", 1},
     // probe_obstacle.cpp
     {"not_probed", 1},

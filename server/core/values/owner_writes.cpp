@@ -21,6 +21,7 @@ namespace {
 
 // The extensions are stored, so their form never changes.
 constexpr std::string_view owner_extension = "owner";                ///< the value is the rank
+constexpr std::string_view restart_extension = "restart";            ///< the same
 constexpr std::string_view dated_cancel_extension = "owner.cancel";  ///< no value
 constexpr std::string_view rewrite_extension = "rewrite";            ///< the value is "CLOCK NODE BOOT" of the base
 constexpr std::string_view repetition_extension = "repeats";         ///< the value has the same form
@@ -68,17 +69,21 @@ void date_registration(Record& record) {
   if (!applies(Rule::owners_times_decide)) return;
   Registration& registration = *record.registration;
   registration.rank = std::max(registration.rank, HybridClock::physical_ms(registration.version));
-  date_without_ranking(record);
-}
-
-void date_without_ranking(Record& record) {
-  const Registration& registration = *record.registration;
   set_extension(record, owner_extension, {registration.version, std::to_string(registration.rank)});
 }
 
 bool is_dated(const Record& record) {
   const MetadataOverride* date = find_extension(record, owner_extension);
   return date != nullptr && date->value == std::to_string(record.registration->rank);
+}
+
+void note_restart(Record& record) {
+  set_extension(record, restart_extension, {record.registration->version, std::to_string(record.registration->rank)});
+}
+
+Version version_of_restart(const Record& record) {
+  const MetadataOverride* note = find_extension(record, restart_extension);
+  return note != nullptr && note->value == std::to_string(record.registration->rank) ? note->version : Version{};
 }
 
 Version owners_version(const Record& record) {
@@ -112,8 +117,10 @@ Incarnation cancelled_incarnation(const Record& record) {
 }
 
 bool is_registered_after_cancel(const Record& record) {
-  if (record.registration->incarnation > fenced(record) || !is_dated(record)) return false;
-  return is_after_cancel(record, owners_version(record));
+  if (record.registration->incarnation > fenced(record)) return false;
+  const Version registered =
+      std::max(version_of_restart(record), is_dated(record) ? owners_version(record) : Version{});
+  return registered && is_after_cancel(record, registered);
 }
 
 bool is_after_cancel(const Record& record, const Version& version) {

@@ -24,15 +24,19 @@ Record bare_removal(Record record);
 
 /// Marks the registration, which has just been written, as its owner's, and ranks it by its time.
 void date_registration(Record& record);
-/// Marks it too, so that no earlier cancel ends it, but leaves its rank as it is.
-void date_without_ranking(Record& record);
-/// Whether one of these has marked the present registration. Precondition of this and the next two: there is
+/// Whether date_registration() has ranked the present registration. Precondition of this and the next two: there is
 /// one.
 bool is_dated(const Record& record);
 /// The version with which the owner last registered the instance. Without a date, the version of the registration.
 Version owners_version(const Record& record);
 /// Whether the instance is checked, and its client has left the incarnation to the nodes.
 bool is_ordered_by_time(const Record& record);
+
+/// Notes that the registration of a lease, which has just been written, may be that of a new process with the old
+/// incarnation. It is no date_registration(), since 0.5.0 relies on the rank of those being above each earlier cancel.
+void note_restart(Record& record);
+/// The version of that write, or zero if the present registration does not stem from one.
+Version version_of_restart(const Record& record);
 
 /// Marks the cancel of this version as one whose `fenced` is its time.
 void date_cancel(Record& record, const Version& version);

@@ -100,11 +100,11 @@ bool has_returned_as(const Record& record, Incarnation incarnation) {
   return std::tie(known.fenced, known.cancelled) >= std::tie(record.tombstone->fenced, record.tombstone->cancelled);
 }
 
-/// The rank of a lease is above each incarnation that has had the id before it. That of a checked or dated
-/// registration is a time.
+/// The rank of a lease is above each incarnation that has had the id before it. That of a checked instance is a time,
+/// and so may be that of a noted restart.
 bool stands_in_for(const Record& record, Incarnation later) {
   const auto& own = record.registration;
-  return own && own->incarnation < later && later < own->rank && !is_checked(record) && !is_dated(record);
+  return own && own->incarnation < later && later < own->rank && !is_checked(record) && !version_of_restart(record);
 }
 
 }  // namespace muster::core
