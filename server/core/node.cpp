@@ -243,7 +243,7 @@ void Node::Impl::on_timer(Slot& slot) {
     if (leases.has_expired(slot) && applies(Guess::lease_ends))
       lifecycle.evict(slot, Cause::expired);
     else if (was_ok && slot.lease != LeaseState::ok && leases.is_home(slot))
-      crashes.late(slot);
+      crashes.suspect(slot);
   } else if (leases.forget(slot)) {  // it expired, and has now counted as failing for one more lease duration
     tombstones.schedule(slot, settings.tombstone_retention);
   } else if (tombstones.may_forget(slot, settings.peers)) {

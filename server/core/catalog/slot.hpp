@@ -71,7 +71,6 @@ struct PortState {
       0;                    ///< the connection of the last renewal; 0 if it is unknown, or if the client has closed it
   std::uint64_t check = 0;  ///< id of the check that runs; 0 if there is none
   std::uint32_t open_in = 0;           ///< the last round in which the port accepted connections from both nodes
-  std::uint32_t closed_ms = 0;         ///< when the client closed the connection: the lower 32 bits of the wall clock
   std::uint32_t obstacle_since_s = 0;  ///< wall clock
   ProbeObstacle obstacle = ProbeObstacle::none;  ///< why the last try to learn the port failed
   std::uint8_t failures = 0;                     ///< how often no port accepted connections from both nodes
@@ -83,8 +82,6 @@ struct PortState {
   bool second_port : 1 = false;                  ///< probes go to the second of its two ports
   bool note_due : 1 = false;                     ///< the record does not have `obstacle` yet
   bool queued : 1 = false;                       ///< its first probe waits for the allowance
-
-  bool has_closed_connection() const { return keeps_connections && connection == 0; }
 };
 
 /// Whether this node has ever connected to the port of an instance.

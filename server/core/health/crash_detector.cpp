@@ -4,7 +4,6 @@
 
 #include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
-#include "server/core/health/successor_rules.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -25,8 +24,6 @@ constexpr Monotonic reset_within{100'000};
 constexpr unsigned short_connections_max = 3;
 /// Nor is the end of such a connection right after its response.
 constexpr Monotonic closes_after_response{250'000};
-/// A registration at another node may seem this much earlier than it was.
-constexpr WallMs clocks_differ_ms = 250;
 constexpr Monotonic until_allowance{100'000};
 constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 /// A port may close after the connection, as when a wrapper is killed and its child follows. So an open port is probed
@@ -138,7 +135,6 @@ void CrashDetector::connection_closed(std::uint64_t connection, bool by_client) 
   for (Slot* slot : live_slots(keys.sequence()))
     if (slot->port.connection == connection) {
       slot->port.connection = 0;
-      slot->port.closed_ms = static_cast<std::uint32_t>(time_.wall_ms());
       if (!slot->port.keeps_connections && slot->port.short_connections < short_connections_max)
         ++slot->port.short_connections;
       if (!slot->port.keeps_connections && time_.running() - slot->renewed < closes_after_response) continue;
@@ -150,30 +146,6 @@ void CrashDetector::port_refuses(Slot& slot) {
   slot.port.open_in = 0;
   slot.port.short_connections = 0;
   slot.port.failures = failures_max - 1;
-}
-
-void CrashDetector::late(Slot& slot) {
-  end_waiting(slot);
-  if (const auto place = begin_check(slot); place != checks_.end()) check_late(place, slot);
-}
-
-/// Returns the successor of an instance that has closed its connection, or null. One process may register several
-/// services, so an instance of another service counts only if it has appeared after the connection was closed.
-const Slot* CrashDetector::replacement_of(const Slot& slot) const {
-  if (!slot.port.has_closed_connection() || !can_accuse(slot)) return nullptr;
-  const Slot* successor = find_successor(records_.catalog().ports(), slot);
-  if (successor == nullptr || successor->service == slot.service) return successor;
-  const WallMs closed_ms = time_.wall_ms() - (static_cast<std::uint32_t>(time_.wall_ms()) - slot.port.closed_ms);
-  return appeared_ms(successor->entry->record) > closed_ms - clocks_differ_ms ? successor : nullptr;
-}
-
-void CrashDetector::check_late(Checks::iterator place, Slot& slot) {
-  const ProbeTarget& target = place->second.target;
-  const Slot* found = replacement_of(slot);
-  if (!found || !applies(Guess::successor_is_crash)) return probe(place, Step::suspected, 1, false);
-  // A reader of this service may not be allowed to know the name of another one.
-  const std::string successor = found->service == slot.service ? found->entry->id : "an instance of another service";
-  report_unreachable(slot, successor + " has registered with the same address and port, " + target.text());
 }
 
 void CrashDetector::suspect(Slot& slot) {
@@ -430,8 +402,7 @@ void CrashDetector::resume(Checks::iterator place) {
   if (check.step == Step::queued) return probe(place, Step::suspected, 1, false);
   if (check.step == Step::waiting) {
     if ((slot->lease == LeaseState::ok && slot->renewed > check.since) || !can_accuse(check, *slot)) return drop(place);
-    const bool is_late = check.departure || time_.running() >= leases_.late_at(*slot);
-    return is_late ? check_late(place, *slot) : probe(place, Step::suspected, 1, false);
+    return probe(place, Step::suspected, 1, false);
   }
   if (!check.there) choose_witness();
   drop(place);

@@ -62,7 +62,6 @@ class CrashDetector {
   /// Call it after a live record was written, here or by a peer. `before` is null if the instance was not live.
   void written(Slot& slot, const Record* before) {
     ports_.written(slot, before);
-    note_return(slot, before);
     // A client that has just discovered the other nodes may report UP to one of them.
     if (before && !should_listen(*before) && slot.port.followed && leases_.is_home(slot) &&
         slot.port.open_in != round_ && slot.entry->record.registration->version.origin != settings_.origin)
@@ -81,8 +80,8 @@ class CrashDetector {
   static void calls_directly(Slot& slot) {
     if (!slot.port.own_address) slot.port.failures = 0;
   }
-  /// Call it when the lease of an instance has become late at its home node.
-  void late(Slot& slot);
+  /// Probes the instance. Call it when its lease has become late at its home node.
+  void suspect(Slot& slot);
 
   /// Call it for each command of a caller that keeps its connection.
   void heard_over_kept_connection(const Caller& caller);
@@ -155,8 +154,6 @@ class CrashDetector {
   void departed(Slot& slot, const KeptConnections::End& end);
   bool hears_of_returns() const;
   bool can_accuse(const Check& check, const Slot& slot) const;
-  void note_return(const Slot& slot, const Record* before);
-  bool others_left_elsewhere(const Slot& slot, const KeptConnections::End& end) const;
   void judge_departures();
 
   // crash_detector.cpp
@@ -164,9 +161,6 @@ class CrashDetector {
   Slot* slot_of(const Checks::value_type& item) const;
   bool has_moved_here(const Slot& slot, const Caller& caller) const;
   void end_waiting(const Slot& slot);
-  void suspect(Slot& slot);
-  const Slot* replacement_of(const Slot& slot) const;
-  void check_late(Checks::iterator place, Slot& slot);
   bool can_accuse(const Slot& slot) const;
   bool may_connect(const Slot& slot, const ProbeTarget& target) const;
   Checks::iterator begin_check(Slot& slot);
@@ -202,7 +196,6 @@ class CrashDetector {
   Checks checks_;
   KeptConnections kept_;
   std::deque<Departure> departures_;  ///< oldest first
-  Monotonic last_return_ = never;     ///< see note_return()
   struct ProbeForPeer {
     model::Origin peer;
     peer::ProbeRequest request;

@@ -12,8 +12,6 @@ namespace {
 /// Most clients are back within three seconds.
 constexpr std::chrono::seconds time_to_return{15};
 static_assert(time_to_return < KeptConnections::memory);
-/// Nodes learn of the same event within this time.
-constexpr std::uint32_t same_moment_s = 2;
 
 /// Whether the port is open, or was so at the last probe that had a result.
 bool may_be_open(const Slot& slot) {
@@ -54,36 +52,11 @@ bool CrashDetector::can_accuse(const Check& check, const Slot& slot) const {
   if (can_accuse(slot)) return true;
   if (!check.departure) return false;
   if (slot.evidence.contact == Contact::made) return true;
-  return hears_of_returns() &&
-         (slot.port.own_address || kept_.others(*check.departure) != KeptConnections::Others::ended);
-}
-
-/// A client that has changed its connection registers the same data as a new incarnation.
-void CrashDetector::note_return(const Slot& slot, const Record* before) {
-  const Registration& registration = *slot.entry->record.registration;
-  if (before && before->registration->incarnation != registration.incarnation && !is_unreachable(*before) &&
-      *before->registration->payload == *registration.payload)
-    last_return_ = time_.running();
-}
-
-/// A balancer with few clients may have only one connection to this node. Its restart then shows at the other nodes.
-bool CrashDetector::others_left_elsewhere(const Slot& slot, const KeptConnections::End& end) const {
-  if (last_return_ >= end.at - std::chrono::seconds(same_moment_s)) return true;
-  return std::ranges::any_of(records_.catalog().overdue(), [&](const Slot* other) {
-    return !leases_.is_home(*other) && !is_unreachable(other->entry->record) &&
-           other->lease_since_s + same_moment_s >= slot.lease_since_s &&
-           other->lease_since_s <= slot.lease_since_s + same_moment_s;
-  });
+  return hears_of_returns() && (slot.port.own_address || !kept_.ended_with_others(*check.departure));
 }
 
 void CrashDetector::judge_departures() {
-  // One connection may have had thousands of instances, so each question that visits many is asked once.
-  std::map<const Service*, bool> served;
-  std::map<Monotonic, bool> left_elsewhere;
-  const auto remembered = [](auto& answers, const auto& question, const auto& ask) {
-    const auto place = answers.find(question);
-    return place != answers.end() ? place->second : answers.emplace(question, ask()).first->second;
-  };
+  std::map<const Service*, bool> served;  // one connection may have had thousands of instances of a service
   for (; !departures_.empty() && departures_.front().end.at + time_to_return <= time_.running();
        departures_.pop_front()) {
     const Departure& departure = departures_.front();
@@ -93,14 +66,9 @@ void CrashDetector::judge_departures() {
     if (slot->port.connection != 0 || slot->renewed > end.at) continue;  // it has returned
     if (!settings_.crash_detection.enabled || !hears_of_returns()) continue;
     if (is_unreachable(slot->entry->record) || may_be_open(*slot)) continue;
-    const KeptConnections::Others others = kept_.others(end);
-    if (others == KeptConnections::Others::ended || leases_.self_preservation().would_preserve(*slot)) continue;
-    if (others == KeptConnections::Others::none && settings_.peers > 0 && remembered(left_elsewhere, end.at, [&] {
-          return others_left_elsewhere(*slot, end) && applies(Guess::left_elsewhere);
-        }))
-      continue;
-    if (!remembered(served, slot->service, [&] { return records_.catalog().serving(*slot->service) > 0; })) continue;
-    if (!applies(Guess::departure)) continue;
+    if (kept_.ended_with_others(end) || leases_.self_preservation().would_preserve(*slot)) continue;
+    if (!served.contains(slot->service)) served[slot->service] = records_.catalog().serving(*slot->service) > 0;
+    if (!served[slot->service] || !applies(Guess::departure)) continue;
     report_unreachable(*slot, "it has ended its connection to " + names_.name(settings_.origin.node) +
                                   ", has not returned within " + std::to_string(time_to_return.count()) +
                                   " s, and no probe has found its port open");

@@ -26,12 +26,12 @@ KeptConnections::End KeptConnections::remove(std::uint64_t connection, Monotonic
   return end;
 }
 
-KeptConnections::Others KeptConnections::others(const End& end) const {
+bool KeptConnections::ended_with_others(const End& end) const {
   const auto place = addresses_.find(end.address);
-  if (place == addresses_.end()) return Others::none;
+  if (place == addresses_.end()) return false;
   const auto& [open, ends] = place->second;
-  if (!open.empty() && open.begin()->first < end.at) return Others::stay;
-  return ends.size() == 2 && ends.front() >= end.at - ends_together ? Others::ended : Others::none;
+  if (!open.empty() && open.begin()->first < end.at) return false;
+  return ends.size() == 2 && ends.front() >= end.at - ends_together;
 }
 
 void KeptConnections::pass_time(Monotonic now) {

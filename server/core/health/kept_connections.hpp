@@ -25,19 +25,14 @@ class KeptConnections {
     std::string address;
     Monotonic at{0};
   };
-  /// What has become of the other connections from the same address.
-  enum class Others : std::uint8_t {
-    stay,   ///< one that was open then is still open
-    ended,  ///< all have ended, and at least one at about the same time
-    none,
-  };
 
   /// Does nothing if the connection is known.
   void add(const Caller& caller, Monotonic now);
   bool has(std::uint64_t connection) const { return open_.contains(connection); }
   /// Precondition: has().
   End remove(std::uint64_t connection, Monotonic now);
-  Others others(const End& end) const;
+  /// Whether all other connections from its address have ended too, and at least one at about the same time.
+  bool ended_with_others(const End& end) const;
   void pass_time(Monotonic now);
 
  private:

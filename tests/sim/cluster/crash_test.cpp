@@ -289,7 +289,7 @@ TEST_CASE("every node tells why an instance cannot be probed, until it can") {
   expect_agreement(all.cluster);
 }
 
-TEST_CASE("an instance that was replaced at its address and port is DOWN once its renewal is late") {
+TEST_CASE("an instance that was replaced at its address and port leaves when its lease ends") {
   Programs all;
   Program& program = *all.programs[0];
   program.start();
@@ -299,8 +299,8 @@ TEST_CASE("an instance that was replaced at its address and port is DOWN once it
   program.start();
   all.cluster.run_for(1s);
   CHECK(all.all_show("0", Status::up));  // the new program listens on the port
-  all.cluster.run_for(8s);
-  CHECK(all.all_show("0", Status::down));
+  all.cluster.run_for(13s);
+  CHECK(all.listed_by_none("0"));
   CHECK(all.all_show("new", Status::up));
 }
 
@@ -387,7 +387,7 @@ TEST_CASE("an instance that misses one heartbeat stays UP") {
   }
 }
 
-TEST_CASE("an instance whose port another service takes at once is DOWN, however busy the registry is") {
+TEST_CASE("an instance whose port another service takes at once leaves with its lease, however busy the registry is") {
   const auto [machine, changes, moves] =
       GENERATE(table<std::size_t, int, bool>({{0, 1'100, false}, {1, 0, false}, {1, 0, true}}));
   Programs all;
@@ -400,8 +400,8 @@ TEST_CASE("an instance whose port another service takes at once is DOWN, however
   all.cluster.run_for(200ms);
   register_other(all.cluster.machine(machine), "new", program.target());
   for (int i = 0; i < changes; ++i) register_other(all.cluster.machine(0), "busy", {"10.1.0.1", 80}, std::to_string(i));
-  all.cluster.run_for(8s);
-  CHECK(all.all_show("0", Status::down));
+  all.cluster.run_for(14s);
+  CHECK(all.listed_by_none("0"));
 }
 
 TEST_CASE("an instance stays UP when another service of its process only changes its registration") {
