@@ -216,7 +216,7 @@ void Node::Impl::follow_clock() {
 
 void Node::Impl::expire() {
   wheel.advance(time.read_until(), [this](TimerHook& hook) { on_timer(static_cast<Slot&>(hook)); });
-  const auto progress = leases.pass_time();
+  const auto progress = leases.pass_time(replication.is_pulling());
   const std::uint64_t self = settings.origin.node;
   for (const Preservation& preservation : progress.began)
     effects.preservations.push_back({cluster_preservation.for_display(preservation, self), true, self});

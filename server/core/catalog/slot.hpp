@@ -122,7 +122,6 @@ struct Slot : TimerHook {
   bool live = false;
   LeaseState lease = LeaseState::ok;
   bool renewed_once = false;        ///< Eureka doubles a lease after its first renewal
-  bool sent_away = false;           ///< since the last renewal, its client may have left this isolated node
   std::uint32_t lease_since_s = 0;  ///< when `lease` last changed, by the wall clock
   Monotonic renewed{0};             ///< running time of the last renewal
   /// When the client last renewed, at this node or at a peer that forwarded the renewal. This is a time of the clock
@@ -144,7 +143,6 @@ struct Slot : TimerHook {
   std::uint8_t forwards = 0;        ///< how many renewals in a row `forwarded_by` has forwarded
   bool is_overdue_here = false;     ///< this node has found the lease overdue as its home, and tells its peers so
   bool via_gateway = false;         ///< it is live, and gateway_of() its record is not empty
-  bool roams = false;               ///< its client has renewed at several nodes, or has left out a renewal here
   bool archived = false;            ///< see Tombstones
   bool had_grace = false;           ///< since the last renewal, the lease has got two more intervals
   bool may_share_port = false;      ///< it is live, and another instance has had its address and port meanwhile

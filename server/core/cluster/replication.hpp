@@ -122,6 +122,7 @@ class Replication {
   const VersionVector& floors() const { return knowledge_.floors(); }
   /// When the last part of a peer's state arrived, or when this node started.
   Monotonic progressed() const { return progressed_; }
+  bool is_pulling() const { return asked_.has_value(); }
   /// Whether everything that this peer had when its link came up has arrived.
   bool merged(const model::Origin& peer) const;
   /// Whether this node has writes that known() does not cover, from a repair or an unfinished transfer.

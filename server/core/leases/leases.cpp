@@ -44,26 +44,21 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 
 // --- leases of which this node is the home
 
-bool Leases::may_leave_isolated_node(const Slot& slot) const {
-  const NodeChoice choice = slot.scopes.node_choice;
-  if (choice == NodeChoice::avoids_isolated) return true;
-  return self_preservation_.isolated() && (!membership_.all_have_ended() || slot.port_speaks_for_it() ||
-                                           (choice == NodeChoice::any && slot.roams && applies(Guess::roamer)));
+/// Whether this node is isolated, and the client may have gone to nodes that it does not hear.
+bool Leases::may_renew_elsewhere(const Slot& slot) const {
+  return self_preservation_.isolated() && !is_unreachable(slot.entry->record) &&
+         (slot.scopes.node_choice != NodeChoice::sticky || slot.port_speaks_for_it() || !membership_.all_have_ended());
 }
 
 void Leases::renew(Slot& slot) {
   if (is_checked(slot.entry->record)) return;
-  const bool at_home = is_home(slot);
-  if (!at_home || slot.lease != LeaseState::ok) slot.roams = true;
-  const bool sent_away = membership_.announces_isolation() && may_leave_isolated_node(slot);
   slot.renewed_here = time_.monotonic();
   slot.forwarded_by = 0;
-  if (!at_home) {
+  if (!is_home(slot)) {
     if (!is_unreachable(slot.entry->record) && forward(slot)) return;  // do not wait for the home to end the finding
     // The client goes on to the other nodes. If it dies there, a new home would void their eviction when the links are
     // back. If it stays, Replica::defend() undoes their eviction.
-    if (sent_away && self_preservation_.isolated() && !membership_.any_linked() && !is_unreachable(slot.entry->record))
-      return follow_home(slot);
+    if (!membership_.any_linked() && may_renew_elsewhere(slot)) return follow_home(slot);
     set_home(slot, settings_.origin);
   } else if (is_unreachable(slot.entry->record)) {
     set_home(slot, settings_.origin);  // this ends the finding
@@ -73,7 +68,6 @@ void Leases::renew(Slot& slot) {
     set_home(slot, settings_.origin);
   }
   begin_term(slot);
-  slot.sent_away = sent_away;
   schedule(slot);
 }
 
@@ -83,7 +77,7 @@ void Leases::begin_term(Slot& slot) {
   slot.renewed = time_.running();
   slot.renewed_ms = time_.wall_ms();
   slot.extended = Monotonic{0};
-  slot.sent_away = slot.had_grace = false;
+  slot.had_grace = false;
   if (slot.lease == LeaseState::ok) return;
   self_preservation_.set_failing(slot, false);
   states_.set(slot, LeaseState::ok);
@@ -114,23 +108,21 @@ void Leases::suspect(Slot& slot) {
 void Leases::recall_failure(Slot& slot) {
   if (slot.lease != LeaseState::ok || is_home(slot)) return;
   const bool has_heard_home = membership_.confirmed(slot.entry->record.home.node) != Monotonic{0};
-  if (states_.reported(slot) || (!has_heard_home && !slot.roams))
+  if (states_.reported(slot) || (!has_heard_home && !has_renewed_since_start(slot)))
     states_.set_of_other_home(slot, LeaseState::late, /*home_silent=*/true);
 }
 
 bool Leases::has_expired(Slot& slot) {
   if (!is_home(slot)) return has_expired_at_other_home(slot);
   suspect(slot);
-  if (self_preservation_.isolated() && may_leave_isolated_node(slot)) slot.sent_away = true;
   const Monotonic end = end_of(slot);
   if (time_.running() < end) {
     schedule(slot);
   } else if (membership_.any_linked() && time_.running() < end + forwarding_delay) {
     wheel_.set(slot, end + forwarding_delay);
-  } else if (slot.sent_away && settings_.self_preservation.enabled && !is_unreachable(slot.entry->record)) {
-    keep_sent_away(slot);
   } else {
-    if (may_back_off_after_pause(slot)) self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
+    if (may_renew_elsewhere(slot) || may_back_off_after_pause(slot))
+      self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
     if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) {
       states_.set(slot, LeaseState::preserved);
     } else if (may_wait_for_home(slot) && !settings_.lease.doubled && !std::exchange(slot.had_grace, true) &&
@@ -152,19 +144,6 @@ bool Leases::may_back_off_after_pause(const Slot& slot) const {
   const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
   return pause.length >= interval && slot.renewed < pause.end + interval && may_wait_for_home(slot) &&
          applies(Guess::eureka_after_pause);
-}
-
-/// Keeps an expired lease whose client was sent away. If the isolation has just ended, the further term lets the writes
-/// of the other nodes arrive.
-void Leases::keep_sent_away(Slot& slot) {
-  if (self_preservation_.isolated()) {
-    self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
-    if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms()))
-      return states_.set(slot, LeaseState::preserved);
-  }
-  slot.sent_away = false;
-  if (applies(Guess::term_when_sent_away)) slot.extended += seconds(slot.entry->record.registration->lease.duration_s);
-  schedule(slot);
 }
 
 bool Leases::renewed_in_time(const Slot& slot) const {
@@ -288,7 +267,6 @@ void Leases::receive(const model::Origin& peer, const Renewals& message) {
     slot->renewed_here = time_.monotonic() - age;
     slot->forwarded_by = peer.node;
     slot->forwards = static_cast<std::uint8_t>(std::min<unsigned>(forwards, forwards_max));
-    slot->roams = true;
     if (forwards < forwards_max || !membership_.linked(peer)) {
       schedule(*slot);
     } else {
@@ -337,10 +315,11 @@ void Leases::update_scopes(Slot& slot, const Record* before) {
   if (slot.lease != LeaseState::ok) self_preservation_.set_failing(slot, true, home_silent);
 }
 
-SelfPreservation::Progress Leases::pass_time() {
+SelfPreservation::Progress Leases::pass_time(bool is_merging) {
   std::vector<SelfPreservation::Eviction> expired;
-  self_preservation_.set_isolated(membership_.announces_isolation() && membership_.most_expected() > 1 &&
-                                  applies(Guess::isolation));
+  const bool is_cut_off =
+      membership_.announces_isolation() && membership_.most_expected() > 1 && applies(Guess::isolation);
+  self_preservation_.set_isolated(is_cut_off || (self_preservation_.isolated() && is_merging));
   self_preservation_.set_alone(membership_.announces_isolation());
   review_overdue(expired);
   auto progress = self_preservation_.advance(time_.running(), time_.wall_ms());
@@ -348,7 +327,6 @@ SelfPreservation::Progress Leases::pass_time() {
     // The other leases of a recovering scope may be about to renew as well, so each gets one more lease.
     if (applies(Guess::term_after_recovery)) slot->extended = time_.running() - slot->renewed;
     if (is_home(*slot)) {
-      slot->sent_away = false;
       self_preservation_.set_home(*slot, {});
       states_.set(*slot, LeaseState::late);
       schedule(*slot);
@@ -374,7 +352,6 @@ void Leases::release(Slot& slot) {
 }
 
 Monotonic Leases::end(Slot& slot, Cause cause) {
-  if (cause == Cause::expired && self_preservation_.isolated()) slot.roams = true;  // if its client returns
   self_preservation_.stop_preserving(slot);
   states_.drop(slot);
   if (cause == Cause::expired && slot.scopes.failing) return seconds(slot.entry->record.registration->lease.duration_s);

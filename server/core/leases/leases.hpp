@@ -30,10 +30,8 @@ namespace muster::core {
 ///   gets two more intervals, once.
 /// * After a pause of this node, Eureka clients may renew late. Their leases are preserved while their ports are open.
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
-///   If it expects at most one peer, it may be the only survivor. Only clients with NodeChoice::avoids_isolated leave
-///   it then, and their leases get one further term.
-/// * If all its peers have ended, it sends nobody else away either. It then preserves only those leases, those with an
-///   open port, and those of roaming clients with NodeChoice::any.
+///   It sends nobody away if it has only one peer. If all its peers have ended, Eureka's clients stay too, so their
+///   leases need an open port.
 ///
 /// Faults that recur can begin one preservation after another. So a lease ends in any case after two leases, two
 /// intervals and twice the longest preservation without a renewal or a start of this node.
@@ -84,8 +82,8 @@ class Leases {
   bool has_renewed_since_start(const Slot& slot) const { return slot.renewed_here > began_; }
 
   /// Ends preservations whose time is up. In the result, `recovered` is empty, because these leases were extended.
-  /// `evict` has all leases that ended.
-  SelfPreservation::Progress pass_time();
+  /// `evict` has all leases that ended. An isolation lasts while the node `is_merging` the writes that it has missed.
+  SelfPreservation::Progress pass_time(bool is_merging);
   /// Call it when a node that was silent renews its leases again.
   void home_is_back() { next_review_ = Monotonic{0}; }
   /// Sends what has changed to the other nodes.
@@ -101,9 +99,8 @@ class Leases {
  private:
   void begin_term(Slot& slot);
   void schedule(Slot& slot);
-  bool may_leave_isolated_node(const Slot& slot) const;
+  bool may_renew_elsewhere(const Slot& slot) const;
   bool may_back_off_after_pause(const Slot& slot) const;
-  void keep_sent_away(Slot& slot);
   bool has_expired_at_other_home(Slot& slot);
   bool has_outlasted_preservations(const Slot& slot) const;
   void review_overdue(std::vector<SelfPreservation::Eviction>& expired);

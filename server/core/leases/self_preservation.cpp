@@ -33,10 +33,8 @@ bool is_of_copy(const Scopes& scopes) {
 }
 
 bool most_clients_may_have_stayed(const Scope& home) {
-  if (!home.ended && home.sticky_clients.now + home.any_node_clients.now > 0) return true;
-  return home.clients.most_may_have_stayed() ||
-         ((home.sticky_clients.most_may_have_stayed() || home.any_node_clients.most_may_have_stayed()) &&
-          applies(Guess::by_kind));
+  if (!home.ended && home.foreign_clients.now > 0) return true;
+  return home.clients.most_may_have_stayed() || home.foreign_clients.most_may_have_stayed();
 }
 
 /// `change` is 1 or -1.
@@ -44,8 +42,7 @@ void count_client(Scope& home, const Scopes& scopes, int change) {
   if (is_of_copy(scopes)) return;
   const auto step = static_cast<std::size_t>(change);
   home.clients.now += step;
-  if (scopes.node_choice == NodeChoice::sticky) home.sticky_clients.now += step;
-  if (scopes.node_choice == NodeChoice::any) home.any_node_clients.now += step;
+  if (scopes.node_choice != NodeChoice::avoids_isolated) home.foreign_clients.now += step;
 }
 
 Slot& slot_of(TimerHook& hook) {
@@ -174,7 +171,7 @@ void SelfPreservation::update_homes(const std::function<HomeState(const std::str
     scope.ended = state == HomeState::ended;
     const bool next_period = !scope.silent && now - scope.lately >= home_memory;
     if (next_period) scope.lately = now;
-    for (ClientCount* count : {&scope.clients, &scope.sticky_clients, &scope.any_node_clients}) {
+    for (ClientCount* count : {&scope.clients, &scope.foreign_clients}) {
       count->lately = std::max(count->lately, count->now);
       if (next_period) count->had = std::exchange(count->lately, count->now);
     }

@@ -66,8 +66,8 @@ struct Scope {
 
   bool silent = false;  ///< the scope is a home node, and no messages arrive from it
   bool ended = false;   ///< it has closed its link, as the process of a node does when it ends
-  /// The members of a home node without copies: all of them, and those with NodeChoice::sticky and NodeChoice::any.
-  ClientCount clients, sticky_clients, any_node_clients;
+  /// The members of a home node without copies: all of them, and those of Eureka and Nacos.
+  ClientCount clients, foreign_clients;
   Monotonic lately{0};
 
   // While its leases are preserved:
@@ -86,9 +86,8 @@ struct Scope {
 /// soon as it is late. If it expires, it counts for one more lease duration.
 ///
 /// * If a home node is silent, all its leases are preserved until half of them have renewed at other nodes. The home
-///   node may still be alive and receive their heartbeats. Some clients leave it even then, which says nothing about
-///   the others. So half of those with NodeChoice::sticky must have moved too, and half of those with NodeChoice::any;
-///   or all of them, if the node has not closed its link: a node that is cut off sends away those that know another.
+///   node may still be alive and receive their heartbeats. muster's clients leave it even then, which says nothing
+///   about the others. So half of the others must have moved too; or all of them, if the node has not closed its link.
 /// * An isolated node cannot see renewals at other nodes. So it preserves the leases of all other home nodes, and those
 ///   that Leases puts into its own scope.
 /// * A subnet, a zone or the whole registry is preserved when at least half of its instances and half of its addresses

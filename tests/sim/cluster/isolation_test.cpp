@@ -96,9 +96,9 @@ TEST_CASE("an isolated node keeps the instances of every API, also if they were 
   CHECK(fleet.cluster.machine(0).changes().size() == 1);  // it came, and never went
 }
 
-TEST_CASE("the only survivor evicts dead Eureka and Nacos instances, except those that also renewed elsewhere") {
+TEST_CASE("the only survivor evicts dead Eureka instances, but keeps those that choose any node") {
   SplitFleet fleet;
-  Tenant& stayed = fleet.client("stayed", 0, GENERATE(Api::eureka, Api::nacos));
+  Tenant& stayed = fleet.client("stayed", 0, Api::eureka);
   Tenant& roamed = fleet.client("roamed", 1, Api::nacos);
   fleet.cluster.run_for(11s);
   roamed.move(0);
@@ -111,14 +111,14 @@ TEST_CASE("the only survivor evicts dead Eureka and Nacos instances, except thos
   CHECK(fleet.listed_by_isolated("roamed"));
 }
 
-TEST_CASE("the survivor of two nodes gives an instance that it has sent away one further lease") {
+TEST_CASE("the survivor of two nodes ends its own leases on time") {
   ClusterOptions options;
   options.machines = 2;
   SplitFleet fleet(options);
   fleet.cluster.run_for(1s);
   fleet.isolate();
   fleet.cluster.machine(0).ask(leaving("a"));
-  fleet.cluster.run_for(29s);
+  fleet.cluster.run_for(14s);
   CHECK(fleet.listed_by_isolated("a"));
   fleet.cluster.run_for(2s);
   CHECK_FALSE(fleet.listed_by_isolated("a"));
@@ -243,6 +243,21 @@ TEST_CASE("an instance that was sent away and has arrived nowhere is evicted one
   fleet.cluster.heal_all();
   fleet.cluster.run_for(17s);
   CHECK(fleet.listed_by_none("a"));
+}
+
+TEST_CASE("no lease ends between the return of a link and the news of where its client has gone") {
+  SplitFleet fleet;
+  for (int i = 0; i < 600; ++i) {
+    fleet.cluster.machine(0).ask(leaving(std::to_string(i), 10, 30));
+    fleet.cluster.run_for(10ms);
+  }
+  fleet.isolate();
+  for (int i = 0; i < 600; ++i) fleet.cluster.machine(1).ask(leaving(std::to_string(i), 600, 3000));
+  fleet.cluster.run_for(19s);
+  fleet.cluster.heal_all();
+  for (const std::size_t i : {1U, 2U}) fleet.cluster.slow(i, 0, 500ms);
+  fleet.cluster.run_for(20s);
+  CHECK(fleet.cluster.evictions() == 0);
 }
 
 TEST_CASE("an isolated node keeps an instance that it has sent away when it comes to expect only one peer") {
