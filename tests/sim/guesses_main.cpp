@@ -50,7 +50,7 @@ Loss loss_of_healing(std::uint64_t seed) {
 
 std::vector<JudgedTrial> run_with_all_guesses(std::uint64_t caller_seeds, std::uint64_t healing_seeds) {
   std::vector<JudgedTrial> trials;
-  for (const auto& group : {callers::all_trials(caller_seeds), callers::spring_trials(caller_seeds)})
+  for (const auto& group : {callers::all_trials(caller_seeds), callers::further_trials(caller_seeds)})
     for (const callers::Trial& trial : group)
       trials.push_back({trial.kind + (trial.probes ? "" : "/no-probes"), [trial] { return loss_of_callers(trial); }});
   for (std::uint64_t seed = 1; seed <= healing_seeds; ++seed)

@@ -15,7 +15,7 @@ bool is_selected(std::string_view kind, std::string_view which) {
   if (which == "scenes") return find_scene(kind) != nullptr;
   if (which == "+leases") return find_scene(kind) == nullptr && kind.find('+') == std::string_view::npos;
   if (which.starts_with('+')) return kind.ends_with(which);
-  return which.empty() || kind == which;
+  return which.empty() || which == "further" || kind == which;
 }
 
 std::string rounded(double seconds) {
@@ -61,7 +61,7 @@ void print_worse_cells(std::ostream& out, const Figures& before, const Figures& 
 
 Figures measure(std::uint64_t seeds, std::string_view which) {
   Figures figures;
-  for (const Trial& trial : which == "+spring" ? spring_trials(seeds) : all_trials(seeds))
+  for (const Trial& trial : which == "further" ? further_trials(seeds) : all_trials(seeds))
     if (is_selected(trial.kind, which)) figures[trial] = run(trial);
   if (figures.empty()) throw std::invalid_argument("no trial matches these seeds and '" + std::string(which) + "'");
   return figures;

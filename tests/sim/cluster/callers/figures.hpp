@@ -14,7 +14,7 @@ namespace muster::sim::callers {
 using Figures = std::map<Trial, Harms>;
 
 /// Runs the seeds from 1 to `seeds`. `which` is a Trial::kind, a group ("scenes", "+leases", "+checks", "+ttls" or
-/// "+spring"), or empty for all but the last. Throws std::invalid_argument if that leaves no trial.
+/// "further"), or empty for all but the last. Throws std::invalid_argument if that leaves no trial.
 Figures measure(std::uint64_t seeds, std::string_view which = {});
 
 /// Writes a line for each trial: its name, and then `size missing dead empty returning` for each harmed service.

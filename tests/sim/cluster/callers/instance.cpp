@@ -77,7 +77,7 @@ void Instance::act() {
     return renews && !moved ? renew(node) : enrol(node);
   };
   route_.send(request, [this, sent = nodes_.now()](bool served) {
-    const bool timed_out = nodes_.now() - sent >= std::chrono::seconds(options_.lease.interval_s);
+    const bool timed_out = nodes_.now() - sent >= 5s;  // the least time limit of a Eureka client
     backoff_ = options_.backs_off && timed_out ? std::min(2 * backoff_, backoff_max) : 1;
     act_after(pause_after(served) * backoff_);
     if (!closes_idle_) return;

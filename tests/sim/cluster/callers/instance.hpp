@@ -44,6 +44,7 @@ class Instance {
   void leave();  ///< cancels its registration, and ends for good
   /// From now on it closes its connections a second after each request, unless it uses gRPC.
   void close_idle_connections() { closes_idle_ = options_.manner != Manner::nacos_grpc; }
+  void close_connections() { route_.close_all(); }
   /// Its port refuses for this time, although it registers and renews.
   void open_port_after(Time delay) { port_opens_ = nodes_.now() + delay; }
 

@@ -12,7 +12,7 @@ namespace muster::sim::callers {
 namespace {
 
 constexpr std::string_view usage = R"(usage: sim_callers COMMAND
-  measure SEEDS [KIND]                print the figures of each trial; KIND may be scenes, +leases, +checks, +ttls, +spring
+  measure SEEDS [KIND]                print the figures of each trial; KIND may be scenes, +leases, +checks, +ttls, further
   judge RELEASE NOW                   compare with the figures of 0.3.0; exit with 1 if NOW exceeds a limit
   table FILE                          sum such figures by kind of fault and size of service
   compare BEFORE NOW                  compare two files; exit with 1 if NOW misses more in a kind

@@ -236,6 +236,76 @@ void firewall_spares_some(const Faults& faults, Random& random) {
   roll_out_firewall(faults, service_size(faults) - spared, random);
 }
 
+// --- set-ups for which one guess exists, and which random faults seldom draw
+
+SiteOptions spring(std::uint64_t seed) {
+  SiteOptions site = leased(seed);
+  site.manner = Manner::eureka;
+  site.one_node_permille = 1000;
+  site.clients_back_off = true;
+  return site;
+}
+
+template <Manner manner>
+SiteOptions behind_nat(std::uint64_t seed) {
+  SiteOptions site = clients_of<leased<>, manner>(seed);
+  site.probes = Probes::behind_nat;
+  site.prefer_own_zone = false;
+  return site;
+}
+
+void node_hangs(const Faults& faults, Random& random) {
+  faults.part(0s, drawn(random, 2min, 6min)).pause_node(0);
+}
+
+void one_is_killed(const Faults& faults, Random&) {
+  faults.kill(numbered(0));
+}
+
+void zone_is_lost(const Faults& faults, Random&) {
+  faults.cut_power(0);
+}
+
+void wrapper_is_killed(const Faults& faults, Random& random) {
+  faults.site().instances().front().close_connections();
+  after(faults, drawn(random, 200ms, 2s)).kill(numbered(0));
+}
+
+void service_dies_with_nodes(const Faults& faults, Random& random) {
+  killed_during_restart(faults, random);
+  after(faults, 500ms).kill(faults.site().members(0));
+}
+
+void policy_rejects_all(const Faults& faults, Random&) {
+  faults.block_probes(faults.site().members(0), Path::rejected);
+  after(faults, 1s).at_beginning("all connections close", [](Site& site) {
+    for (Instance& instance : site.instances()) instance.close_connections();
+  });
+}
+
+SiteOptions unprobed_at_one_node(std::uint64_t seed) {
+  SiteOptions site = behind_nat<Manner::eureka>(seed);
+  site.one_node_permille = 1000;
+  return site;
+}
+
+/// As when a wrong secret is corrected. The judge begins at the restart.
+void restart_ends_long_split(const Faults& faults, Random&) {
+  faults.part(0s, 20min + 500ms).cut_from_peers(0);
+  faults.part(20min, 1s).stop_node(0, DiskFate::newest);
+  faults.site().run_for(20min);
+}
+
+constexpr Scene all_rare_scenes[] = {
+    {"spring-node-hangs", spring, node_hangs, 12min, {}},
+    {"nacos-killed-behind-nat", behind_nat<Manner::nacos_grpc>, one_is_killed, 110s, {}},
+    {"zone-lost-behind-nat", ten<behind_nat<Manner::muster>>, zone_is_lost, 20min, {}},
+    {"wrapper-killed", leased<>, wrapper_is_killed, 60s, {}},
+    {"service-dies-with-nodes", leased<>, service_dies_with_nodes, 200s, {}},
+    {"policy-rejects-all", ten<leased<>>, policy_rejects_all, 60s, {}},
+    {"restart-ends-long-split", unprobed_at_one_node, restart_ends_long_split, 60s, {}},
+};
+
 constexpr Limits a_tenth{.dead = 0.1}, no_worse{}, nobody_missing{.missing = 0.0, .empty = 0};
 constexpr Limits accepted_loss{.missing = std::nullopt, .empty = 0};
 
@@ -284,9 +354,14 @@ std::span<const Scene> scenes() {
   return all_scenes;
 }
 
+std::span<const Scene> rare_scenes() {
+  return all_rare_scenes;
+}
+
 const Scene* find_scene(std::string_view name) {
-  for (const Scene& scene : all_scenes)
-    if (scene.name == name) return &scene;
+  for (const auto& group : {scenes(), rare_scenes()})
+    for (const Scene& scene : group)
+      if (scene.name == name) return &scene;
   return nullptr;
 }
 

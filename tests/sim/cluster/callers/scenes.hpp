@@ -20,6 +20,8 @@ struct Scene {
 };
 
 std::span<const Scene> scenes();
+/// Those that only show what a guess is worth, and have no limits.
+std::span<const Scene> rare_scenes();
 /// Returns null if no scene has this name.
 const Scene* find_scene(std::string_view name);
 

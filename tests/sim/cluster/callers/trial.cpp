@@ -113,10 +113,12 @@ std::vector<Trial> all_trials(std::uint64_t seeds) {
   return out;
 }
 
-std::vector<Trial> spring_trials(std::uint64_t seeds) {
+std::vector<Trial> further_trials(std::uint64_t seeds) {
   std::vector<Trial> out;
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed)
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    for (const Scene& scene : rare_scenes()) out.push_back({std::string(scene.name), true, seed});
     for (const Kind& kind : kinds()) out.push_back({std::string(kind.name) + spring_suffix, true, seed});
+  }
   return out;
 }
 

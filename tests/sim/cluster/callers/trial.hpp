@@ -28,8 +28,9 @@ struct Trial {
 
 /// The seeds from 1 to `seeds` of all scenes and kinds. Only kinds with leases also run without probes.
 std::vector<Trial> all_trials(std::uint64_t seeds);
-/// The kinds with Eureka clients that back off, whose names end in "+spring". The figures of 0.3.0 lack them.
-std::vector<Trial> spring_trials(std::uint64_t seeds);
+/// The rare scenes, and the kinds with Eureka clients that back off, whose names end in "+spring". The figures of 0.3.0
+/// lack them.
+std::vector<Trial> further_trials(std::uint64_t seeds);
 
 /// By the size of the service.
 using Harms = std::map<std::size_t, Harm>;
