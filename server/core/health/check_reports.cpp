@@ -207,9 +207,12 @@ bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
         (check.fails() && !has_just_linked))
       continue;
     const auto result_ms = static_cast<WallMs>(HybridClock::physical_ms(version_of_result(merged, check.id)));
+    const WallMs span_ms = ttl->span.count() / 1000;
     // A peer does not pass on the state of a report, but a report of any state shows that the TTL has not run out.
-    const WallMs reported_ms = check.state == CheckState::expired ? ttl->reported_anywhere_ms : ttl->reported_here_ms;
-    if (reported_ms < std::max(result_ms + skew_max_ms, now_ms - ttl->span.count() / 1000)) continue;
+    const bool is_outdated = check.state == CheckState::expired
+                                 ? ttl->is_reported_at(now_ms + skew_max_ms)
+                                 : ttl->reported_here_ms >= std::max(result_ms + skew_max_ms, now_ms - span_ms);
+    if (!is_outdated) continue;
     check.state = ttl->state;
     check.note.clear();
     changed = true;
@@ -220,13 +223,20 @@ bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
   return true;
 }
 
-bool Checks::has_passed_since_failure(const Slot& slot, const Record& merged) const {
+bool Checks::fails_only_behind_partition(const Slot& slot, const Record& merged) const {
   const State& state = state_of(slot);
   if (time_.running() - link_came_up_ >= time_to_merge || awaits_first_check(merged) ||
       observe(slot).sign != Sign::on_time ||
       hash_of(check_target_of(*merged.registration->payload)) != state.target_hash)
     return false;
-  return state.passed_ms > static_cast<WallMs>(HybridClock::physical_ms(merged.unreachable->version)) + skew_max_ms;
+  const WallMs now_ms = records_.clock().now_ms(time_.trusted().ms());
+  if (state.target.stands_in)
+    return std::ranges::all_of(state.ttls, [&](const Ttl& ttl) { return ttl.is_reported_at(now_ms); });
+  const WallMs linked_ms = now_ms - (time_.running() - link_came_up_).count() / 1000;
+  const auto failed_ms = static_cast<WallMs>(HybridClock::physical_ms(merged.unreachable->version));
+  // If the instance has really failed since its last pass, the check that follows each such write shows that.
+  return state.responded_at != never && failed_ms < linked_ms - skew_max_ms &&
+         failed_ms < state.passed_ms + interval(slot).count() / 1000;
 }
 
 void Checks::note_pass(State& state) const {

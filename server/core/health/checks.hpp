@@ -100,8 +100,8 @@ class Checks {
   /// A report that changes nothing is not written. So after a partition, this puts such reports into the merged record
   /// in place of earlier results. Returns false if there is none.
   bool apply_later_reports(const Slot& slot, Record& merged) const;
-  /// Whether the failure in `merged` comes from behind a partition, and the instance has passed on this side since.
-  bool has_passed_since_failure(const Slot& slot, const Record& merged) const;
+  /// Whether the failure in `merged` comes from behind a partition, and the instance passes on this side.
+  bool fails_only_behind_partition(const Slot& slot, const Record& merged) const;
   /// Gives the check its whole TTL again, if it has one.
   void restart_ttl(Slot& slot, std::string_view id);
   const LastCheck& last(const Slot& slot) const { return state_of(slot).last; }
@@ -124,6 +124,8 @@ class Checks {
     ReportPaths paths = {};
     WallMs reported_here_ms = 0;      ///< when this node last got a report of this state, on the scale of versions
     WallMs reported_anywhere_ms = 0;  ///< the same for any state, and for the reports that peers have passed on
+
+    bool is_reported_at(WallMs time_ms) const { return time_ms < reported_anywhere_ms + span.count() / 1000; }
   };
   struct State {
     Slot* slot = nullptr;

@@ -76,7 +76,7 @@ class Leases {
   bool is_home(const Slot& slot) const { return slot.entry->record.home.node == settings_.origin; }
   /// Whether the client has renewed at this node, so that an eviction by another node was wrong.
   bool renewed_in_time(const Slot& slot) const;
-  /// Whether the home node is a peer whose beacons arrive, and has reported no late renewal.
+  /// Whether the home node is a peer whose beacons arrive, and at which the lease has not run out.
   bool is_renewed_at_peer(const Slot& slot) const;
   /// A restored lease counts as renewed when the node stopped, which is only a guess. This tells a real renewal.
   bool has_renewed_since_start(const Slot& slot) const { return slot.renewed_here > began_; }

@@ -40,6 +40,7 @@ void MergeCorrections::apply(const Slot& slot, Record& record) {
   if (!record.registration) return;
   if (record.extensions) end_rewrite_of_removed(slot, record);
   if (record.tombstone) undo_earlier_cancel(record);
+  if (slot.live && !is_live(record)) keep_restarted_lease(slot.entry->record, record);
   // Only as it happens: an upgrade must not change weights, or put instances back into service.
   if (const Record& before = slot.entry->record;
       has_missed_cancel(record) && newest(before) && !has_missed_cancel(without_owned_drains(before)))
@@ -56,7 +57,7 @@ void MergeCorrections::apply(const Slot& slot, Record& record) {
   if (!is_unreachable(record)) return;
   // No check would ever end the failure of one that was removed at the same time.
   if (!can_be_run(check_target_of(*record.registration->payload)) ||
-      (slot.live && is_checked(slot.entry->record) && checks_.has_passed_since_failure(slot, record)))
+      (slot.live && is_checked(slot.entry->record) && checks_.fails_only_behind_partition(slot, record)))
     set_check_passed(record, records_.next_version(record));
 }
 
@@ -84,7 +85,19 @@ void MergeCorrections::end_rewrite_of_removed(const Slot& slot, Record& record) 
 }
 
 /// A process deregisters at node A, and then its successor registers at node B, which has not heard of that. B keeps
-/// the incarnation, which the cancel fences. So each node that merges the two gives the instance a higher one.
+/// the incarnation, which the cancel fences. So when the cancel arrives, each node that has B's registration writes it
+/// again with a higher one.
+void MergeCorrections::keep_restarted_lease(const Record& before, Record& record) {
+  const Incarnation ended = std::max(fenced(record), record.registration->rank);
+  if (is_checked(before) || record.registration->incarnation > fenced(record) || ended == model::incarnation_max ||
+      version_of_restart(before) <= record.tombstone->cancelled)
+    return;
+  const Version version = records_.next_version(record);
+  record.registration = before.registration;
+  record.registration->incarnation = record.registration->rank = ended + 1;
+  set_rewrite_version(record, version);
+}
+
 void MergeCorrections::undo_earlier_cancel(Record& record) {
   if (!is_registered_after_cancel(record) || fenced(record) == model::incarnation_max) return;
   record.registration->incarnation = std::max(record.registration->rank, fenced(record) + 1);

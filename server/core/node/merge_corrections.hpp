@@ -19,6 +19,7 @@ class MergeCorrections {
 
  private:
   void end_rewrite_of_removed(const Slot& slot, Record& record);
+  void keep_restarted_lease(const Record& before, Record& record);
   void undo_earlier_cancel(Record& record);
   void end_earlier_life(Record& record);
   void undo_automatic_removal(const Slot& slot, Record& record);

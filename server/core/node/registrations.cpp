@@ -96,6 +96,11 @@ void note_owners_write(const Register& command, Record& record, const Record& be
   note_checks(record, has_old_notes ? nullptr : command.check_edit.get());
 }
 
+/// Lets the new registration in `record` outlast an earlier cancel: see MergeCorrections::keep_restarted_lease().
+void note_restart_unless_stopping(const Register& command, Record& record) {
+  if (!command.rules.registers_after_cancel || command.reported != Status::down) note_restart(record);
+}
+
 }  // namespace
 
 Outcome Registrations::execute(const Register& command, const Caller* caller) {
@@ -322,19 +327,7 @@ bool Registrations::may_be_restart(const Register& command, const Slot& slot, co
   // Some clients register instead of renewing. A proxy keeps its connection when its client restarts.
   const bool has_same_connection = caller != nullptr && !caller->through_proxy && caller->connection != 0 &&
                                    caller->connection == slot.port.connection;
-  return !has_same_connection || is_peer_missing();
-}
-
-/// Lets the new registration in `record` outlast what the old process has written behind a partition: see
-/// MergeCorrections::undo_earlier_cancel(). A higher rank would also beat a status that is set at another node just
-/// now, so time raises it only while a peer is missing.
-void Registrations::date_restart(const Register& command, Record& record, const Slot& slot) const {
-  if (command.rules.registers_after_cancel && command.reported == Status::down) return;  // it may be shutting down
-  Registration& registration = *record.registration;
-  registration.rank = std::max(registration.rank, slot.incarnation);
-  if (is_peer_missing())
-    registration.rank = std::max(registration.rank, HybridClock::physical_ms(registration.version));
-  note_restart(record);
+  return !has_same_connection || membership_.linked() < settings_.peers;
 }
 
 /// Writes an equal registration again, which readers do not see. It also brings a newer dirty timestamp to the peers,
@@ -344,12 +337,15 @@ void Registrations::repeat_lease(const Register& command, Slot& slot) {
   Record record = before;
   record.registration->version = records_.next_version(record);
   set_home(record, {record.registration->version, settings_.origin});
-  date_restart(command, record, slot);
-  if (command.dirty_ms)
+  note_restart_unless_stopping(command, record);
+  if (command.dirty_ms) {
     record.registration->dirty_ms = *command.dirty_ms;
-  else
+    // The old process may have registered as DOWN elsewhere, with a timestamp between the two that this node knows.
+    if (version_of_restart(record)) record.registration->rank = std::max(before.registration->rank, slot.incarnation);
+  } else {
     mark_repetition(record, shown_version(before));
-  records_.write(slot, std::move(record), Cause::reachable_again);  // readers see only the end of a crash
+  }
+  records_.write(slot, std::move(record), Cause::reachable_again);  // a change only if it was marked as crashed
 }
 
 /// A client that sends no incarnation, or only a dirty timestamp, gets one above all that were received or cancelled
@@ -407,7 +403,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   if (is_checked(record) || (was_live && is_checked(before)))
     note_owners_write(command, record, before);
   else if (same_incarnation && may_be_restart(command, slot, /*caller=*/nullptr))
-    date_restart(command, record, slot);
+    note_restart_unless_stopping(command, record);
   if (was_live && record.metadata_overrides) correct_patches(record, record.registration->version);
   if (was_live && command.rules.replaces_patches && record.metadata_overrides)
     follow_changed_metadata(record, *before.registration->payload);

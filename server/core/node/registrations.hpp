@@ -63,9 +63,7 @@ class Registrations {
   bool returns_to_port(const Register& command, const Slot& slot, const Endpoints& endpoints) const;
   Outcome mark_checked(const Register& command, Slot& slot);
   Outcome edit_checks(const Register& command, Slot* slot);
-  bool is_peer_missing() const { return membership_.linked() < settings_.peers; }
   bool may_be_restart(const Register& command, const Slot& slot, const Caller* caller) const;
-  void date_restart(const Register& command, Record& record, const Slot& slot) const;
   void repeat_lease(const Register& command, Slot& slot);
   Incarnation incarnation_for(const Register& command, const Slot& slot, const Version& version) const;
   Outcome accept(const Register& command, Slot& slot, const model::LeaseTerms& terms, const Caller* caller);

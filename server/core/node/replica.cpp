@@ -265,7 +265,7 @@ void Replica::install(Slot& slot, const Record& own, const Record& news) {
 bool Replica::renewed_since_forgotten(const Slot& slot) const {
   Monotonic age = time_.monotonic() - slot.renewed_here;
   if (leases_.is_renewed_at_peer(slot))
-    age = std::min<Monotonic>(age, 2 * std::chrono::seconds(slot.entry->record.registration->lease.interval_s));
+    age = std::min<Monotonic>(age, std::chrono::seconds(slot.entry->record.registration->lease.duration_s));
   else if (!leases_.has_renewed_since_start(slot))
     return false;
   return HybridClock::clock_at(time_.trusted().ms() - age.count() / 1000) > full_state_.forgotten;

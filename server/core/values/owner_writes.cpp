@@ -21,7 +21,7 @@ namespace {
 
 // The extensions are stored, so their form never changes.
 constexpr std::string_view owner_extension = "owner";                ///< the value is the rank
-constexpr std::string_view restart_extension = "restart";            ///< the same
+constexpr std::string_view restart_extension = "restart";            ///< no value
 constexpr std::string_view dated_cancel_extension = "owner.cancel";  ///< no value
 constexpr std::string_view rewrite_extension = "rewrite";            ///< the value is "CLOCK NODE BOOT" of the base
 constexpr std::string_view repetition_extension = "repeats";         ///< the value has the same form
@@ -78,12 +78,12 @@ bool is_dated(const Record& record) {
 }
 
 void note_restart(Record& record) {
-  set_extension(record, restart_extension, {record.registration->version, std::to_string(record.registration->rank)});
+  set_extension(record, restart_extension, {record.registration->version, std::nullopt});
 }
 
 Version version_of_restart(const Record& record) {
   const MetadataOverride* note = find_extension(record, restart_extension);
-  return note != nullptr && note->value == std::to_string(record.registration->rank) ? note->version : Version{};
+  return note != nullptr ? note->version : Version{};
 }
 
 Version owners_version(const Record& record) {
@@ -117,10 +117,8 @@ Incarnation cancelled_incarnation(const Record& record) {
 }
 
 bool is_registered_after_cancel(const Record& record) {
-  if (record.registration->incarnation > fenced(record)) return false;
-  const Version registered =
-      std::max(version_of_restart(record), is_dated(record) ? owners_version(record) : Version{});
-  return registered && is_after_cancel(record, registered);
+  if (record.registration->incarnation > fenced(record) || !is_dated(record)) return false;
+  return is_after_cancel(record, owners_version(record));
 }
 
 bool is_after_cancel(const Record& record, const Version& version) {

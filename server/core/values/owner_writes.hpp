@@ -33,9 +33,9 @@ Version owners_version(const Record& record);
 bool is_ordered_by_time(const Record& record);
 
 /// Notes that the registration of a lease, which has just been written, may be that of a new process with the old
-/// incarnation. It is no date_registration(), since 0.5.0 relies on the rank of those being above each earlier cancel.
+/// incarnation.
 void note_restart(Record& record);
-/// The version of that write, or zero if the present registration does not stem from one.
+/// The version of the last such write, or zero.
 Version version_of_restart(const Record& record);
 
 /// Marks the cancel of this version as one whose `fenced` is its time.
