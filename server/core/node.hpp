@@ -208,7 +208,7 @@ class Node {
   NodeState state() const;
   RefillView refill() const;
   Completeness completeness() const;
-  const Refill& refill_details() const;  ///< for the log
+  const Refill& refill_details() const;
   /// See Startup::has_waited().
   bool may_import() const;
   /// Whether the node needs to know when this connection is closed.

@@ -98,21 +98,18 @@ void BlockingQueries::respond_with_newest(Client client) {
 }
 
 /// A list that lacks instances would make a proxy forget them. An error does not.
-bool BlockingQueries::doubts_absence(const Client& client, const Answer& answer) {
+bool BlockingQueries::doubts_absence(const Client& client, const Answer& answer) const {
   const Question& question = client.question;
   const bool of_one = question.is_of_one_service();
   if (client.index.is_of_another_life(started_s_, wire::index_seconds(registry_.wall_ms())) &&
       may_lack_instances(registry_)) {
-    has_seen_earlier_index_ = true;
     registry_.notice(core::Reader::of_earlier_life);
     return !of_one || answer.empty();
   }
   const bool is_absent = of_one ? !answer.has_instances : registry_.core().refill().empty;
   if (is_absent && is_isolated()) return true;
-  if (may_claim(Claim::no_others_exist, registry_)) return false;
-  // A script has no catalog to lose, and its own heartbeat may be all that points to a loss of data. But a watcher
-  // looks the same after a refusal, since it then drops its index.
-  return of_one ? is_absent : !client.is_script || has_seen_earlier_index_;
+  if (of_one && !is_absent) return false;
+  return !may_claim(client.is_script && !of_one ? Claim::hardly_others_exist : Claim::no_others_exist, registry_);
 }
 
 void BlockingQueries::respond(const Client& client, const AnswerPtr& answer, bool has_changed) {

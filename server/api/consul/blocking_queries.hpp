@@ -32,7 +32,7 @@ class BlockingQueries {
     std::string key;  ///< of the question
     wire::Index index;
     bool accepts_gzip = false;
-    bool is_script = false;  ///< and has no index; only known while the lists may lack instances
+    bool is_script = false;  ///< such as curl, and it has sent no index. Set only while lists may be incomplete
   };
 
   class Waiting final : public Waiter, public LongRequest {
@@ -59,13 +59,12 @@ class BlockingQueries {
   void respond(const Client& client, const AnswerPtr& answer, bool has_changed);
   void respond_with_newest(Client client);
   bool is_isolated() const { return registry_.core().gauges().announces_isolation; }
-  bool doubts_absence(const Client& client, const Answer& answer);
+  bool doubts_absence(const Client& client, const Answer& answer) const;
 
   Registry& registry_;
   WatchHub& hub_;
   Lists& lists_;
   const std::uint64_t started_s_;
-  bool has_seen_earlier_index_ = false;
   std::list<Waiting> waiting_;
 };
 

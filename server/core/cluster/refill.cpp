@@ -38,9 +38,15 @@ void Refill::sign(std::string_view what, Monotonic now) {
   since_ = now;
 }
 
+void Refill::earlier_client(Monotonic now) {
+  has_met_earlier_client_ = true;
+  sign("a client remembers an earlier cluster", now);
+}
+
 void Refill::unknown_heartbeat(const model::Key& key, Monotonic now) {
   sign("the unknown instance " + key.service + '/' + key.id + " has sent a heartbeat", now);
-  if (phase_ == RefillPhase::refilling && awaited_.size() < awaited_max) awaited_.insert(key);
+  if (phase_ == RefillPhase::refilling && awaited_.size() < awaited_max && awaited_.insert(key).second)
+    ++unknown_instances_;
 }
 
 void Refill::registered(const model::Key& key, std::uint32_t interval_s) {

@@ -34,6 +34,7 @@ class Refill {
  public:
   static constexpr Monotonic span_max{std::chrono::minutes(5)};
   static constexpr std::size_t awaited_max = 10'000;
+  static constexpr std::size_t stray_instances_max = 4;
 
   Refill(std::uint32_t default_interval_s, Monotonic now) : span_(span_of(default_interval_s)), began_(now) {}
 
@@ -41,8 +42,8 @@ class Refill {
   void complete();
   /// A reader has got a list with instances, so a reader with a list is no sign any more.
   void gave_list();
-  /// `what` completes the sentence "the registry has lost its data, because".
-  void sign(std::string_view what, Monotonic now);
+  /// A client has shown a list or a connection that this cluster cannot have given it. That is a sign.
+  void earlier_client(Monotonic now);
   /// An instance that was never known has sent a heartbeat. That is a sign.
   void unknown_heartbeat(const model::Key& key, Monotonic now);
   void registered(const model::Key& key, std::uint32_t interval_s);
@@ -54,14 +55,20 @@ class Refill {
   std::uint64_t seconds_left(Monotonic now) const;
   /// Without a sign, an empty cluster is taken for new after `span_max`.
   Completeness completeness(Monotonic now) const;
+  /// Whether this node has seen more signs than the heartbeats of one script would explain.
+  bool is_beyond_doubt() const { return has_met_earlier_client_ || unknown_instances_ > stray_instances_max; }
   const std::string& first_sign() const { return first_sign_; }
   Monotonic span() const { return span_; }
 
  private:
+  /// `what` completes the sentence "the registry has lost its data, because".
+  void sign(std::string_view what, Monotonic now);
   static Monotonic span_of(std::uint64_t interval_s);
 
   RefillPhase phase_ = RefillPhase::unread;
   bool saw_sign_ = false;
+  bool has_met_earlier_client_ = false;
+  std::size_t unknown_instances_ = 0;
   std::string first_sign_;
   Monotonic span_;
   Monotonic began_;

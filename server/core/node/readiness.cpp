@@ -50,8 +50,7 @@ void Readiness::detect_lost_data(const Command& command, const Outcome& outcome,
 
 void Readiness::notice(Reader reader) {
   const RefillPhase before = refill_.phase();
-  reader == Reader::got_instances ? refill_.gave_list()
-                                  : refill_.sign("a client remembers an earlier cluster", time_.running());
+  reader == Reader::got_instances ? refill_.gave_list() : refill_.earlier_client(time_.running());
   beacons_.announce_refill(before);
 }
 

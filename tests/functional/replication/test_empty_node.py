@@ -169,6 +169,10 @@ class OtherStarts(EmptyNodes):
                 self.assertEqual(consul.exchange("GET", "/v1/catalog/services").status, 200)
             self.assertEqual(node.get("/readyz").status, 200)
         self.first.wait_for_log("lost its data, because the unknown instance orders/earlier .* 40 s")
+        for number in range(4):
+            self.first.put(path("orders", f"o{number}") + "/renew")
+        with Connection(consul_port(self.first)) as consul:
+            self.assertEqual(consul.exchange("GET", "/v1/catalog/services").status, 503)
         self.first.stop()
         self.start_serving(self.first)
         self.earlier_client_renews(self.first)
