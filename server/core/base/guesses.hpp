@@ -17,8 +17,8 @@ BOOST_DEFINE_FIXED_ENUM_CLASS(Guess, std::uint8_t, lease_ends, clients_have_move
                               short_delta, postponed_delta, same_source, even_reads, uneven_reads, shared_interval,
                               same_peers)
 
-/// Always true in musterd, like applies(Rule). Ask it last in a condition, since the simulator repeats each trial that
-/// has asked.
+/// Always true in musterd, like applies(Rule). Put it last in a condition, since the simulator repeats each trial that
+/// has reached this call.
 bool applies(Guess guess);
 
 }  // namespace muster::core

@@ -131,7 +131,7 @@ struct Slot : TimerHook {
   std::uint32_t row = 0;                    ///< in one of the catalog's tables of entries, unless its record is empty
   std::uint32_t caller = 0;                 ///< hash of the address that registered it; 0 if it is unknown
   std::unique_ptr<OtherHosts> other_hosts;  ///< null for most instances
-  Monotonic extended{0};                    ///< added to the lease when its scope recovered from a preservation
+  Monotonic extended{0};                    ///< added to the lease after a preservation, or as Eureka's two intervals
   WallMs renewed_ms = 0;
   Incarnation offered = 0;  ///< with which this node has last invited a replaced process to return
   /// The latest incarnation received, even if its registration changed nothing. A cancel ends it and all earlier ones.

@@ -331,8 +331,8 @@ bool CrashDetector::do_many_fail_with(const Slot& slot, bool has_vanished) const
 
 void CrashDetector::decide(Checks::iterator place, Slot& slot) {
   if (slot.renewed > place->second.since) return drop(place);  // it runs, whatever its port does
-  if (!can_accuse(place->second, slot) || !applies(Guess::refusal))
-    return drop(place);  // the witness has changed meanwhile
+  if (!can_accuse(place->second, slot)) return drop(place);    // the witness has changed meanwhile
+  if (!applies(Guess::refusal)) return drop(place);
   const bool has_vanished = place->second.here != ProbeResult::refused;
   if (time_.running() < leases_.late_at(slot) && do_many_fail_with(slot, has_vanished) && applies(Guess::many_refusals))
     return probe_again_later(place, slot);
@@ -343,8 +343,8 @@ void CrashDetector::decide(Checks::iterator place, Slot& slot) {
   report_unreachable(slot, std::move(reason));
 }
 
-/// The suspicion is not confirmed. It counts again while the next renewal is late, and for a few seconds after a
-/// connection has closed.
+/// The suspicion is not confirmed. The port is probed again while the next renewal is late, and for a few seconds after
+/// a connection has closed.
 void CrashDetector::probe_again_later(Checks::iterator place, Slot& slot) {
   Check& check = place->second;
   const bool may_be_closing = check.here == ProbeResult::connected && slot.renewed <= check.since &&

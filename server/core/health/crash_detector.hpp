@@ -121,7 +121,7 @@ class CrashDetector {
     Step step = Step::opening;
     std::optional<ProbeResult> here, there;  ///< the results of this node and of the witness
     Monotonic due{0};                        ///< the end of waiting for the results, or for the next step
-    Monotonic pause{0};                      ///< between the probes of an instance that is late
+    Monotonic pause{0};                      ///< between the probes of an instance whose port may yet close
     bool was_refused = false;                ///< at this node, and no node has connected since
     bool has_repeated = false;               ///< a probe was repeated because its result was unclear
     bool tried_other_port = false;           ///< while opening

@@ -71,7 +71,7 @@ bool Liveness::is_missing(const Slot& slot) const {
 }
 
 /// Whether the port refuses, and the lease is late at a home node that no longer exists, as after a restart or a
-/// restore. That node would have found a crash, for which no service fails open.
+/// restore. That node would have reported a crash, which hides an instance even if its service fails open.
 bool Liveness::has_crashed_without_home(const Slot& slot) const {
   if (slot.evidence.port != Port::refused || leases_.is_home(slot) || slot.scopes.home == nullptr) return false;
   const bool would_hear_heartbeats = settings_.peers == 0 || (membership_.any_linked() && !slot.scopes.home->silent);

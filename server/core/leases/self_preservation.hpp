@@ -131,7 +131,7 @@ class SelfPreservation {
   /// Updates which home nodes are silent. Call this often.
   void update_homes(const std::function<HomeState(const std::string& home)>& state_of, Monotonic now);
 
-  /// Sets whether this node is cut off from a majority that may serve its clients.
+  /// Sets whether this node is cut off from a majority that may serve its clients, or is still merging its writes.
   void set_isolated(bool isolated) { isolated_ = isolated; }
   bool isolated() const { return isolated_; }
   /// Sets whether this node is cut off from its peers, even if it has only one.
