@@ -12,7 +12,7 @@ namespace muster::api {
 /// What a response would tell its caller. Each needs more certainty than the one before.
 enum class Claim : std::uint8_t {
   these_exist,
-  hardly_others_exist,  ///< enough for a script, whose own heartbeat may be all that points to a loss of data
+  probably_no_others,  ///< enough for a script, whose own heartbeat may be all that points to a loss of data
   no_others_exist,
   none_exists,          ///< no requested instance is usable
   none_has_registered,  ///< no requested instance has registered since this node started
@@ -22,7 +22,7 @@ enum class Claim : std::uint8_t {
 inline std::string_view doubt_about(Claim claim, const Registry& registry) {
   if (!registry.ready()) return "this node is starting";
   if (claim == Claim::these_exist) return {};
-  if (claim == Claim::hardly_others_exist && !registry.core().refill_details().is_beyond_doubt()) return {};
+  if (claim == Claim::probably_no_others && !registry.core().refill_details().is_beyond_doubt()) return {};
   const core::Completeness lists = registry.core().completeness();
   if (lists == core::Completeness::refilling) return "instances are registering again after a loss of data";
   if (claim <= Claim::no_others_exist) return {};

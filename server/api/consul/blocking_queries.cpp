@@ -109,7 +109,7 @@ bool BlockingQueries::doubts_absence(const Client& client, const Answer& answer)
   const bool is_absent = of_one ? !answer.has_instances : registry_.core().refill().empty;
   if (is_absent && is_isolated()) return true;
   if (of_one && !is_absent) return false;
-  return !may_claim(client.is_script && !of_one ? Claim::hardly_others_exist : Claim::no_others_exist, registry_);
+  return !may_claim(client.is_script && !of_one ? Claim::probably_no_others : Claim::no_others_exist, registry_);
 }
 
 void BlockingQueries::respond(const Client& client, const AnswerPtr& answer, bool has_changed) {

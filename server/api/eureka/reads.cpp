@@ -24,7 +24,8 @@ constexpr std::string_view wrong_hash = "REPAIR_1_";
 /// When a fleet moves to this node, its handshakes need the processor more than its polls need the newest delta.
 constexpr std::chrono::milliseconds delta_backoff_max{2'000};
 
-/// An overloaded node encodes a large list less often, since under a CPU limit that takes time from the loop.
+/// An overloaded node encodes a large list less often. Another thread does that work, but under a CPU quota it uses
+/// up the time that heartbeats need.
 Encoding slowed_if_overloaded(Encoding encoding, const core::DeltaReach& reach) {
   const auto period = std::min<core::Monotonic>(std::chrono::seconds(4), reach.retention / 45);
   if (reach.is_overloaded)

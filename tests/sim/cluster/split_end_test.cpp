@@ -39,7 +39,9 @@ struct TwoSides : Programs {
     std::size_t drops = 0;
     for (const std::size_t node : {0U, 1U})
       for (const auto& [at, change] : cluster.machine(node).changes())
-        if (at >= began && change.old_status == model::Status::up && change.new_status != model::Status::up) ++drops;
+        if (at >= began && !change.past && change.old_status == model::Status::up &&
+            change.new_status != model::Status::up)
+          ++drops;
     return drops;
   }
   /// The registration of a client that sends no incarnation.
@@ -118,6 +120,47 @@ TEST_CASE("end of a split: a repeated registration does not outlast a later dere
   CHECK(all.listed_by_none("a"));
 }
 
+TEST_CASE("end of a split: a repeated registration does not undo a later status") {
+  const bool goes_up = GENERATE(false, true);
+  const model::Status first = goes_up ? model::Status::starting : model::Status::up;
+  const model::Status later = goes_up ? model::Status::up : model::Status::out_of_service;
+  TwoSides all(TwoSides::with_nodes(3));
+  core::Register plain = registration("a", 1, 600, 3000);
+  plain.incarnation.reset();
+  plain.reported = first;
+  all.far().ask(plain);
+  all.cluster.run_for(1s);
+  all.split();
+  all.cluster.run_for(10s);
+  all.far().ask(plain);
+  all.cluster.run_for(5s);
+  all.near().ask(core::SetStatus{.key = key("a"), .status = later});
+  all.cluster.run_for(5s);
+  CHECK(all.drops_while_healing() == 0);
+  CHECK(all.all_show("a", later));
+}
+
+TEST_CASE("end of a split: a Eureka process with a slow clock stays after its restart") {
+  TwoSides all(TwoSides::with_nodes(3));
+  const auto process = [&](model::Status status) {
+    core::Register out = all.process(Api::eureka, status);
+    *out.dirty_ms -= 60'000;
+    return out;
+  };
+  all.far().ask(process(model::Status::up));
+  all.cluster.run_for(1s);
+  all.split();
+  all.cluster.run_for(10s);
+  all.far().ask(process(model::Status::up));
+  all.far().ask(process(model::Status::down));
+  all.far().ask(cancel("a"));
+  all.cluster.run_for(10s);
+  all.near().ask(process(model::Status::starting));
+  all.near().ask(process(model::Status::up));
+  CHECK(all.drops_while_healing() == 0);
+  CHECK(all.all_show("a", model::Status::up));
+}
+
 TEST_CASE("end of a split: the crash of the old process does not hide the new one") {
   TwoSides all(TwoSides::with_nodes(5));
   Program& program = *all.programs.emplace_back(std::make_unique<Program>(all.cluster, 0, 2));
@@ -154,11 +197,22 @@ TEST_CASE("end of a split: leases stay that the far side has evicted, or even fo
   expect_agreement(all.cluster);
 }
 
+TEST_CASE("end of a split: a lease stays whose last heartbeat is late") {
+  TwoSides all(TwoSides::with_nodes(3));
+  all.near().ask(registration("a", 1, 5, 90));
+  all.cluster.run_for(1s);
+  all.split();
+  for (int i = 0; i < 40; ++i) all.near().ask(core::Renew{key("a")}), all.cluster.run_for(5s);
+  REQUIRE_FALSE(lists(all.far(), key("a")));
+  all.cluster.run_for(10s);
+  CHECK(all.drops_while_healing() == 0);
+}
+
 TEST_CASE("end of a split: a checked instance stays that only the far side could not reach") {
   using model::CheckOutcome;
   const bool has_ttl = GENERATE(false, true);
   const CheckOutcome from_far = GENERATE(CheckOutcome::refused, CheckOutcome::timed_out);
-  const Time length = GENERATE(values<Time>({50s, 4min}));
+  const Time length = GENERATE(values<Time>({300ms, 30s, 3min}));  // after the far side has hidden it
   const std::uint32_t remove_after_s = GENERATE(0U, 60U);
   CAPTURE(has_ttl, from_far, length.count(), remove_after_s);
   TwoSides all(TwoSides::with_nodes(5));
@@ -177,6 +231,8 @@ TEST_CASE("end of a split: a checked instance stays that only the far side could
   all.cluster.run_for(40s);
   REQUIRE(all.all_show("a", model::Status::up));
   all.split();
+  for (int i = 0; i < 3'000 && all.status(2, "a") == model::Status::up; ++i) all.cluster.run_for(100ms);
+  REQUIRE(all.status(2, "a") != model::Status::up);
   all.cluster.run_for(length);
   CHECK(all.drops_while_healing() == 0);
   CHECK(all.all_show("a", model::Status::up));

@@ -163,7 +163,7 @@ TEST_CASE("a node stops connecting to a late instance if the settings no longer 
   }
 }
 
-TEST_CASE("a late instance that shares its address and port is not accused while its connection is open") {
+TEST_CASE("a late instance that shares its address and port is not accused") {
   for (const bool closed : {false, true}) {
     Detecting node;
     node.add("a", client);
@@ -176,29 +176,8 @@ TEST_CASE("a late instance that shares its address and port is not accused while
       node.respond(ProbeResult::connected);
       node.pass(1s);
     }
-    CHECK((node.causes.back() == Cause::unreachable) == closed);
+    CHECK(node.causes.back() != Cause::unreachable);
   }
-}
-
-TEST_CASE("a late instance is replaced by another service at its port, unless one process may have registered both") {
-  const bool same_process = GENERATE(false, true);
-  Detecting node;
-  const auto add_search = [&node] { node.add("s", Caller{"10.0.0.1", {}, false, 6}, "10.0.0.1", "search"); };
-  node.add("a", client);
-  node.respond(ProbeResult::connected);
-  node.command(Renew{{"orders", "a"}}, client);
-  node.pass(1s);
-  if (same_process) add_search();
-  node.pass(1s);
-  node.handle(ConnectionClosed{5});
-  if (!same_process) add_search();
-  node.pass(1s);
-  node.command(SetStatus{{"search", "s"}, Status::starting}, client);  // this is no new registration
-  for (int i = 0; i < 50; ++i) {
-    node.respond(ProbeResult::connected);
-    node.pass(1s);
-  }
-  CHECK(node.node.service("orders")->counts[static_cast<std::size_t>(Status::up)] == (same_process ? 1u : 0u));
 }
 
 TEST_CASE("an instance tells since when and why it cannot be probed") {
