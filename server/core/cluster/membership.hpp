@@ -37,6 +37,8 @@ class Membership {
   static constexpr Monotonic beacon_period{500'000};
   /// A node is silent when nothing has arrived from it, directly or relayed, for this long.
   static constexpr Monotonic silence_max{2'000'000};
+  /// Two nodes usually have each other's writes this long after their link has come up.
+  static constexpr Monotonic time_to_merge{10'000'000};
   /// Relayed beacons of a node count once its own link has been silent for this long.
   static constexpr Monotonic direct_silence_max{750'000};
   /// A node that is away for longer is forgotten. When it comes back it gets the full state.

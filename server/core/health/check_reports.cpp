@@ -25,9 +25,6 @@ constexpr Monotonic doubt_to_try_port{1'000'000};
 /// The longest TTL never runs out. It stands for a status that stays until somebody sets another.
 constexpr Monotonic endless_ttl = std::chrono::seconds(model::Check::span_max_s);
 constexpr WallMs skew_max_ms = 100;
-/// Results from behind a partition arrive within this time after a link has come up. Later ones are fresh, so wrong
-/// clocks must not undo them.
-constexpr std::chrono::seconds time_to_merge{10};
 
 std::uint64_t hash_of_id(std::string_view id) {
   return XXH3_64bits(id.data(), id.size());
@@ -199,7 +196,8 @@ bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
   const std::vector<Ttl>& ttls = state_of(slot).ttls;
   const WallMs now_ms = records_.clock().now_ms(time_.trusted().ms());
   std::vector<model::Check> checks = ttls.empty() ? std::vector<model::Check>() : checks_of(merged);
-  const bool has_just_linked = time_.running() - link_came_up_ < time_to_merge;
+  // On a link that has been up, a result arrives at once. Wrong clocks must not undo a failure there.
+  const bool has_just_linked = time_.running() - link_came_up_ < Membership::time_to_merge;
   bool changed = false;
   for (model::Check& check : checks) {
     const auto ttl = std::ranges::find(ttls, hash_of_id(check.id), &Ttl::id);
@@ -225,7 +223,7 @@ bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
 
 bool Checks::fails_only_behind_partition(const Slot& slot, const Record& merged) const {
   const State& state = state_of(slot);
-  if (time_.running() - link_came_up_ >= time_to_merge || awaits_first_check(merged) ||
+  if (time_.running() - link_came_up_ >= Membership::time_to_merge || awaits_first_check(merged) ||
       observe(slot).sign != Sign::on_time ||
       hash_of(check_target_of(*merged.registration->payload)) != state.target_hash)
     return false;

@@ -196,6 +196,9 @@ bool Leases::has_expired_at_other_home(Slot& slot) {
     wheel_.set(slot, std::min(end, now + seconds(lease.interval_s) / 4));
   } else if (self_preservation_.preserve(slot, now, time_.wall_ms())) {
     states_.set_of_other_home(slot, LeaseState::preserved);
+  } else if (const Membership::Member* home = membership_.find(slot.entry->record.home.node);
+             home != nullptr && home->linked && now < home->linked_at + Membership::time_to_merge) {
+    wheel_.set(slot, now + Membership::beacon_period);  // its beacons renew leases only once the two have merged
   } else {
     return true;
   }

@@ -197,6 +197,19 @@ TEST_CASE("end of a split: leases stay that the far side has evicted, or even fo
   expect_agreement(all.cluster);
 }
 
+TEST_CASE("end of a split: leases stay that run out on the other side just as the link returns") {
+  const int length_ms = GENERATE(range(24'000, 27'000, 250));  // they last for a lease and two intervals there
+  CAPTURE(length_ms);
+  TwoSides all(TwoSides::with_nodes(3));
+  for (std::size_t i = 0; i < 30; ++i) all.tenant(std::to_string(i), i % 3);
+  all.cluster.run_for(10s);
+  all.split();
+  all.cluster.run_for(std::chrono::milliseconds(length_ms));
+  for (Machine* node : {&all.near(), &all.far()}) node->ask(registration("new", 1, 600, 3000));
+  CHECK(all.drops_while_healing() == 0);
+  CHECK(all.cluster.evictions() == 0);
+}
+
 TEST_CASE("end of a split: a lease stays whose last heartbeat is late") {
   TwoSides all(TwoSides::with_nodes(3));
   all.near().ask(registration("a", 1, 5, 90));
