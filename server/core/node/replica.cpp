@@ -12,6 +12,7 @@
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/inheritance.hpp"
 #include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/owner_writes.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -29,6 +30,16 @@ bool follows_forgotten_cancel(const Record& ended, const Record& news) {
   const Version& version = news.registration->version;
   const Version& cancelled = ended.tombstone->cancelled;
   return version == news.home.version && version.origin == cancelled.origin && version > cancelled;
+}
+
+/// Whether an old snapshot has an ended life that this node had forgotten when it stored `later` in its database. The
+/// later life must not get its patches now.
+bool was_forgotten_before(const Record& ended, const Record& later, std::chrono::milliseconds retention) {
+  if (override_value(ended)) return false;
+  if (is_heir(later)) return newest(ended) < end_of_last_life(later);
+  if (!ended.metadata_overrides || !is_cancelled(ended) || !later.registration || later.superseded) return false;
+  return !is_checked(later) && later.registration->incarnation > fenced(ended) &&
+         later.registration->version.clock > newest(ended).clock + HybridClock::clock_at(retention.count());
 }
 
 Record without_drains(const Record& record) {
@@ -66,11 +77,9 @@ void Replica::restore(const KeyedRecord& item) {
   records_.clock().own(newest(item.record).clock);
   if (item.record.extensions) records_.clock().observe(resumed_version(item.record, time_.wall_ms()));
   replication_.note_transferred(item.record);
-  // An old snapshot may have a life that this node had forgotten when it stored the heir, which must not inherit it
-  // now.
-  if (Slot* old = is_heir(item.record) ? records_.find(item.key) : nullptr;
-      old != nullptr && !old->live && !override_value(old->entry->record) &&
-      newest(old->entry->record) < end_of_last_life(item.record))
+  if (Slot* old = is_durable(item.record) || is_heir(item.record) ? records_.find(item.key) : nullptr;
+      old != nullptr && !old->live &&
+      was_forgotten_before(old->entry->record, item.record, settings_.tombstone_retention))
     lifecycle_.forget(*old);
   Slot& slot = records_.slot(item.key);
   install(slot, slot.entry->record, item.record);  // a snapshot may have a record in two parts

@@ -48,6 +48,26 @@ TEST_CASE("an offline state that the nodes had forgotten does not return from an
   CHECK(scene.healed(instance) == "UP 100");
 }
 
+TEST_CASE("a weight that the nodes had forgotten does not return from an old snapshot with a later drain") {
+  const Instance instance{Api::nacos};
+  ClusterOptions options = quick_cluster(1);
+  options.snapshot_period = 1h;
+  Scene scene(options);
+  Machine& machine = scene.site.cluster().machine(0);
+  scene.add(0, instance);
+  const core::Key key = machine.node().registry()->segments.at(0)->entries.at(0)->key();
+  machine.ask_and_wait(core::PatchMetadata{key, {{"weight", "300"}}}, [](const core::Outcome&) {});
+  scene.remove(0, instance);
+  machine.save();
+  scene.run_for(70s);
+  scene.add(0, instance);
+  machine.ask_and_wait(core::SetOverride{.key = key, .ttl = 1s}, [](const core::Outcome&) {});
+  scene.run_for(2s);
+  scene.site.kill(0);
+  scene.site.start(0);
+  CHECK(scene.healed(instance) == "UP 100");
+}
+
 TEST_CASE("a status ends with its instance, also if the node that deregistered it did not know the status") {
   const Instance instance{Api::eureka};
   Scene scene;

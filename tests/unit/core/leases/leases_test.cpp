@@ -145,7 +145,7 @@ TEST_CASE("a preserved lease that its home node reports as ok still expires late
   CHECK(world.expire(1s).empty());
   CHECK(world.waiting() == std::vector<Slot*>{&world.slot});  // no beacon has renewed it
   world.home_is_silent(false);
-  CHECK(world.leases.pass_time().evict.empty());
+  CHECK(world.leases.pass_time(/*is_merging=*/false).evict.empty());
   CHECK(world.expire(160s) == std::vector<Slot*>{&world.slot});
 }
 
