@@ -27,9 +27,9 @@ constexpr Monotonic closes_after_response{250'000};
 constexpr Monotonic until_allowance{100'000};
 constexpr Monotonic probe_pause_min{1'000'000}, probe_pause_max{30'000'000};
 /// A port may close after the connection, as when a wrapper is killed and its child follows. So an open port is probed
-/// again after pauses that double up to this one: 1, 3 and 7 s after the connection has closed.
-constexpr Monotonic pause_after_close_max{4'000'000};
-/// Pools close idle connections all the time. This keeps those further probes near 100 a second.
+/// again after pauses that double between these two, which makes four probes in six seconds.
+constexpr Monotonic pause_after_close_min{400'000}, pause_after_close_max{3'200'000};
+/// Pools close idle connections all the time. This keeps those further probes under 200 a second.
 constexpr std::size_t checks_after_close_max = 256;
 
 }  // namespace
@@ -150,6 +150,8 @@ void CrashDetector::port_refuses(Slot& slot) {
 
 void CrashDetector::suspect(Slot& slot) {
   end_waiting(slot);
+  if (const auto running = checks_.find(slot.port.check); running != checks_.end())
+    running->second.has_missed_signal = true;
   if (const auto place = begin_check(slot); place != checks_.end()) probe(place, Step::suspected, 1, false);
 }
 
@@ -353,7 +355,8 @@ void CrashDetector::probe_again_later(Checks::iterator place, Slot& slot) {
   if (slot.lease == LeaseState::ok && !may_be_closing) return drop(place);
   check.step = Step::waiting;
   const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
-  check.pause = std::max(probe_pause_min, std::min({check.pause * 2, interval, probe_pause_max}));
+  const Monotonic pause_min = slot.lease == LeaseState::ok ? pause_after_close_min : probe_pause_min;
+  check.pause = std::max(pause_min, std::min({check.pause * 2, interval, probe_pause_max}));
   if (slot.evidence.failed && !slot.evidence.closed()) check.pause = probe_pause_min;  // one failure proves nothing
   check.due = time_.running() + check.pause;
   if (!check.departure && !may_be_closing) check.due = std::max(check.due, leases_.late_at(slot));

@@ -125,6 +125,7 @@ class CrashDetector {
     bool was_refused = false;                ///< at this node, and no node has connected since
     bool has_repeated = false;               ///< a probe was repeated because its result was unclear
     bool tried_other_port = false;           ///< while opening
+    bool has_missed_signal = false;          ///< while opening: its connection has closed, or it is late
     bool connected_here = false;  ///< while opening: one of the ports has accepted a connection from this node
     std::optional<KeptConnections::End> departure;  ///< if that has caused the check
   };

@@ -117,8 +117,10 @@ void CrashDetector::evaluate_opening(Checks::iterator place, Slot& slot) {
     ++port.failures;
     obstacle = check.connected_here ? ProbeObstacle::closed_to_witness : ProbeObstacle::closed_port;
   }
+  const bool has_missed_signal = check.has_missed_signal;
   drop(place);
   set_obstacle(slot, obstacle);
+  if (has_missed_signal) suspect(slot);
 }
 
 void CrashDetector::set_obstacle(Slot& slot, ProbeObstacle obstacle) {

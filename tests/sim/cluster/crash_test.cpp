@@ -92,7 +92,17 @@ TEST_CASE("a crash is found if the port closes some seconds after the connection
   CHECK(all.all_show("0", Status::down));
 }
 
-TEST_CASE("an idle connection that closes costs four probes, and many at once cost hardly more than one each") {
+TEST_CASE("a crash is found if the connection closes while the first probes are under way") {
+  Programs all;
+  all.cluster.slow(1, 0, 800ms), all.cluster.slow(2, 0, 800ms);
+  all.programs[0]->start();
+  all.cluster.run_for(500ms);
+  all.programs[0]->kill();
+  all.cluster.run_for(3s);
+  CHECK(all.all_show("0", Status::down));
+}
+
+TEST_CASE("an idle connection that closes costs five probes, and many at once cost hardly more than one each") {
   const std::uint64_t count = GENERATE(1U, 1'500U);
   ClusterOptions options;
   options.machines = 1;
@@ -105,7 +115,7 @@ TEST_CASE("an idle connection that closes costs four probes, and many at once co
   const std::uint64_t before = machine.node().counters().crashes.probes;
   for (std::uint64_t i = 1; i <= count; ++i) machine.deliver(core::ConnectionClosed{i});
   fleet.cluster.run_for(30s);
-  CHECK(machine.node().counters().crashes.probes - before == count + 3 * std::min<std::uint64_t>(count, 256));
+  CHECK(machine.node().counters().crashes.probes - before == count + 4 * std::min<std::uint64_t>(count, 256));
 }
 
 TEST_CASE("a caller on the node's host has the addresses of that host probed, and no others") {
