@@ -33,7 +33,7 @@ std::vector<std::string> NodeStatus::warnings() const {
   std::ranges::move(parts::collect(reporters_, &parts::Reporter::warnings), std::back_inserter(out));
   if (registry_.core().completeness() == core::Completeness::refilling)
     out.emplace_back(
-        "the registry has lost its data, and is refilling: lists lack instances until each has sent its "
+        "the registry seems to have lost its data, and is refilling: lists lack instances until each has sent its "
         "next heartbeat, and checked ones until they are registered again");
   return out;
 }
