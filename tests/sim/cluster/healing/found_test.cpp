@@ -50,19 +50,17 @@ TEST_CASE("an offline state that the nodes had forgotten does not return from an
 
 TEST_CASE("a weight that the nodes had forgotten does not return from an old snapshot with a later drain") {
   const Instance instance{Api::nacos};
-  ClusterOptions options = quick_cluster(1);
+  ClusterOptions options = quick_cluster(3);
   options.snapshot_period = 1h;
   Scene scene(options);
-  Machine& machine = scene.site.cluster().machine(0);
   scene.add(0, instance);
-  const core::Key key = machine.node().registry()->segments.at(0)->entries.at(0)->key();
-  machine.ask_and_wait(core::PatchMetadata{key, {{"weight", "300"}}}, [](const core::Outcome&) {});
+  scene.set(0, instance, Part::weight, 300);
   scene.remove(0, instance);
-  machine.save();
+  scene.site.cluster().machine(0).save();
   scene.run_for(70s);
   scene.add(0, instance);
-  machine.ask_and_wait(core::SetOverride{.key = key, .ttl = 1s}, [](const core::Outcome&) {});
-  scene.run_for(2s);
+  scene.set(0, instance, Part::drain);
+  scene.set(0, instance, Part::drain, unset);
   scene.site.kill(0);
   scene.site.start(0);
   CHECK(scene.healed(instance) == "UP 100");
