@@ -126,6 +126,13 @@ def broken_links(page):
             yield link
 
 
+class Guesses(unittest.TestCase):
+    def test_the_table_has_a_result_for_each_guess_that_the_simulator_takes_out(self):
+        names = re.search(r"uint8_t,([^)]*)", (ROOT / "server/core/base/guesses.hpp").read_text(encoding="utf-8"))[1]
+        table = (ROOT / "server/GUESSES.md").read_text(encoding="utf-8")
+        self.assertCountEqual(re.findall(r"\| `(\w+)`: ", table), re.findall(r"\w+", names))
+
+
 class Links(unittest.TestCase):
     maxDiff = None
 
