@@ -333,6 +333,7 @@ bool Registrations::may_be_restart(const Register& command, const Slot& slot, co
 /// Writes an equal registration again, which readers do not see. It also brings a newer dirty timestamp to the peers,
 /// or a client behind a load balancer would be asked to register again and again.
 void Registrations::repeat_lease(const Register& command, Slot& slot) {
+  if (is_unreachable(slot.entry->record)) leases_.become_home(slot);  // every node reports that write as its recovery
   const Record& before = slot.entry->record;
   Record record = before;
   record.registration->version = records_.next_version(record);
@@ -345,7 +346,7 @@ void Registrations::repeat_lease(const Register& command, Slot& slot) {
   } else {
     mark_repetition(record, shown_version(before));
   }
-  records_.write(slot, std::move(record), Cause::reachable_again);  // a change only if it was marked as crashed
+  records_.replace_quietly(slot, std::move(record));
 }
 
 /// A client that sends no incarnation, or only a dirty timestamp, gets one above all that were received or cancelled

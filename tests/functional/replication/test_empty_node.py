@@ -42,11 +42,11 @@ class EmptyNodes(CommandTest):
             eventually(SECONDS, lambda node=node: node.ids("db"))
 
     def start_alone(self):
-        self.first.restart(wipe=True, wait_ready=False)
+        self.first.restart(wipe=Path(self.first.data_dir).exists(), wait_ready=False)
         self.soon(lambda: self.assertIn("WARMING", self.first.get("/readyz").text))
 
     def add_second(self):
-        self.start_serving(self.second, wipe=True)
+        self.start_serving(self.second, wipe=Path(self.second.data_dir).exists())
         eventually(SECONDS, lambda: self.first.ids("db"))
 
     def earlier_client_renews(self, node):
