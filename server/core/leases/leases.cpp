@@ -29,6 +29,13 @@ bool is_copy(const model::PayloadView& view) {
                      [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
 }
 
+/// Whether a renewal was forwarded, or the lease has moved, or has returned after an eviction.
+bool has_used_other_nodes(const Slot& slot) {
+  const Record& record = slot.entry->record;
+  return slot.forwards > 0 || record.home.version > record.registration->version ||
+         (record.tombstone && record.tombstone->evicted);
+}
+
 }  // namespace
 
 Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wheel, const Membership& membership,
@@ -46,8 +53,10 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 
 /// Whether this node is isolated, and the client may have gone to nodes that it does not hear.
 bool Leases::may_renew_elsewhere(const Slot& slot) const {
-  return self_preservation_.isolated() && !is_unreachable(slot.entry->record) &&
-         (slot.scopes.node_choice != NodeChoice::sticky || slot.port_speaks_for_it() || !membership_.all_have_ended());
+  if (!self_preservation_.isolated() || is_unreachable(slot.entry->record)) return false;
+  const NodeChoice choice = slot.scopes.node_choice;
+  return choice == NodeChoice::avoids_isolated || slot.port_speaks_for_it() ||
+         (choice == NodeChoice::any && (!is_home(slot) || has_used_other_nodes(slot))) || !membership_.all_have_ended();
 }
 
 void Leases::renew(Slot& slot) {
@@ -126,7 +135,7 @@ bool Leases::has_expired(Slot& slot) {
     if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) {
       states_.set(slot, LeaseState::preserved);
     } else if (may_wait_for_home(slot) && !settings_.lease.doubled && !std::exchange(slot.had_grace, true) &&
-               applies(Guess::eureka_grace)) {
+               applies(Guess::two_more_intervals)) {
       slot.evidence.expired = true;
       slot.extended += 2 * seconds(slot.entry->record.registration->lease.interval_s);
       schedule(slot);
@@ -143,7 +152,7 @@ bool Leases::may_back_off_after_pause(const Slot& slot) const {
   const RunningTime::Pause pause = time_.last_long_pause();
   const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
   return pause.length >= interval && slot.renewed < pause.end + interval && may_wait_for_home(slot) &&
-         applies(Guess::eureka_after_pause);
+         applies(Guess::backs_off);
 }
 
 bool Leases::renewed_in_time(const Slot& slot) const {

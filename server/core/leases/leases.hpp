@@ -30,8 +30,8 @@ namespace muster::core {
 ///   gets two more intervals, once.
 /// * After a pause of this node, Eureka clients may renew late. Their leases are preserved while their ports are open.
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
-///   That does not apply if it has only one peer. If all its peers have ended, Eureka's clients stay too, so their
-///   leases need an open port.
+///   That does not apply if it has only one peer. If all its peers have ended, only muster's clients
+///   try to leave, so other leases need an open port, or a client that picks any node.
 ///
 /// Faults that recur can begin one preservation after another. So a lease ends in any case after two leases, two
 /// intervals and twice the longest preservation without a renewal or a start of this node.

@@ -232,7 +232,7 @@ bool SelfPreservation::is_kept_by_open_port(const Slot& slot, const Scope& scope
       !applies(Guess::open_port))
     return false;
   if (scope.kind != ScopeKind::service)
-    return scope.silent || (may_wait_for_home(slot) && applies(Guess::eureka_waits));
+    return scope.silent || (may_wait_for_home(slot) && applies(Guess::waits_for_home));
   const Service& service = *slot.service;
   const std::size_t overdue = service.lease_states.size();
   const bool most_fail = (service.size - overdue) * 2 < std::max(scope.members, service.size);

@@ -361,6 +361,27 @@ Incarnation Registrations::incarnation_for(const Register& command, const Slot& 
   return std::min(std::max({given, fenced(slot.entry->record) + 1, slot.incarnation + 1}), model::incarnation_max);
 }
 
+Registration Registrations::registration_for(const Register& command, const Slot& slot,
+                                             const model::LeaseTerms& terms) {
+  const Record& before = slot.entry->record;
+  Registration registration;
+  registration.version = records_.next_version(before);
+  registration.payload =
+      slot.live && *before.registration->payload == *command.payload ? before.registration->payload : command.payload;
+  registration.reported = command.reported;
+  registration.lease = terms;
+  registration.dirty_ms = command.dirty_ms.value_or(
+      command.incarnation ? static_cast<std::int64_t>(*command.incarnation) : time_.wall_ms());
+  registration.incarnation = incarnation_for(command, slot, registration.version);
+  const bool same_incarnation = slot.live && registration.incarnation == before.registration->incarnation;
+  const Incarnation outranked =
+      std::max(fenced(slot.entry->record), before.registration ? before.registration->rank : 0);
+  registration.rank = same_incarnation
+                          ? before.registration->rank
+                          : std::min(std::max(registration.incarnation, outranked + 1), model::incarnation_max);
+  return registration;
+}
+
 Outcome Registrations::accept(const Register& command, Slot& slot, const model::LeaseTerms& terms,
                               const Caller* caller) {
   const bool was_live = slot.live;
@@ -369,21 +390,8 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   const bool has_ledger = has_drain_ledger(before);
   if (has_ledger) record.override_ = unowned_override(before);
 
-  Registration registration;
-  registration.version = records_.next_version(before);
-  registration.payload =
-      was_live && *before.registration->payload == *command.payload ? before.registration->payload : command.payload;
-  registration.reported = command.reported;
-  registration.lease = terms;
-  registration.dirty_ms = command.dirty_ms.value_or(
-      command.incarnation ? static_cast<std::int64_t>(*command.incarnation) : time_.wall_ms());
-  registration.incarnation = incarnation_for(command, slot, registration.version);
+  Registration registration = registration_for(command, slot, terms);
   const bool same_incarnation = was_live && registration.incarnation == before.registration->incarnation;
-  const Incarnation outranked =
-      std::max(fenced(slot.entry->record), before.registration ? before.registration->rank : 0);
-  registration.rank = same_incarnation
-                          ? before.registration->rank
-                          : std::min(std::max(registration.incarnation, outranked + 1), model::incarnation_max);
   set_home(record, {registration.version, settings_.origin});
   // The node that ended the instance may not have known this override, or may run an earlier version.
   if (!was_live && has_status_override(record)) clear_override(record, records_.next_version(record));

@@ -66,6 +66,7 @@ class Registrations {
   bool may_be_restart(const Register& command, const Slot& slot, const Caller* caller) const;
   void repeat_lease(const Register& command, Slot& slot);
   Incarnation incarnation_for(const Register& command, const Slot& slot, const Version& version) const;
+  Registration registration_for(const Register& command, const Slot& slot, const model::LeaseTerms& terms);
   Outcome accept(const Register& command, Slot& slot, const model::LeaseTerms& terms, const Caller* caller);
 
   const Settings& settings_;

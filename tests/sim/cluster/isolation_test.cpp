@@ -96,9 +96,9 @@ TEST_CASE("an isolated node keeps the instances of every API, also if they were 
   CHECK(fleet.cluster.machine(0).changes().size() == 1);  // it came, and never went
 }
 
-TEST_CASE("the only survivor evicts dead Eureka instances, but keeps those that choose any node") {
+TEST_CASE("the only survivor evicts dead Eureka and Nacos instances, except those that also renewed elsewhere") {
   SplitFleet fleet;
-  Tenant& stayed = fleet.client("stayed", 0, Api::eureka);
+  Tenant& stayed = fleet.client("stayed", 0, GENERATE(Api::eureka, Api::nacos));
   Tenant& roamed = fleet.client("roamed", 1, Api::nacos);
   fleet.cluster.run_for(11s);
   roamed.move(0);
