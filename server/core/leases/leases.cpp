@@ -169,9 +169,9 @@ std::string Leases::home_name(const Slot& slot) const {
 bool Leases::is_renewed_at_peer(const Slot& slot) const {
   const Record& record = slot.entry->record;
   const bool is_valid = slot.lease == LeaseState::ok || (states_.reported(slot) && !slot.evidence.expired);
+  const Membership::Member* home = membership_.find(record.home.node);
   // Beacons confirm no lease while a merge is under way, so the last confirmation may be some seconds old.
-  return is_valid && !is_unreachable(record) && membership_.linked(record.home.node) &&
-         membership_.confirmed(record.home.node) >= membership_.find(record.home.node)->linked_at;
+  return is_valid && !is_unreachable(record) && home != nullptr && home->linked && home->confirmed >= home->linked_at;
 }
 
 void Leases::follow_home(Slot& slot) {
