@@ -51,7 +51,7 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 
 // --- leases of which this node is the home
 
-/// Whether this node is isolated, and the client may have gone to nodes that it does not hear.
+/// Whether this node is isolated, and the client may have failed over to the other side of the partition.
 bool Leases::may_renew_elsewhere(const Slot& slot) const {
   if (!self_preservation_.isolated() || is_unreachable(slot.entry->record)) return false;
   const NodeChoice choice = slot.scopes.node_choice;

@@ -86,8 +86,9 @@ struct Scope {
 /// soon as it is late. If it expires, it counts for one more lease duration.
 ///
 /// * If a home node is silent, all its leases are preserved until half of them have renewed at other nodes. The home
-///   node may still be alive and receive their heartbeats. muster's clients leave it even then, which says nothing
-///   about the others. So half of the others must have moved too; or all of them, if the node has not closed its link.
+///   node may still be alive and receive their heartbeats. muster's clients also leave a node that is only cut off, so
+///   Eureka and Nacos clients are counted separately. Half of those must have moved if the node has closed its link,
+///   and all of them otherwise.
 /// * An isolated node cannot see renewals at other nodes. So it preserves the leases of all other home nodes, and those
 ///   that Leases puts into its own scope.
 /// * A subnet, a zone or the whole registry is preserved when at least half of its instances and half of its addresses

@@ -84,7 +84,7 @@ void MergeCorrections::end_rewrite_of_removed(const Slot& slot, Record& record) 
   record = merge(record, ended);
 }
 
-/// A process deregisters at node A, and then its successor registers at node B, which has not heard of that. B keeps
+/// A process deregisters at node A, and then a new process registers at node B, which has not heard of that. B keeps
 /// the incarnation, which the cancel fences. So when the cancel arrives, each node that has B's registration writes it
 /// again with a higher one.
 void MergeCorrections::keep_restarted_lease(const Record& before, Record& record) {

@@ -320,7 +320,8 @@ bool Registrations::only_renews(const Register& command, const Slot& slot, const
 }
 
 /// Whether a registration of a live lease may come from a new process, and the peers must learn of it. The old process
-/// may have deregistered or crashed at a node that this one does not hear. A client's own incarnation needs no help.
+/// may have deregistered or crashed behind a partition. False if the client sends an incarnation, since a new process
+/// then has a higher one anyway.
 bool Registrations::may_be_restart(const Register& command, const Slot& slot, const Caller* caller) const {
   if (command.incarnation || (settings_.peers == 0 && membership_.members().empty())) return false;
   if (command.dirty_ms) return *command.dirty_ms > slot.entry->record.registration->dirty_ms;
@@ -341,7 +342,8 @@ void Registrations::repeat_lease(const Register& command, Slot& slot) {
   note_restart_unless_stopping(command, record);
   if (command.dirty_ms) {
     record.registration->dirty_ms = *command.dirty_ms;
-    // The old process may have registered as DOWN elsewhere, with a timestamp between the two that this node knows.
+    // Spring registers as DOWN when it stops. If the old process did that behind a partition, the new process must
+    // outrank that registration.
     if (version_of_restart(record)) record.registration->rank = std::max(before.registration->rank, slot.incarnation);
   } else {
     mark_repetition(record, shown_version(before));

@@ -13,8 +13,8 @@ namespace muster::sim::callers {
 
 using Figures = std::map<Trial, Harms>;
 
-/// Runs the seeds from 1 to `seeds`. `which` is a Trial::kind, a group ("scenes", "+leases", "+checks", "+ttls" or
-/// "further"), or empty for all but the last. Throws std::invalid_argument if that leaves no trial.
+/// Runs the seeds from 1 to `seeds`. `which` is a Trial::kind, a group ("scenes", "+leases", "+checks" or "+ttls"),
+/// or empty for all_trials(). "further" selects further_trials(). Throws std::invalid_argument if no trial matches.
 Figures measure(std::uint64_t seeds, std::string_view which = {});
 
 /// Writes a line for each trial: its name, and then `size missing dead empty returning` for each harmed service.
