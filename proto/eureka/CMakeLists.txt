@@ -1,7 +1,6 @@
 target_sources(muster_proto PRIVATE
   batch.cpp
   builder.cpp
-  hash_code.cpp
   json_outline.cpp
   read_json.cpp
   read_xml.cpp

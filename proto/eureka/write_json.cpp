@@ -93,6 +93,8 @@ void put_id(std::string& out, const InstanceOut& instance) {
   out.push_back(',');
 }
 
+}  // namespace
+
 void write_full(std::string& out, const InstanceOut& instance) {
   const model::PayloadView& payload = *instance.payload;
   put_id(out, instance);
@@ -148,58 +150,6 @@ void write_compact(std::string& out, const InstanceOut& instance) {
 void put_version_and_hash(std::string& out, std::string_view version, std::string_view hash) {
   put_text(out, R"("versions__delta":")", version);
   put_text(out, R"(,"apps__hashcode":")", hash);
-}
-
-}  // namespace
-
-void write_instance(std::string& out, const InstanceOut& instance, Shape shape) {
-  if (shape == Shape::full)
-    write_full(out, instance);
-  else
-    write_compact(out, instance);
-}
-
-void write_single(std::string& out, const InstanceOut& instance) {
-  out.append(R"({"instance":)");
-  write_full(out, instance);
-  out.push_back('}');
-}
-
-void open_list(std::string& out, std::string_view version, std::string_view hash, Shape shape) {
-  out.append(R"({"applications":{)");
-  if (shape == Shape::full) {
-    put_version_and_hash(out, version, hash);
-    out.push_back(',');
-  }
-  out.append(R"("application":[)");
-}
-
-void close_list(std::string& out, std::string_view version, std::string_view hash, Shape shape) {
-  out.push_back(']');
-  if (shape == Shape::compact) {
-    out.push_back(',');
-    put_version_and_hash(out, version, hash);
-  }
-  out.append("}}");
-}
-
-void open_application(std::string& out, std::string_view app) {
-  put_text(out, R"({"name":")", app);
-  out.append(R"(,"instance":[)");
-}
-
-void close_application(std::string& out) {
-  out.append("]}");
-}
-
-void open_application_document(std::string& out, std::string_view app) {
-  out.append(R"({"application":)");
-  open_application(out, app);
-}
-
-void close_application_document(std::string& out) {
-  close_application(out);
-  out.push_back('}');
 }
 
 }  // namespace muster::eureka::json

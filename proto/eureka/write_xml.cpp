@@ -97,6 +97,8 @@ void put_lease(std::string& out, const InstanceOut& instance) {
   out.append("</leaseInfo>");
 }
 
+}  // namespace
+
 void write_full(std::string& out, const InstanceOut& instance) {
   const model::PayloadView& payload = *instance.payload;
   out.append("<instance>");
@@ -151,46 +153,6 @@ void write_compact(std::string& out, const InstanceOut& instance) {
 void put_version_and_hash(std::string& out, std::string_view version, std::string_view hash) {
   put(out, "versions__delta", version);
   put(out, "apps__hashcode", hash);
-}
-
-}  // namespace
-
-void write_instance(std::string& out, const InstanceOut& instance, Shape shape) {
-  if (shape == Shape::full)
-    write_full(out, instance);
-  else
-    write_compact(out, instance);
-}
-
-void write_single(std::string& out, const InstanceOut& instance) {
-  write_full(out, instance);
-}
-
-void open_list(std::string& out, std::string_view version, std::string_view hash, Shape shape) {
-  out.append("<applications>");
-  if (shape == Shape::full) put_version_and_hash(out, version, hash);
-}
-
-void close_list(std::string& out, std::string_view version, std::string_view hash, Shape shape) {
-  if (shape == Shape::compact) put_version_and_hash(out, version, hash);
-  out.append("</applications>");
-}
-
-void open_application(std::string& out, std::string_view app) {
-  out.append("<application>");
-  put(out, "name", app);
-}
-
-void close_application(std::string& out) {
-  out.append("</application>");
-}
-
-void open_application_document(std::string& out, std::string_view app) {
-  open_application(out, app);
-}
-
-void close_application_document(std::string& out) {
-  close_application(out);
 }
 
 }  // namespace muster::eureka::xml
