@@ -6,7 +6,6 @@ target_sources(muster_proto PRIVATE
   read_xml.cpp
   scalars.cpp
   service_url.cpp
-  simplify_json.cpp
   text.cpp
   write.cpp
   write_json.cpp

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "proto/eureka/builder.hpp"
+#include "proto/eureka/json_outline.hpp"
 #include "proto/eureka/read.hpp"
-#include "proto/eureka/simplify_json.hpp"
 #include "proto/model/nothing.hpp"
 
 namespace muster::eureka {
