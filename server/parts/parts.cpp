@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/net/io/ports.hpp"
 #include "server/parts/consul/part.hpp"
 #include "server/parts/dns/part.hpp"
 #include "server/parts/eureka_peers/bridge.hpp"
 #include "server/parts/interface/all_keys.hpp"
+#include "server/parts/interface/start_refused.hpp"
 #include "server/parts/nacos/part.hpp"
 #include "server/parts/prometheus/part.hpp"
 
@@ -56,7 +58,11 @@ void Parts::configure(const config::Settings& settings) {
       part->reset();
     else if (!*part)
       *part = kind.make(surroundings_);
-    if (*part) (*part)->configure(settings);
+    try {
+      if (*part) (*part)->configure(settings);
+    } catch (const net::CannotListen& error) {
+      throw StartRefused(std::string(kind.listen_key) + ": " + error.what());
+    }
     ++part;
   }
 }

@@ -7,7 +7,6 @@
 #include "server/api/consul/consul_api.hpp"
 #include "server/parts/consul/port_trials.hpp"
 #include "server/parts/interface/host_address.hpp"
-#include "server/parts/interface/start_refused.hpp"
 
 namespace muster::parts::consul {
 namespace {
@@ -88,22 +87,16 @@ class ConsulPart final : public Part {
   }
 
   std::vector<Metric> metrics() const override {
-    return {{"muster_consul_unsupported_total",
-             "Requests for parts of Consul's API that muster lacks.",
-             {},
-             {{std::string(), static_cast<double>(api_.unsupported())}}}};
+    return {single_metric("muster_consul_unsupported_total", "Requests for parts of Consul's API that muster lacks.",
+                          api_.unsupported())};
   }
 
  private:
   void listen(const config::Endpoint& place) {
-    try {
-      port_ = surroundings_.server.listen({.address = place.host,
-                                           .port = place.port,
-                                           .handler = surroundings_.apis.mount("consul", {}, api_),
-                                           .refuse = api::consul::plain_error});
-    } catch (const net::CannotListen& error) {
-      throw StartRefused(std::string(listen_key) + ": " + error.what());
-    }
+    port_ = surroundings_.server.listen({.address = place.host,
+                                         .port = place.port,
+                                         .handler = surroundings_.apis.mount("consul", {}, api_),
+                                         .refuse = api::consul::plain_error});
     surroundings_.inform("consul address=" + place.host + " consul_port=" + std::to_string(port_->http_port()) +
                          " host=" + host_address_);
   }
@@ -122,9 +115,7 @@ PartKind part_kind() {
   return {
       .keys = keys,
       .is_configured = [](const config::Settings& settings) { return !settings.parts.get<Settings>().listen.empty(); },
-      .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
-        return std::make_unique<ConsulPart>(surroundings);
-      },
+      .make = make_part<ConsulPart>,
       .flags = {{"--consul-listen", listen_key, "HOST:PORT", "Serve Consul's discovery API"}},
       .clients = "Consul",
       .listen_key = listen_key};

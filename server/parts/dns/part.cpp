@@ -9,11 +9,9 @@
 #include "server/api/dns/dns_api.hpp"
 #include "server/net/dns/port.hpp"
 #include "server/net/io/alarm.hpp"
-#include "server/net/io/ports.hpp"
 #include "server/parts/dns/settings.hpp"
 #include "server/parts/interface/all_keys.hpp"
 #include "server/parts/interface/host_address.hpp"
-#include "server/parts/interface/start_refused.hpp"
 
 namespace muster::parts::dns {
 namespace {
@@ -88,12 +86,8 @@ class DnsPart final : public Part {
 
 void DnsPart::listen(const Settings& settings) {
   const config::Endpoint& place = surroundings_.listen_addresses.at(listen_key);
-  try {
-    port_.emplace(surroundings_.loop, api_, place.host, place.port,
-                  open_files_granted(tcp_connections_max, surroundings_.open_files_max));
-  } catch (const net::CannotListen& error) {
-    throw StartRefused(std::string(listen_key) + ": " + error.what());
-  }
+  port_.emplace(surroundings_.loop, api_, place.host, place.port,
+                open_files_granted(tcp_connections_max, surroundings_.open_files_max));
   start_when_ready(net::Alarm::Clock::now() + wait_for_ready_max);
   surroundings_.inform("dns address=" + place.host + " dns_port=" + std::to_string(port_->number()));
   const auto address = model::parse_ip_address(place.host);
@@ -111,12 +105,11 @@ std::vector<Metric> DnsPart::metrics() const {
   Metric responses{"muster_dns_responses_total", "Responses to DNS queries.", "code", {}};
   for (const auto& [code, name] : code_names)
     responses.series.emplace_back(name, static_cast<double>(counts.responses[static_cast<std::size_t>(code)]));
-  const auto single = [](const char* name, const char* help, std::uint64_t value) {
-    return Metric{name, help, {}, {{std::string(), static_cast<double>(value)}}};
-  };
-  return {std::move(responses),
-          single("muster_dns_truncated_total", "DNS responses without room for all instances.", counts.truncated),
-          single("muster_dns_connections", "Open TCP connections of DNS clients.", port_ ? port_->connections() : 0)};
+  return {
+      std::move(responses),
+      single_metric("muster_dns_truncated_total", "DNS responses without room for all instances.", counts.truncated),
+      single_metric("muster_dns_connections", "Open TCP connections of DNS clients.",
+                    port_ ? port_->connections() : 0)};
 }
 
 }  // namespace
@@ -125,9 +118,7 @@ PartKind part_kind() {
   return {
       .keys = keys,
       .is_configured = [](const config::Settings& settings) { return !settings.parts.get<Settings>().listen.empty(); },
-      .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
-        return std::make_unique<DnsPart>(surroundings);
-      },
+      .make = make_part<DnsPart>,
       .flags = {{"--dns-listen", listen_key, "HOST:PORT", "Answer DNS queries for NAME.service.muster, by UDP and TCP"},
                 {"--dns-allow", "dns.allow", "NETWORK", "Who may ask DNS, in place of loopback; repeat it for each"}},
       .listen_key = listen_key,

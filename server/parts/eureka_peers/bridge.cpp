@@ -40,9 +40,7 @@ bool is_common_port(unsigned port) {
 PartKind Bridge::kind() {
   return {.keys = keys,
           .is_configured = [](const config::Settings& all) { return !all.parts.get<Settings>().peers.empty(); },
-          .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
-            return std::make_unique<Bridge>(surroundings);
-          },
+          .make = make_part<Bridge>,
           .flags = {{"--eureka-peer", "eureka.peers", "URL",
                      "A Eureka server to exchange instances with; repeat it for each server"}},
           .problem_of = problem_of_ca_file,

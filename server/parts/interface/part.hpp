@@ -45,7 +45,7 @@ struct Surroundings {
 /// A part exists only while it is configured, so it costs nothing otherwise.
 class Part : public Reporter {
  public:
-  /// Called at the start, and after each reload.
+  /// Called at the start, and after each reload. If it throws net::CannotListen, the start is refused.
   virtual void configure(const config::Settings& settings) = 0;
   /// The last client has been served. Call `done` when all is sent, or by the deadline.
   virtual void drain(std::chrono::milliseconds /*deadline*/, std::function<void()> done) { std::exchange(done, {})(); }
@@ -53,6 +53,11 @@ class Part : public Reporter {
   /// Writes further members of GET /v1/peers.
   virtual void describe(v1::JsonWriter& /*out*/) const {}
 };
+
+template <class SomePart>
+std::unique_ptr<Part> make_part(const Surroundings& surroundings) {
+  return std::make_unique<SomePart>(surroundings);
+}
 
 /// An option of the command line that sets a key. It may be repeated if the key is a list.
 struct Flag {

@@ -6,7 +6,6 @@
 #include "server/api/watch/watch_clients.hpp"
 #include "server/net/io/ports.hpp"
 #include "server/net/server.hpp"
-#include "server/parts/interface/start_refused.hpp"
 #include "server/parts/nacos/settings.hpp"
 
 namespace muster::parts::nacos {
@@ -45,16 +44,12 @@ class NacosPart final : public Part {
 
 void NacosPart::listen() {
   const config::Endpoint& place = surroundings_.listen_addresses.at(listen_key);
-  try {
-    ports_ = surroundings_.server.listen({.address = place.host,
-                                          .port = place.port,
-                                          .grpc_offset = grpc_port_offset,
-                                          .handler = surroundings_.apis.mount("nacos", {}, api_.http()),
-                                          .refuse = api::nacos::plain_text_error,
-                                          .service = &api_.grpc_service()});
-  } catch (const net::CannotListen& error) {
-    throw StartRefused(std::string(listen_key) + ": " + error.what());
-  }
+  ports_ = surroundings_.server.listen({.address = place.host,
+                                        .port = place.port,
+                                        .grpc_offset = grpc_port_offset,
+                                        .handler = surroundings_.apis.mount("nacos", {}, api_.http()),
+                                        .refuse = api::nacos::plain_text_error,
+                                        .service = &api_.grpc_service()});
   surroundings_.inform("nacos address=" + place.host + " http_port=" + std::to_string(ports_->http_port()) +
                        " grpc_port=" + std::to_string(ports_->grpc_port()));
 }
@@ -74,18 +69,15 @@ peer::Watchers NacosPart::watchers_of(const std::string& service) const {
 
 std::vector<Metric> NacosPart::metrics() const {
   const api::nacos::Counts& counts = api_.counts();
-  const auto single = [](const char* name, const char* help, std::uint64_t value) {
-    return Metric{name, help, {}, {{std::string(), static_cast<double>(value)}}};
-  };
   Metric requests{"muster_nacos_requests_total", "Requests of Nacos clients over gRPC.", "type", {}};
   for (const auto& [type, count] : counts.requests) requests.series.emplace_back(type, static_cast<double>(count));
   Metric errors{"muster_nacos_errors_total", "Failed requests of Nacos clients, by errorCode.", "code", {}};
   for (const auto& [code, count] : counts.failures)
     errors.series.emplace_back(std::to_string(static_cast<unsigned>(code)), static_cast<double>(count));
-  return {single("muster_nacos_connections", "Open gRPC connections of Nacos clients.", counts.connections),
-          single("muster_nacos_instances", "Instances that these connections keep alive.", counts.instances),
-          single("muster_nacos_subscriptions", "Subscriptions of these connections.", counts.subscriptions),
-          single("muster_nacos_pushes_total", "Lists that were pushed to subscribers.", counts.pushes),
+  return {single_metric("muster_nacos_connections", "Open gRPC connections of Nacos clients.", counts.connections),
+          single_metric("muster_nacos_instances", "Instances that these connections keep alive.", counts.instances),
+          single_metric("muster_nacos_subscriptions", "Subscriptions of these connections.", counts.subscriptions),
+          single_metric("muster_nacos_pushes_total", "Lists that were pushed to subscribers.", counts.pushes),
           std::move(requests),
           std::move(errors)};
 }
@@ -112,9 +104,7 @@ PartKind part_kind() {
   return {
       .keys = keys,
       .is_configured = [](const config::Settings& settings) { return !settings.parts.get<Settings>().listen.empty(); },
-      .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
-        return std::make_unique<NacosPart>(surroundings);
-      },
+      .make = make_part<NacosPart>,
       .flags = {{"--nacos-listen", listen_key, "HOST:PORT",
                  "Serve Nacos clients: HTTP here, and gRPC at the port plus 1000"}},
       .clients = "Nacos",

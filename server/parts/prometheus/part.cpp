@@ -20,7 +20,6 @@ class PrometheusPart final : public Part {
   }
 
   void configure(const config::Settings&) override {}
-  std::vector<Metric> metrics() const override { return {}; }
 
  private:
   api::prometheus::PrometheusApi api_;
@@ -31,9 +30,7 @@ class PrometheusPart final : public Part {
 PartKind part_kind() {
   return {.keys = keys,
           .is_configured = [](const config::Settings& settings) { return settings.parts.get<Settings>().enabled; },
-          .make = [](const Surroundings& surroundings) -> std::unique_ptr<Part> {
-            return std::make_unique<PrometheusPart>(surroundings);
-          }};
+          .make = make_part<PrometheusPart>};
 }
 
 }  // namespace muster::parts::http_sd
