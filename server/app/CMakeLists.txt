@@ -61,7 +61,6 @@ target_sources(muster_app PRIVATE
   settings/credential_files.cpp
   settings/credentials.cpp
   settings/exposure.cpp
-  settings/listen_address.cpp
   settings/peers_file.cpp
   settings/peers_file_watch.cpp
   settings/secret_file.cpp

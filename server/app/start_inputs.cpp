@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
 #include "server/app/events/audit.hpp"
@@ -37,10 +38,25 @@ void check_binding(const std::string& setting, const ListenAddress& listen) {
     throw StartRefused(setting + ": cannot listen: " + error.message());
 }
 
+/// May block on the system's resolver.
 ListenAddress listen_address_of(const config::Settings& settings, std::string_view key) {
-  auto resolved = resolve_listen(key, std::get<std::string>(config::find_key(key, parts::all_keys())->read(settings)));
-  if (const auto* problem = std::get_if<std::string>(&resolved)) throw StartRefused(*problem);
-  return std::get<ListenAddress>(std::move(resolved));
+  namespace ip = boost::asio::ip;
+  const auto listen = std::get<std::string>(config::find_key(key, parts::all_keys())->read(settings));
+  const auto endpoint = config::parse_endpoint(listen);
+  if (!endpoint) throw StartRefused(std::string(key) + ": " + listen + " is not HOST:PORT");
+  boost::system::error_code error;
+  ip::address address = ip::make_address(endpoint->host, error);
+  if (error) {
+    boost::asio::io_context context;
+    ip::tcp::resolver resolver(context);
+    const auto found = resolver.resolve(endpoint->host, "", error);
+    if (error || found.empty())
+      throw StartRefused(std::string(key) + ": " + endpoint->host + " cannot be resolved: " + error.message());
+    address = found.begin()->endpoint().address();
+    for (const auto& one : found)
+      if (address.is_v6() && one.endpoint().address().is_v4()) address = one.endpoint().address();
+  }
+  return ListenAddress{address.to_string(), endpoint->port, address.is_loopback()};
 }
 
 /// Whether a socket on the first address also takes the port on the second.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -8,12 +9,18 @@
 #include "config/settings.hpp"
 #include "server/app/settings/cluster_secrets.hpp"
 #include "server/app/settings/credentials.hpp"
-#include "server/app/settings/listen_address.hpp"
 #include "server/parts/interface/start_refused.hpp"
 
 namespace muster::app {
 
 using parts::StartRefused;
+
+/// Where to listen, as an IP address.
+struct ListenAddress {
+  std::string address;
+  std::uint16_t port = 0;
+  bool loopback = false;
+};
 
 /// What a start needs besides the configuration itself.
 struct StartInputs {
