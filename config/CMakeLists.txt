@@ -3,7 +3,6 @@ target_link_libraries(muster_config PUBLIC muster_proto PRIVATE tomlplusplus::to
 target_sources(muster_config PRIVATE
   as_meant.cpp
   bounded_file.cpp
-  deprecated_keys.cpp
   endpoint.cpp
   input_file.cpp
   keys.cpp

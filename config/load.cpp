@@ -1,12 +1,13 @@
 #include "config/load.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <cstring>
+#include <span>
 #include <sstream>
 
 #include "config/as_meant.hpp"
-#include "config/deprecated_keys.hpp"
 #include "config/input_file.hpp"
 #include "config/printable.hpp"
 #include "config/toml_file.hpp"
@@ -19,6 +20,31 @@ namespace {
 
 constexpr std::size_t problems_max = 20;
 constexpr std::string_view prefix = "MUSTER_";
+
+/// The name that a key had in an earlier release. It still works, in the file and as a variable.
+struct DeprecatedKey {
+  Key key;  ///< the same as `replacement`, except for the name
+  const Key* replacement = nullptr;
+};
+
+DeprecatedKey renamed(std::string_view old_name, std::string_view new_name) {
+  const Key* replacement = find_key(new_name);
+  DeprecatedKey deprecated{*replacement, replacement};
+  deprecated.key.name = old_name;
+  return deprecated;
+}
+
+std::span<const DeprecatedKey> deprecated_keys() {
+  static const std::array all = {
+      renamed("self_preservation.hold_max_service_s", "self_preservation.preserve_max_service_s"),
+      renamed("self_preservation.hold_max_infrastructure_s", "self_preservation.preserve_max_infrastructure_s"),
+      renamed("limits.dormant_overrides", "limits.orphaned_overrides"),
+      renamed("limits.overlay_entries", "limits.metadata_override_entries"),
+      renamed("limits.overlay_bytes", "limits.metadata_override_bytes"),
+      renamed("http.long_answers", "http.long_responses"),
+  };
+  return all;
+}
 
 /// Returns the end of the message for a value that is not of the type of its key. `rule` is that of refusal().
 std::string with_advice(const Key& key, const Value& value, const std::string& rule) {
