@@ -1,6 +1,5 @@
 target_sources(muster_api PRIVATE
   dns_api.cpp
-  hosts.cpp
   names.cpp
   record_set.cpp
   records.cpp

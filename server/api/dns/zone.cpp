@@ -5,11 +5,14 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "proto/dns/records.hpp"
+#include "proto/model/ascii.hpp"
 #include "proto/model/service_alias.hpp"
 #include "server/api/common/doubt.hpp"
-#include "server/api/dns/hosts.hpp"
+#include "server/api/dns/targets.hpp"
+#include "server/core/values/metadata_undo.hpp"
 
 namespace muster::api::dns {
 namespace {
@@ -43,6 +46,44 @@ Outcome cannot_tell(std::string_view doubt) {
   return {Code::server_failure, wire::Reason{wire::Reason::not_ready, doubt}};
 }
 
+/// What Consul calls a node. muster knows it only through its instances.
+struct Host {
+  static constexpr std::size_t instances_max = 64;
+
+  std::vector<Target> targets;  ///< of its first `instances_max` instances, whatever their status; without ports
+  bool exists = false;          ///< also true if the name is only the parent of a host's name
+};
+
+/// Adds the address, the host name and the name of the node of an instance.
+/// The parents of a name are added with the dot before them.
+void host_names_of(const core::Entry& entry, const std::function<void(std::string_view)>& add) {
+  thread_local model::PayloadView payload;
+  if (!model::unpack(*entry.record.registration->payload, payload)) return;
+  for (const std::string_view given : {payload.address, payload.host_name == payload.address ? "" : payload.host_name,
+                                       core::registered_value(payload, "consul-node").value_or("")}) {
+    if (!muster::dns::is_host_name(given)) continue;
+    const std::string name = model::to_lower(given);
+    for (std::size_t at = 0; at != std::string::npos; at = name.find('.', at + 1))
+      add(std::string_view(name).substr(at));
+  }
+}
+
+/// `name` is in lower case. The result points into `registry`.
+Host find_host(std::string_view name, const core::RegistryViewPtr& registry, InstanceIndex& index,
+               const Settings& settings) {
+  const auto is_shown = [&](const core::Entry& entry) { return settings.shows(*entry.service); };
+  Host out;
+  model::PayloadView payload;
+  for (const core::EntryPtr& entry : index.find(registry, registry->segments, name, Host::instances_max, is_shown)) {
+    out.exists = true;
+    model::unpack(*entry->record.registration->payload, payload);
+    if (Target target; read_host(payload, target)) out.targets.push_back(target);
+  }
+  if (!out.exists)
+    out.exists = !index.find(registry, registry->segments, std::string(".").append(name), 1, is_shown).empty();
+  return out;
+}
+
 }  // namespace
 
 Zone::Zone(std::string name, Registry& registry, ListCache& cache, std::size_t slot, const Settings& settings,
@@ -50,7 +91,7 @@ Zone::Zone(std::string name, Registry& registry, ListCache& cache, std::size_t s
     : name_(std::move(name)),
       registry_(registry),
       cache_(cache),
-      hosts_(index_of_hosts(slot)),
+      hosts_(slot, host_names_of),
       settings_(settings),
       has_tags_(has_tags) {
   reconfigure();
