@@ -1,1 +1,1 @@
-target_sources(muster_app PRIVATE part.cpp port_trials.cpp)
+target_sources(muster_app PRIVATE part.cpp)

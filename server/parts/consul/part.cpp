@@ -1,11 +1,15 @@
 #include "server/parts/consul/part.hpp"
 
 #include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <utility>
 
 #include "config/key_table.hpp"
 #include "proto/model/peer_address.hpp"
 #include "server/api/consul/consul_api.hpp"
-#include "server/parts/consul/port_trials.hpp"
+#include "server/net/checks/checker.hpp"
 #include "server/parts/interface/host_address.hpp"
 
 namespace muster::parts::consul {
@@ -45,6 +49,37 @@ constexpr config::Key keys[] = {
     cluster_wide(key<&Settings::shared_agent>("consul.shared_agent", Reload::yes, {})),
     cluster_wide(key<&Settings::alias_odd_names>("consul.alias_odd_names", Reload::no, {})),
 };
+
+/// Runs single TCP checks that belong to no instance. Call every member on the loop, which must outlive this object.
+class PortTrials {
+ public:
+  using Done = std::function<void(const model::CheckResult&)>;
+  /// Each needs a file descriptor. Further ones end at once as `untried`.
+  static constexpr std::size_t running_max = 256;
+
+  explicit PortTrials(boost::asio::io_context& loop) : loop_(loop) {}
+
+  void run(const std::string& host, std::uint16_t port, const net::Checker::Networks& allow, Done done);
+
+ private:
+  boost::asio::io_context& loop_;
+  std::map<std::uint64_t, Done> running_;
+  std::uint64_t last_id_ = 0;
+  std::optional<net::Checker> checker_;  ///< it has a thread, which most nodes never need
+};
+
+void PortTrials::run(const std::string& host, std::uint16_t port, const net::Checker::Networks& allow, Done done) {
+  constexpr std::uint32_t timeout_ms = 1500;  // TCP repeats a lost SYN after a second
+  if (running_.size() >= running_max || host.empty()) return done({});
+  if (!checker_)
+    checker_.emplace(loop_,
+                     [this](const core::Checked& checked) { running_.extract(checked.id).mapped()(checked.result); });
+  running_.emplace(++last_id_, std::move(done));
+  core::CheckTarget target;
+  target.check = {.kind = model::CheckKind::tcp, .host = host, .options = {.timeout_ms = timeout_ms}};
+  target.port = port;
+  checker_->run({{last_id_, std::move(target)}}, allow);
+}
 
 class ConsulPart final : public Part {
  public:
