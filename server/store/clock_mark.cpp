@@ -9,6 +9,7 @@
 #include <charconv>
 #include <cstdio>
 
+#include "proto/model/hex.hpp"
 #include "proto/model/version.hpp"
 #include "server/store/damaged_files.hpp"
 #include "server/store/read_errors.hpp"
@@ -20,15 +21,11 @@ namespace {
 constexpr std::size_t digits = 16;
 constexpr std::uint64_t checksum_seed = 0x636c6f636bU;  // "clock" in ASCII, so that other files have other checksums
 
-std::string hexadecimal(std::uint64_t number) {
-  char text[digits + 1];
-  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-  return text;
-}
-
 std::string encode(std::uint64_t value) {
-  const std::string text = hexadecimal(value);
-  return text + " " + hexadecimal(checksum(text, checksum_seed)) + "\n";
+  std::string text, sum;
+  model::append_hex(text, value, digits);
+  model::append_hex(sum, checksum(text, checksum_seed), digits);
+  return text + " " + sum + "\n";
 }
 
 std::optional<std::uint64_t> decode(const std::string& text) {

@@ -6,17 +6,10 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/peer_address.hpp"
 #include "proto/model/text_file.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::app {
 namespace {
-
-constexpr std::string_view blanks = " \t\r";
-
-std::string_view trimmed(std::string_view line) {
-  const auto begin = line.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) return {};
-  return line.substr(begin, line.find_last_not_of(blanks) - begin + 1);
-}
 
 /// In a path, # without a blank before it belongs to the URL.
 std::string_view without_comment(std::string_view line) {
@@ -49,7 +42,7 @@ PeersFile parse_peers_file(std::string_view text, bool tls) {
   PeersFile out;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const auto end = text.find('\n');
-    const std::string_view line = trimmed(without_comment(text.substr(0, end)));
+    const std::string_view line = api::trimmed(without_comment(text.substr(0, end)), " \t\r");
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
     if (line.empty()) continue;
     const std::string where = "line " + std::to_string(number) + ": ";

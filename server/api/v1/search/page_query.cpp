@@ -6,6 +6,7 @@
 #include <span>
 #include <sstream>
 
+#include "proto/model/hex.hpp"
 #include "proto/model/service_name.hpp"
 #include "server/api/v1/search/service_rows.hpp"
 #include "server/api/v1/search/text_index.hpp"
@@ -121,10 +122,7 @@ std::string cursor_text(PageOrder order, std::size_t rank, std::string_view serv
   constexpr std::string_view digits = "0123456789abcdef";
   std::string text{static_cast<char>(order), digits[rank]};
   const std::string names = std::string(service).append(1, '\0').append(id);
-  for (const char c : names) {
-    text.push_back(digits[static_cast<unsigned char>(c) / 16U]);
-    text.push_back(digits[static_cast<unsigned char>(c) % 16U]);
-  }
+  for (const char c : names) model::append_hex(text, static_cast<unsigned char>(c), 2);
   return text;
 }
 
