@@ -45,7 +45,6 @@ class Roles {
   /// Those of `register`, in the form of model::service_key().
   const std::vector<std::string>& patterns() const { return patterns_; }
   const std::vector<std::string>& read_patterns() const { return read_patterns_; }
-  const std::vector<std::string>& operate_patterns() const { return operate_patterns_; }
   /// All roles, as the tokens file has them.
   std::vector<std::string> texts() const;
 
