@@ -58,8 +58,10 @@ std::optional<Problem> read_event_parameter(const std::string& name, const std::
   if (name == "by") return read_event_text(name, value, out.by);
   if (name == "since") return read_event_time(name, value, out.since_ms);
   if (name == "until") return read_event_time(name, value, out.until_ms);
-  if (name == "cause")
-    return read_choices(name, value, names_of_values(event_cause_count, event_cause_name), out.causes);
+  if (name == "cause") {
+    const auto name_of = [](std::uint8_t number) { return event_cause(number).name; };
+    return read_choices(name, value, names_of_values(event_causes.size(), name_of), out.causes);
+  }
   if (name == "changed") return read_choices(name, value, aspect_names, out.changed);
   if (name == "kind") {
     const auto name_of = [](std::uint8_t kind) { return model::to_string(static_cast<model::ScopeKind>(kind)); };
@@ -72,14 +74,6 @@ std::optional<Problem> read_event_parameter(const std::string& name, const std::
 }
 
 }  // namespace
-
-std::string_view event_cause_name(std::uint8_t cause) {
-  static constexpr std::array<std::string_view, event_cause_count - preservation_began> further{
-      "preservation_began", "preservation_ended", "check_failing", "check_passing", "node_joined",
-      "node_left",          "node_unreachable",   "node_relayed",  "node_back",     "node_started"};
-  if (cause >= preservation_began) return further.at(static_cast<std::size_t>(cause - preservation_began));
-  return core::to_string(static_cast<core::Cause>(cause));
-}
 
 std::optional<Problem> read_event_query(const Query& query, EventQuery& out) {
   return read_each_once(

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "proto/model/ip_address.hpp"
+#include "server/api/v1/event_causes.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/single_parameters.hpp"
 #include "server/api/v1/target.hpp"
@@ -18,23 +19,6 @@ namespace muster::api::v1 {
 inline constexpr std::size_t event_limit_max = 1000;
 /// The largest event number. Some JSON readers round larger integers.
 inline constexpr std::uint64_t event_number_max = (std::uint64_t{1} << 53) - 1;
-
-/// The causes of events are those of core::Cause, followed by these. Their numbers are stored, so add only at the end.
-enum EventCause : std::uint8_t {
-  preservation_began = 11,
-  preservation_ended,
-  check_failing,
-  check_passing,
-  node_joined,
-  node_left,
-  node_unreachable,
-  node_relayed,
-  node_back,
-  node_started,
-  event_cause_count,
-};
-static_assert(static_cast<int>(core::Cause::reachable_again) + 1 == preservation_began);
-std::string_view event_cause_name(std::uint8_t cause);
 
 /// What a change can alter in an instance that stays listed.
 enum class Aspect : std::uint8_t { status, weight, metadata, endpoint, incarnation, drain, check, other };
@@ -55,7 +39,7 @@ struct EventQuery {
   std::optional<std::string> host;               ///< an address or a host name
   std::optional<model::IpAddress> host_address;  ///< `host`, if it is an address
   std::optional<std::string> by;
-  Choices causes;
+  Choices causes;  ///< by EventCause::number
   Choices changed;
   Choices kinds;
   std::optional<core::WallMs> since_ms;  ///< included

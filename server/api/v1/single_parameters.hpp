@@ -28,7 +28,7 @@ class Choices {
   }
   template <class Choice>
   bool has(Choice choice) const {
-    return (bits_ >> static_cast<unsigned>(choice) & 1U) != 0;
+    return static_cast<unsigned>(choice) < 32 && (bits_ >> static_cast<unsigned>(choice) & 1U) != 0;
   }
   /// As a filter, an empty set lets every value pass.
   template <class Choice>

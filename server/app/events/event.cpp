@@ -96,8 +96,7 @@ std::vector<std::string_view> split_events(std::string_view block) {
     const EventHead head = head_of_event(block);
     const std::size_t size = std::accumulate(head.sizes.begin(), head.sizes.end(), sizeof head);
     if (size > block.size()) break;
-    if (head.cause < api::v1::event_cause_count && head.scope < model::scope_kinds.size() &&
-        std::max(head.old_status, head.new_status) <= model::status_count)
+    if (head.scope < model::scope_kinds.size() && std::max(head.old_status, head.new_status) <= model::status_count)
       out.push_back(block.substr(0, size));
     block.remove_prefix(size);
   }

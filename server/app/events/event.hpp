@@ -11,13 +11,16 @@
 
 namespace muster::app {
 
+using api::v1::cause_number;
+using api::v1::EventSubject;
+
 /// One entry of GET /v1/events. It does not own its texts. Events are kept as bytes, alike in memory and on disk.
 struct Event {
   std::uint64_t number = 0;
   core::WallMs at_ms = 0;
   std::uint64_t node = 0;                        ///< the node at which the event happened; 0 if not known
   std::uint64_t clock = 0;                       ///< see core::Change::clock
-  std::uint8_t cause = 0;                        ///< see api::v1::EventCause
+  std::uint8_t cause = 0;                        ///< see api::v1::event_causes
   core::ScopeKind scope = core::ScopeKind::all;  ///< unless the event is of an instance
   /// The end of a drain that the event has set or altered, or since when a node was away. 0 if there is no such time.
   std::optional<core::WallMs> other_ms = {};
@@ -30,10 +33,12 @@ struct Event {
   api::v1::Choices changed = {};
   std::string_view id = {}, host_name = {}, old_weight = {}, new_weight = {};
 
-  bool is(core::Cause other) const { return cause == static_cast<std::uint8_t>(other); }
-  bool is_preservation() const { return cause == api::v1::preservation_began || cause == api::v1::preservation_ended; }
-  bool is_of_node() const { return cause >= api::v1::node_joined; }
-  bool is_of_instance() const { return !is_preservation() && !is_of_node(); }
+  bool is(core::Cause other) const { return api::v1::event_cause(cause).change == other; }
+  EventSubject subject() const { return api::v1::event_cause(cause).subject; }
+  bool is_preservation() const { return subject() == EventSubject::preservation; }
+  bool is_of_node() const { return subject() == EventSubject::node; }
+  bool has_unknown_cause() const { return subject() == EventSubject::unknown; }
+  bool is_of_instance() const { return has_unknown_cause() ? !id.empty() : subject() == EventSubject::instance; }
   bool is_drain_of_absent() const { return !new_status && (is(core::Cause::drained) || is(core::Cause::undrained)); }
 };
 
@@ -42,7 +47,7 @@ std::size_t encoded_size(const Event& event);
 void encode_event(const Event& event, char* out);
 /// Precondition: `bytes` comes from encode_event() or split_events().
 Event decode_event(std::string_view bytes);
-/// Returns the events of a stored block, without any that this release cannot read.
+/// Returns the events of a stored block, also those of unknown causes, but none with an unknown scope or status.
 std::vector<std::string_view> split_events(std::string_view block);
 
 }  // namespace muster::app

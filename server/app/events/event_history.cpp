@@ -78,7 +78,7 @@ void EventHistory::resume() {
   last_ = archive_->last();
   Event started{.at_ms = settings_.started_ms,
                 .node = settings_.self.node,
-                .cause = api::v1::node_started,
+                .cause = cause_number("node_started"),
                 .scope = core::ScopeKind::home,
                 .other_ms = earlier->gap.from_ms,
                 .reason = reason_of_start(settings_.data_directory, earlier->gap)};
@@ -113,9 +113,9 @@ void EventHistory::add(const core::NodeChange& change, core::WallMs at_ms) {
     seen.known = true;  // a node that restarts without its data has another id
   Event event = EventMaker::of(seen, at_ms);
   event.node = settings_.self.node;
-  if (event.cause == api::v1::node_joined) {
+  if (event.cause == cause_number("node_joined")) {
     if (told_.is_away(event))
-      event.cause = api::v1::node_back;
+      event.cause = cause_number("node_back");
     else if (!has_missed_a_node_ && at_ms - settings_.started_ms < first_links_ms)
       return;
   } else {
@@ -168,7 +168,8 @@ std::string EventHistory::address_of(std::uint64_t node) const {
 }
 
 api::v1::EventQuery EventHistory::without_stale_removals(api::v1::EventQuery query) const {
-  const bool hides_returns = query.causes.has(core::Cause::cancelled) && !query.causes.has(core::Cause::registered);
+  const bool hides_returns =
+      query.causes.has(cause_number("cancelled")) && !query.causes.has(cause_number("registered"));
   if (hides_returns && !query.since_ms) query.since_ms = told_.until_ms() + 1;
   return query;
 }

@@ -14,22 +14,8 @@ std::size_t index(core::Cause cause) {
 }
 
 bool is_eviction(core::Cause cause) {
-  switch (cause) {
-    case core::Cause::expired:
-    case core::Cause::preservation_expired:
-    case core::Cause::preservation_released:
-      return true;
-    case core::Cause::registered:
-    case core::Cause::changed:
-    case core::Cause::drained:
-    case core::Cause::undrained:
-    case core::Cause::cancelled:
-    case core::Cause::conflict:
-    case core::Cause::unreachable:
-    case core::Cause::reachable_again:
-      return false;
-  }
-  return false;
+  return cause == core::Cause::expired || cause == core::Cause::preservation_expired ||
+         cause == core::Cause::preservation_released;
 }
 
 /// Names come from clients. They are quoted, so that a client cannot forge log lines.
@@ -46,8 +32,6 @@ std::string statuses_of(const core::Change& change) {
 }
 
 }  // namespace
-
-static_assert(static_cast<std::size_t>(core::Cause::reachable_again) + 1 == cause_count);
 
 EventLog::EventLog(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings history)
     : log_(log), events_(loop, log, events_max, std::move(history)), summary_(loop) {}
@@ -69,7 +53,7 @@ void EventLog::add(const core::Change& change) {
     sum_up(unreachable_, text_of(*change.entry) + " reason=" + config::quoted(why) + statuses_of(change));
   else if (change.old_status && change.new_status && change.old_status != change.new_status && ++status_changes_ == 1)
     sum_up(status_changed_, text_of(*change.entry) + statuses_of(change) +
-                                " cause=" + std::string(api::v1::event_cause_name(event_cause_of(change))));
+                                " cause=" + std::string(api::v1::event_cause(event_cause_of(change)).name));
   if (log_->should_log(spdlog::level::debug))
     log_->debug("{} instance={} by={}{}", core::to_string(change.cause), text_of(*change.entry),
                 config::quoted(change.by), statuses_of(change));

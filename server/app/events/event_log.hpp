@@ -14,7 +14,7 @@
 
 namespace muster::app {
 
-inline constexpr std::size_t cause_count = 11;
+inline constexpr std::size_t cause_count = api::v1::event_causes.size();  ///< above every core::Cause
 
 /// Logs the events of the registry, and keeps them for GET /v1/events. Logs each preservation at this node and each
 /// change of another node. Sums up evictions, crashes, silent checks, other changes of status and id conflicts in one

@@ -37,19 +37,19 @@ std::string_view finding_behind(const core::Change& change) {
   return core::why_unreachable(change);
 }
 
-std::pair<api::v1::EventCause, std::string_view> cause_and_reason(const core::NodeChange& change) {
+std::pair<std::uint8_t, std::string_view> cause_and_reason(const core::NodeChange& change) {
   switch (change.reach) {
     case core::Reach::relayed:
-      return {api::v1::node_relayed, "it has no connection to this node, but other nodes reach it"};
+      return {cause_number("node_relayed"), "it has no connection to this node, but other nodes reach it"};
     case core::Reach::unreachable:
-      return {api::v1::node_unreachable, "no message arrives from it"};
+      return {cause_number("node_unreachable"), "no message arrives from it"};
     case core::Reach::left:
-      return {api::v1::node_left, "it has shut down, or was removed from the peers"};
+      return {cause_number("node_left"), "it has shut down, or was removed from the peers"};
     case core::Reach::linked:
       break;
   }
-  if (!change.known) return {api::v1::node_joined, "it has connected to this node"};
-  return {api::v1::node_back, change.away.count() == 0 ? "it has restarted" : "it is connected again"};
+  if (!change.known) return {cause_number("node_joined"), "it has connected to this node"};
+  return {cause_number("node_back"), change.away.count() == 0 ? "it has restarted" : "it is connected again"};
 }
 
 }  // namespace
@@ -57,19 +57,19 @@ std::pair<api::v1::EventCause, std::string_view> cause_and_reason(const core::No
 std::uint8_t event_cause_of(const core::Change& change) {
   switch (change.circumstance) {
     case core::Circumstance::fails_open:
-      if (core::is_checked(change.entry->record)) return api::v1::check_failing;
+      if (core::is_checked(change.entry->record)) return cause_number("check_failing");
       [[fallthrough]];
     case core::Circumstance::judged_anew:
-      return static_cast<std::uint8_t>(core::Cause::changed);
+      return cause_number("changed");
     case core::Circumstance::check_failing:
-      return api::v1::check_failing;
+      return cause_number("check_failing");
     case core::Circumstance::check_passing:
-      return api::v1::check_passing;
+      return cause_number("check_passing");
     case core::Circumstance::absent:
     case core::Circumstance::none:
       break;
   }
-  return static_cast<std::uint8_t>(change.cause);
+  return cause_number(change.cause);
 }
 
 Event EventMaker::of(const core::Change& change) {
@@ -105,7 +105,7 @@ Event EventMaker::of(const core::Change& change) {
 Event EventMaker::of(const core::PreservationChange& change, core::WallMs at_ms) {
   return {.at_ms = at_ms,
           .node = change.node,
-          .cause = change.began ? api::v1::preservation_began : api::v1::preservation_ended,
+          .cause = change.began ? cause_number("preservation_began") : cause_number("preservation_ended"),
           .scope = change.preservation.kind,
           .name = change.preservation.name,
           .by = change.preservation.released_by,

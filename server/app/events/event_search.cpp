@@ -44,6 +44,8 @@ bool EventSearch::passes(const Event& event) const {
   const bool is_of_service = event.is_of_instance() || event.scope == core::ScopeKind::service;
   if (query.service && (!is_of_service || event.name != *query.service)) return false;
   if (is_of_service && !query.readable.shows(event.name)) return false;
+  // The texts of an unknown cause may name any service.
+  if (!is_of_service && event.has_unknown_cause() && !query.readable.shows_all()) return false;
   if (!query.kinds.empty() && !(event.is_preservation() && query.kinds.has(event.scope))) return false;
   if (!event.is_of_instance()) return !query.id && !query.address && !query.host && query.changed.empty();
   return (query.changed.empty() || query.changed.overlaps(event.changed)) && (!query.id || event.id == *query.id) &&

@@ -9,7 +9,7 @@ namespace muster::app {
 namespace {
 
 void write_instance_details(v1::JsonWriter& out, const Event& event) {
-  if (event.other_ms)
+  if (event.other_ms && !event.has_unknown_cause())
     out.text_or_null("reason", event.reason).time_or_null("until", *event.other_ms);
   else if (!event.reason.empty() || event.is(core::Cause::unreachable))
     out.text("reason", event.reason);
@@ -27,10 +27,10 @@ void write_instance_details(v1::JsonWriter& out, const Event& event) {
 void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& address_of) {
   const std::string node = event.node == 0 ? std::string() : address_of(event.node);
   out.open_object().count("number", event.number);
-  out.time("at", event.at_ms).text("cause", api::v1::event_cause_name(event.cause));
+  out.time("at", event.at_ms).text("cause", api::v1::event_cause(event.cause).name);
   if (!event.is_of_instance()) {
     out.text("kind", core::to_string(event.scope));
-    out.text("name", event.cause == api::v1::node_started ? std::string_view(node) : event.name);
+    out.text("name", event.cause == cause_number("node_started") ? std::string_view(node) : event.name);
     out.text("reason", event.reason);
   } else if (event.is_drain_of_absent()) {
     // The client libraries take the last event with an `id` for the cause of that instance's removal.

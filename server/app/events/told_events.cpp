@@ -24,13 +24,13 @@ void ToldEvents::Last::follow(const Event& event) {
 }
 
 void ToldEvents::remember(const Event& event) {
-  last_[subject_of_event(event)].follow(event);
+  if (event.is_of_instance() || !event.has_unknown_cause()) last_[subject_of_event(event)].follow(event);
 }
 
 bool ToldEvents::is_away(const Event& of_node) const {
   const auto found = last_.find(subject_of_event(of_node));
-  return found != last_.end() && found->second.finding != api::v1::node_back &&
-         found->second.finding != api::v1::node_joined;
+  return found != last_.end() && found->second.finding != cause_number("node_back") &&
+         found->second.finding != cause_number("node_joined");
 }
 
 bool ToldEvents::judge(const Event& event, Source source) {
@@ -51,10 +51,10 @@ bool ToldEvents::repeats(const Last& last, const Event& event, Source source) co
     return event.clock <= last.clock && (source == Source::past || last.listed == event.new_status.has_value());
   if (event.is(core::Cause::expired)) return !last.listed;
   if (settled_) return false;
-  const bool was_hidden = last.finding == static_cast<std::uint8_t>(core::Cause::unreachable);
-  if (event.cause == api::v1::check_failing)
+  const bool was_hidden = last.finding == cause_number("unreachable");
+  if (event.cause == cause_number("check_failing"))
     return event.old_status == event.new_status && (was_hidden || last.finding == event.cause);
-  return last.finding == event.cause && (was_hidden || event.cause == api::v1::preservation_began);
+  return last.finding == event.cause && (was_hidden || event.cause == cause_number("preservation_began"));
 }
 
 }  // namespace muster::app

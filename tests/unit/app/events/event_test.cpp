@@ -1,0 +1,59 @@
+// Goal: stored events keep their meaning across releases. Method: encode events as other releases do, and list them.
+#include <catch2/catch.hpp>
+#include <nlohmann/json.hpp>
+
+#include "server/app/events/events_document.hpp"
+
+using namespace muster;
+
+namespace {
+
+/// Null if the query does not find the event.
+nlohmann::json listed_from_block(app::Event event, const api::v1::EventQuery& query = {}) {
+  event.number = 1;
+  std::string block(app::encoded_size(event), '\0');
+  app::encode_event(event, block.data());
+  app::EventSearch search(query, 1);
+  search.offer_block(block);
+  return nlohmann::json::parse(app::events_document(search, {}, {}, {}))["events"][0];
+}
+
+}  // namespace
+
+TEST_CASE("causes keep the numbers that 0.5.0 has stored") {
+  std::string names;
+  std::size_t index = 0;
+  for (const auto& row : api::v1::event_causes) {
+    CHECK(row.number == index++);
+    names.append(row.name).append(" ");
+  }
+  CHECK(names.starts_with(
+      "registered changed drained undrained cancelled expired preservation_expired preservation_released conflict "
+      "unreachable reachable_again preservation_began preservation_ended check_failing check_passing node_joined "
+      "node_left node_unreachable node_relayed node_back node_started "));
+}
+
+TEST_CASE("each cause of the core has a row with its name") {
+  const std::string_view nameless = core::to_string(core::Cause{255});
+  for (std::uint8_t value = 0; core::to_string(core::Cause{value}) != nameless; ++value)
+    CHECK(api::v1::event_cause(app::cause_number(core::Cause{value})).name == core::to_string(core::Cause{value}));
+}
+
+TEST_CASE("an event with an unknown cause is listed for those who may read it") {
+  const app::Event of_instance{.cause = 64, .other_ms = 5, .name = "shop", .id = "a"};
+  const app::Event of_other{.cause = 64, .name = "shop"};
+  CHECK(listed_from_block(of_instance)["cause"] == "unknown");
+  CHECK(listed_from_block(of_instance)["id"] == "a");
+  CHECK_FALSE(listed_from_block(of_instance).contains("until"));
+  CHECK(listed_from_block(of_other)["name"] == "shop");
+
+  api::v1::EventQuery query;
+  query.readable = api::ServiceFilter({"shop"}, api::Matching::whole);
+  CHECK(listed_from_block(of_instance, query).is_object());
+  CHECK(listed_from_block(of_other, query).is_null());
+  query.readable = api::ServiceFilter({"pay"}, api::Matching::whole);
+  CHECK(listed_from_block(of_instance, query).is_null());
+  query.readable = {};
+  query.causes.add(app::cause_number("registered"));
+  CHECK(listed_from_block(of_instance, query).is_null());
+}
