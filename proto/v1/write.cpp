@@ -137,11 +137,12 @@ void write_registration(JsonWriter& out, std::string_view packed_payload, model:
 void write_override(JsonWriter& out, const OverrideOut& override_) {
   out.text("value", model::to_string(override_.value));
   out.text("reason", override_.reason).text("by", override_.by).time_or_null("until", override_.until_ms);
+  if (override_.forwarded) out.boolean("forwarded", true);
   if (override_.drains.empty()) return;
   out.key("drains").open_array();
   for (const DrainOut& drain : override_.drains) {
     out.open_object().text_or_null("owner", drain.owner);
-    write_override(out, {drain.value, drain.reason, drain.by, drain.until_ms});
+    write_override(out, {drain.value, drain.reason, drain.by, drain.until_ms, {}, drain.forwarded});
     out.close_object();
   }
   out.close_array();

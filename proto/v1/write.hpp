@@ -24,6 +24,7 @@ struct DrainOut {
   std::string reason;
   std::string by;
   std::int64_t until_ms = 0;
+  bool forwarded = false;
 };
 
 struct OverrideOut {
@@ -32,6 +33,7 @@ struct OverrideOut {
   std::string by;
   std::int64_t until_ms = 0;          ///< 0 if it has no end
   std::vector<DrainOut> drains = {};  ///< empty unless one has an owner
+  bool forwarded = false;             ///< `by` names the registry that has passed it on
 };
 
 /// Why the registry shows the instance as DOWN although it reported another status.

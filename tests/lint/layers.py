@@ -24,7 +24,7 @@ FREE = {"tests"}  # may include everything
 # The subfolders of a layer, the lowest first. A file may include its own subfolder and those of earlier entries.
 # Subfolders in one entry may not include each other. "." stands for the files directly in the layer.
 ORDER = {
-    "server/core": ["base", "values", "catalog", "cluster", "records", "leases", "health", "node", "."],
+    "server/core": ["base", "encoding", "values", "catalog", "cluster", "records", "leases", "health", "node", "."],
     "server/api": ["http", "common", "access", "watch", "lists", "eureka v1 nacos consul dns prometheus ops", "."],
     "server/net": ["io", "tls", "overload", "pauses", "http", "grpc dns peers checks", "."],
     "server/parts": ["interface", "nacos consul dns prometheus eureka_peers", "."],

@@ -313,11 +313,13 @@ bool Access::allows(Connection& connection, Role role, std::string_view service)
 Problem Access::refuse(const Request& request, Role role, std::string_view service, bool may_ask_to_wait) {
   const bool has_only_pattern = (role == Role::read_all && has_role(request, Role::read, {})) ||
                                 (role == Role::operate_all && has_role(request, Role::operate, {}));
-  return refuse(
+  Problem problem = refuse(
       request,
       needed_role(role, service) +
           (has_only_pattern ? " without a pattern, which this request needs because it concerns all services" : ""),
       may_ask_to_wait);
+  if (problem.status == 403) problem.role = needed_role(role, service);
+  return problem;
 }
 
 Problem Access::refuse(const Request& request, const std::string& needed, bool may_ask_to_wait) {

@@ -61,6 +61,7 @@ Response problem_response(const Problem& problem) {
   if (!problem.field.empty()) out.text("field", problem.field);
   if (!problem.in.empty()) out.text("in", problem.in);
   if (!problem.limit.empty()) out.text("limit", problem.limit);
+  if (!problem.role.empty()) out.text("role", problem.role);
   if (!problem.replacement.empty()) out.text("replacement", problem.replacement);
   if (problem.next_incarnation != 0) out.count("next_incarnation", problem.next_incarnation);
   out.close_object();

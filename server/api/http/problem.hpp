@@ -25,6 +25,7 @@ struct Problem {
   std::string limit;    ///< the configuration key of the limit that was reached
   std::string_view replacement = {};   ///< what has become of the process that took the id; of static lifetime
   std::uint64_t next_incarnation = 0;  ///< with which the replaced process may return, or 0
+  std::string role = {};               ///< the one role that the caller lacks
 };
 
 /// The value of WWW-Authenticate in each 401. It makes a browser ask for the token, as a password.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/core/values/author.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/drains/owned_drains.hpp"
 #include "server/core/values/metadata_undo.hpp"
@@ -30,13 +31,13 @@ void apply_metadata_overrides(std::vector<std::pair<std::string_view, std::strin
 
 muster::v1::OverrideOut override_out(const core::Record& record) {
   const core::Override& shown = *record.override_;
-  muster::v1::OverrideOut out{*shown.value, shown.reason, shown.by, shown.until_ms};
+  muster::v1::OverrideOut out{*shown.value, shown.reason, shown.by, shown.until_ms, {}, core::is_author_via(shown.by)};
   if (!core::has_owned_drains(record)) return out;
   out.by.clear();
   for (const auto& [owner, drain] : core::overrides_by_owner(record)) {
     if (std::ranges::count(out.drains, drain.by, &muster::v1::DrainOut::by) == 0)
       out.by.append(out.by.empty() ? "" : ", ").append(drain.by);
-    out.drains.push_back({owner, *drain.value, drain.reason, drain.by, drain.until_ms});
+    out.drains.push_back({owner, *drain.value, drain.reason, drain.by, drain.until_ms, core::is_author_via(drain.by)});
   }
   return out;
 }

@@ -7,6 +7,8 @@
 #include <numeric>
 #include <type_traits>
 
+#include "server/core/encoding/failure_reason.hpp"
+
 namespace muster::app {
 namespace {
 
@@ -41,6 +43,21 @@ EventHead head_of_event(std::string_view bytes) {
 }
 
 }  // namespace
+
+Finding Event::finding() const {
+  if (reason.empty()) return Finding::none;
+  if (is(core::Cause::unreachable)) {
+    const core::FailureKind kind = core::failure_kind(reason);
+    if (kind == core::FailureKind::crash) return Finding::crashed;
+    if (kind == core::FailureKind::check_refused) return Finding::check_refused;
+  }
+  // These two causes are stored with a reason in only one case each, apart from a drain's, which comes with other_ms.
+  if (is(core::Cause::changed) && !other_ms) return Finding::no_response;
+  if (is(core::Cause::expired)) return Finding::cause_unknown;
+  if (cause == cause_number("node_back") && reason == reason_of_restart) return Finding::restarted;
+  if (cause == cause_number("node_started") && reason == reason_of_restore) return Finding::restored;
+  return Finding::none;
+}
 
 std::size_t encoded_size(const Event& event) {
   std::size_t size = sizeof(EventHead);

@@ -14,6 +14,13 @@ namespace muster::app {
 using api::v1::cause_number;
 using api::v1::EventSubject;
 
+/// Refines the cause of an event. See docs/reference/events.md.
+enum class Finding : std::uint8_t { none, crashed, check_refused, no_response, cause_unknown, restarted, restored };
+
+// events.db has no field for a finding, so Event::finding() reads it from the reason. These texts must not change.
+inline constexpr std::string_view reason_of_restart = "it has restarted";
+inline constexpr std::string_view reason_of_restore = "it has started from a backup, which undid all later changes";
+
 /// One entry of GET /v1/events. It does not own its texts. Events are kept as bytes, alike in memory and on disk.
 struct Event {
   std::uint64_t number = 0;
@@ -33,6 +40,7 @@ struct Event {
   api::v1::Choices changed = {};
   std::string_view id = {}, host_name = {}, old_weight = {}, new_weight = {};
 
+  Finding finding() const;
   bool is(core::Cause other) const { return api::v1::event_cause(cause).change == other; }
   EventSubject subject() const { return api::v1::event_cause(cause).subject; }
   bool is_preservation() const { return subject() == EventSubject::preservation; }

@@ -24,7 +24,7 @@ constexpr std::size_t waiting_bytes_per_event = 400, waiting_event_bytes_min = s
 
 std::string_view reason_of_start(const std::string& data_directory, const store::EventGap& gap) {
   if (std::error_code ignored; std::filesystem::exists(store::restore_mark_path(data_directory), ignored))
-    return "it has started from a backup, which undid all later changes";
+    return reason_of_restore;
   return gap.reason == store::EventGap::Reason::stopped ? "it has started again after a shutdown"
                                                         : "it has started again, and no shutdown was recorded";
 }

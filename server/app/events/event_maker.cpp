@@ -19,7 +19,7 @@ std::string_view shortened_for_event(std::string_view text, std::size_t bytes_ma
 }
 
 /// Empty unless a node has decided the change by itself, and the cause does not say why.
-std::string_view finding_behind(const core::Change& change) {
+std::string_view reason_behind(const core::Change& change) {
   switch (change.circumstance) {
     case core::Circumstance::fails_open:
       return "it still does not respond, but callers get it again because too few other instances work";
@@ -49,7 +49,7 @@ std::pair<std::uint8_t, std::string_view> cause_and_reason(const core::NodeChang
       break;
   }
   if (!change.known) return {cause_number("node_joined"), "it has connected to this node"};
-  return {cause_number("node_back"), change.away.count() == 0 ? "it has restarted" : "it is connected again"};
+  return {cause_number("node_back"), change.away.count() == 0 ? reason_of_restart : "it is connected again"};
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ Event EventMaker::of(const core::Change& change) {
               .clock = change.clock,
               .cause = event_cause_of(change),
               .name = *change.entry->service,
-              .reason = finding_behind(change),
+              .reason = reason_behind(change),
               .old_status = change.old_status,
               .new_status = change.new_status,
               .address = model::parse_ip_address(details.address),

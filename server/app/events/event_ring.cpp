@@ -81,14 +81,13 @@ std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
   for (std::size_t index = slots_.size() - std::min(slots_.size(), read_max); index < slots_.size(); ++index) {
     if (at(index).at_ms < since_ms - loss_memory.count()) continue;  // a crash comes before its eviction
     const Event event = decode_event(at(index).bytes);
+    const Finding finding = event.finding();
     // Only a host that runs can refuse a connection.
-    if (event.is(core::Cause::unreachable) && event.reason.find(" refuse") != std::string_view::npos)
-      crashed.emplace(event.name, event.id);
+    if (finding == Finding::crashed || finding == Finding::check_refused) crashed.emplace(event.name, event.id);
     if (event.new_status == core::Status::up) crashed.erase({event.name, event.id});
     if (event.at_ms < since_ms) continue;
-    // An expiry has a reason only if its true cause is unknown.
-    const bool evicted =
-        (event.is(core::Cause::expired) && event.reason.empty()) || event.is(core::Cause::preservation_expired);
+    const bool evicted = (event.is(core::Cause::expired) && finding != Finding::cause_unknown) ||
+                         event.is(core::Cause::preservation_expired);
     if (evicted || (event.is(core::Cause::cancelled) && !core::remark_of_author(event.by).empty())) {
       if (room > 0 && lost[event.name].insert_or_assign(event.id, event).second) --room;
     } else if (!lost.empty() && event.new_status == core::Status::up && event.old_status != core::Status::up) {

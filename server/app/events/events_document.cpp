@@ -4,9 +4,13 @@
 #include <array>
 
 #include "proto/v1/json_writer.hpp"
+#include "server/core/values/author.hpp"
 
 namespace muster::app {
 namespace {
+
+constexpr std::array<std::string_view, 7> finding_names{
+    "", "crashed", "check_refused", "no_response", "cause_unknown", "restarted", "restored"};
 
 void write_instance_details(v1::JsonWriter& out, const Event& event) {
   if (event.other_ms && !event.has_unknown_cause())
@@ -41,6 +45,11 @@ void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& a
   out.text_or_null("by", event.by).text_or_null("node_address", node);
   if (event.is_of_instance()) write_instance_details(out, event);
   if (event.is_of_node()) out.time_or_null("away_since", event.other_ms.value_or(0));
+  if (const Finding finding = event.finding(); finding != Finding::none)
+    out.text("finding", finding_names.at(static_cast<std::size_t>(finding)));
+  if (const auto remark = core::remark_of_author(event.by); !remark.empty() && event.is(core::Cause::cancelled))
+    out.text("remark", remark);
+  if (event.is_of_instance() && core::is_author_via(event.by)) out.boolean("forwarded", true);
   out.close_object();
 }
 

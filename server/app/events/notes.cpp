@@ -23,6 +23,7 @@ struct NoteGroup {
   std::vector<std::string> names;
   std::string about;  ///< the name of the host, or the latest failure
   core::WallMs at_ms = 0;
+  std::string only_service;  ///< of a host's instances; empty if they have several
 };
 using NoteGroups = std::map<std::string, NoteGroup>;
 
@@ -66,6 +67,7 @@ void write_note_groups(v1::JsonWriter& out, const NoteGroups& groups, std::strin
     if (at + 1 == notes_of_a_kind_max && order.size() > notes_of_a_kind_max)
       note.detail.append("; further such ").append(kind).append("s: ").append(std::to_string(order.size() - at - 1));
     out.open_object().text(kind, name).text("summary", note.summary).time("at", group.at_ms);
+    if (!group.only_service.empty()) out.text("only_service", group.only_service);
     out.text("detail", note.detail).text("advice", note.advice).close_object();
   }
 }
@@ -78,6 +80,7 @@ void write_notes(v1::JsonWriter& out, const NoteFacts& facts, core::WallMs now_m
     const bool has_failed = !loss.failure.empty();
     const std::string& host = loss.address.empty() ? loss.host_name : loss.address;
     NoteGroup& group = has_failed ? failed[loss.service] : evicted[host];
+    if (!has_failed) group.only_service = group.names.empty() || group.only_service == loss.service ? loss.service : "";
     group.names.push_back(has_failed ? loss.id : model::name_with_slashes(loss.service) + " " + loss.id);
     if (has_failed && loss.at_ms >= group.at_ms) group.about = loss.failure;
     if (!has_failed && !loss.host_name.empty() && loss.host_name != host) group.about = loss.host_name;

@@ -10,6 +10,7 @@
 #include "proto/model/sorting.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/app/status/missing_nodes.hpp"
+#include "server/app/status/near_limits.hpp"
 
 namespace muster::app {
 namespace {
@@ -78,6 +79,7 @@ struct Alert {
   bool lacks_link = false;       ///< it is also why MusterLinkMissing fires
   std::string subject = {};      ///< the one service or absent node that it is about
   std::string_view advice = {};  ///< in place of that of its rule
+  std::vector<std::string> services = {};
 };
 
 /// Past the end for an alert of a later release.
@@ -189,8 +191,9 @@ std::string name_of_instance(const model::Key& key) {
 void add_troubled_services(const core::TroubledServices& troubled, std::vector<Alert>& out) {
   const auto add = [&](const char* alert, const char* summary, std::vector<std::string> names) {
     if (names.empty()) return;
+    out.push_back({.name = alert, .node = "", .summary = summary, .services = names});
     for (std::string& name : names) name = model::name_with_slashes(name);
-    out.push_back({alert, "", summary + some_names(names)});
+    out.back().summary += some_names(names);
     if (names.size() == 1) out.back().subject = names.front();
   };
   add("MusterChecksTimeOut", "Checks time out in ", troubled.checks_time_out);
@@ -232,6 +235,12 @@ void write_alert(v1::JsonWriter& out, const Alert& alert) {
   out.boolean("node_absent", !alert.node.empty() && alert.subject == alert.node);
   out.text_or_null("advice",
                    advice_about(std::string(alert.advice.empty() ? rule.advice : alert.advice), alert.subject));
+  if (is_near_memory_limit(alert.name, alert.detail)) out.text("limit", "memory");
+  if (!alert.services.empty()) {
+    out.key("services").open_array();
+    for (const std::string& service : alert.services) out.text(service);
+    out.close_array();
+  }
   out.text_or_null("section", rule.section).close_object();
 }
 

@@ -12,10 +12,15 @@ namespace muster::app {
 
 struct LimitUse {
   std::string_view label;  ///< in the metric
-  std::string_view name;   ///< for people
+  std::string_view name;   ///< for people, and for is_near_memory_limit()
   std::size_t used = 0;
   std::size_t limit = 0;  ///< 0 if there is none
 };
+
+/// Peers send a fault only as text, so the names of the limits of memory must keep these words.
+inline bool is_near_memory_limit(std::string_view alert, std::string_view detail) {
+  return alert == "MusterNodeNearLimit" && detail.find("its memory limit") != std::string_view::npos;
+}
 
 /// Warns of limits before they are reached.
 class NearLimits final : public parts::Reporter {

@@ -4,6 +4,7 @@
 
 #include "proto/model/sorting.hpp"
 #include "server/core/base/guesses.hpp"
+#include "server/core/encoding/failure_reason.hpp"
 #include "server/core/health/checks.hpp"
 #include "server/core/health/successor_rules.hpp"
 #include "server/core/values/failure_notes.hpp"
@@ -207,13 +208,13 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   // A new instance gets a second try in any case, since many register just before they listen.
   if (state.failures < rounds_to_change && (is_new || !state.target.is_named)) return;
   if (!is_new && !silence && !state.last.result.is_answer() && !applies(Guess::refused_check)) return;
-  const std::string kind(model::to_string(state.target.check.kind));
-  std::string reason =
-      (state.target.further.empty() ? "its " + kind : "a") + " check failed at " + names_.name(state.last.node);
-  if (state.last.witness != 0) reason += " and " + names_.name(state.last.witness);
+  std::string nodes = names_.name(state.last.node);
+  if (state.last.witness != 0) nodes += " and " + names_.name(state.last.witness);
   Record changed = state.slot->entry->record;
   store_run_states(state, changed);
-  set_check_failed(changed, records_.next_version(changed), reason + ": " + model::describe(state.last.result));
+  set_check_failed(
+      changed, records_.next_version(changed),
+      reason_of_failed_check(state.target.check.kind, state.target.further.empty(), nodes, state.last.result));
   record(state, std::move(changed), Cause::unreachable);
   note_failure_began(state);
 }

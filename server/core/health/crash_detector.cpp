@@ -4,6 +4,7 @@
 
 #include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
+#include "server/core/encoding/failure_reason.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -338,11 +339,9 @@ void CrashDetector::decide(Checks::iterator place, Slot& slot) {
   const bool has_vanished = place->second.here != ProbeResult::refused;
   if (time_.running() < leases_.late_at(slot) && do_many_fail_with(slot, has_vanished) && applies(Guess::many_refusals))
     return probe_again_later(place, slot);
-  std::string reason = place->second.target.text();
-  reason += has_vanished ? " refused a connection, and then could not be reached from " : " refuses connections from ";
-  reason += names_.name(settings_.origin.node);
-  if (witness_) reason += " and " + names_.name(witness_->node);
-  report_unreachable(slot, std::move(reason));
+  std::string nodes = names_.name(settings_.origin.node);
+  if (witness_) nodes += " and " + names_.name(witness_->node);
+  report_unreachable(slot, reason_of_crash(place->second.target.text(), has_vanished, nodes));
 }
 
 /// The suspicion is not confirmed. The port is probed again while the next renewal is late, and for a few seconds after

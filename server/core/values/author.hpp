@@ -18,6 +18,10 @@ inline std::string author_via(const std::string& gateway) {
   return "via " + gateway;
 }
 
+inline bool is_author_via(std::string_view author) {
+  return author.starts_with("via ");
+}
+
 inline std::string_view name_of_author(std::string_view author) {
   return author.substr(0, author.find(" ("));
 }

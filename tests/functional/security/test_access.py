@@ -38,7 +38,9 @@ class Attacks(SecuredTest):
     def test_a_stolen_read_token_changes_nothing(self):
         stolen = self.credentials.token("dashboard", "read")
         self.start().put(INSTANCE)
-        self.assertIn("lacks the role operate", self.expect(403, "PUT", INSTANCE + "/drain", token=stolen).text)
+        problem = self.expect(403, "PUT", INSTANCE + "/drain", token=stolen).json()
+        self.assertIn("lacks the role operate", problem["detail"])
+        self.assertRegex(problem["role"], "^operate")
         self.expect(403, "DELETE", "/eureka/apps/ORDERS/a", token=stolen)
         self.assertEqual(self.expect(200, "GET", INSTANCE, token=stolen).json()["status"], "UP")
         self.audited(event="refused", reason="missing_role", identity="dashboard")

@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "server/app/events/events_document.hpp"
+#include "server/core/encoding/failure_reason.hpp"
 
 using namespace muster;
 
@@ -56,4 +57,37 @@ TEST_CASE("an event with an unknown cause is listed for those who may read it") 
   query.readable = {};
   query.causes.add(app::cause_number("registered"));
   CHECK(listed_from_block(of_instance, query).is_null());
+}
+
+TEST_CASE("the reasons of failures keep the wording of 0.5.0") {
+  CHECK(core::reason_of_crash("h:1", false, "n") == "h:1 refuses connections from n");
+  CHECK(core::reason_of_crash("h:1", true, "n") == "h:1 refused a connection, and then could not be reached from n");
+  CHECK(core::reason_of_failed_check(model::CheckKind::tcp, true, "n", {model::CheckOutcome::refused}) ==
+        "its tcp check failed at n: connection refused");
+  CHECK(core::reason_of_failed_check(model::CheckKind::tcp, false, "n", {model::CheckOutcome::timed_out}) ==
+        "a check failed at n: timed out");
+}
+
+TEST_CASE("events that 0.5.0 has stored get their fields") {
+  using app::cause_number;
+  const auto finding = [](std::uint8_t cause, std::string_view reason) {
+    return listed_from_block({.cause = cause, .reason = reason}).value("finding", "none");
+  };
+  CHECK(finding(cause_number("unreachable"), "h:1 refuses connections from n") == "crashed");
+  CHECK(finding(cause_number("unreachable"), "h:1 refused a connection, and then could not be reached from n") ==
+        "crashed");
+  CHECK(finding(cause_number("unreachable"), "a check failed at n: connection refused") == "check_refused");
+  CHECK(finding(cause_number("unreachable"), "a check failed at n: timed out") == "none");
+  CHECK(finding(cause_number("cancelled"), "h:1 refuses connections from n") == "none");
+  CHECK(finding(cause_number("changed"), "it still does not respond") == "no_response");
+  CHECK(finding(cause_number("expired"), "it left earlier") == "cause_unknown");
+  CHECK(finding(cause_number("expired"), "") == "none");
+  CHECK(finding(cause_number("node_back"), "it has restarted") == "restarted");
+  CHECK(finding(cause_number("node_back"), "it is connected again") == "none");
+  CHECK(finding(cause_number("node_started"), "it has started from a backup, which undid all later changes") ==
+        "restored");
+  CHECK_FALSE(
+      listed_from_block({.cause = cause_number("changed"), .other_ms = 0, .reason = "disk"}).contains("finding"));
+  CHECK(listed_from_block({.cause = cause_number("cancelled"), .by = "ci (exit 3)"})["remark"] == "exit 3");
+  CHECK(listed_from_block({.by = "via java"})["forwarded"] == true);
 }
