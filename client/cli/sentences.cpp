@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/cli/earlier_releases.hpp"
 #include "client/cli/selection.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/times.hpp"
@@ -66,9 +67,8 @@ std::string override_text(const Document& status_override, const Document& since
   const std::string owner = status_override["owner"] ? "for " + status_override["owner"].text() : "";
   const Document value = status_override["value"];
   const std::string what = value.is("OUT_OF_SERVICE") ? "drained" : "set to " + value.text();
-  const std::string by = status_override["by"].text();
   const std::string end = time_until(status_override["until"]);
-  const std::string head = joined({what, time_since(since), owner, by_text(by)}, " ");
+  const std::string head = joined({what, time_since(since), owner, by_text(status_override)}, " ");
   return joined({joined({head, status_override["reason"].text()}, ": "), end.empty() ? "" : "ends " + end}, "; ");
 }
 
@@ -110,20 +110,18 @@ std::string departure_text(const std::vector<Document>& events) {
       failure = {};
     if (event["cause"].is("unreachable")) failure = event;
   }
-  const std::string end = joined({"was", event_words(left), time_since(left["at"]), by_text(left["by"].text())}, " ");
+  const std::string end = joined({"was", event_words(left), time_since(left["at"]), by_text(left)}, " ");
   if (failure)
     return joined({event_words(failure), time_since(failure["at"])}, " ") + ", and " + end + ": " +
            failure["reason"].text();
   if (left["reason"]) return end + ": " + left["reason"].text();
-  return end + (left["cause"].text().ends_with("expired") && left["old_status"].is("UP")
+  return end + (is_one_of(left["cause"].text(), {"expired", "preservation_expired"}) && left["old_status"].is("UP")
                     ? ": its heartbeats had stopped"
                     : "");
 }
 
 bool is_crash(const Document& event) {
-  const std::string reason = event["reason"].text();
-  return event["cause"].is("unreachable") && (reason.find(" refuses connections from ") != std::string::npos ||
-                                              reason.find(" refused a connection, ") != std::string::npos);
+  return finding_of(event) == "crashed";
 }
 
 std::string event_words(const Document& event) {
@@ -138,9 +136,10 @@ std::string event_words(const Document& event) {
   if (cause.is("undrained")) return "drain ended";
   if (cause.is("node_left")) return "node shut down";
   if (cause.is("conflict")) return "id in conflict";
-  if (cause.is("expired")) return event["reason"] ? "removed" : "evicted";  // with a reason, the true cause is unknown
+  if (cause.is("expired")) return finding_of(event) == "cause_unknown" ? "removed" : "evicted";
   if (cause.is("preservation_expired")) return "evicted after preservation";
   if (cause.is("preservation_released")) return "evicted by a release";
+  if (cause.is("unknown") && event["old_status"] && !event["new_status"]) return "removed";
   return in_words(cause);
 }
 
@@ -186,8 +185,9 @@ std::string details_of(const Document& event) {
   return event["changed"].items().empty() ? "the same status, address and metadata" : "its override has changed";
 }
 
-std::string by_text(const std::string& author) {
-  return author.empty() || author.starts_with("via ") ? author : "by " + author;
+std::string by_text(const Document& event_or_override) {
+  const std::string author = event_or_override["by"].text();
+  return author.empty() || is_forwarded(event_or_override) ? author : "by " + author;
 }
 
 }  // namespace muster::cli

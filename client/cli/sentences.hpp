@@ -34,6 +34,6 @@ std::string gaps_text(const Document& page);
 std::string details_of(const Document& event);
 
 /// Returns `by alice`, or `via 10.0.0.5` for what a Java server has passed on. Empty if the author is.
-std::string by_text(const std::string& author);
+std::string by_text(const Document& event_or_override);
 
 }  // namespace muster::cli

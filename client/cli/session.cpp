@@ -28,11 +28,6 @@ Settings settings_for_commands(const Arguments& arguments) {
   return settings;
 }
 
-bool is_of_earlier_release(const Error& error) {
-  if (error.problem == "no-such-path" || error.problem == "method-not-allowed") return true;
-  return error.problem == "invalid-parameter" && error.message.find("is not a known parameter") != std::string::npos;
-}
-
 Session::Session(const Arguments& arguments) : Session(arguments, settings_for_commands(arguments)) {}
 
 Session::Session(const Arguments& arguments, Settings settings)

@@ -6,6 +6,7 @@
 
 #include "client/cli/command.hpp"
 #include "client/cli/document.hpp"
+#include "client/cli/earlier_releases.hpp"
 #include "client/cli/failure.hpp"
 #include "muster/admin.hpp"
 
@@ -60,9 +61,6 @@ class Session {
 };
 
 Settings settings_for_commands(const Arguments& arguments);
-
-/// Whether the error shows that the nodes lack a route or a parameter that the command needs.
-bool is_of_earlier_release(const Error& error);
 
 /// What to do about the first cause of a failed connection that the message names. Empty if there is nothing to add.
 std::string cure_of_connection(const std::string& message);

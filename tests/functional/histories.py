@@ -23,7 +23,7 @@ def leaves(second, name, status="UP", **more):
 
 
 def crashes(second, name):
-    return event(second, name, "unreachable", "UP", "DOWN", reason=REFUSED)
+    return event(second, name, "unreachable", "UP", "DOWN", reason=REFUSED, finding="crashed")
 
 
 def blips(*seconds):
@@ -50,7 +50,8 @@ CASES = {
     "rare crashes are no flapping": (blips(0, 4000, 8000), [f"crashed s: a: {REFUSED}; up again after 5s"] * 3),
     "a program that never comes up": (
         [one for second in (0, 10, 20)
-         for one in (comes(second, "a", "STARTING"), leaves(second + 1, "a", "STARTING", by="ci (exit 3)"))],
+         for one in (comes(second, "a", "STARTING"),
+                     leaves(second + 1, "a", "STARTING", by="ci (exit 3)", remark="exit 3"))],
         ["registered s: a", "flapping s: a crashed 3 times. Last cause: exit 3; deregistered, and not up since"]),
     "restarts that no node has seen": (
         [event(second, "a", "changed", "UP", "UP", changed=["incarnation"]) for second in (0, 30)],
@@ -77,10 +78,10 @@ CASES = {
         [crashes(90, "a"), *blips(9000)],
         [f"crashed s: a: {REFUSED}; up again {when}" for when in ("at an unknown time", "after 5s")]),
     "removals that the node has missed are no failures of a host": (
-        [event(931, name, "expired", "UP", None, reason="it left earlier") for name in "ab"],
+        [event(931, name, "expired", "UP", None, reason="it left earlier", finding="cause_unknown") for name in "ab"],
         ["removed s: a, b: it left earlier"]),
     "a node that is back before it is missed": (
-        [{**node(second, "n2", "back"), "reason": "it has restarted"} for second in (0, 60)],
+        [{**node(second, "n2", "back"), "reason": "it has restarted", "finding": "restarted"} for second in (0, 60)],
         ["node restarted n2: 2 times, and this node recorded no shutdown"]),
     "a node that may have returned while this one was away": (
         [node(890, "n2", "left"), node(930, "n1", "started", 900), node(931, "n2", "back")],
@@ -96,13 +97,30 @@ CASES = {
          "node lost n2: it died, hung or was cut off; no return is recorded"]),
     "a stop after a rolling restart is no part of it": (
         [node(10, "n1", "left"), node(15, "n1", "back"), node(50, "n2", "left"), node(55, "n2", "back"),
-         {**node(110, "n1", "started", 100), "reason": "it has started from a backup"}],
+         {**node(110, "n1", "started", 100), "reason": "it has started from a backup", "finding": "restored"}],
         ["rolling restart 2 nodes: n1, n2 shut down and came back, one after the other",
          "node shut down n1: back after 10s", "restore n1: it has started from a backup"]),
     "nodes that are away together do not roll": (
         [node(0, "n2", "left"), node(1, "n3", "left"), node(9, "n2", "back"), node(9, "n3", "back")],
         ["node shut down n2: back after 9s", "node shut down n3: back after 8s"]),
 }
+# These need more than a node of 0.5.0 sends.
+LATER_CASES = {
+    "the finding decides, whatever the reason says": (
+        [event(0, "a", "unreachable", "UP", "DOWN", reason="gone", finding="crashed"),
+         event(9, "a", "changed", "DOWN", "UP", reason="too few", finding="no_response")],
+        ["crashed s: a: gone; no recovery is recorded"]),
+    "a forwarded drain": (
+        [event(0, "a", "drained", "UP", "OUT_OF_SERVICE", by="from java", forwarded=True)],
+        ["drained s: a, from java"]),
+    "removals with unknown causes are no failures of a host": (
+        [event(0, "a", "unknown", "UP", None), event(1, "b", "moved_away", "UP", None)],
+        ["removed s: a", "moved away s: b"]),
+}
+
+
+def as_of_0_5(events):
+    return [{key: one[key] for key in one.keys() - {"finding", "remark", "forwarded"}} for one in events]
 
 
 def lines_of(episodes):

@@ -29,7 +29,7 @@ void note_warning(const Admin::Response& response, BatchResult& result) {
 
 /// On a shared host, a token with operate:PATTERN must still reach all instances of its own team.
 bool is_of_other_team(const Error& error) {
-  return error.status == 403 && error.message.find("the role operate:") != std::string::npos;
+  return missing_role(error).starts_with("operate:");
 }
 
 void reaffirm(Session& session, const Batch& batch, BatchResult& result) {

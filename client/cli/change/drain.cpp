@@ -61,12 +61,10 @@ Selected select_with_absent(Session& session, const Arguments& arguments) {
   return selected;
 }
 
-/// A node of 0.3.0 only says that it does not know the field.
 Result<Admin::Response> send_drain(Session& session, const std::string& service, const std::string& id,
                                    const Admin::Drain& drain) {
   auto response = session.admin().drain(service, id, drain);
-  if (response || response.error().status != 400 || response.error().message.find("owner is not") == std::string::npos)
-    return response;
+  if (response || !lacks_owners_of_drains(response.error())) return response;
   Error error = response.error();
   error.message = "this node runs a release whose drains have no owner; upgrade it first, or leave out --owner";
   return error;

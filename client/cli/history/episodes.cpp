@@ -109,21 +109,16 @@ void add_decisions(TimedEvents events, std::vector<Episode>& out) {
   for (const TimedEvents& burst : bursts_of(events, episode_pause, key_of)) {
     const Document& first = burst.front().event;
     out.push_back({burst.front().from, burst.back().from, event_words(first), subject_of(burst.front()),
-                   joined({joined({ids_of(burst), by_text(first["by"].text())}), first["reason"].text()}, ": ")});
+                   joined({joined({ids_of(burst), by_text(first)}), first["reason"].text()}, ": ")});
   }
 }
 
 }  // namespace
 
-std::string failure_remark(const Document& event) {
-  const std::string by = event["by"].text();
-  const std::size_t open = by.find(" (");
-  if (!event["cause"].is("cancelled") || open == std::string::npos || !by.ends_with(')')) return "";
-  return by.substr(open + 2, by.size() - open - 3);
-}
-
 bool is_unexplained(const Document& event) {
-  return event["cause"].is("expired") && event["reason"];
+  if (finding_of(event) == "cause_unknown") return true;
+  return event["old_status"] && !event["new_status"] &&
+         !is_one_of(event["cause"].text(), {"cancelled", "expired", "preservation_expired", "preservation_released"});
 }
 
 std::string few_names(const std::vector<std::string>& names) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/cli/document.hpp"
+#include "client/cli/earlier_releases.hpp"
 #include "client/cli/times.hpp"
 
 // Sums events up as episodes, such as a deployment or an outage. The console has the same rules and sentences in
@@ -35,9 +36,7 @@ std::vector<Episode> episodes_of(const std::vector<Document>& events, const Docu
 void add_outages(const TimedEvents& events, std::vector<Episode>& out);
 void add_node_episodes(const TimedEvents& events, const Document& gaps, std::vector<Episode>& out);
 
-/// Why the program has ended, if the event deregisters an instance whose program has failed. Empty otherwise.
-std::string failure_remark(const Document& event);
-/// Whether the instance has left while the node was away, at an unknown time and for an unknown cause.
+/// Whether the instance has left for an unknown cause: while the node was away, or for one of a later release.
 bool is_unexplained(const Document& event);
 /// Joins the first three distinct names, and counts the others.
 std::string few_names(const std::vector<std::string>& names);

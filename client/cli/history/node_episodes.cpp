@@ -54,9 +54,7 @@ Episode episode_of_absence(const Absence& one) {
 
 /// A node that its supervisor starts again at once is back before the others miss it.
 void add_quick_restarts(TimedEvents events, std::vector<Episode>& out) {
-  std::erase_if(events, [](const TimedEvent& one) {
-    return !one.event["cause"].is("node_back") || !one.event["reason"].is("it has restarted");
-  });
+  std::erase_if(events, [](const TimedEvent& one) { return finding_of(one.event) != "restarted"; });
   const auto node_of = [](const TimedEvent& one) { return one.event["name"].text(); };
   for (const TimedEvents& burst : bursts_of(events, episode_pause, node_of)) {
     out.push_back({burst.front().from, burst.back().from, "node restarted", node_of(burst.front()),
@@ -81,7 +79,7 @@ std::vector<std::vector<Absence>> rounds_of(const std::vector<Absence>& restarts
 void add_node_episodes(const TimedEvents& events, const Document& gaps, std::vector<Episode>& out) {
   add_quick_restarts(events, out);
   for (const auto& [at, event] : events)
-    if (event["cause"].is("node_started") && event["reason"].text().starts_with("it has started from a backup"))
+    if (finding_of(event) == "restored")
       out.push_back({at, at, "restore", event["name"].text(), event["reason"].text()});
   std::vector<Absence> restarts;
   for (const Absence& one : absences_in(events, gaps)) {

@@ -17,7 +17,6 @@ constexpr std::chrono::hours flap_pause{1};
 constexpr std::chrono::seconds host_pause{90};
 /// Spring reports DOWN just before it deregisters.
 constexpr std::chrono::seconds shutdown_max{60};
-constexpr const char* reported_down = "it reported DOWN";
 
 /// One failure of one instance.
 struct Outage {
@@ -29,6 +28,7 @@ struct Outage {
   std::string end = {};    ///< `up again`, `evicted`, `deregistered`, `removed`, or empty
   bool is_called = false;  ///< it was UP after its last event
   bool has_ended_unseen = false;
+  bool is_reported = false;  ///< the instance itself has reported DOWN
 };
 using Outages = std::vector<Outage>;
 
@@ -45,13 +45,19 @@ std::optional<Outage> failure_in(const TimedEvent& timed) {
     return failure("lost", "it had fallen silent earlier, and its lease ran out");
   if (!event["new_status"].is("DOWN") || event["old_status"].is("DOWN") || event["cause"].is("drained"))
     return std::nullopt;
-  return failure(is_crash(event) ? "crashed" : "down", event["reason"].text(reported_down));
+  const bool is_reported =
+      is_one_of(event["cause"].text(), {"changed", "registered", "undrained", "reachable_again"}) &&
+      finding_of(event).empty();
+  Outage outage = failure(is_crash(event) ? "crashed" : "down",
+                          event["reason"].text(is_reported ? "it reported DOWN" : "it went down"));
+  outage.is_reported = is_reported;
+  return outage;
 }
 
 /// Whether callers get an instance although it shows no sign of life.
 bool fails_open(const Document& event) {
-  return event["cause"].is("check_failing") || (event["cause"].is("changed") && event["old_status"].is("DOWN") &&
-                                                event["new_status"].is("UP") && event["reason"]);
+  return event["cause"].is("check_failing") ||
+         (finding_of(event) == "no_response" && event["old_status"].is("DOWN") && event["new_status"].is("UP"));
 }
 
 /// Whether the event shows that the instance had recovered before it, as when the node was away then.
@@ -85,6 +91,7 @@ Outages outages_in(const TimedEvents& events) {
       } else if (failure->kind != "lost") {
         out[found->second].kind = failure->kind;
         out[found->second].reason = failure->reason;
+        out[found->second].is_reported = failure->is_reported;
       }
     }
     if (found == open.end()) continue;
@@ -93,7 +100,7 @@ Outages outages_in(const TimedEvents& events) {
     if (!event["new_status"]) {
       outage.until = timed.from;
       outage.end = event["cause"].is("cancelled") ? "deregistered" : is_unexplained(event) ? "removed" : "evicted";
-      if (outage.end == "deregistered" && outage.reason == reported_down && outage.until - outage.from <= shutdown_max)
+      if (outage.end == "deregistered" && outage.is_reported && outage.until - outage.from <= shutdown_max)
         outage.kind.clear();
     } else if (is_recovery(event, outage)) {
       outage.until = timed.from;
@@ -146,7 +153,7 @@ void add_outages(const TimedEvents& events, std::vector<Episode>& out) {
     }
     // Only a host that runs can refuse a connection or send a report.
     for (const Outage& one : group)
-      (one.kind == "crashed" || one.reason == reported_down || host_of(one).empty() ? rest : silent).push_back(one);
+      (one.kind == "crashed" || one.is_reported || host_of(one).empty() ? rest : silent).push_back(one);
   }
   std::ranges::stable_sort(silent, {}, &Outage::from);
   for (const Outages& group : bursts_of(silent, host_pause, host_of)) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "client/cli/earlier_releases.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/show/commands.hpp"
 #include "client/cli/show/unusable_nodes.hpp"
@@ -14,8 +15,7 @@ namespace {
 
 /// The early warning about a node's memory adds nothing once that memory is full.
 bool is_superseded(const Document& alert, const Document& alerts) {
-  return joined(alert["names"]) == "MusterNodeNearLimit" &&
-         alert["detail"].text().find("its memory limit") != std::string::npos &&
+  return joined(alert["names"]) == "MusterNodeNearLimit" && limit_of_alert(alert) == "memory" &&
          std::ranges::any_of(alerts.items(), [&](const Document& other) {
            return joined(other["names"]) == "MusterMemoryFull" && other["node"].is(alert["node"].text());
          });

@@ -41,7 +41,9 @@ class History(CommandTest):
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         self.addCleanup(server.shutdown)
         self.nodes = f"http://127.0.0.1:{server.server_port}"
-        for name, (events, expected) in histories.CASES.items():
+        earlier = {f"{name}, at 0.5.0": (histories.as_of_0_5(events), expected)
+                   for name, (events, expected) in histories.CASES.items()}
+        for name, (events, expected) in (histories.CASES | histories.LATER_CASES | earlier).items():
             with self.subTest(name):
                 server.events = events
                 self.assertEqual(histories.lines_of(self.json("history")["episodes"]), expected)

@@ -26,6 +26,7 @@ struct Error {
   int status = 0;       ///< The status code of HTTP.
   std::string problem;  ///< The type of the problem, such as "invalid-field". Empty if the node named none.
   std::string field;    ///< The wrong field. Empty if the node named none.
+  std::string role;     ///< The role that the token lacks. Empty if the node named none.
 };
 
 namespace detail {

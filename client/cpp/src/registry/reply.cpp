@@ -48,6 +48,7 @@ Error refusal(const Reply& reply) {
   error.status = reply.status;
   error.problem = reply.problem;
   error.field = reply.field;
+  if (reply.document) error.role = printable(text_of(member(*reply.document, "role")));
   return error;
 }
 
