@@ -13,7 +13,7 @@ from tab import DESKTOP, PHONE, Tab
 import alert_scenes
 from browser import Chromium
 from cluster import Cluster
-from histories import CASES, GAPS, at, blips, comes, event, leaves, lines_of
+from histories import CASES, GAPS, LATER_CASES, at, blips, comes, event, leaves, lines_of
 from muster_command import url
 from musterd import Daemon, main
 
@@ -47,7 +47,7 @@ class History(unittest.TestCase):
         }})""")
 
     def test_events_are_summed_up_as_the_command_does(self):
-        for name, (events, expected) in CASES.items():
+        for name, (events, expected) in (CASES | LATER_CASES).items():
             with self.subTest(name):
                 found = self.tab.run(f"""import('./history/episodes.js')
                     .then(({{episodesOf}}) => episodesOf({timed(events)}, {json.dumps(GAPS)}))""")

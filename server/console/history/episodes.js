@@ -64,8 +64,8 @@ function decisionEpisodes(events) {
   const keyOf = (/** @type {TimedEvent} */ one) =>
     [one.cause, one.by, one.kind ? scopeText(one) : [one.service, one.reason]].join('\n');
   return burstsOf(decisions, PAUSE_MS, keyOf).map((burst) => {
-    const [{ by, reason, kind }] = burst;
-    const who = [idsOf(burst), by && (by.startsWith('via ') ? by : `by ${by}`)].filter(Boolean).join(', ');
+    const [{ by, forwarded, reason, kind }] = burst;
+    const who = [idsOf(burst), by && (forwarded ? by : `by ${by}`)].filter(Boolean).join(', ');
     const episode = episodeOf(burst, lookOfEvent(burst[0])[2].toLowerCase(), [who, reason].filter(Boolean).join(': '));
     return kind ? { ...episode, subject: scopeText(burst[0]), path: ['events'] } : episode;
   });

@@ -41,7 +41,7 @@ function episodeOf({ from, until, node, orderly, own, over, rough }) {
 /** A node that its supervisor starts again at once is back before the others miss it.
  * @param {TimedEvent[]} events @returns {Episode[]} */
 function quickRestarts(events) {
-  const restarts = events.filter(({ cause, reason }) => cause === 'node_back' && reason === 'it has restarted');
+  const restarts = events.filter(({ finding }) => finding === 'restarted');
   return burstsOf(restarts, PAUSE_MS, ({ name }) => name).map((burst) => ({
     from: burst[0].from, until: lastOf(burst).from, kind: 'node restarted', subject: burst[0].name ?? '',
     text: `${count(burst.length, 'time')}, and this node recorded no shutdown`, path: ['nodes'],
@@ -65,8 +65,7 @@ function roundsOf(restarts) {
 
 /** @param {TimedEvent[]} events @returns {Episode[]} */
 function restores(events) {
-  const starts = events.filter(({ cause, reason }) =>
-    cause === 'node_started' && reason?.startsWith('it has started from a backup'));
+  const starts = events.filter(({ finding }) => finding === 'restored');
   return starts.map(({ from, name, reason }) => ({
     from, until: from, kind: 'restore', subject: name ?? '', text: reason ?? '', path: ['nodes'],
   }));

@@ -9,11 +9,10 @@ const FLAPS_MIN = 3;
 const FLAP_PAUSE_MS = 3_600_000;
 const HOST_PAUSE_MS = 90_000; // the leases of a dead host end within this time, by default
 const SHUTDOWN_MAX_MS = 60_000; // Spring reports DOWN just before it deregisters
-const REPORTED = 'it reported DOWN';
 
 /** @typedef {{from: number, until: number, event: TimedEvent, kind: string, reason: string, end: string,
- *   called?: boolean, endedUnseen?: boolean}} Outage One failure of one instance. `kind` is empty if it has turned out
- *   to be a shutdown. `called`: it was UP after its last event. */
+ *   called?: boolean, endedUnseen?: boolean, reported?: boolean}} Outage One failure of one instance. `kind` is empty
+ *   if it has turned out to be a shutdown. `called`: it was UP after its last event. `reported`: it reported DOWN. */
 
 /** @param {TimedEvent} event */
 function failureIn(event) {
@@ -27,7 +26,9 @@ function failureIn(event) {
     return { kind: 'lost', reason: 'it had fallen silent earlier, and its lease ran out' };
   }
   if (after !== 'DOWN' || before === 'DOWN' || cause === 'drained') return null;
-  return { kind: isCrash(event) ? 'crashed' : 'down', reason: event.reason || REPORTED };
+  const reported = ['changed', 'registered', 'undrained', 'reachable_again'].includes(cause) && !event.finding;
+  const reason = event.reason || (reported ? 'it reported DOWN' : 'it went down');
+  return { kind: isCrash(event) ? 'crashed' : 'down', reason, reported };
 }
 
 /** @param {TimedEvent[]} events */
@@ -53,14 +54,14 @@ function outagesIn(events) {
       open.set(nameOf(event), outage);
     }
     if (!outage) continue;
-    if (failure?.kind !== 'lost') Object.assign(outage, failure);
+    if (failure && failure.kind !== 'lost') Object.assign(outage, { reported: false }, failure);
     outage.called = after === 'UP';
     if (cause === 'undrained' && outage.kind === 'late') continue; // its check still times out
     if (!after) {
       const end = cause === 'cancelled' ? 'deregistered' : isUnexplained(event) ? 'removed' : 'evicted';
       Object.assign(outage, { until: from, end });
       const soon = from - outage.from <= SHUTDOWN_MAX_MS;
-      if (cause === 'cancelled' && outage.reason === REPORTED && soon) outage.kind = '';
+      if (cause === 'cancelled' && outage.reported && soon) outage.kind = '';
     } else if (cause === 'check_passing' || (after === 'UP' && before !== 'UP' && !failsOpen(event))) {
       Object.assign(outage, { until: from, end: 'up again' });
       open.delete(nameOf(event));
@@ -105,7 +106,7 @@ export function outageEpisodes(events) {
     }
     // Only a host that runs can refuse a connection or send a report.
     for (const one of group) {
-      (one.kind === 'crashed' || one.reason === REPORTED || !one.event.address ? rest : silent).push(one);
+      (one.kind === 'crashed' || one.reported || !one.event.address ? rest : silent).push(one);
     }
   }
   for (const group of burstsOf(silent.sort(byTime), HOST_PAUSE_MS, ({ event }) => event.address)) {

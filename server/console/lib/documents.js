@@ -3,7 +3,7 @@
 /**
  * @typedef {{service: string, id: string}} Key
  * @typedef {{value: string, reason: string, by: string, until: string | null, owner?: string | null,
- *   drains?: Override[]}} Override
+ *   forwarded?: boolean, drains?: Override[]}} Override
  * @typedef {{cause: string, since: string | null, by: string | null}} Why
  * @typedef {{instances: number, statuses: Record<string, number>, late: number, preserved: number,
  *   unreachable: number, drained: number}} Counts
@@ -34,7 +34,8 @@
  * @typedef {{number: number, at: string, cause: string, service?: string, id?: string, kind?: string, name?: string,
  *   by: string | null, node_address: string | null, reason?: string | null, until?: string | null,
  *   old_status?: string | null, new_status?: string | null, changed?: string[], old_weight?: unknown,
- *   new_weight?: unknown, address?: string | null, absent_id?: string, away_since?: string | null}} RegistryEvent
+ *   new_weight?: unknown, address?: string | null, absent_id?: string, away_since?: string | null,
+ *   finding?: string, remark?: string, forwarded?: boolean}} RegistryEvent
  * @typedef {{from: string, until: string, reason: string}} Gap
  * @typedef {{events: RegistryEvent[], previous: number | null, kept_since: string, next: number, dropped: boolean,
  *   node: string, boot: number, gaps?: Gap[], partial?: boolean}} EventPage
@@ -57,8 +58,10 @@
  *   eureka_peers?: JavaPeer[], eureka_others?: (Renewing & {address: string})[],
  *   addresses: {address: string, state: string, reason?: string, endpoints: PeerEndpoint[]}[]}} Peers
  * @typedef {{names: string[], severity: string, node: string | null, summary: string, detail: string | null,
- *   since: string | null, node_absent: boolean, advice: string | null, section: string | null}} Alert
- * @typedef {{host?: string, service?: string, summary: string, at: string, detail: string, advice: string}} Note
+ *   since: string | null, node_absent: boolean, advice: string | null, section: string | null,
+ *   services?: string[]}} Alert
+ * @typedef {{host?: string, service?: string, summary: string, at: string, detail: string, advice: string,
+ *   only_service?: string}} Note
  * @typedef {{alerts: Alert[], notes: Note[], warnings: string[], started_empty: boolean}} Alerts
  * @typedef {{content: string, peers: {node: string, registry: string,
  *   last_comparison: {ended_ms_ago: number, examples: Key[]} | null}[]}} Diff

@@ -35,29 +35,31 @@ export const CAUSES = {
 };
 
 /** Whether the nodes have seen the process of an instance end. @param {RegistryEvent} event */
-export const isCrash = ({ cause, reason }) =>
-  cause === 'unreachable' && / refuses connections from | refused a connection, /.test(reason ?? '');
+export const isCrash = ({ finding }) => finding === 'crashed';
 
 /** Whether callers get an instance although it shows no sign of life. @param {RegistryEvent} event */
-export const failsOpen = ({ cause, reason, old_status: before, new_status: after }) =>
-  cause === 'check_failing' || (cause === 'changed' && before === 'DOWN' && after === 'UP' && Boolean(reason));
+export const failsOpen = ({ cause, finding, old_status: before, new_status: after }) =>
+  cause === 'check_failing' || (finding === 'no_response' && before === 'DOWN' && after === 'UP');
 
-/** Whether it has left while the node was away, for an unknown cause. @param {RegistryEvent} event */
-export const isUnexplained = ({ cause, reason }) => cause === 'expired' && Boolean(reason);
+/** Whether it has left for an unknown cause: while the node was away, or for one of a later release.
+ * @param {RegistryEvent} event */
+export const isUnexplained = ({ cause, finding, old_status: before, new_status: after }) =>
+  finding === 'cause_unknown' || Boolean(before && !after && !CAUSES[cause]);
 
 /** Whether an id that was UP has a new incarnation, as after a restart. @param {RegistryEvent} event */
 export const isRegisteredAnew = ({ old_status: before, new_status: after, changed }) =>
   before === 'UP' && (after === 'UP' || after === 'STARTING') && changed?.includes('incarnation');
 
 /** Why the program has ended, if an instance was deregistered because it failed. @param {RegistryEvent} event */
-export const failureRemark = ({ cause, by }) => (cause === 'cancelled' && by?.match(/ \((.*)\)$/s)?.[1]) || '';
+export const failureRemark = ({ remark }) => remark ?? '';
 
 /** @param {RegistryEvent} event @returns {[Tone, string, string]} */
 export function lookOfEvent(event) {
   if (isCrash(event)) return ['bad', 'unreachable', 'Crashed'];
-  if (isUnexplained(event)) return ['quiet', 'removed', 'Removed'];
+  if (isUnexplained(event) && ['expired', 'unknown'].includes(event.cause)) return ['quiet', 'removed', 'Removed'];
   const reported = event.cause === 'changed' && event.new_status === 'DOWN' && event.old_status !== 'DOWN';
-  return CAUSES[reported ? 'unreachable' : event.cause] ?? ['quiet', 'info', event.cause];
+  const words = event.cause[0].toUpperCase() + event.cause.slice(1).replaceAll('_', ' ');
+  return CAUSES[reported ? 'unreachable' : event.cause] ?? ['quiet', 'info', words];
 }
 
 /** @param {{kind?: string, name?: string}} scope */
@@ -86,7 +88,7 @@ function detailsOf(event, brief) {
   return [
     changesOf(event),
     event.absent_id && 'While it was not registered. ',
-    cause === 'expired' && !reason &&
+    cause === 'expired' && !isUnexplained(event) &&
       (event.old_status === 'DOWN' ? 'It was down, and its lease ran out. ' : 'No heartbeats. '),
     reason && (drain ? [quoted(reason), '. '] : `${sentence(reason)} `),
     event.away_since && ['Away since ', at(event.away_since), '. '],
@@ -109,7 +111,8 @@ export function departureSentence(events) {
     return [` It ${lookOfEvent(before)[2].toLowerCase()} at `, moment(before.at), `: ${before.reason}.`];
   }
   if (end.reason) return ` ${sentence(end.reason)}`;
-  return end.cause.endsWith('expired') && ' Its heartbeats had stopped, and its lease ran out.';
+  return ['expired', 'preservation_expired'].includes(end.cause) &&
+    ' Its heartbeats had stopped, and its lease ran out.';
 }
 
 /** @typedef {{named?: boolean, brief?: boolean}} Style whether to name the instance, and to leave out the node */

@@ -140,11 +140,9 @@ function merge(problems, item, belongs) {
  * @param {Problem[]} problems @param {Alert} alert */
 function attach(problems, alert) {
   const [name] = alert.names;
-  const services = ['MusterChecksTimeOut', 'MusterServiceMostlySilent'].includes(name)
-    ? alert.summary.replace(/^.*? (?:in|of) /, '').split(', ')
-    : [];
+  const services = ['MusterChecksTimeOut', 'MusterServiceMostlySilent'].includes(name) ? alert.services ?? [] : [];
   const about = problems.filter(({ none, preserves, service }) => (none && name === 'MusterServiceDown') ||
-    (preserves && name === 'MusterInstancesPreserved') || (service && services.includes(serviceText(service))));
+    (preserves && name === 'MusterInstancesPreserved') || (service && services.includes(service)));
   for (const problem of about) {
     problem.text = [problem.text, ' ', alertLink(alert)];
     if (alert.severity === 'critical') problem.tone = 'bad';
@@ -177,10 +175,8 @@ export async function loadProblems({ summary, worst, failing, scopes, cluster })
   const alerts = cluster.alerts.filter((alert) => attach(problems, alert));
   problems.push(...clusterProblems({ ...cluster, alerts }));
   for (const note of cluster.notes) {
-    const lost = note.detail.replace(/^.*?: /, '').split(', ');
     merge(problems, noteItem(note), ({ service, host, icon }) => (note.host
-      ? (icon === 'host' && host === note.host) ||
-        (service && lost.every((name) => name.startsWith(`${serviceText(service)} `)))
+      ? (icon === 'host' && host === note.host) || (service && service === note.only_service)
       : service === note.service));
   }
   problems.sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));

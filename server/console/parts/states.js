@@ -77,12 +77,12 @@ export const isDisabled = ({ metadata, reported_status: reported, override }) =>
 export const quoted = (text) => h('q', null, text);
 
 /** @param {Override} override @param {string | null} since @returns {any[]} */
-export function overrideSentence({ value, by, reason, until, owner, drains }, since) {
+export function overrideSentence({ value, by, forwarded, reason, until, owner, drains }, since) {
   if (drains) return drains.map((one) => [overrideSentence(one, null), ' ']);
   return [
     value === 'OUT_OF_SERVICE' ? 'Drained' : `Set to ${value}`,
     owner && ` for ${owner}`,
-    by && [by.startsWith('via ') ? ' ' : ' by ', h('b', null, by)],
+    by && [forwarded ? ' ' : ' by ', h('b', null, by)],
     since && [' at ', moment(since)], reason ? [': ', quoted(reason), '. '] : ', without a reason. ',
     until ? ['Ends at ', moment(until), '.'] : 'It has no end.',
   ];
