@@ -18,9 +18,9 @@ void ToldEvents::Last::follow(const Event& event) {
   clock = std::max(clock, event.clock);
   listed = event.new_status.has_value();
   if (event.clock == 0)
-    finding = event.cause;
+    observed = event.cause;
   else if (event.old_status != event.new_status)
-    finding.reset();
+    observed.reset();
 }
 
 void ToldEvents::remember(const Event& event) {
@@ -29,8 +29,8 @@ void ToldEvents::remember(const Event& event) {
 
 bool ToldEvents::is_away(const Event& of_node) const {
   const auto found = last_.find(subject_of_event(of_node));
-  return found != last_.end() && found->second.finding != cause_number("node_back") &&
-         found->second.finding != cause_number("node_joined");
+  return found != last_.end() && found->second.observed != cause_number("node_back") &&
+         found->second.observed != cause_number("node_joined");
 }
 
 bool ToldEvents::judge(const Event& event, Source source) {
@@ -51,10 +51,10 @@ bool ToldEvents::repeats(const Last& last, const Event& event, Source source) co
     return event.clock <= last.clock && (source == Source::past || last.listed == event.new_status.has_value());
   if (event.is(core::Cause::expired)) return !last.listed;
   if (settled_) return false;
-  const bool was_hidden = last.finding == cause_number("unreachable");
+  const bool was_hidden = last.observed == cause_number("unreachable");
   if (event.cause == cause_number("check_failing"))
-    return event.old_status == event.new_status && (was_hidden || last.finding == event.cause);
-  return last.finding == event.cause && (was_hidden || event.cause == cause_number("preservation_began"));
+    return event.old_status == event.new_status && (was_hidden || last.observed == event.cause);
+  return last.observed == event.cause && (was_hidden || event.cause == cause_number("preservation_began"));
 }
 
 }  // namespace muster::app

@@ -35,7 +35,7 @@ class ToldEvents {
   /// What was last told of an instance, a preservation or a node.
   struct Last {
     std::uint64_t clock = 0;
-    std::optional<std::uint8_t> finding;  ///< the cause of the last event that no write has made, while it holds
+    std::optional<std::uint8_t> observed;  ///< the cause of the last event that no write has made, while it holds
     bool listed = false;
 
     void follow(const Event& event);

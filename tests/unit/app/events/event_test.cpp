@@ -35,9 +35,12 @@ TEST_CASE("causes keep the numbers that 0.5.0 has stored") {
 }
 
 TEST_CASE("each cause of the core has a row with its name") {
-  const std::string_view nameless = core::to_string(core::Cause{255});
-  for (std::uint8_t value = 0; core::to_string(core::Cause{value}) != nameless; ++value)
-    CHECK(api::v1::event_cause(app::cause_number(core::Cause{value})).name == core::to_string(core::Cause{value}));
+  for (std::uint8_t value = 0; value < 255; ++value) {
+    const core::Cause cause{value};
+    // to_string() calls every value "changed" that the enum lacks.
+    if (cause != core::Cause::changed && core::to_string(cause) == "changed") continue;
+    CHECK(api::v1::event_cause(app::cause_number(cause)).name == core::to_string(cause));
+  }
 }
 
 TEST_CASE("an event with an unknown cause is listed for those who may read it") {
