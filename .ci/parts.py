@@ -182,7 +182,7 @@ WHOLE_SYSTEM = [
          subject=("server/core/", "server/api/", "server/net/", "server/app/", "server/store/", "proto/peer/",
                   "tests/cluster/")),
     Part("memory", "env ROUNDS=3000 tests/run functional endless_writes", (cli,), reads=(*HARNESS, "tests/functional/"),
-         subject=("server/app/memory/", "server/core/node/memory", "server/core/values/extensions",
+         subject=("server/app/memory/", "server/core/node/memory", "server/core/encoding/",
                   "tests/functional/operation/endless")),
     test("previous-all", "previous --all", cli, subject=("tests/compatibility/previous/",), pace=Pace.ALONE,
          reads=RELEASES),

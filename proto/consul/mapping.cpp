@@ -86,9 +86,9 @@ std::optional<model::FieldError> store_checks(const Service& service, model::Ins
       check.options.transport = model::CheckOptions::Transport::plain;
   }
   if (checks.empty()) checks.emplace_back();
-  out.check = model::stored_checks(checks);
-  if (out.check.size() <= model::stored_checks_bytes_max) return std::nullopt;
-  return model::FieldError{"Checks", "may have at most " + std::to_string(model::stored_checks_bytes_max) + " bytes"};
+  out.checks = std::move(checks);
+  if (model::fit_into_payload(out.checks)) return std::nullopt;
+  return model::FieldError{"Checks", "may have at most " + std::to_string(model::checks_bytes_max) + " bytes"};
 }
 
 /// All tags are one value of the metadata, and some frameworks have a long tag for each method. So only the limit of
@@ -233,7 +233,7 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
   const std::string usual_id = out.id + "@" + std::string(view.host_name);
   out.has_agent_in_key = !agent_host.empty() && key.id == usual_id + "@" + agent_host;
   // Other APIs can copy the metadata.
-  const bool is_own = !view.check.empty() && (key.id == usual_id || out.has_agent_in_key);
+  const bool is_own = !view.checks.empty() && (key.id == usual_id || out.has_agent_in_key);
   const std::string_view spelled = value_or(entries, name_key, "");
   out.name = !spelled.empty() && service_key_of(spelled) == key.service ? spelled : key.service;
   const model::Endpoint endpoint = model::endpoint_of(view);
@@ -245,7 +245,7 @@ Service service_of(const model::Key& key, std::string_view payload, const model:
     out.enables_tag_override = entries.contains(tag_override_key);
     out.agent = value_or(entries, agent_key, view.host_name);
     if (!agent_host.empty()) out.loopback = std::exchange(out.agent, agent_host);
-    out.checks = model::read_stored_checks(view.check);
+    out.checks = view.checks.all();
     std::erase_if(out.checks, [](const model::Check& check) { return check.kind == model::CheckKind::none; });
     for (model::Check& check : out.checks) {  // store_checks() derives these
       check.resolve = false;

@@ -6,9 +6,10 @@
 #include <utility>
 
 #include "proto/model/hex.hpp"
+#include "proto/model/instance.hpp"
 
 // The stored form is "KIND INTERVAL TIMEOUT PORT RESOLVE PATH". Words of the form NAME=VALUE may follow, in which "%XX"
-// stands for a byte. Unknown ones are ignored. Each check has one line.
+// stands for a byte. Unknown ones are kept. Each check has one line.
 namespace muster::model {
 namespace {
 
@@ -85,28 +86,31 @@ std::string unescaped_value(std::string_view text) {
   return out;
 }
 
-void read_check_option(std::string_view name, std::string_view value, CheckOptions& out) {
-  using Transport = CheckOptions::Transport;
-  for (const auto& [known, member] : stored_option_numbers)
-    if (name == known) out.*member = take_number(value, 0, std::numeric_limits<std::uint32_t>::max());
-  out.timeout_ms = std::min(out.timeout_ms, CheckOptions::timeout_max_ms);
-  if (name == "transport") out.transport = static_cast<Transport>(take_number(value, 0, unsigned(Transport::plain)));
-  if (name == "no_redirects") out.no_redirects = value == "1";
-  if (name == "server_name") out.server_name = unescaped_value(value);
-  if (name == "body") out.body = unescaped_value(value);
-}
-
 void read_named_word(std::string_view word, Check& out) {
+  using Transport = CheckOptions::Transport;
   const std::string_view name = word.substr(0, word.find('='));
   std::string_view value = word.substr(std::min(name.size() + 1, word.size()));
+  bool is_known = false;
+  const auto is = [&](std::string_view known) {
+    is_known = is_known || name == known;
+    return name == known;
+  };
   for (const auto& [known, member] : stored_texts)
-    if (name == known) out.*member = unescaped_value(value);
-  if (name == "header") out.headers.push_back(unescaped_value(value));
-  if (name == "tls") out.tls = value == "1";
-  if (name == "starts_passed") out.starts_passed = value == "1";
-  if (name == "remove_after") out.remove_after_s = take_number(value, 0, Check::span_max_s);
-  if (name == "state") out.state = static_cast<CheckState>(take_number(value, 0, unsigned(CheckState::expired)));
-  read_check_option(name, value, out.options);
+    if (is(known)) out.*member = unescaped_value(value);
+  if (is("header")) out.headers.push_back(unescaped_value(value));
+  if (is("tls")) out.tls = value == "1";
+  if (is("starts_passed")) out.starts_passed = value == "1";
+  if (is("remove_after")) out.remove_after_s = take_number(value, 0, Check::span_max_s);
+  if (is("state")) out.state = static_cast<CheckState>(take_number(value, 0, unsigned(CheckState::expired)));
+  CheckOptions& options = out.options;
+  for (const auto& [known, member] : stored_option_numbers)
+    if (is(known)) options.*member = take_number(value, 0, std::numeric_limits<std::uint32_t>::max());
+  options.timeout_ms = std::min(options.timeout_ms, CheckOptions::timeout_max_ms);
+  if (is("transport")) options.transport = static_cast<Transport>(take_number(value, 0, unsigned(Transport::plain)));
+  if (is("no_redirects")) options.no_redirects = value == "1";
+  if (is("server_name")) options.server_name = unescaped_value(value);
+  if (is("body")) options.body = unescaped_value(value);
+  if (!is_known) out.unread.append(" ").append(word);
 }
 
 IpNetwork fixed_network(std::string_view text) {
@@ -116,7 +120,7 @@ IpNetwork fixed_network(std::string_view text) {
 }  // namespace
 
 std::string_view to_string(CheckKind kind) {
-  return check_kind_names[static_cast<std::size_t>(kind)];
+  return kind == CheckKind::unknown ? "unknown" : check_kind_names[static_cast<std::size_t>(kind)];
 }
 
 std::optional<CheckKind> parse_check_kind(std::string_view name) {
@@ -126,6 +130,7 @@ std::optional<CheckKind> parse_check_kind(std::string_view name) {
 }
 
 std::string stored_check(const Check& check) {
+  if (check.kind == CheckKind::unknown) return check.unread;
   std::string out(to_string(check.kind));
   for (const unsigned number : {check.interval_s, check.timeout_s, unsigned{check.port}, check.resolve ? 1U : 0U})
     out.append(" ").append(std::to_string(number));
@@ -144,13 +149,14 @@ std::string stored_check(const Check& check) {
   add_number("no_redirects", check.options.no_redirects);
   add_word(out, "server_name", check.options.server_name);
   add_word(out, "body", check.options.body);
-  return out;
+  return out.append(check.unread);
 }
 
 Check read_stored_check(std::string_view text) {
   text = text.substr(0, text.find('\n'));
+  const std::string_view line = text;
   Check out;
-  out.kind = parse_check_kind(take_word(text)).value_or(CheckKind::none);
+  out.kind = parse_check_kind(take_word(text)).value_or(CheckKind::unknown);
   out.interval_s = take_number(text, 1, out.kind == CheckKind::ttl ? Check::span_max_s : Check::interval_max_s);
   out.timeout_s = take_number(text, 1, Check::timeout_max_s);
   out.port = static_cast<std::uint16_t>(take_number(text, 0, std::numeric_limits<std::uint16_t>::max()));
@@ -159,7 +165,14 @@ Check read_stored_check(std::string_view text) {
   while (!text.empty()) read_named_word(take_word(text), out);
   const bool is_sendable = is_request_text(out.path) && is_request_text(out.host) && is_request_text(out.method) &&
                            std::ranges::all_of(out.headers, is_header_line);
-  return is_sendable && out.path.size() <= Check::path_bytes_max ? out : Check{};
+  if (out.kind != CheckKind::unknown && is_sendable && out.path.size() <= Check::path_bytes_max) return out;
+  return {.kind = CheckKind::unknown,
+          .interval_s = out.interval_s,
+          .timeout_s = out.timeout_s,
+          .state = out.state,
+          .id = out.id,
+          .name = out.name,
+          .unread = std::string(line)};
 }
 
 std::string stored_checks(std::span<const Check> checks) {
@@ -175,6 +188,14 @@ std::vector<Check> read_stored_checks(std::string_view text) {
     text.remove_prefix(std::min(text.find('\n'), text.size() - 1) + 1);
   }
   return out;
+}
+
+bool fit_into_payload(std::span<const Check> checks) {
+  return checks.size() <= checks_max && stored_checks(checks).size() <= checks_bytes_max;
+}
+
+std::string fingerprint_of(const Check& check) {
+  return stored_check(check);
 }
 
 Status reported_by(std::span<const Check> checks) {

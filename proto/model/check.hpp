@@ -10,17 +10,20 @@
 #include <string_view>
 #include <vector>
 
-#include "proto/model/instance.hpp"
 #include "proto/model/ip_address.hpp"
+#include "proto/model/status.hpp"
 
 // The check of an instance that has no lease, and its results. These are only values: `server/core/health` has the
 // rules.
 namespace muster::model {
 
-/// With `ttl`, the instance reports the result itself, at least once per interval.
-enum class CheckKind : std::uint8_t { none, tcp, http, https, grpc, ttl };
+/// With `ttl`, the instance reports the result itself, at least once per interval. A check is `unknown` if a later
+/// release has stored it, and this one cannot read it.
+enum class CheckKind : std::uint8_t { none, tcp, http, https, grpc, ttl, unknown };
 /// The names are stored, so they never change.
-inline constexpr std::array<std::string_view, 6> check_kind_names{"none", "tcp", "http", "https", "grpc", "ttl"};
+inline constexpr auto check_kind_names =
+    std::to_array<std::string_view>({"none", "tcp", "http", "https", "grpc", "ttl"});
+static_assert(check_kind_names.size() == static_cast<std::size_t>(CheckKind::unknown));
 std::string_view to_string(CheckKind kind);
 std::optional<CheckKind> parse_check_kind(std::string_view name);
 
@@ -76,6 +79,7 @@ struct Check {
   std::string description = {};
 
   CheckOptions options = {};
+  std::string unread = {};  ///< what a later release has added, or all of an unknown check; it is stored again as it is
 
   std::chrono::milliseconds interval() const {
     return options.interval_ms != 0 ? std::chrono::milliseconds(options.interval_ms) : std::chrono::seconds(interval_s);
@@ -83,21 +87,25 @@ struct Check {
   std::chrono::milliseconds timeout() const {
     return options.timeout_ms != 0 ? std::chrono::milliseconds(options.timeout_ms) : std::chrono::seconds(timeout_s);
   }
-  /// Whether the nodes run it.
-  bool is_run() const { return kind != CheckKind::none && kind != CheckKind::ttl; }
+  /// Whether this node can run it.
+  bool is_run() const { return kind != CheckKind::none && kind != CheckKind::ttl && kind != CheckKind::unknown; }
   bool fails() const { return state >= CheckState::failing; }
   bool operator==(const Check&) const = default;
 };
 
-/// The stored form: see Instance::check.
-std::string stored_check(const Check& check);
-/// A text that this release cannot read counts as the kind `none`.
-Check read_stored_check(std::string_view text);
+/// An instance may have several checks, which must all pass.
+inline constexpr std::size_t checks_max = 8, checks_bytes_max = std::size_t{16} * 1024;
+bool fit_into_payload(std::span<const Check> checks);
+/// Bytes to hash, which are the same in all releases.
+std::string fingerprint_of(const Check& check);
 
-/// An instance may have several checks, which must all pass. read_stored_check() returns the first.
-inline constexpr std::size_t checks_max = 8, stored_checks_bytes_max = std::size_t{16} * 1024;
+// The stored form. Only the packed instance and server/core/encoding may use it.
+std::string stored_check(const Check& check);
 std::string stored_checks(std::span<const Check> checks);
+/// Reads the first of several.
+Check read_stored_check(std::string_view text);
 std::vector<Check> read_stored_checks(std::string_view text);
+
 /// The status that an instance with these checks reports.
 Status reported_by(std::span<const Check> checks);
 
@@ -106,12 +114,6 @@ bool is_header_line(std::string_view text);
 
 /// Whether the text may be sent as the path or the host of a request: it has only visible ASCII characters.
 bool is_request_text(std::string_view text);
-
-/// The terms of every checked instance, and of no other. So a release without checks keeps the instance.
-inline constexpr LeaseTerms endless_lease{315'360'000, 630'720'000};
-
-/// Returns the port to which the check connects, or 0 if the instance has none.
-std::uint16_t port_of(const Check& check, Port port, Port secure_port);
 
 /// Whether a check may connect to this address. Loopback and link-local addresses count only if a network lies within
 /// that range, since they reach the node's own host and the metadata service of its cloud.

@@ -19,7 +19,7 @@ std::string_view address_or_name(const PayloadView& instance) {
 Endpoint endpoint_of(const PayloadView& instance) {
   if (!needs_tls(instance.port, instance.secure_port))
     return {address_or_name(instance), instance.port.enabled ? instance.port.number : std::uint16_t{0}, false};
-  const bool has_only_name = !instance.check.empty() && read_stored_check(instance.check).resolve;
+  const bool has_only_name = !instance.checks.empty() && instance.checks.first().resolve;
   return {has_only_name ? instance.host_name : address_or_name(instance), instance.secure_port.number, true};
 }
 

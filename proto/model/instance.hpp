@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "proto/model/check.hpp"
 #include "proto/model/status.hpp"
 
 namespace muster::model {
@@ -32,6 +33,12 @@ struct Port {
 
   bool operator==(const Port&) const = default;
 };
+
+/// The terms of every checked instance, and of no other. So a release without checks keeps the instance.
+inline constexpr LeaseTerms endless_lease{315'360'000, 630'720'000};
+
+/// Returns the port to which the check connects, or 0 if the instance has none.
+std::uint16_t port_of(const Check& check, Port port, Port secure_port);
 
 using Metadata = std::vector<std::pair<std::string, std::string>>;
 
@@ -74,7 +81,7 @@ enum class NodeChoice : std::uint8_t {
 
 /// What a client registers. It has the fields of both APIs, so that each API can show everything that was registered
 /// through the other. Strings are UTF-8. An empty string means that the field is absent, except in metadata values.
-/// `docs/native-api.md` lists all fields with their defaults and their names in each API.
+/// `docs/reference/native-api-schemas.md` lists all fields with their defaults.
 /// Not included are the service, the id, the reported status, the lease and the timestamps: see Registration in
 /// record.hpp.
 struct Instance {
@@ -103,7 +110,7 @@ struct Instance {
   bool native = false;
   NodeChoice node_choice = NodeChoice::sticky;
   EmptyTexts empty_texts;
-  std::string check;  ///< as stored_check() returns it; empty if the instance has a lease
+  std::vector<Check> checks;  ///< empty if the instance has a lease
 
   bool operator==(const Instance&) const = default;
 };

@@ -9,7 +9,7 @@
 
 // Layout: one format byte, then the fields in the order of their tags. Empty fields are left out. A field is a tag
 // byte, the length of the value as a varint, and the value. A number is a varint. A metadata entry is a key and a
-// value, each after its length. Earlier releases refuse an unknown tag, but ignore unknown flags.
+// value, each after its length. Unknown flags and tags are skipped, but releases up to 0.5.0 refuse an unknown tag.
 namespace muster::model {
 namespace {
 
@@ -35,6 +35,7 @@ enum Tag : std::uint8_t {
   tag_data_center,
   tag_data_center_metadata,
   tag_metadata,
+  first_unknown_tag,
 };
 
 constexpr std::uint64_t flag_id_given = 1;
@@ -72,7 +73,7 @@ NodeChoice usual_node_choice(const Fields& fields) {
 std::uint64_t flags_of(const Instance& instance) {
   const bool usual = instance.node_choice == usual_node_choice(instance);
   return (instance.id_given ? flag_id_given : 0) | (instance.coordinating ? flag_coordinating : 0) |
-         (instance.native != looks_native(instance) ? flag_other_api : 0) | (instance.check.empty() ? 0 : flag_check) |
+         (instance.native != looks_native(instance) ? flag_other_api : 0) | (instance.checks.empty() ? 0 : flag_check) |
          std::uint64_t{instance.empty_texts.bits} << empty_texts_shift |
          (usual ? 0 : static_cast<std::uint64_t>(instance.node_choice) << node_choice_shift);
 }
@@ -162,8 +163,8 @@ void put_fields(const Instance& instance, Out& out) {
     out.text(tag_host_name + i, instance.*text_fields[i].of_instance);
   for (const auto& [key, value] : instance.data_center_metadata) out.entry(tag_data_center_metadata, key, value);
   for (const auto& [key, value] : instance.metadata) out.entry(tag_metadata, key, value);
-  if (!instance.check.empty()) [[unlikely]]
-    out.entry(tag_metadata, std::string(check_key), instance.check);
+  if (!instance.checks.empty()) [[unlikely]]
+    out.entry(tag_metadata, std::string(check_key), stored_checks(instance.checks));
 }
 
 /// Reads bytes that may be damaged. Every function returns false if it fails.
@@ -241,7 +242,7 @@ bool read_entry(std::string_view field, std::vector<std::pair<std::string_view, 
 /// Call it after all other fields are read.
 void apply_flags(std::uint64_t flags, PayloadView& view) {
   if ((flags & flag_check) != 0 && !view.metadata.empty()) {
-    view.check = view.metadata.back().second;
+    view.checks = PackedChecks(view.metadata.back().second);
     view.metadata.pop_back();
   }
   view.id_given = (flags & flag_id_given) != 0;
@@ -278,7 +279,7 @@ bool read_field(std::uint8_t tag, std::string_view field, PayloadView& view, std
     case tag_metadata:
       return read_entry(field, view.metadata);
     default:
-      return false;
+      return tag >= first_unknown_tag;
   }
 }
 
@@ -352,7 +353,14 @@ void Payload::Block::release() noexcept {
   return (flags & flag_check) != 0;
 }
 
-Payload with_check(std::string_view bytes, const std::string& check) {
+std::vector<Check> checks_in(std::string_view bytes) {
+  PayloadView view;
+  unpack(bytes, view);
+  return view.checks.all();
+}
+
+Payload with_checks(std::string_view bytes, const std::vector<Check>& checks) {
+  const std::string check = checks.empty() ? stored_check({}) : stored_checks(checks);
   std::string_view before;
   read_fields(bytes, tag_metadata, [&before](std::uint8_t, std::string_view field) { return before = field, true; });
   const auto start = static_cast<std::size_t>(before.data() - bytes.data());
@@ -375,6 +383,11 @@ Payload with_address(std::string_view bytes, const std::string& address) {
   FieldWriter writer{field.data()};
   writer.text(tag_address, address);
   return Payload(std::string(bytes.substr(0, start)).append(field.data(), writer.end).append(bytes.substr(end)));
+}
+
+std::vector<std::string> payload_capabilities() {
+  return {"payload-tags=" + std::to_string(first_unknown_tag - 1),
+          "check-kinds=" + std::to_string(check_kind_names.size())};
 }
 
 std::string_view effective_zone(const PayloadView& view) {

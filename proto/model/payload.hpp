@@ -51,6 +51,21 @@ class Payload {
 
 Payload pack(const Instance& instance);
 
+/// The checks within a packed instance, whose bytes must outlive this object. They are read only on demand.
+class PackedChecks {
+ public:
+  PackedChecks() = default;
+  explicit PackedChecks(std::string_view stored) : stored_(stored) {}
+
+  bool empty() const { return stored_.empty(); }
+  Check first() const { return empty() ? Check() : read_stored_check(stored_); }
+  std::vector<Check> all() const { return read_stored_checks(stored_); }
+  bool operator==(const PackedChecks&) const = default;
+
+ private:
+  std::string_view stored_;
+};
+
 /// An Instance as views into its packed bytes, which must outlive it. Only the metadata is allocated. Fields mean the
 /// same as in Instance.
 struct PayloadView {
@@ -63,12 +78,13 @@ struct PayloadView {
   Port secure_port;
   std::int32_t country_id = 1;
   std::string_view host_name, address, zone, vip_address, secure_vip_address, home_page_url, status_page_url,
-      health_check_url, secure_health_check_url, app_group, asg_name, sid, data_center, check;
+      health_check_url, secure_health_check_url, app_group, asg_name, sid, data_center;
+  PackedChecks checks;
   std::vector<std::pair<std::string_view, std::string_view>> data_center_metadata;
   std::vector<std::pair<std::string_view, std::string_view>> metadata;
 };
 
-/// Reads packed bytes. Returns false if pack() did not write them: bytes from a peer or a file can be damaged. Reuses
+/// Reads packed bytes. Skips the fields of later releases. Returns false if the bytes are damaged. Reuses
 /// the memory of `view`.
 bool unpack(std::string_view bytes, PayloadView& view);
 
@@ -88,11 +104,16 @@ bool begin_alike(std::string_view bytes, std::string_view other);
 
 /// Whether the instance has a check. It reads only the first field.
 bool has_check(std::string_view bytes);
+std::vector<Check> checks_in(std::string_view bytes);
 
 /// Returns the same instance at another address. Precondition: unpack() accepts the bytes, and they have an address.
 Payload with_address(std::string_view bytes, const std::string& address);
-/// The same for Instance::check. Precondition: has_check(bytes).
-Payload with_check(std::string_view bytes, const std::string& check);
+/// The same for its checks. Without any, it gets one of the kind `none`. Precondition: has_check(bytes).
+Payload with_checks(std::string_view bytes, const std::vector<Check>& checks);
+
+/// What this release reads of a payload, as capabilities for its peers. See "Growing the format" in
+/// proto/peer/README.md.
+std::vector<std::string> payload_capabilities();
 
 /// Returns the first of these that is not empty: the native zone, `zone` in the metadata, Amazon's availability zone.
 std::string_view effective_zone(const PayloadView& view);

@@ -72,16 +72,22 @@ inline constexpr std::chrono::seconds override_ttl_max{365 * 24 * 3600};
 
 /// A status that an operator set. A drain is the value OUT_OF_SERVICE. A removed override keeps its version.
 struct Override {
-  Version version;
-  std::optional<Status> value;
-  std::string reason;
-  std::string by;
+  Version version = {};
+  std::optional<Status> value = {};
+  std::string reason = {};
+  std::string by = {};
   std::int64_t until_ms = 0;      ///< 0 if it has no end
   bool ends_with_cancel = false;  ///< false for a drain
   /// Set if the node removed the override itself, for example because it expired, or restored it after that. It is then
   /// the version of the override that was removed. So a later override that the node had not received yet stays. Zero
   /// if a caller made this write.
-  Version ends;
+  Version ends = {};
+};
+
+/// The override that readers see. It may sum up the drains of owners, so only core::Draft sets a new one.
+struct ShownOverride : std::shared_ptr<const Override> {
+  ShownOverride() = default;
+  explicit ShownOverride(Override value) : shared_ptr(std::make_shared<const Override>(std::move(value))) {}
 };
 
 /// The home node, at which the instance renews. Written by every accepted registration, and when another node becomes
@@ -103,11 +109,11 @@ struct Unreachable {
 /// the greater `fenced` wins. Of two evictions, the one with the later `evicted_home` wins. If these are equal, the
 /// later one wins. The tombstone stays in the record until its retention ends, even if the instance registers again.
 struct Tombstone {
-  Version cancelled;       ///< zero if there is no cancel
+  Version cancelled = {};  ///< zero if there is no cancel
   Incarnation fenced = 0;  ///< registrations up to this incarnation are ignored as late
-  Version evicted;         ///< zero if there is no eviction
+  Version evicted = {};    ///< zero if there is no eviction
   Cause why = Cause::expired;
-  Version evicted_home;  ///< the version of `Home` that the eviction was based on
+  Version evicted_home = {};  ///< the version of `Home` that the eviction was based on
   // For display only. Nodes may have different texts.
   std::string cancelled_by = {};  ///< address or name of the caller
   std::string evicted_by = {};    ///< the caller that released the preservation; empty if the eviction was automatic
@@ -145,14 +151,14 @@ struct Superseded {
 /// member has its own rule above. When an instance registers again after it was removed, its earlier metadata overrides
 /// are dropped. Rare members are pointers to immutable, shared values.
 struct Record {
-  std::optional<Registration> registration;
-  std::shared_ptr<const MetadataOverrides> metadata_overrides;
-  std::shared_ptr<const Override> override_;
-  Home home;
-  std::shared_ptr<const Unreachable> unreachable;
-  std::shared_ptr<const Tombstone> tombstone;
-  std::shared_ptr<const Superseded> superseded;
-  std::shared_ptr<const Extensions> extensions;
+  std::optional<Registration> registration = {};
+  std::shared_ptr<const MetadataOverrides> metadata_overrides = {};
+  ShownOverride override_ = {};
+  Home home = {};
+  std::shared_ptr<const Unreachable> unreachable = {};
+  std::shared_ptr<const Tombstone> tombstone = {};
+  std::shared_ptr<const Superseded> superseded = {};
+  std::shared_ptr<const Extensions> extensions = {};
 };
 
 /// The state of a lease, as its home node sees it. It is not part of the content: no hash or shared encoding includes

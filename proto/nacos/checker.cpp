@@ -63,7 +63,9 @@ OrFailure<model::Check> read_checker(std::string_view json, std::uint16_t port, 
 
 void write_checker(v1::JsonWriter& out, const model::Check& check) {
   const bool is_http = check.kind == model::CheckKind::http;
-  out.open_object().text("type", is_http ? "HTTP" : check.is_run() ? "TCP" : "NONE");
+  out.open_object().text("type", is_http                                                     ? "HTTP"
+                                 : check.is_run() || check.kind == model::CheckKind::unknown ? "TCP"
+                                                                                             : "NONE");
   if (is_http) {
     std::string headers;
     for (const std::string& line : check.headers) headers.append(headers.empty() ? "" : "|").append(line);
@@ -76,7 +78,7 @@ CheckedHost checked_host(model::Check check, std::string_view ip, bool healthy) 
   ip = model::without_brackets(ip);
   check.resolve = check.is_run() && !model::parse_ip_address(ip);
   check.starts_passed = healthy;
-  return {model::stored_check(check), std::string(ip)};
+  return {std::move(check), std::string(ip)};
 }
 
 }  // namespace muster::nacos

@@ -22,7 +22,7 @@ void write_checker(v1::JsonWriter& out, const model::Check& check);
 
 /// What an instance stores if its cluster has this check.
 struct CheckedHost {
-  std::string check;
+  model::Check check;
   std::string address;
 };
 /// `ip` is as the client has sent it, so it may be a host name. `healthy` counts until the first result.

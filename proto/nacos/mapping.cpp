@@ -214,7 +214,7 @@ OrFailure<MappedHost> to_instance(Host host, const ServiceName& name, const mode
   instance.address = std::move(host.ip);
   if (!host.ephemeral) {
     CheckedHost stored = checked_host(check, instance.host_name, host.healthy);
-    instance.check = std::move(stored.check);
+    instance.checks = {std::move(stored.check)};
     instance.address = std::move(stored.address);
   }
   if (host.cluster != default_cluster) instance.zone = std::move(host.cluster);
@@ -285,9 +285,9 @@ void to_host(const model::PayloadView& payload, const model::MetadataOverrides* 
              std::string_view zone, HostOut& out) {
   const model::Endpoint endpoint = model::endpoint_of(payload);
   out.id = {};
-  out.check = payload.check;
+  out.checks = payload.checks;
   // The address of a persistent instance may be what its name resolves to.
-  const bool shows_name = endpoint.host == payload.host_name || (spelled && !out.check.empty());
+  const bool shows_name = endpoint.host == payload.host_name || (spelled && !out.checks.empty());
   out.ip = shows_name || payload.address.empty() ? payload.host_name : payload.address;
   out.port = endpoint.tls ? endpoint.port : payload.port.number;
   out.cluster = spelled ? payload.zone : zone;

@@ -59,7 +59,7 @@ std::string grouped_name(const Names& names) {
 void open_host(v1::JsonWriter& out, const HostOut& host, std::string_view grouped) {
   out.open_object().text("instanceId", host.id).text("ip", host.ip).count("port", host.port);
   out.key("weight").raw(weight_text(host.weight));
-  out.boolean("healthy", host.healthy).boolean("enabled", host.enabled).boolean("ephemeral", host.check.empty());
+  out.boolean("healthy", host.healthy).boolean("enabled", host.enabled).boolean("ephemeral", host.checks.empty());
   out.text("clusterName", host.cluster).text("serviceName", grouped).key("metadata").open_object();
   for (const auto& [key, value] : host.metadata) out.text(key, value);
   write_derived_fields(out.close_object(), host);

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "proto/model/payload.hpp"
 #include "proto/nacos/messages.hpp"
 #include "proto/v1/json_writer.hpp"
 
@@ -25,10 +26,10 @@ struct HostOut {
   bool dead = false;              ///< the registry finds or presumes that
   bool of_nacos = true;           ///< it has registered through this API
   bool weight_is_scaled = false;  ///< nobody gave it through this API: it is a hundredth of muster's weight
-  std::string_view check;         ///< as it is stored; empty for an ephemeral instance
+  model::PackedChecks checks;     ///< empty for an ephemeral instance
   std::vector<std::pair<std::string_view, std::string_view>> metadata;
 
-  bool is_persistent_of_nacos() const { return of_nacos && !check.empty(); }
+  bool is_persistent_of_nacos() const { return of_nacos && !checks.empty(); }
 };
 
 /// The shortest exact form, with a fraction: "1.0".

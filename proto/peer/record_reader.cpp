@@ -194,7 +194,7 @@ void RecordReader::record(KeyedRecord& keyed) {
   if ((parts & part_registration) != 0) registration(record.registration.emplace());
   if ((parts & part_metadata_overrides) != 0)
     record.metadata_overrides = std::make_shared<const model::MetadataOverrides>(metadata_overrides());
-  if ((parts & part_override) != 0) record.override_ = std::make_shared<const model::Override>(override_value());
+  if ((parts & part_override) != 0) record.override_ = model::ShownOverride(override_value());
   if ((parts & part_home) != 0) record.home = home();
   if ((parts & part_tombstone) != 0) record.tombstone = std::make_shared<const model::Tombstone>(tombstone());
   if ((parts & part_superseded) != 0) record.superseded = std::make_shared<const model::Superseded>(superseded());

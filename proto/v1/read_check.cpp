@@ -74,7 +74,7 @@ bool add_check(RequestedCheck requested, bool address_given, bool host_name_give
     return faults.add("host_name", "must be a name of visible ASCII characters, since it is resolved for the check");
   if (check.kind != CheckKind::none && model::port_of(check, instance.port, instance.secure_port) == 0)
     return faults.add("port", "must be given, since the check connects to it; or give check.port");
-  instance.check = model::stored_check(check);
+  instance.checks = {check};
   return true;
 }
 

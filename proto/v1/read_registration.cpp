@@ -367,7 +367,7 @@ bool Reader::use_check(bool host_name_given) {
     return faults_.add("lease", "cannot be sent together with check: an instance has either a lease or a check");
   out_.lease = {};
   if (!add_check(*check_, out_.address_given, host_name_given, out_.instance, faults_)) return false;
-  out_.address_given = out_.address_given || model::read_stored_check(out_.instance.check).resolve;
+  out_.address_given = out_.address_given || std::ranges::any_of(out_.instance.checks, &model::Check::resolve);
   return true;
 }
 

@@ -94,8 +94,7 @@ std::string shown_path(const model::Check& check) {
   return check.path;
 }
 
-void write_check(JsonWriter& out, std::string_view stored, const LastCheckOut* last) {
-  const model::Check check = model::read_stored_check(stored);
+void write_check(JsonWriter& out, const model::Check& check, const LastCheckOut* last) {
   out.key("check").open_object().text("kind", model::to_string(check.kind));
   text_if_any(out, check.kind == model::CheckKind::grpc ? "service" : "path", shown_path(check));
   if (check.port != 0) out.count("port", check.port);
@@ -126,11 +125,11 @@ std::string version_text(const model::Version& version) {
 void write_registration(JsonWriter& out, std::string_view packed_payload, model::Status reported) {
   model::PayloadView payload;
   model::unpack(packed_payload, payload);
-  if (model::read_stored_check(payload.check).resolve) payload.address = {};
+  if (payload.checks.first().resolve) payload.address = {};
   out.open_object().text("status", model::to_string(reported));
   write_payload(out, payload, model::effective_zone(payload));
   write_metadata(out, "metadata", payload.metadata);
-  if (!payload.check.empty()) write_check(out, payload.check, nullptr);
+  if (!payload.checks.empty()) write_check(out, payload.checks.first(), nullptr);
   out.close_object();
 }
 
@@ -177,7 +176,7 @@ void write_instance_members(JsonWriter& out, const InstanceOut& instance) {
   write_metadata(out, "metadata", instance.metadata);
   if (!instance.metadata_overrides.empty()) write_metadata_overrides(out, instance.metadata_overrides);
   write_lease(out, instance);
-  if (!instance.payload->check.empty()) write_check(out, instance.payload->check, instance.last_check);
+  if (!instance.payload->checks.empty()) write_check(out, instance.payload->checks.first(), instance.last_check);
   out.count("incarnation", instance.incarnation);
   out.time("registered_at", instance.registered_ms).time("updated_at", instance.updated_ms);
   out.time_or_null("up_since", instance.up_since_ms);

@@ -13,6 +13,7 @@ target_sources(muster_api PRIVATE
   common/api_memory.cpp
   common/client_kind.cpp
   common/conflict.cpp
+  common/corrector.cpp
   common/cut_off.cpp
   common/weight.cpp
   http/browser_check.cpp

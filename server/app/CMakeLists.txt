@@ -55,7 +55,6 @@ target_sources(muster_app PRIVATE
   registry/retirements.cpp
   registry/saved_state.cpp
   registry/snapshots.cpp
-  registry/stored_retirements.cpp
   settings/cluster_secrets.cpp
   settings/connection_limits.cpp
   settings/credential_files.cpp

@@ -1,4 +1,5 @@
 add_library(muster_core STATIC
+  base/record.cpp
   base/rules.cpp
   base/running_time.cpp
   base/timer_wheel.cpp
@@ -20,6 +21,16 @@ add_library(muster_core STATIC
   cluster/replication.cpp
   cluster/send_away.cpp
   cluster/startup.cpp
+  encoding/check_log.cpp
+  encoding/dated_writes.cpp
+  encoding/drain_ledger.cpp
+  encoding/extensions.cpp
+  encoding/fields.cpp
+  encoding/maintenance.cpp
+  encoding/override_texts.cpp
+  encoding/patch_log.cpp
+  encoding/stored_requests.cpp
+  encoding/wall_times.cpp
   health/check_reports.cpp
   health/check_rounds.cpp
   health/check_tallies.cpp
@@ -40,13 +51,22 @@ add_library(muster_core STATIC
   leases/lease_terms.cpp
   leases/leases.cpp
   leases/self_preservation.cpp
+  merge/check_parts.cpp
+  merge/corrections.cpp
+  merge/disabling.cpp
+  merge/draft.cpp
+  merge/inheritance.cpp
+  merge/late_removals.cpp
+  merge/maintenance_rules.cpp
+  merge/merge.cpp
+  merge/new_registration.cpp
+  merge/patches.cpp
   node/beacons.cpp
   node/change_feed.cpp
   node/commands.cpp
   node/durable_writes.cpp
   node/lifecycle.cpp
   node/memory_budget.cpp
-  node/merge_corrections.cpp
   node/peer_report.cpp
   node/readiness.cpp
   node/registrations.cpp
@@ -58,22 +78,12 @@ add_library(muster_core STATIC
   values/change.cpp
   values/checked_record.cpp
   values/content_hash.cpp
-  values/drains/ledger.cpp
-  values/drains/owned_drains.cpp
   values/evidence.cpp
-  values/extensions.cpp
-  values/failure_notes.cpp
-  values/gateway.cpp
-  values/inheritance.cpp
-  values/metadata_undo.cpp
-  values/owner_writes.cpp
+  values/failure_facts.cpp
   values/probe.cpp
-  values/probe_obstacle.cpp
   values/record.cpp
   values/record_memory.cpp
-  values/registration_parts.cpp
   values/replacement.cpp
-  values/status_rules.cpp
   values/view.cpp
   values/write_times.cpp
   node.cpp

@@ -9,6 +9,7 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/cluster/confirmations.hpp"
+#include "server/core/encoding/dated_writes.hpp"
 #include "server/core/node/beacons.hpp"
 #include "server/core/node/change_feed.hpp"
 #include "server/core/node/commands.hpp"
@@ -16,7 +17,6 @@
 #include "server/core/node/peer_report.hpp"
 #include "server/core/node/readiness.hpp"
 #include "server/core/node/replica.hpp"
-#include "server/core/values/owner_writes.hpp"
 
 namespace muster::core {
 
@@ -419,7 +419,7 @@ std::uint64_t Node::orphaned_overrides_revision() const {
   return impl_->overrides.orphaned_revision();
 }
 
-Incarnation Node::removed_ms(const Key& key) const {
+VersionMs Node::removed_ms(const Key& key) const {
   const Slot* slot = impl_->records.find(key);
   return slot != nullptr ? core::removed_ms(slot->entry->record) : 0;
 }

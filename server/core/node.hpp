@@ -123,7 +123,7 @@ class Node {
   std::vector<EntryPtr> all_ended() const;
   /// When the checked instance with this key was last deregistered, on the scale of version_ms(), or 0 if that is not
   /// known. A removal is remembered for days, long after ended() has stopped returning its record.
-  Incarnation removed_ms(const Key& key) const;
+  VersionMs removed_ms(const Key& key) const;
   /// Ordered by gateway.
   std::vector<GatewayInstances> by_gateway(std::size_t examples_max) const;
   /// Makes all views anew. Call it when the bodies that are attached to them would be encoded differently now.

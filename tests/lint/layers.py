@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Checks that each folder includes only files of allowed folders, that the core uses no clock, socket or file,
-and that its code names no API."""
+that its code names no API, and that only one folder knows how facts are encoded in a record."""
 import re
 import sys
 
@@ -24,7 +24,7 @@ FREE = {"tests"}  # may include everything
 # The subfolders of a layer, the lowest first. A file may include its own subfolder and those of earlier entries.
 # Subfolders in one entry may not include each other. "." stands for the files directly in the layer.
 ORDER = {
-    "server/core": ["base", "encoding", "values", "catalog", "cluster", "records", "leases", "health", "node", "."],
+    "server/core": ["base", "encoding", "values", "merge", "catalog", "cluster", "records", "leases", "health", "node", "."],
     "server/api": ["http", "common", "access", "watch", "lists", "eureka v1 nacos consul dns prometheus ops", "."],
     "server/net": ["io", "tls", "overload", "pauses", "http", "grpc dns peers checks", "."],
     "server/parts": ["interface", "nacos consul dns prometheus eureka_peers", "."],
@@ -36,6 +36,16 @@ CORE_HEADERS = ("boost/asio", "boost/beast", "spdlog/", "thread", "future", "fst
 CORE_WORDS = re.compile(r"::now\s*\(|\brandom_device\b|\bsleep_for\b|\bgetenv\b")
 # An API states the habits of its clients as rules: see server/core/values/command.hpp. Comments may name it.
 API_NAMES = re.compile(r"eureka|nacos|consul(?!t)|(?<![a-z])(?:native|api)(?![a-z])", re.IGNORECASE)
+ENCODING = "server/core/encoding/"
+# Code that knows how a fact is stored, and where that is allowed besides ENCODING.
+ENCODED = [
+    (re.compile(r"encoding/extensions\.hpp|\b(?:find_|set_|version_of_)extensions?\(|\bField<[^<>]*>\s*\w*[{(]"), ()),
+    (re.compile(r"\bextensions->|:\s*\*[\w.>-]+extensions\)"), ("server/core/base/record.cpp",)),  # for versions
+    (re.compile(r"\b(?:read_)?stored_checks?\(|\bPackedChecks\("), ("proto/model/",)),
+    (re.compile(r"\bShownOverride[({]"), ("server/core/merge/", "proto/model/", "proto/peer/")),
+    (re.compile(r'"(?:owners: |via |Consul (?:node )?maintenance: |inherited from |disabled through )'), ()),
+    (re.compile(r'(?:\.|->)(?:reason|by|cancelled_by)(?:\.(?:r?find|starts_with|ends_with|substr)\(| [!=]= ")'), ()),
+]
 SLOW_HEADERS = ("boost/beast", "nlohmann/json.hpp")  # expensive to compile: in .cpp files only
 INCLUDE = re.compile(r'^\s*#\s*include\s*(?:"([^"]+)"|<([^>]+)>)')
 
@@ -74,13 +84,24 @@ def findings(path, text):
     for number, own, foreign in includes(text):
         yield from _own_include(path, number, room, own)
         yield from _foreign_include(path, number, room, foreign)
+    if path.startswith(("server/", "proto/")) and not path.startswith(ENCODING):
+        yield from _encodings(path, text)
     if room == "server/core":
         for number, line in enumerate(text.splitlines(), 1):
             if CORE_WORDS.search(line.split("//")[0]):
                 yield f"{path}:{number}: the core must not read clocks, the environment or random numbers"
         for token in cpp_tokens.tokens(text):
-            if API_NAMES.search(token.text):
+            is_stored_text = path.startswith(ENCODING) and token.text.startswith('"')
+            if API_NAMES.search(token.text) and not is_stored_text:
                 yield f"{path}:{token.line}: the core must not ask which API was used; give it a rule: {token.text}"
+
+
+def _encodings(path, text):
+    for pattern, allowed in ENCODED:
+        for match in () if path.startswith(allowed) else pattern.finditer(text):
+            before = text[:match.start()].split("\n")
+            if "//" not in before[-1]:
+                yield f"{path}:{len(before)}: only {ENCODING} may know how a fact is stored: {match[0]}"
 
 
 def _own_include(path, number, room, own):

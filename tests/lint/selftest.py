@@ -23,6 +23,16 @@ class Layers(unittest.TestCase):
         body = ("#pragma once\n" if path.endswith(".hpp") else "") + line + "\n"
         return found(layers.findings, path, body)
 
+    def test_only_one_folder_knows_the_encodings(self):
+        for line in ('#include "server/core/encoding/extensions.hpp"', 'record.extensions->find("drains");',
+                     "for (auto& each : *entry->record.extensions) {}", 'Field<Version> own{"own"};',
+                     "model::read_stored_check(text);", "record.override_ = model::ShownOverride(drain);",
+                     'reason = "Consul maintenance: " + text;', "drain->by.starts_with(prefix);",
+                     'event.reason == "gone";'):
+            with self.subTest(line=line):
+                self.assertTrue(self.judge("server/api/v1/a.cpp", line))
+                self.assertFalse(self.judge("server/core/encoding/a.cpp", line))
+
     def test_includes_between_folders(self):
         forbidden = [
             ("proto/model/a.cpp", "server/core/node.hpp"), ("config/a.cpp", "server/app/b.hpp"),

@@ -1,5 +1,6 @@
 #include <catch2/catch.hpp>
 
+#include "server/core/merge/merge.hpp"
 #include "server/core/values/record.hpp"
 #include "tests/sim/random.hpp"
 #include "tests/sim/seeds.hpp"
@@ -52,7 +53,7 @@ core::Record random_record(Random& random) {
     if (word % 4 != 0) override_->value = static_cast<core::Status>(word % model::status_count);
     override_->ends_with_cancel = word % 3 == 0;
     if (word % 4 == 0) override_->ends = core::Version{word % 6, {1, 1}};
-    record.override_ = override_;
+    record.override_ = model::ShownOverride(*override_);
   }
   if (record.registration) {
     record.home.version = version_of(random);

@@ -10,7 +10,7 @@
 #include "proto/model/service_name.hpp"
 #include "server/api/access/taken_names.hpp"
 #include "server/api/http/content.hpp"
-#include "server/core/values/author.hpp"
+#include "server/core/encoding/author.hpp"
 
 namespace muster::api {
 

@@ -8,7 +8,7 @@
 #include "proto/model/tags.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 
 namespace muster::api {
 namespace {

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "proto/model/check.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 
 namespace muster::api {
 namespace {
@@ -78,9 +78,9 @@ Weight weight_of(const core::Record& record, const model::PayloadView& payload) 
 
 std::uint32_t current_weight(const core::Record& record, const model::PayloadView& payload) {
   const Weight weight = weight_of(record, payload);
-  if (weight.warning == weight.passing || payload.check.empty()) return weight.passing;
+  if (weight.warning == weight.passing || payload.checks.empty()) return weight.passing;
   const auto warns = [](const model::Check& check) { return check.state == model::CheckState::warning; };
-  return std::ranges::any_of(model::read_stored_checks(payload.check), warns) ? weight.warning : weight.passing;
+  return std::ranges::any_of(payload.checks.all(), warns) ? weight.warning : weight.passing;
 }
 
 }  // namespace muster::api

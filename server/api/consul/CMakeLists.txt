@@ -6,12 +6,11 @@ target_sources(muster_api PRIVATE
   catalog_plan.cpp
   catalog_writes.cpp
   consul_api.cpp
-  dated_maintenance.cpp
   last_notes.cpp
   listed.cpp
   lists.cpp
+  maintained_hosts.cpp
   maintenance.cpp
-  maintenance_keeper.cpp
   part_encoder.cpp
   question.cpp
   reads.cpp

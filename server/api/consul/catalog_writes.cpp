@@ -20,9 +20,7 @@ bool accepts_datacenter(const Exchange& exchange, const std::string& named, cons
 core::Register removal_of_check(const core::Entry& entry, const std::string& id) {
   std::vector<model::Check> checks = core::checks_of(entry.record);
   std::erase_if(checks, [&](const model::Check& check) { return check.id == id; });
-  if (checks.empty()) checks.emplace_back();
-  core::Register command{entry.key(),
-                         model::with_check(*entry.record.registration->payload, model::stored_checks(checks))};
+  core::Register command{entry.key(), model::with_checks(*entry.record.registration->payload, checks)};
   command.check_edit = std::make_shared<const core::CheckEdit>(core::CheckEdit{{id}, /*only_checks=*/true});
   return command;
 }
@@ -105,7 +103,7 @@ void Writes::deregister_in_catalog(const ExchangePtr& exchange) {
       return exchange->fail(*problem);
   if (commands.empty() && !registry_.core().hears_all_peers())
     return exchange->fail(503, "This node knows no such service, but one that cannot be reached may. Try again later.");
-  execute_all(exchange, std::move(commands));
+  execute_and_respond(exchange, std::move(commands));
 }
 
 }  // namespace muster::api::consul

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "server/core/base/hybrid_clock.hpp"
+#include "server/core/merge/check_parts.hpp"
 #include "server/core/values/checked_record.hpp"
-#include "server/core/values/registration_parts.hpp"
 
 namespace muster::api::consul {
 namespace {
@@ -23,7 +23,7 @@ constexpr int failing_notes_at_once = 5;
 bool LastNotes::may_store(Held& held, model::CheckState state) {
   const core::Monotonic now = registry_.monotonic();
   if (state == model::CheckState::passing)
-    return registry_.core().version_ms(now) >= core::HybridClock::physical_ms(held.of_result) + passing_note_period_ms;
+    return registry_.core().version_ms(now) >= core::time_of(held.of_result) + passing_note_period_ms;
   const core::Monotonic until = std::max(held.paid_until, now) + failing_note_period;
   if (until > now + failing_notes_at_once * failing_note_period) return false;
   held.paid_until = until;

@@ -4,7 +4,8 @@
 
 #include "proto/consul/mapping.hpp"
 #include "proto/model/ip_address.hpp"
-#include "server/core/values/drains/owned_drains.hpp"
+#include "server/core/encoding/maintenance.hpp"
+#include "server/core/encoding/override_texts.hpp"
 
 namespace muster::api::consul {
 namespace {
@@ -53,19 +54,6 @@ std::string node_address_of(const core::Record& record, const wire::Service& ser
 
 }  // namespace
 
-bool is_in_maintenance(const core::Record& record, std::string_view prefix) {
-  const auto set = core::unowned_override(record);
-  return set && set->value == core::Status::out_of_service && set->reason.starts_with(prefix);
-}
-
-Maintenance maintenance_of(const core::Record& record) {
-  if (is_in_maintenance(record)) return {{}, core::unowned_override(record)->reason};
-  if (!is_in_maintenance(record, host_maintenance_prefix)) return {};
-  const std::string reason = core::unowned_override(record)->reason;
-  const std::size_t end = reason.find(std::string("; ").append(maintenance_prefix));
-  return {reason.substr(0, end), end == std::string::npos ? std::string() : reason.substr(end + 2)};
-}
-
 wire::Service registered_service(const core::Entry& entry) {
   return wire::service_of(entry.key(), *entry.record.registration->payload, nullptr);
 }
@@ -78,13 +66,12 @@ wire::Listed listed_of(const core::Entry& entry) {
   out.node_address = node_address_of(record, service);
   add_own_health(entry, out);
   // Clients look for these ids and names.
-  const auto [of_host, of_service] = maintenance_of(record);
-  if (!of_host.empty())
-    out.health.push_back({"_node_maintenance", "Node Maintenance Mode", wire::critical, "maintenance",
-                          of_host.substr(host_maintenance_prefix.size())});
-  if (!of_service.empty() || (of_host.empty() && is_drained(record))) {
-    const std::string reason =
-        of_service.empty() ? record.override_->reason : of_service.substr(maintenance_prefix.size());
+  const auto maintenance = core::Maintenance::of(record);
+  if (maintenance.of_host)
+    out.health.push_back(
+        {"_node_maintenance", "Node Maintenance Mode", wire::critical, "maintenance", maintenance.of_host.reason});
+  if (maintenance.of_instance || (!maintenance && is_drained(record))) {
+    const std::string reason(maintenance ? maintenance.of_instance.reason : core::as_written(record.override_->reason));
     out.health.push_back(
         {"_service_maintenance:" + service.id, "Service Maintenance Mode", wire::critical, "maintenance", reason});
   }

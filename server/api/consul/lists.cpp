@@ -12,7 +12,7 @@
 #include "proto/consul/mapping.hpp"
 #include "proto/model/ascii.hpp"
 #include "server/api/consul/listed.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 
 namespace muster::api::consul {
 namespace {

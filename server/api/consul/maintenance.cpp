@@ -6,11 +6,10 @@
 #include "proto/model/utf8.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/consul/writes.hpp"
-#include "server/core/values/drains/owned_drains.hpp"
-#include "server/core/values/failure_notes.hpp"
+#include "server/core/values/failure_facts.hpp"
 #include "server/core/values/status_rules.hpp"
 
-// The maintenance of a service or of a host. Both are drains, whose reasons tell them from those of operators.
+// The maintenance of a service or of a host. See core/merge/maintenance_rules.hpp.
 namespace muster::api::consul {
 namespace {
 
@@ -24,18 +23,18 @@ std::optional<bool> read_enable(const Exchange& exchange) {
   return enable;
 }
 
-std::string maintenance_reason(const Exchange& exchange, std::string_view prefix) {
+std::string maintenance_reason(const Exchange& exchange) {
   std::string reason(
       model::utf8_prefix(exchange.target.parameter("reason").value_or(""), maintenance_reason_bytes_max));
   std::ranges::replace_if(
       reason, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
-  return std::string(prefix) + (reason.empty() ? "no reason" : reason);
+  return reason.empty() ? "no reason" : reason;
 }
 
 /// Whether an operator has set something that a maintenance must leave as it is.
 bool operator_decides(const core::Record& record, bool enables) {
-  const std::optional<core::Status> set = core::override_value(core::without_owned_drains(record));
-  return set && !DatedMaintenance::of(record) && (!enables || set != core::Status::up);
+  const std::optional<core::Status> set = core::unowned_value(record);
+  return set && !core::Maintenance::of(record) && (!enables || set != core::Status::up);
 }
 
 /// Any team can name any host in its metadata, but only a process on that host can call from its address.
@@ -50,34 +49,34 @@ void Writes::maintenance(const ExchangePtr& exchange) {
   const auto enable = read_enable(*exchange);
   if (!enable) return;
   const auto found = [this, exchange, enables = *enable](const core::Entry& entry) {
+    const core::Cancel stored_end = core::command_to_store(core::end_of_instance_maintenance(entry.key()));
     if (operator_decides(entry.record, enables)) {
-      if (!enables) return execute_all(exchange, {MaintenanceKeeper::note_of_end(entry.key())});
-      if (core::status_if_reachable(core::without_owned_drains(entry.record)) != core::Status::out_of_service)
+      if (!enables) return execute_and_respond(exchange, {stored_end});
+      if (core::status_under(core::unowned_value(entry.record), entry.record) != core::Status::out_of_service)
         return exchange->respond({});
       // An earlier end of that drain, at another node, must not put the instance back into service.
       return registry_.execute(nullptr, core::SetOverride{.key = entry.key(), .kind = core::OverrideKind::status},
                                responding(exchange));
     }
     const std::string agent = registered_service(entry).agent;
-    DatedMaintenance wanted = maintenance_.of_instance(entry, agent);
+    core::Maintenance wanted = maintenance_.of_instance(entry, agent);
     if (!enables) {
-      wanted.of_service = {};
+      wanted.of_instance = {};
       if (!wanted) wanted = maintenance_.of_host(agent, *entry.service);
-    } else if (wanted.of_service && !wanted.of_host) {
-      wanted.of_service.since_ms = 0;
+    } else if (wanted.of_instance && !wanted.of_host) {
+      wanted.of_instance.since_ms = 0;
     } else {
-      wanted.of_service = {maintenance_reason(*exchange, maintenance_prefix)};
+      wanted.of_instance = {maintenance_reason(*exchange)};
       if (!wanted.of_host) wanted.by = exchange->request.caller->name();
     }
     // A request that changes nothing here is written too, since another node may have an earlier one.
-    core::Command command = wanted.write(entry.key(), maintenance_prefix);
-    if (!enables) return execute_all(exchange, {std::move(command), MaintenanceKeeper::note_of_end(entry.key())});
+    core::Command command = core::command_for(entry.key(), wanted, core::Purpose::instance_maintenance);
+    if (!enables) return execute_and_respond(exchange, {std::move(command), stored_end});
     registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, responding(exchange));
   };
   find({exchange, Agents::By::service_id, exchange->name, Role::register_or_operate, found});
 }
 
-/// There is no record of a host, so its maintenance is stored with its instances. See MaintenanceKeeper.
 void Writes::host_maintenance(const ExchangePtr& exchange) {
   const auto enable = read_enable(*exchange);
   if (!enable) return;
@@ -87,8 +86,8 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   if (!registry_.ready()) return exchange->fail(503, starting);
   const Request& request = exchange->request;
   const std::set<std::string> agents{exchange->host, request.caller->address};  // see Agents::own_keys()
-  DatedMaintenance asked{.by = request.caller->name()};
-  if (*enable) asked.of_host.reason = maintenance_reason(*exchange, host_maintenance_prefix);
+  core::Maintenance asked{.by = request.caller->name()};
+  if (*enable) asked.of_host.reason = maintenance_reason(*exchange);
   std::vector<core::Command> commands;
   std::set<std::string> services, foreign_services;
   bool is_surely_shared = false;
@@ -100,7 +99,7 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
     for (const core::Key& key : maintenance_.absent_of(agent)) {
       if (!may_change(key)) continue;
       services.insert(key.service);
-      commands.push_back(asked.write(key));
+      commands.push_back(core::command_for(key, asked));
     }
     for (const core::Key& key : agents_.keys(Agents::By::agent, agent)) {
       const core::EntryPtr entry = registry_.core().instance(key).entry;
@@ -111,12 +110,10 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
         continue;
       }
       services.insert(key.service);
-      if (*enable ? operator_decides(entry->record, /*enables=*/true)
-                  : !is_in_maintenance(entry->record, host_maintenance_prefix))
+      if (*enable ? operator_decides(entry->record, /*enables=*/true) : !core::Maintenance::of(entry->record).of_host)
         continue;
-      commands.push_back(
-          DatedMaintenance{asked.of_host, maintenance_.of_instance(*entry, agent).of_service, asked.by, asked.host}
-              .write(key));
+      commands.push_back(core::command_for(
+          key, {asked.of_host, maintenance_.of_instance(*entry, agent).of_instance, asked.by, asked.host}));
     }
   }
   // A maintenance does not begin in part, since the caller would take the host for drained. But it ends in part, since
@@ -128,17 +125,20 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   if (*enable && services.empty())
     return exchange->fail(
         404, "The host " + exchange->host + " has registered nothing. For other instances, use `muster drain`.");
-  // Only a caller that may change every service can leave a note for those that this node does not know.
+  // Only a caller that may change every service can store a request for those that this node does not know.
   if (access_.has_role(request, Role::register_or_operate, "*")) services = {"*"};
   if (services.empty() && !registry_.core().hears_all_peers())
     return exchange->fail(
         503, "This node knows no service of the host, but one that cannot be reached may. Try again later.");
-  if (!services.empty() && !services.contains("*")) services.insert(MaintenanceKeeper::scope_of_author(asked.by));
-  // The notes come last, so that no peer corrects a drain that this request is about to change.
-  for (const std::string& agent : agents)
+  // These come last, so that no peer corrects a drain that this request is about to change.
+  for (const std::string& agent : agents) {
+    const core::HostRequest stored{agent, *enable};
+    if (!services.empty() && !services.contains("*"))
+      commands.emplace_back(core::command_to_store(stored.for_author(asked.by)));
     for (const std::string& service : services)
-      commands.emplace_back(MaintenanceKeeper::note_for_host(agent, service, *enable));
-  execute_all(exchange, std::move(commands));
+      commands.emplace_back(core::command_to_store(stored.for_service(service)));
+  }
+  execute_and_respond(exchange, std::move(commands));
 }
 
 }  // namespace muster::api::consul

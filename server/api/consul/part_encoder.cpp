@@ -27,7 +27,7 @@ std::uint64_t hash_of_definition(const wire::Service& service) {
     check.note.clear();
     check.headers.clear();
     check.options.body.clear();
-    text += model::stored_check(check);
+    text += model::fingerprint_of(check);
   }
   return XXH3_64bits(text.data(), text.size());
 }

@@ -7,8 +7,7 @@
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/consul/writes.hpp"
-#include "server/core/values/drains/owned_drains.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 #include "server/core/values/status_rules.hpp"
 
 // The registration of a service, and what it replaces.
@@ -31,7 +30,11 @@ std::set<std::uint16_t> ports_at(const std::string& address, const wire::Service
 
 core::SetOverride moved_drain(const model::Override& set, const core::Key& key, core::WallMs now_ms,
                               const std::string& owner = {}) {
-  core::SetOverride drain{.key = key, .reason = set.reason, .by = set.by, .owner = owner, .is_moved = true};
+  core::SetOverride drain{.key = key,
+                          .reason = std::string(core::as_written(set.reason)),
+                          .by = std::string(core::as_written(set.by)),
+                          .owner = owner,
+                          .is_moved = true};
   if (set.until_ms != 0) drain.ttl = std::chrono::seconds(std::max<std::int64_t>((set.until_ms - now_ms) / 1000, 1));
   return drain;
 }
@@ -56,12 +59,12 @@ void move_owned_drains(Registry& registry, const std::vector<core::EntryPtr>& re
 /// maintenance of the instance's earlier life does not, which is one that was written before `registered_clock`.
 std::optional<core::Command> write_of_drain(const core::Entry& entry, const std::optional<core::SetOverride>& drain,
                                             bool is_new, std::uint64_t registered_clock) {
-  const core::Record record = core::without_owned_drains(entry.record);
+  const core::Record& record = entry.record;
   const bool is_left_over =
-      is_new && DatedMaintenance::of(record) && record.override_->version.clock <= registered_clock;
-  if (drain && (!core::override_value(record) || is_left_over || (is_new && core::has_status_override(record))))
+      is_new && core::Maintenance::of(record) && core::unowned_override(record)->version.clock <= registered_clock;
+  if (drain && (!core::unowned_value(record) || is_left_over || (is_new && core::has_status_override(record))))
     return *drain;
-  if (is_left_over) return DatedMaintenance{}.write(entry.key());
+  if (is_left_over) return core::command_for(entry.key(), {});
   return std::nullopt;
 }
 
@@ -214,20 +217,21 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
       known && (registered_service(*known) != service || std::ranges::any_of(service.checks, has_timer));
   // The drain is a second write. Until then, this keeps callers away.
   const auto is_out = [](const core::EntryPtr& old) {
-    return core::override_value(core::without_owned_drains(old->record)) == core::Status::out_of_service;
+    return core::unowned_value(old->record) == core::Status::out_of_service;
   };
   Replaced passing = replaced;
   std::erase_if(passing, [&](const core::EntryPtr& old) { return !passes_on(*old, command.key, access_); });
   std::optional<core::SetOverride> drain;
-  if (const DatedMaintenance inherited = maintenance_.of_host(service.agent, command.key.service))
-    drain = inherited.drain(command.key);
+  if (const core::Maintenance inherited = maintenance_.of_host(service.agent, command.key.service))
+    drain = core::drain_for(command.key, inherited);
   if (const auto old = std::ranges::find_if(passing, is_out); old != passing.end()) {
-    DatedMaintenance moved = DatedMaintenance::of((*old)->record);
-    moved.of_service.since_ms = 0;  // an earlier deregistration at the new address must not end it
+    core::Maintenance moved = core::Maintenance::of((*old)->record);
+    moved.of_instance.since_ms = 0;  // an earlier deregistration at the new address must not end it
     if (access_.has_tokens()) moved.host = moved.host_for((*old)->key());
-    drain = moved ? moved.drain(command.key)
+    drain = moved ? core::drain_for(command.key, moved)
                   : moved_drain(*core::unowned_override((*old)->record), command.key, registry_.wall_ms());
   }
+  if (drain) drain->is_moved = true;
   const bool has_owners =
       std::ranges::any_of(passing, [](const core::EntryPtr& old) { return core::has_owned_drains(old->record); });
   if ((drain || has_owners) && !known) command.override_ = core::Status::out_of_service;
@@ -270,7 +274,7 @@ void Writes::finish_registration(const ExchangePtr& exchange, const core::Key& k
       commands.emplace_back(core::PatchMetadata{key, {{"weight", weight->value}}});
   }
   if (drain) commands.emplace_back(std::move(*drain));
-  execute_all(exchange, std::move(commands));
+  execute_and_respond(exchange, std::move(commands));
 }
 
 }  // namespace muster::api::consul

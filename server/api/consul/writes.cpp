@@ -7,6 +7,7 @@
 #include "proto/consul/read.hpp"
 #include "proto/model/utf8.hpp"
 #include "server/api/common/check_refusal.hpp"
+#include "server/api/common/command_batch.hpp"
 #include "server/api/common/memory_refusal.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/http/content.hpp"
@@ -33,7 +34,7 @@ void Writes::refuse_field(const Exchange& exchange, const model::FieldError& err
 
 /// Maintenance ends with the instance, unlike an operator's drain.
 core::Cancel Writes::removal_of(core::Key key) {
-  return {.key = std::move(key), .ends_reason_prefix = std::string(maintenance_prefix)};
+  return {.key = std::move(key), .ends_maintenance = true};
 }
 
 /// Replaces the check with the same id, which keeps its state, or adds it.
@@ -142,7 +143,7 @@ void Writes::finish(const Search& search, const Agents::Match& match) {
   exchange.fail(404, (search.by == By::check_id ? "Unknown check ID " : "Unknown service ID ") + in_quotes(search.id));
 }
 
-/// See UnknownRemovals.
+/// See unknown_removals().
 void Writes::remove_unknown(const Search& search) {
   const Request& request = search.exchange->request;
   std::set<core::Key> own;
@@ -150,10 +151,8 @@ void Writes::remove_unknown(const Search& search) {
     own.merge(agents_.keys(search.by, search.id, {caller}));
   std::vector<core::Command> commands;
   const auto remove = [&](core::Key key) {
-    commands.emplace_back(core::Cancel{.key = std::move(key),
-                                       .even_if_unknown = true,
-                                       .as_of_ms = search.asked_ms,
-                                       .ends_reason_prefix = std::string(maintenance_prefix)});
+    commands.emplace_back(core::Cancel{
+        .key = std::move(key), .even_if_unknown = true, .as_of_ms = search.asked_ms, .ends_maintenance = true});
   };
   for (const core::Key& key : own)
     if (search.by == By::service_id && registry_.core().ended(key) &&
@@ -165,34 +164,31 @@ void Writes::remove_unknown(const Search& search) {
                                  "Unknown ID " + in_quotes(search.id) + ". A node that cannot be reached may know it.");
   for (const std::string& agent : {std::string(), search.exchange->host}) {
     if (agent.empty() && !agents_.keys(search.by, search.id).empty()) continue;
-    if (may_change_all)
-      remove(UnknownRemovals::key_of(search.by, search.id, agent));
-    else if (!registry_.core().refill().single)
-      std::ranges::for_each(UnknownRemovals::keys_of_team(search.by, search.id, agent, request.caller->identity),
-                            remove);
+    const core::RemovalRequest stored{search.by == By::check_id, search.id, agent};
+    if (may_change_all) {
+      remove(stored.key());
+    } else if (!registry_.core().refill().single) {
+      remove(stored.by_any_identity());
+      remove(stored.by_identity(request.caller->identity));
+    }
   }
-  execute_all(search.exchange, std::move(commands));
+  execute_and_respond(search.exchange, std::move(commands));
 }
 
-/// Responds when all are done. It is no error if an instance is gone already.
-void Writes::execute_all(const ExchangePtr& exchange, std::vector<core::Command> commands) {
-  if (commands.empty()) return responding(exchange)({});
-  struct Progress {
-    std::size_t open = 0;
-    core::Outcome worst;
-  };
-  const auto progress = std::make_shared<Progress>(Progress{commands.size(), {}});
-  const auto done = [this, exchange, progress](core::Outcome outcome) {
-    if (outcome.not_stored) progress->worst.not_stored = true;
-    if (outcome.result == core::Result::check_refused) progress->worst = std::move(outcome);
-    if (--progress->open == 0) responding(exchange)(progress->worst);
-  };
+/// Responds when all are done, with the first refusal if there is one. It is no error if an instance is gone already.
+void Writes::execute_and_respond(const ExchangePtr& exchange, std::vector<core::Command> commands) {
+  CommandBatch batch([respond = responding(exchange)](const std::vector<core::Outcome>& outcomes) {
+    const auto refused = std::ranges::find_if(outcomes, core::is_refusal, &core::Outcome::result);
+    if (refused != outcomes.end()) return respond(*refused);
+    respond({.not_stored = std::ranges::any_of(outcomes, &core::Outcome::not_stored)});
+  });
   for (core::Command& command : commands) {
     const auto* const cancel = std::get_if<core::Cancel>(&command);
     const core::CallerPtr caller =
         cancel != nullptr && cancel->even_if_unknown ? nullptr : exchange->request.caller;  // for the audit log
-    registry_.execute(caller, std::move(command), /*confirm=*/true, done);
+    registry_.execute(caller, std::move(command), /*confirm=*/true, batch.one_more());
   }
+  batch.close();
 }
 
 Writes::Delayed::Delayed(Writes& writes, Search search)
@@ -217,9 +213,9 @@ void Writes::deregister_service(const ExchangePtr& exchange) {
     // Another node may have the same id under another name.
     if (!registry_.core().refill().single && access_.has_role(exchange->request, Role::register_or_operate, "*"))
       commands.emplace_back(
-          core::Cancel{.key = UnknownRemovals::key_of(By::service_id, entry.id, registered_service(entry).agent),
+          core::Cancel{.key = core::RemovalRequest{.id = entry.id, .host = registered_service(entry).agent}.key(),
                        .even_if_unknown = true});
-    execute_all(exchange, std::move(commands));
+    execute_and_respond(exchange, std::move(commands));
   };
   find({exchange, By::service_id, exchange->name, Role::register_or_operate, found, /*may_be_unknown=*/true});
 }

@@ -11,7 +11,7 @@
 #include "server/api/consul/agents.hpp"
 #include "server/api/consul/catalog_plan.hpp"
 #include "server/api/consul/last_notes.hpp"
-#include "server/api/consul/maintenance_keeper.hpp"
+#include "server/api/consul/maintained_hosts.hpp"
 #include "server/api/consul/unknown_removals.hpp"
 #include "server/api/watch/watch_hub.hpp"
 
@@ -59,8 +59,8 @@ class Writes {
     std::string id;
     Role role;
     std::function<void(const core::Entry&)> found;
-    bool may_be_unknown = false;     ///< the response is then 200, and not 404
-    core::Incarnation asked_ms = 0;  ///< on the scale of versions
+    bool may_be_unknown = false;  ///< the response is then 200, and not 404
+    core::VersionMs asked_ms = 0;
   };
 
   /// Waits for a registration that may be on its way from another node.
@@ -84,7 +84,7 @@ class Writes {
   Agents::Match match(const Search& search);
   void finish(const Search& search, const Agents::Match& match);
   void remove_unknown(const Search& search);
-  void execute_all(const ExchangePtr& exchange, std::vector<core::Command> commands);
+  void execute_and_respond(const ExchangePtr& exchange, std::vector<core::Command> commands);
   /// Responds, and returns false, if the body is refused.
   bool read_body(Exchange& exchange, const std::function<wire::Reading(std::string_view, int)>& read);
   void follow_plan(const ExchangePtr& exchange, const std::shared_ptr<CatalogPlan>& plan);
@@ -109,8 +109,8 @@ class Writes {
   LastNotes& notes_;
   const Settings& settings_;
   const TryPort try_port_;
-  UnknownRemovals unknown_removals_{registry_, access_, agents_};
-  MaintenanceKeeper maintenance_{registry_, access_, agents_};
+  Corrector unknown_removals_{registry_, unknown_removals(registry_, access_, agents_)};
+  MaintainedHosts maintenance_{registry_, access_, agents_};
   std::list<Delayed> delayed_;  ///< at most one for each connection
 };
 

@@ -7,7 +7,7 @@
 #include "proto/model/endpoint.hpp"
 #include "proto/model/tags.hpp"
 #include "server/api/common/weight.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 
 namespace muster::api::dns {
 namespace {

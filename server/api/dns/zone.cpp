@@ -12,7 +12,7 @@
 #include "proto/model/service_alias.hpp"
 #include "server/api/common/doubt.hpp"
 #include "server/api/dns/targets.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 
 namespace muster::api::dns {
 namespace {

@@ -15,7 +15,7 @@
 #include "server/api/eureka/errors.hpp"
 #include "server/api/eureka/responses.hpp"
 #include "server/api/eureka/writes.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::api::eureka {

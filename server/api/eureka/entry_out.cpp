@@ -86,7 +86,7 @@ muster::eureka::InstanceOut EntryWriter::describe(const core::Entry& entry) {
     shown.lease = registration->lease;
     shown.dirty_ms = registration->dirty_ms;
   }
-  if (!payload_.check.empty()) shown.lease = {};  // the endless one would overflow at a Java server
+  if (!payload_.checks.empty()) shown.lease = {};  // the endless one would overflow at a Java server
   shown.registered_ms = entry.times.registered_ms;
   shown.renewed_ms = entry.times.renewed_ms;
   shown.evicted_ms = entry.times.evicted_ms;

@@ -4,7 +4,7 @@
 
 #include "server/api/common/weight.hpp"
 #include "server/api/eureka/entry_out.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 
 namespace muster::api::eureka {
 namespace {

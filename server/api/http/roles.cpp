@@ -4,7 +4,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/service_name.hpp"
-#include "server/api/http/reserved_services.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 
 namespace muster::api {
 namespace {
@@ -46,7 +46,7 @@ bool matches_by_parts(std::string_view pattern, std::string_view name) {
 }
 
 bool grants(const std::vector<std::string>& patterns, std::string_view service, Matching matching) {
-  if (service == consul_notes_service || service == retirements_service) service = "*";
+  if (service == core::requests_service || service == core::retirements_service) service = "*";
   return !patterns.empty() && (service.empty() || matches_any(patterns, service, matching));
 }
 

@@ -9,8 +9,6 @@ namespace {
 
 /// Enough to reach another node and its client, and well below the 3 s for which clients wait for a response.
 constexpr std::chrono::seconds time_to_take_over{1};
-/// No limit of the settings turns the terms of a connection into these. If this node fails, they end the instance.
-constexpr model::LeaseTerms withdrawn_terms{2, 7};
 
 std::size_t holder_hash(const core::Key& key) {
   return core::hash_of(key.service, key.id);
@@ -32,10 +30,6 @@ bool Holders::has(const core::Key& key) const {
   return first != holders_.end() && first->first == hash;
 }
 
-bool Holders::is_withdrawn(const core::Entry& entry) {
-  return entry.record.registration->lease == withdrawn_terms;
-}
-
 void Holders::withdraw(const core::CallerPtr& caller, const core::Entry& entry,
                        std::function<void(core::Outcome)> done) {
   const core::Registration& registration = *entry.record.registration;
@@ -43,7 +37,7 @@ void Holders::withdraw(const core::CallerPtr& caller, const core::Entry& entry,
       {registry_.monotonic() + time_to_take_over, caller, {entry.key(), registration.incarnation}, std::move(done)});
   if (withdrawals_.size() == 1 && vacant_.empty()) timer_->wake_at(withdrawals_.front().due);
   core::Register command{entry.key(), registration.payload, registration.reported};
-  command.lease = {withdrawn_terms.interval_s, withdrawn_terms.duration_s};
+  command.lease = core::withdrawal;
   registry_.execute(caller, std::move(command), [](const core::Outcome&) {});
 }
 
@@ -51,7 +45,7 @@ void Holders::on_changes(const std::vector<core::Change>& changes) {
   if (holders_.empty()) return;
   for (const core::Change& change : changes) {
     const core::Entry& entry = *change.entry;
-    if (change.revision == 0 || (entry.action != core::Action::deleted && !is_withdrawn(entry))) continue;
+    if (change.revision == 0 || (entry.action != core::Action::deleted && !core::is_withdrawn(entry.record))) continue;
     if (const core::Key key = entry.key(); has(key)) vacant_.insert(holder_hash(key));
   }
   if (!vacant_.empty()) timer_->wake_at(registry_.monotonic());

@@ -15,8 +15,8 @@ namespace muster::api::nacos {
 /// Keeps an instance while any connection that has registered it lives. The workers of one server share an address, and
 /// each has its own connection, to any node.
 ///
-/// The last registration owns the instance. An owner that leaves does not cancel it at once: it *withdraws*, by
-/// writing special terms into the lease. The other holders see these at every node, and one that still runs registers a
+/// The last registration owns the instance. An owner that leaves does not cancel it at once: it *withdraws*. The
+/// other holders see that at every node, and one that still runs registers a
 /// new incarnation. The cancel follows a second later, and ends only the incarnation that has withdrawn.
 class Holders final : Follower {
  public:
@@ -40,7 +40,6 @@ class Holders final : Follower {
 
   /// `done` gets the outcome of the cancel. Precondition: the entry is live.
   void withdraw(const core::CallerPtr& caller, const core::Entry& entry, std::function<void(core::Outcome)> done);
-  static bool is_withdrawn(const core::Entry& entry);
 
  private:
   struct Withdrawal {

@@ -4,14 +4,14 @@
 #include <tuple>
 
 #include "server/api/common/weight.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::api::nacos {
 namespace {
 
 auto traits_of(std::string_view spelling, const wire::HostOut& host) {
-  return std::tuple(spelling, host.cluster, host.healthy, host.enabled, host.dead, host.check.empty());
+  return std::tuple(spelling, host.cluster, host.healthy, host.enabled, host.dead, host.checks.empty());
 }
 
 std::vector<HostGroup> group_hosts(const core::Segment& segment) {
@@ -48,11 +48,11 @@ wire::HostOut* HostReader::describe(const core::Entry& entry, const wire::Servic
     host_.weight =
         std::min(static_cast<double>(current_weight(entry.record, payload_)) / usual_weight, wire::weight_max);
   // A check with a TTL records its failure as the reported status.
-  const bool has_failed = !host_.of_nacos && !host_.check.empty() && entry.visible == core::Status::down;
+  const bool has_failed = !host_.of_nacos && !host_.checks.empty() && entry.visible == core::Status::down;
   host_.dead = entry.presumed_dead() || core::is_unreachable(entry.record) || has_failed;
   host_.healthy = entry.visible != core::Status::down && !host_.dead;
   // The reported status DOWN hides a drain, but Nacos's callers must not get the instance.
-  const core::Status status = core::status_if_reachable(entry.record);
+  const core::Status status = core::status_under(core::override_value(entry.record), entry.record);
   host_.enabled = (status == core::Status::up || status == core::Status::down) &&
                   core::override_value(entry.record) != core::Status::out_of_service;
   return &host_;

@@ -5,7 +5,7 @@
 #include "server/api/http/http.hpp"
 #include "server/api/nacos/held_polls.hpp"
 #include "server/api/nacos/lapsed.hpp"
-#include "server/api/nacos/mark_keeper.hpp"
+#include "server/api/nacos/marks.hpp"
 #include "server/api/nacos/naming.hpp"
 
 namespace muster::api::nacos {
@@ -13,8 +13,7 @@ namespace muster::api::nacos {
 /// Nacos's HTTP APIs for naming, and the login of all clients.
 class HttpApi final : public Handler {
  public:
-  explicit HttpApi(Naming& naming)
-      : naming_(naming), polls_(naming.registry), lapsed_(naming.registry), marks_(naming.registry) {}
+  explicit HttpApi(Naming& naming) : naming_(naming), polls_(naming.registry), lapsed_(naming.registry) {}
 
   void handle(const Request& request, Responder& responder) override;
 
@@ -22,7 +21,6 @@ class HttpApi final : public Handler {
   Naming& naming_;
   HeldPolls polls_;
   Lapsed lapsed_;
-  MarkKeeper marks_;
 };
 
 /// An error as plain text, which Nacos's clients put into their exceptions. See Refuse.

@@ -25,7 +25,7 @@ void HttpCall::set_checker() {
     const wire::HostOut& host = *naming.instances.describe(*entry, *service);
     const auto [stored, address] = wire::checked_host(*check, host.ip, host.healthy);
     const core::Registration& before = *entry->record.registration;
-    core::Register command{entry->key(), model::with_address(*model::with_check(*before.payload, stored), address)};
+    core::Register command{entry->key(), model::with_address(*model::with_checks(*before.payload, {stored}), address)};
     if (before.reported == core::Status::out_of_service)
       command.reported = before.reported;
     else if (!check->is_run() && !host.healthy)
@@ -35,7 +35,7 @@ void HttpCall::set_checker() {
   if (commands.empty())
     return fail({wire::Code::not_implemented,
                  "muster keeps the health checker of a cluster with its persistent instances. Register one first."});
-  naming.execute_all(request.caller, std::move(commands), respond_when_done());
+  execute_all(naming.registry, request.caller, std::move(commands), with_first_failure(respond_when_done()));
 }
 
 /// As in Nacos, this needs the checker NONE.
@@ -47,7 +47,8 @@ void HttpCall::set_health() {
   const auto service = service_to_write(Role::register_or_operate);
   if (!service) return;
   const core::EntryPtr entry = naming.instance_of_program(*service, address);
-  if (!entry || !core::is_checked(entry->record) || core::checks_of(entry->record).front().is_run())
+  if (!entry || !core::is_checked(entry->record) ||
+      core::checks_of(entry->record).front().kind != model::CheckKind::none)
     return fail(naming.check_ready().value_or(
         wire::Failure{wire::Code::invalid,
                       "health can be set only for a persistent instance whose cluster has the health checker NONE"}));

@@ -40,8 +40,7 @@ Clusters clusters_of(const ServiceHosts& hosts, const wire::Names& names, bool w
     ClusterContent& cluster = out[std::string(group.host.cluster)];
     cluster.size += group.rows.count();
     cluster.healthy += group.host.healthy ? group.rows.count() : 0;
-    if (!cluster.check && group.host.is_persistent_of_nacos())
-      cluster.check = model::read_stored_check(group.host.check);
+    if (!cluster.check && group.host.is_persistent_of_nacos()) cluster.check = group.host.checks.first();
   });
   if (!with_hosts) return out;
   const std::string grouped = wire::grouped_name(names);

@@ -68,14 +68,14 @@ Done HttpCall::respond_when_done() const {
 
 /// Without `json`, a success is "ok".
 void HttpCall::write_marks(std::vector<core::Command> commands, std::string json) const {
-  auto done = [&shared = naming, &to = *responder, as = edition, data = std::move(json)](
-                  const std::optional<wire::Failure>& failure, bool stored) {
-    if (failure) return to.respond(failure_response(shared, as, *failure));
+  auto done = [&shared = naming, &to = *responder, as = edition,
+               data = std::move(json)](const std::vector<core::Outcome>& outcomes) {
+    if (const auto failure = first_failure(outcomes)) return to.respond(failure_response(shared, as, *failure));
     Response response = data.empty() ? ok_response(as) : result_response(as, data);
-    if (!stored) add_warning(response, not_stored_warning);
+    if (std::ranges::any_of(outcomes, &core::Outcome::not_stored)) add_warning(response, not_stored_warning);
     to.respond(std::move(response));
   };
-  naming.write_marks(request.caller, std::move(commands), std::move(done));
+  execute_all(naming.registry, request.caller, std::move(commands), std::move(done));
 }
 
 void HttpCall::register_instance() {
@@ -155,7 +155,7 @@ void HttpCall::update_metadata(MarkUpdate::Kind kind) {
     if (const auto failure = update_mark(*entry, host, update, naming.settings.instance, commands))
       return fail(*failure);
     out.text(std::string(host.ip) + ':' + std::to_string(host.port) + ":unknown:" + std::string(host.cluster) +
-             (host.check.empty() ? ":ephemeral" : ":persist"));
+             (host.checks.empty() ? ":ephemeral" : ":persist"));
   }
   out.close_array().close_object();
   write_marks(std::move(commands), std::move(json));

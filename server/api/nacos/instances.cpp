@@ -22,7 +22,7 @@ void possible_endpoints(const core::Entry& entry, const std::function<void(std::
   const std::uint16_t port = endpoint.tls ? endpoint.port : payload.port.number;
   add(endpoint_name(payload.address, port));
   if (payload.host_name != payload.address) add(endpoint_name(payload.host_name, port));
-  if (!payload.check.empty() && !wire::spelling_of(payload, *entry.service).empty())
+  if (!payload.checks.empty() && !wire::spelling_of(payload, *entry.service).empty())
     add(payload.zone.empty() ? wire::default_cluster : payload.zone);
 }
 
@@ -79,7 +79,7 @@ core::ListView Instances::persistent_in(const wire::ServiceName& name, std::stri
 
 model::Check Instances::check_of_cluster(const wire::ServiceName& name, std::string_view cluster) {
   const core::ListView found = persistent_in(name, cluster.empty() ? wire::default_cluster : cluster, 1);
-  return found.empty() ? wire::usual_check() : model::read_stored_check(describe(*found.front(), name)->check);
+  return found.empty() ? wire::usual_check() : describe(*found.front(), name)->checks.first();
 }
 
 std::vector<core::EntryPtr> Instances::all_at(const wire::ServiceName& name, const wire::Host& address) {

@@ -117,7 +117,7 @@ void Lists::report_on_services(const ServiceSearch& search, ServicesPage page, R
 }
 
 std::int64_t Lists::next_time() {
-  const auto shared_ms = static_cast<std::int64_t>(core::HybridClock::physical_ms({registry_.core().clock(), {}}));
+  const auto shared_ms = static_cast<std::int64_t>(core::time_of({registry_.core().clock(), {}}));
   // After a time from a clock that was ahead, clients would take every later list for outdated.
   const std::int64_t wall_ms = std::min(registry_.wall_ms(), registry_.core().trusted_ms() + 1000);
   const std::int64_t now_ms = std::max(wall_ms, shared_ms);

@@ -3,8 +3,9 @@
 #include <optional>
 #include <vector>
 
+#include "server/api/common/corrector.hpp"
 #include "server/api/nacos/settings.hpp"
-#include "server/core/values/command.hpp"
+#include "server/core/merge/disabling.hpp"
 
 // A *mark* is what an operator sets for an instance through Nacos's API: whether it is enabled, its weight, and further
 // metadata. It wins over what the instance registers. It is stored as overrides, with three more that tell which of
@@ -27,17 +28,9 @@ struct MarkUpdate {
 std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::HostOut& shown, const MarkUpdate& update,
                                          const model::InstanceLimits& limits, std::vector<core::Command>& commands);
 
-/// The commands for a live instance that is marked as disabled, but has no override any more. If a drain has run out,
-/// or the instance has outlived its removal at another node, it is disabled again. If an operator has ended the
-/// override, that ends the mark too.
-std::vector<core::Command> after_end_of_override(const core::Entry& entry);
-
-/// As in Nacos, a mark outlasts its instance by a minute.
-inline constexpr core::WallMs mark_memory_ms = 60'000;
-
-/// A disabled instance may return at a node that does not know of its removal. The merge then gives it the mark without
-/// the override. Returns the commands that disable it again, or that end the mark if it was away for too long.
-std::vector<core::Command> after_unseen_removal(const core::Entry& entry);
+// These apply the two corrections of core::Disabling.
+Corrector::Rule marks_after_removals();
+Corrector::Rule marks_after_drains();
 
 /// Lets the mark of a live instance win over its new registration.
 void keep_mark(const core::Entry& entry, core::Register& registration);

@@ -9,8 +9,8 @@
 
 #include "server/api/nacos/grpc_service.hpp"
 #include "server/api/nacos/http_api.hpp"
+#include "server/api/nacos/marks.hpp"
 #include "server/api/nacos/naming.hpp"
-#include "server/api/nacos/removed_programs.hpp"
 
 namespace muster::api::nacos {
 
@@ -36,7 +36,9 @@ class NacosApi {
 
  private:
   Naming naming_;
-  RemovedPrograms removed_programs_{naming_};
+  Corrector late_removals_{naming_.registry, {selects_checked, std::bind_front(&Naming::late_removal_of, &naming_)}};
+  Corrector marks_after_removals_{naming_.registry, marks_after_removals()};
+  Corrector marks_after_drains_{naming_.registry, marks_after_drains()};
   HttpApi http_;
   GrpcService grpc_;
 };

@@ -7,7 +7,8 @@
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/memory_refusal.hpp"
 #include "server/api/nacos/marks.hpp"
-#include "server/api/nacos/removed_programs.hpp"
+#include "server/core/encoding/stored_requests.hpp"
+#include "server/core/merge/late_removals.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -38,28 +39,8 @@ wire::Failure persistent_conflict(const core::Entry& entry) {
 
 }  // namespace
 
-struct OpenCommands::State {
-  Done done;
-  std::size_t count = 1;
-  std::optional<wire::Failure> failure = {};
-
-  void finish_one() {
-    if (--count == 0) done(std::move(failure));
-  }
-};
-
-OpenCommands::OpenCommands(Done done) : state_(std::make_shared<State>(State{std::move(done)})) {}
-
-std::function<void(core::Outcome)> OpenCommands::one_more() {
-  ++state_->count;
-  return [state = state_](const core::Outcome& outcome) {
-    if (!state->failure) state->failure = write_failure(outcome);
-    state->finish_one();
-  };
-}
-
-void OpenCommands::close() {
-  state_->finish_one();
+CommandBatch::Done with_first_failure(Done done) {
+  return [finish = std::move(done)](const std::vector<core::Outcome>& outcomes) { finish(first_failure(outcomes)); };
 }
 
 Naming::Naming(Registry& of_node, Background& background, Access& rules, core::SendAway& leaving,
@@ -135,8 +116,9 @@ void Naming::register_instance(const core::CallerPtr& caller, core::Register com
   if (const core::EntryPtr live = node.instance(command.key).entry) {
     keep_mark(*live, command);
   } else if (const core::EntryPtr ended = node.ended(command.key); ended && ended->record.registration) {
-    if (registry.wall_ms() < removal_ms(*ended) + mark_memory_ms) inherit_mark(ended->record, command);
-  } else if (node.version_ms(registry.monotonic()) < node.removed_ms(command.key) + core::Incarnation{mark_memory_ms}) {
+    if (registry.wall_ms() < removal_ms(*ended) + core::Disabling::memory_ms) inherit_mark(ended->record, command);
+  } else if (node.version_ms(registry.monotonic()) <
+             node.removed_ms(command.key) + core::VersionMs{core::Disabling::memory_ms}) {
     inherit_mark({}, command);  // this node has seen only its removal
   }
   if (!model::has_check(*command.payload)) return registry.execute(caller, std::move(command), std::move(done));
@@ -168,7 +150,8 @@ void Naming::register_program(const Request& request, const wire::ServiceName& s
   }
   auto then = [this, caller = request.caller, earlier, finish = std::move(done)](const core::Outcome& outcome) {
     if (!earlier || !core::executed(outcome.result)) return finish(write_failure(outcome));
-    execute_all(caller, {core::Cancel{earlier->key(), earlier->record.registration->incarnation}}, finish);
+    execute_all(registry, caller, {core::Cancel{earlier->key(), earlier->record.registration->incarnation}},
+                with_first_failure(finish));
   };
   register_instance(request.caller, std::move(command), std::move(then));
 }
@@ -184,12 +167,12 @@ void Naming::cancel_program(const core::CallerPtr& caller, const wire::ServiceNa
     const bool is_taken =
         !entries.empty() || registry.core().instance(key).entry || registry.core().instance(plain).entry;
     std::vector<core::Command> commands;
-    for (const core::Key& each : is_taken ? std::set{RemovedPrograms::key_of_note(plain)} : std::set{key, plain})
+    for (const core::Key& each : is_taken ? std::set{core::removal_of_checked_at(plain)} : std::set{key, plain})
       if (!registry.core().instance(each).entry && !model::check_instance_id(each.id, settings.instance))
         commands.emplace_back(core::Cancel{.key = each, .even_if_unknown = true});
     for (const core::EntryPtr& entry : entries)
       if (core::is_checked(entry->record)) commands.emplace_back(core::Cancel{entry->key()});
-    return execute_all(caller, std::move(commands), std::move(done));
+    return execute_all(registry, caller, std::move(commands), with_first_failure(std::move(done)));
   }
   cancel(caller, entries, address.ephemeral, std::move(done));
 }
@@ -198,7 +181,7 @@ void Naming::cancel_program(const core::CallerPtr& caller, const wire::ServiceNa
 bool Naming::is_held(const core::Entry& entry) {
   if (core::is_checked(entry.record)) return false;
   if (holders.has(entry.key())) return true;
-  if (entry.record.registration->lease != connection_lease && !Holders::is_withdrawn(entry)) return false;
+  if (entry.record.registration->lease != connection_lease && !core::is_withdrawn(entry.record)) return false;
   return !instances.spelling(entry).empty() &&
          wire::heartbeat_lease(shown_metadata(entry)).duration_s != entry.record.registration->lease.duration_s;
 }
@@ -237,27 +220,13 @@ core::WallMs Naming::removal_ms(const core::Entry& ended) {
   return ended_ms + (timeout_s - lease_s) * 1000;
 }
 
-void Naming::execute_all(const core::CallerPtr& caller, std::vector<core::Command> commands, Done done) {
-  OpenCommands open(std::move(done));
-  for (core::Command& command : commands) registry.execute(caller, std::move(command), open.one_more());
-  open.close();
-}
-
-void Naming::write_marks(const core::CallerPtr& caller, std::vector<core::Command> commands, MarksDone done) {
-  if (commands.empty()) return done(std::nullopt, /*stored=*/true);
-  struct Progress {
-    MarksDone done;
-    std::size_t open = 0;
-    std::optional<wire::Failure> failure = {};
-    bool stored = true;
-  };
-  const auto progress = std::make_shared<Progress>(Progress{std::move(done), commands.size()});
-  const std::function<void(core::Outcome)> finish_one = [progress](const core::Outcome& outcome) {
-    if (!progress->failure) progress->failure = write_failure(outcome);
-    progress->stored = progress->stored && !outcome.not_stored;
-    if (--progress->open == 0) progress->done(std::move(progress->failure), progress->stored);
-  };
-  for (core::Command& command : commands) registry.execute(caller, std::move(command), finish_one);
+std::vector<core::Command> Naming::late_removal_of(const core::Entry& entry) {
+  if (instances.spelling(entry).empty()) return {};
+  const std::size_t before_port = entry.id.find(':', entry.id.starts_with('[') ? entry.id.find(']') : 0);
+  const core::Key plain{*entry.service, entry.id.substr(0, entry.id.find(':', before_port + 1))};
+  const core::Node& node = registry.core();
+  return core::late_removal(entry, std::max(plain.id == entry.id ? 0 : node.removed_ms(plain),
+                                            node.removed_ms(core::removal_of_checked_at(plain))));
 }
 
 void Naming::cancel(const core::CallerPtr& caller, const std::vector<core::EntryPtr>& entries, bool ephemeral,
@@ -265,7 +234,7 @@ void Naming::cancel(const core::CallerPtr& caller, const std::vector<core::Entry
   const core::NodeState state = registry.core().state();
   if (entries.empty() && (state == core::NodeState::cold || state == core::NodeState::syncing))
     return done(not_ready_failure());
-  OpenCommands open(std::move(done));
+  CommandBatch open(with_first_failure(std::move(done)));
   for (const core::EntryPtr& entry : entries) {
     if (core::is_checked(entry->record) == ephemeral) continue;
     const bool is_renewed = registry.core().instance(entry->key()).lease == core::LeaseState::ok;
@@ -331,6 +300,12 @@ std::optional<wire::Failure> write_failure(const core::Outcome& outcome) {
   if (outcome.limit == core::memory_limit_name)
     return wire::Failure{wire::Code::over_limit, std::string(memory_refusal_text)};
   return wire::Failure{wire::Code::over_limit, "A limit is reached. An operator can raise " + outcome.limit + "."};
+}
+
+std::optional<wire::Failure> first_failure(const std::vector<core::Outcome>& outcomes) {
+  for (const core::Outcome& outcome : outcomes)
+    if (auto failure = write_failure(outcome)) return failure;
+  return std::nullopt;
 }
 
 }  // namespace muster::api::nacos

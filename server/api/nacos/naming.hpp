@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "server/api/access/access.hpp"
-#include "server/api/common/registry.hpp"
+#include "server/api/common/command_batch.hpp"
 #include "server/api/nacos/earlier_readers.hpp"
 #include "server/api/nacos/holders.hpp"
 #include "server/api/nacos/instances.hpp"
@@ -39,21 +39,7 @@ struct Counts {
 
 /// Gets the first failure of a request, if it had any.
 using Done = std::function<void(std::optional<wire::Failure>)>;
-
-/// Collects the outcomes of the commands of one request.
-class OpenCommands {
- public:
-  explicit OpenCommands(Done done);
-
-  /// Returns the callback for one command. It may outlive this object.
-  std::function<void(core::Outcome)> one_more();
-  /// No command follows. `done` is called now, or with the last outcome.
-  void close();
-
- private:
-  struct State;
-  std::shared_ptr<State> state_;
-};
+CommandBatch::Done with_first_failure(Done done);
 
 /// The steps that requests over HTTP and gRPC have in common, and what they work on. Runs on the registry loop.
 class Naming {
@@ -89,10 +75,9 @@ class Naming {
   std::optional<model::LeaseRequest> marked_lease(const core::Entry& entry);
   /// When Nacos would have removed an instance that has ended here, by the wall clock.
   core::WallMs removal_ms(const core::Entry& ended);
-  void execute_all(const core::CallerPtr& caller, std::vector<core::Command> commands, Done done);
-  /// Also tells whether a disk has them.
-  using MarksDone = std::function<void(std::optional<wire::Failure>, bool stored)>;
-  void write_marks(const core::CallerPtr& caller, std::vector<core::Command> commands, MarksDone done);
+  /// A program is deregistered by its address and port, in whichever cluster it is. This finds such a request for a
+  /// persistent instance: see core/merge/late_removals.hpp.
+  std::vector<core::Command> late_removal_of(const core::Entry& entry);
   /// To find no instance is a success, unless this node has yet to hear from its peers. An instance stays if a
   /// connection holds it whose client still runs; only a caller over gRPC waits to learn that. As in Nacos, it also
   /// stays if the request is wrong about whether it is ephemeral.
@@ -129,5 +114,6 @@ wire::Failure forbidden_failure(const Problem& problem);
 wire::Failure refilling_failure();
 /// Why a write has failed. To cancel an unknown instance is a success.
 std::optional<wire::Failure> write_failure(const core::Outcome& outcome);
+std::optional<wire::Failure> first_failure(const std::vector<core::Outcome>& outcomes);
 
 }  // namespace muster::api::nacos

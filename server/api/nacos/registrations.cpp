@@ -53,7 +53,7 @@ void Registrations::replace(const Request& request, const wire::ServiceName& ser
   entry.login = request.connection->login;
   std::vector<Held> before = std::exchange(entry.instances, std::get<std::vector<Held>>(std::move(prepared)));
 
-  OpenCommands open(std::move(done));
+  CommandBatch open(with_first_failure(std::move(done)));
   // New instances come first, so that no reader finds the service empty in between.
   auto old = before.begin();
   for (Held& held : entry.instances) {
@@ -92,7 +92,7 @@ core::Incarnation Registrations::live_incarnation(const core::Key& key) const {
 void Registrations::write(const core::CallerPtr& caller, Held& held, OnOutcome done) {
   const core::EntryPtr live = naming_.registry.core().instance(held.command.key).entry;
   held.command.new_incarnation =
-      !live || held.incarnation != live->record.registration->incarnation || Holders::is_withdrawn(*live);
+      !live || held.incarnation != live->record.registration->incarnation || core::is_withdrawn(live->record);
   if (live && held.command.new_incarnation) held.was_live = !core::is_unreachable(live->record);
   naming_.register_instance(caller, held.command, std::move(done));
   if (const core::Incarnation granted = live_incarnation(held.command.key); granted != 0) held.incarnation = granted;
@@ -111,7 +111,7 @@ void Registrations::give_up(const core::CallerPtr& caller, const Held& held, OnO
 
 bool Registrations::needs_registration(const Held& held) const {
   const core::InstanceState state = naming_.registry.core().instance(held.command.key);
-  if (!state.entry || Holders::is_withdrawn(*state.entry)) return true;
+  if (!state.entry || core::is_withdrawn(state.entry->record)) return true;
   if (core::is_checked(state.entry->record)) return false;
   const core::Incarnation live = state.entry->record.registration->incarnation;
   if (live > held.incarnation) return state.lease != core::LeaseState::ok;

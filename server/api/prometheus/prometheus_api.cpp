@@ -81,8 +81,7 @@ void write_target(muster::v1::JsonWriter& out, const core::Entry& entry, const m
       .text("__meta_muster_zone", core::zone_of(entry.record, payload))
       .text("__meta_muster_address", payload.address)
       .text("__meta_muster_host_name", payload.host_name)
-      .text("__meta_muster_check",
-            payload.check.empty() ? "" : model::to_string(model::read_stored_check(payload.check).kind))
+      .text("__meta_muster_check", payload.checks.empty() ? "" : model::to_string(payload.checks.first().kind))
       .text("__meta_muster_port", port_text(payload.port))
       .text("__meta_muster_secure_port", port_text(payload.secure_port));
   write_metadata(out, entry.record, payload);

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "server/core/values/author.hpp"
+#include "server/core/encoding/author.hpp"
+#include "server/core/encoding/dated_writes.hpp"
+#include "server/core/encoding/drain_ledger.hpp"
 #include "server/core/values/checked_record.hpp"
-#include "server/core/values/drains/owned_drains.hpp"
-#include "server/core/values/metadata_undo.hpp"
-#include "server/core/values/owner_writes.hpp"
+#include "server/core/values/record.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::api::v1 {
@@ -30,23 +30,23 @@ void apply_metadata_overrides(std::vector<std::pair<std::string_view, std::strin
 }  // namespace
 
 muster::v1::OverrideOut override_out(const core::Record& record) {
+  const auto text = [](const std::string& stored) { return std::string(core::as_written(stored)); };
   const core::Override& shown = *record.override_;
-  muster::v1::OverrideOut out{*shown.value, shown.reason, shown.by, shown.until_ms, {}, core::is_author_via(shown.by)};
+  muster::v1::OverrideOut out{*shown.value, core::as_written(shown.reason), text(shown.by), shown.until_ms,
+                              {},           core::is_author_via(shown.by)};
   if (!core::has_owned_drains(record)) return out;
   out.by.clear();
   for (const auto& [owner, drain] : core::overrides_by_owner(record)) {
-    if (std::ranges::count(out.drains, drain.by, &muster::v1::DrainOut::by) == 0)
-      out.by.append(out.by.empty() ? "" : ", ").append(drain.by);
-    out.drains.push_back({owner, *drain.value, drain.reason, drain.by, drain.until_ms, core::is_author_via(drain.by)});
+    if (std::ranges::count(out.drains, text(drain.by), &muster::v1::DrainOut::by) == 0)
+      out.by.append(out.by.empty() ? "" : ", ").append(text(drain.by));
+    out.drains.push_back(
+        {owner, *drain.value, text(drain.reason), text(drain.by), drain.until_ms, core::is_author_via(drain.by)});
   }
   return out;
 }
 
 muster::v1::OverrideOut override_out(const core::OrphanedOverride& orphaned) {
-  core::Record record;
-  record.override_ = orphaned.override_;
-  record.extensions = orphaned.extensions;
-  return override_out(record);
+  return override_out(orphaned.as_record());
 }
 
 void InstanceDocument::open(const core::Entry& entry) {
@@ -65,7 +65,7 @@ void InstanceDocument::open(const core::Entry& entry) {
 }
 
 void InstanceDocument::add_last_check(const core::Node& node) {
-  if (payload_.check.empty()) return;
+  if (payload_.checks.empty()) return;
   const core::LastCheck last = node.last_check(entry_->key());
   if (last.at_ms == 0) return;
   last_check_ = {last.result, last.at_ms, node.address_of(last.node),

@@ -4,7 +4,7 @@
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/memory_refusal.hpp"
 #include "server/core/base/settings.hpp"
-#include "server/core/values/drains/owned_drains.hpp"
+#include "server/core/merge/draft.hpp"
 
 namespace muster::api::v1 {
 namespace {

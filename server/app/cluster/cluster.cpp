@@ -27,6 +27,7 @@ net::PeerIdentity with_capabilities(net::PeerIdentity identity, bool lasting) {
   identity.capabilities.emplace_back(peer::watchers_capability);
   identity.capabilities.emplace_back(peer::checks_capability);
   identity.capabilities.emplace_back(peer::notices_capability);
+  for (const std::string& format : model::payload_capabilities()) identity.capabilities.push_back(format);
   return identity;
 }
 
@@ -189,7 +190,7 @@ void Cluster::on_message(model::Origin origin, std::string_view message) {
 
 void Cluster::refuse_clock(const model::Origin& origin, std::uint64_t clock) {
   ++counts_.clocks_refused;
-  const auto ahead_ms = static_cast<core::WallMs>(core::HybridClock::physical_ms({clock, origin})) - Clock::wall_ms();
+  const auto ahead_ms = static_cast<core::WallMs>(core::time_of({clock, origin})) - Clock::wall_ms();
   const std::string node = registry_.address_of(origin.node);
   const std::string reason = "the clock of node " + node + " is " +
                              std::to_string(ahead_ms / core::HybridClock::ahead_max_ms) + " days ahead of this node's";

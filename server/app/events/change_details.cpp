@@ -75,7 +75,7 @@ ChangeDetails ChangeReader::read(const core::Change& change) {
   if (change.earlier->record.registration->incarnation != record.registration->incarnation &&
       !after_.metadata(catalog_node_key))
     out.changed.add(Aspect::incarnation);
-  if (before_.payload().check != after_.payload().check) out.changed.add(Aspect::check);
+  if (before_.payload().checks != after_.payload().checks) out.changed.add(Aspect::check);
   if (change.cause == core::Cause::changed && out.changed.empty()) out.changed.add(Aspect::other);
   return out;
 }

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "server/core/values/author.hpp"
+#include "server/core/encoding/author.hpp"
 
 namespace muster::app {
 

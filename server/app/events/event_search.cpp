@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "proto/model/ascii.hpp"
-#include "server/core/values/author.hpp"
+#include "server/core/encoding/author.hpp"
 
 namespace muster::app {
 

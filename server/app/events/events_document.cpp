@@ -4,7 +4,7 @@
 #include <array>
 
 #include "proto/v1/json_writer.hpp"
-#include "server/core/values/author.hpp"
+#include "server/core/encoding/author.hpp"
 
 namespace muster::app {
 namespace {

@@ -12,7 +12,7 @@
 
 #include "server/app/process/file_reports.hpp"
 #include "server/app/registry/saved_state.hpp"
-#include "server/core/values/owner_writes.hpp"
+#include "server/core/encoding/dated_writes.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::app {

@@ -8,9 +8,10 @@
 #include "proto/peer/dialect.hpp"
 #include "proto/peer/encode.hpp"
 #include "server/app/registry/known_ports_file.hpp"
-#include "server/app/registry/stored_retirements.hpp"
 #include "server/app/settings/settings_map.hpp"
-#include "server/core/values/owner_writes.hpp"
+#include "server/core/encoding/dated_writes.hpp"
+#include "server/core/encoding/stored_requests.hpp"
+#include "server/core/merge/merge.hpp"
 #include "server/parts/interface/start_refused.hpp"
 #include "server/store/clock_mark.hpp"
 #include "server/store/damaged_files.hpp"
@@ -221,7 +222,8 @@ void add_database(const std::string& directory, core::WallMs now_ms, SavedState&
   store::DatabaseReading read = store::read_database(directory, [&](const store::Row& row) {
     has_rows = true;
     if (const auto item = record_of_row(row.bytes)) {
-      if (auto retirement = retirement_in(*item, now_ms)) saved.retirements.push_back(std::move(*retirement));
+      if (auto retirement = core::retirement_in(item->key, item->record, now_ms))
+        saved.retirements.push_back(std::move(*retirement));
       if (auto news = core::lacking(item->record, saved.known))
         saved.later_writes.push_back({item->key, std::move(*news)});
     } else {

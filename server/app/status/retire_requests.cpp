@@ -9,7 +9,7 @@
 #include "proto/model/service_name.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/api/v1/problems.hpp"
-#include "server/app/registry/stored_retirements.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 
 namespace muster::app {
 namespace {
@@ -78,7 +78,8 @@ api::v1::Retired RetireRequests::retire(peer::RetiredKind kind, std::string name
   out.open_object().text("kind", noun).text("name", name).boolean("known", known).key("earlier_releases").open_array();
   for (const std::string& address : notices_.peers_without_notices()) out.text(address);
   out.close_array().close_object();
-  return api::v1::Retirement{std::move(text), command_to_store(kind, name, facts.now_ms)};
+  return api::v1::Retirement{std::move(text),
+                             core::command_to_store(core::key_of_retirement(kind, name), facts.now_ms)};
 }
 
 }  // namespace muster::app

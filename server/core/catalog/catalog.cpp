@@ -8,7 +8,7 @@
 #include "proto/model/service_name.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/content_hash.hpp"
-#include "server/core/values/failure_notes.hpp"
+#include "server/core/values/failure_facts.hpp"
 #include "server/core/values/gateway.hpp"
 
 namespace muster::core {
@@ -190,8 +190,8 @@ void Catalog::count_out(Slot& slot) {
 
 void Catalog::count_extensions(Slot& slot, bool add) {
   const Record& record = slot.entry->record;
-  if (noted_obstacle(record)) add ? ++noted_obstacles_ : --noted_obstacles_;
-  const auto failure = add && !is_checked(record) ? noted_failure(record) : std::nullopt;
+  if (field::probe_obstacle.in(record).version) add ? ++noted_obstacles_ : --noted_obstacles_;
+  const auto failure = add && !is_checked(record) ? last_failure(record) : std::nullopt;
   slot.lease_has_failed = failure.has_value();
   slot.lease_is_succeeded = failure && failure->ended_ms != 0;
   const std::string_view gateway = gateway_of(record);

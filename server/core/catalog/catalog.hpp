@@ -72,7 +72,7 @@ class Catalog {
   /// The number of services, with or without a live instance. limits.services applies to it.
   std::size_t services() const { return services_.size(); }
   std::size_t live_services() const { return live_services_; }
-  /// The number of live instances for which noted_obstacle() returns something.
+  /// The number of live instances that have field::probe_obstacle.
   std::size_t noted_obstacles() const { return noted_obstacles_; }
   /// The live instances by gateway_of(), without those that have none.
   const std::map<std::string, std::set<Key>, std::less<>>& by_gateway() const { return by_gateway_; }

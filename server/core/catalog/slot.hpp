@@ -146,7 +146,7 @@ struct Slot : TimerHook {
   bool archived = false;            ///< see Tombstones
   bool had_grace = false;           ///< since the last renewal, the lease has got two more intervals
   bool may_share_port = false;      ///< it is live, and another instance has had its address and port meanwhile
-  bool lease_has_failed = false;    ///< it is live, and has a lease and a noted_failure()
+  bool lease_has_failed = false;    ///< it is live, and has a lease and a last_failure()
   bool lease_is_succeeded = false;  ///< and that names a successor: see successors.hpp
   bool has_crashed = false;         ///< it is live, and counts in Service::crashed_bytes
   std::uint32_t full_state = 0;     ///< the number of the last full state of a peer that contained it

@@ -35,9 +35,7 @@ constexpr Monotonic later_peers_patience{1'000'000};
 bool is_far_behind(const VersionVector& theirs, const VersionVector& own) {
   constexpr std::uint64_t lag_max_ms = 10'000;
   return std::ranges::any_of(own.clocks(), [&](const auto& item) {
-    const auto ms_of = [&](std::uint64_t clock) {
-      return HybridClock::physical_ms({.clock = clock, .origin = item.first});
-    };
+    const auto ms_of = [&](std::uint64_t clock) { return time_of({.clock = clock, .origin = item.first}); };
     return ms_of(item.second) > ms_of(theirs.at(item.first)) + lag_max_ms;
   });
 }

@@ -7,8 +7,8 @@
 
 #include "server/core/base/guesses.hpp"
 #include "server/core/health/checks.hpp"
+#include "server/core/merge/check_parts.hpp"
 #include "server/core/values/probe.hpp"
-#include "server/core/values/registration_parts.hpp"
 
 // Checks with a TTL, whose results the instance reports, and the removal of instances that have failed for long.
 namespace muster::core {
@@ -184,7 +184,7 @@ bool Checks::passed_before_removal(const Slot& slot, const Version& removal) con
   for (const model::Check& check : checks_of(slot.entry->record)) span_s = std::max(span_s, check.remove_after_s);
   // If it fails here too, the last pass may lie just before the failure that has led to the removal.
   const WallMs span_ms = state.remove_after ? state.remove_after->count() / 2000 : WallMs{span_s} * 1000;
-  return state.passed_ms + span_ms > static_cast<WallMs>(HybridClock::physical_ms(removal));
+  return state.passed_ms + span_ms > static_cast<WallMs>(time_of(removal));
 }
 
 void Checks::restored(const Slot& slot) {
@@ -204,7 +204,7 @@ bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
     if (check.kind != CheckKind::ttl || ttl == ttls.end() || ttl->state == check.state ||
         (check.fails() && !has_just_linked))
       continue;
-    const auto result_ms = static_cast<WallMs>(HybridClock::physical_ms(version_of_result(merged, check.id)));
+    const auto result_ms = static_cast<WallMs>(time_of(version_of_result(merged, check.id)));
     const WallMs span_ms = ttl->span.count() / 1000;
     // A peer does not pass on the state of a report, but a report of any state shows that the TTL has not run out.
     const bool is_outdated = check.state == CheckState::expired
@@ -231,7 +231,7 @@ bool Checks::fails_only_behind_partition(const Slot& slot, const Record& merged)
   if (state.target.stands_in)
     return std::ranges::all_of(state.ttls, [&](const Ttl& ttl) { return ttl.is_reported_at(now_ms); });
   const WallMs linked_ms = now_ms - (time_.running() - link_came_up_).count() / 1000;
-  const auto failed_ms = static_cast<WallMs>(HybridClock::physical_ms(merged.unreachable->version));
+  const auto failed_ms = static_cast<WallMs>(time_of(merged.unreachable->version));
   // If the instance has really failed since its last pass, the check that follows each such write shows that.
   return state.responded_at != never && failed_ms < linked_ms - skew_max_ms &&
          failed_ms < state.passed_ms + interval(slot).count() / 1000;

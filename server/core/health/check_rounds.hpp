@@ -14,11 +14,6 @@
 
 namespace muster::core {
 
-/// Whether the nodes have something to do for it. With the kind `none`, that is only to resolve the host name.
-inline bool can_be_run(const CheckTarget& target) {
-  return target.check.is_run() || (target.check.resolve && !target.stands_in);
-}
-
 /// What the nodes have seen in one round of a check.
 struct RoundResults {
   model::Key key;

@@ -7,8 +7,8 @@
 #include "server/core/encoding/failure_reason.hpp"
 #include "server/core/health/checks.hpp"
 #include "server/core/health/successor_rules.hpp"
-#include "server/core/values/failure_notes.hpp"
-#include "server/core/values/registration_parts.hpp"
+#include "server/core/merge/check_parts.hpp"
+#include "server/core/values/failure_facts.hpp"
 #include "server/core/values/status_rules.hpp"
 
 // What the results of a round mean for an instance.
@@ -155,17 +155,17 @@ void Checks::set_suspicion(Slot& slot, Suspicion suspicion) {
 /// Only an instance that has registered from its own address can be suspected, so no other needs the note.
 void Checks::note_failure_began(const State& state) {
   const Record& before = state.slot->entry->record;
-  const std::optional<Failure> noted = noted_failure(before);
+  const std::optional<Failure> noted = last_failure(before);
   if ((noted && noted->ended_ms == 0) || state.target.stands_in || !has_own_address(before)) return;
   const Failure failure = new_failure_of(records_.catalog().ports(), *state.slot);
-  records_.note(*state.slot, [&](Record& changed, const Version& version) { note_failure(changed, failure, version); });
+  records_.set_field(*state.slot, field::failure, failure);
 }
 
 void Checks::note_failure_ended(const State& state) {
-  const std::optional<Failure> noted = noted_failure(state.slot->entry->record);
+  const std::optional<Failure> noted = last_failure(state.slot->entry->record);
   if (!noted || noted->ended_ms != 0) return;
   const Failure failure{noted->began_ms, std::max(noted->began_ms, time_.wall_ms())};
-  records_.note(*state.slot, [&](Record& changed, const Version& version) { note_failure(changed, failure, version); });
+  records_.set_field(*state.slot, field::failure, failure);
 }
 
 void Checks::found_dead(Slot& slot) {
@@ -175,10 +175,8 @@ void Checks::found_dead(Slot& slot) {
 }
 
 void Checks::note_silence_in_record(const State& state, bool is_silent) {
-  if (has_noted_silence(state.slot->entry->record, state.target_hash) == is_silent) return;
-  Record changed = state.slot->entry->record;
-  note_silence(changed, is_silent ? std::optional(state.target_hash) : std::nullopt, records_.next_version(changed));
-  records_.replace_quietly(*state.slot, std::move(changed));
+  if ((field::silent_check.in(state.slot->entry->record).value == state.target_hash) == is_silent) return;
+  records_.set_field(*state.slot, field::silent_check, is_silent ? std::optional(state.target_hash) : std::nullopt);
 }
 
 void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
@@ -237,7 +235,7 @@ bool Checks::store_run_states(const State& state, Record& record) {
 }
 
 void Checks::record(State& state, Record record, Cause cause) {
-  if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
+  if (override_value(record) == Status::up) record = records_.edited(record, std::mem_fn(&Draft::uncover_crash));
   state.status_version = status_version_of(record);
   state.target = check_target_of(*record.registration->payload);
   state.target_hash = hash_of(state.target);
@@ -294,7 +292,7 @@ void Checks::watch(Slot& slot) const {
   evidence.contact = Contact::made;
   // The note is for a node that was away. One that has seen a pass lately knows better.
   if (!evidence.hidden_earlier && state.silence_confirmed && time_.running() - state.responded_at >= wait)
-    evidence.hidden_earlier = has_noted_silence(slot.entry->record, state.target_hash);
+    evidence.hidden_earlier = field::silent_check.in(slot.entry->record).value == state.target_hash;
   evidence.port = has_lasted || evidence.hidden_earlier ? Port::silent : Port::unknown;
 }
 
@@ -307,6 +305,7 @@ Observations Checks::observe(const Slot& slot) const {
   if (slot.lease != LeaseState::ok)
     return {Proof::check, slot.evidence.closed() && applies(Guess::silent_check) ? Sign::missing : Sign::late};
   if (state.in_doubt && state.target.stands_in) return {Proof::check, Sign::late};
+  if (state.target.check.kind == model::CheckKind::unknown) return {Proof::unknown_check, Sign::on_time};
   return {is_run(state) || !state.ttls.empty() ? Proof::check : Proof::none, Sign::on_time};
 }
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "server/core/values/failure_notes.hpp"
+#include "server/core/values/failure_facts.hpp"
 
 // Which instances are checked, by which node, and when. check_verdicts.cpp draws the conclusions.
 namespace muster::core {
@@ -62,7 +62,7 @@ void Checks::written(Slot& slot) {
   state.failures = state.passes = 0;
   state.tallies = {};
   set_silent(state, std::nullopt);
-  const bool was_found_dead = is_new && is_run(state) && has_noted_silence(record, state.target_hash);
+  const bool was_found_dead = is_new && is_run(state) && field::silent_check.in(record).value == state.target_hash;
   if (was_found_dead) {
     set_silent(state, time_.running());
     state.silence_confirmed = true;

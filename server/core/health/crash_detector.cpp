@@ -365,7 +365,7 @@ void CrashDetector::report_unreachable(Slot& slot, std::string reason) {
   Record record = slot.entry->record;
   record.unreachable = std::make_shared<const Unreachable>(
       Unreachable{records_.next_version(record), record.home.version, std::move(reason)});
-  if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
+  if (override_value(record) == Status::up) record = records_.edited(record, std::mem_fn(&Draft::uncover_crash));
   records_.modify(slot, std::move(record), Cause::unreachable);
   overrides_.update(slot);
   leases_.suspect(slot);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/encoding/wall_times.hpp"
 #include "server/core/health/crash_detector.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -22,7 +23,7 @@ constexpr Monotonic opening_pause_min{100'000}, opening_pause_max{1'000'000};
 
 /// Whether the port should be open: the instance reports UP, or an override shows it so.
 bool CrashDetector::should_listen(const Record& record) {
-  return record.registration->reported == Status::up || status_if_reachable(record) == Status::up;
+  return record.registration->reported == Status::up || status_under(override_value(record), record) == Status::up;
 }
 
 bool CrashDetector::may_open() const {
@@ -132,16 +133,14 @@ void CrashDetector::set_obstacle(Slot& slot, ProbeObstacle obstacle) {
 /// Writes the obstacle into the record. If too many were written lately, the next renewal does so.
 void CrashDetector::note_for_peers(Slot& slot) {
   slot.port.note_due = false;
-  const auto noted = noted_obstacle(slot.entry->record);
-  if (noted.value_or(NotProbed{}).obstacle == slot.port.obstacle) return;
-  if (!noted && (settings_.peers == 0 || records_.catalog().noted_obstacles() >= noted_obstacles_max)) return;
+  const auto stored = field::probe_obstacle.in(slot.entry->record);
+  if (stored.value.value_or(ProbeObstacle::none) == slot.port.obstacle) return;
+  if (!stored.version && (settings_.peers == 0 || records_.catalog().noted_obstacles() >= noted_obstacles_max)) return;
   if (time_.running() - notes_since_ >= std::chrono::seconds(1)) notes_since_ = time_.running(), notes_ = 0;
   slot.port.note_due = notes_ >= notes_per_second;
   if (slot.port.note_due) return;
   ++notes_;
-  Record record = slot.entry->record;
-  note_obstacle(record, slot.port.obstacle, records_.next_version(record));
-  records_.replace_quietly(slot, std::move(record));
+  records_.set_field(slot, field::probe_obstacle, slot.port.obstacle);
 }
 
 NotProbed CrashDetector::not_probed(const Slot& slot) const {
@@ -150,7 +149,8 @@ NotProbed CrashDetector::not_probed(const Slot& slot) const {
   if (!settings_.crash_detection.enabled) return {ProbeObstacle::disabled, 0};
   if (const ProbeObstacle obstacle = obstacle_in(*record.registration->payload); obstacle != ProbeObstacle::none)
     return {obstacle, registered_ms};
-  const NotProbed noted = noted_obstacle(record).value_or(NotProbed{});
+  const auto [version, stored] = field::probe_obstacle.in(record);
+  const NotProbed noted = stored ? NotProbed{*stored, time_of_write(record, version)} : NotProbed{};
   if (!leases_.is_home(slot)) return noted;
   if (!can_decide()) return {ProbeObstacle::no_witness, 0};
   if (slot.port.queued && slot.port.obstacle == ProbeObstacle::none) return {ProbeObstacle::queued, 0};

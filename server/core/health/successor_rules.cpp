@@ -23,7 +23,7 @@ bool send_same_requests(const CheckTarget& a, const CheckTarget& b) {
 }
 
 bool follows_failed_check(const Record& newer, const Record& older) {
-  const std::optional<Failure> failure = noted_failure(older);
+  const std::optional<Failure> failure = last_failure(older);
   if (!failure || !is_checked(newer)) return false;
   const WallMs newer_ms = appeared_ms(newer);
   return newer_ms >= failure->began_ms &&
@@ -51,7 +51,7 @@ const Slot* find_successor(const PortIndex& ports, const Slot& slot) {
 Failure new_failure_of(const PortIndex& ports, const Slot& slot) {
   const Record& record = slot.entry->record;
   // The restart of a successor must not end the suspicion.
-  if (const auto earlier = noted_failure(record); earlier && find_successor(ports, slot) != nullptr)
+  if (const auto earlier = last_failure(record); earlier && find_successor(ports, slot) != nullptr)
     return {.began_ms = earlier->began_ms};
   // The failure began at some time after the last pass. A neighbour that has been UP since then was there before it.
   WallMs worked_ms = std::max(slot.renewed_ms, last_heard_ms(record));

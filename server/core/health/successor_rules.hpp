@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/core/catalog/port_index.hpp"
-#include "server/core/values/failure_notes.hpp"
+#include "server/core/values/failure_facts.hpp"
 
 // Guesses whether a newer instance, a *successor*, has taken the address and port of an older one. The guess reads only
 // records, so all nodes agree on it. It requires that both instances call from that address, which those behind an

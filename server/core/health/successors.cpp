@@ -45,12 +45,13 @@ void Successors::examine(const std::vector<Slot*>& at_one_port) {
   WallMs newest_ms = 0;
   for (Slot* slot : at_one_port) {
     if (at_one_port.size() > 1) write_own_address(*slot);
-    if (has_old_successors(slot->entry->record)) records_.note(*slot, end_old_successors);
+    if (is_checked(slot->entry->record) && field::old_successors.in(slot->entry->record).value)
+      records_.set_field(*slot, field::old_successors);
     if (has_own_address(slot->entry->record)) newest_ms = std::max(newest_ms, appeared_ms(slot->entry->record));
   }
   for (const Slot* slot : at_one_port) {
     const Record& record = slot->entry->record;
-    const auto failure = noted_failure(record);
+    const auto failure = last_failure(record);
     if (is_checked(record)) {
       const bool may_have_successor = failure && newest_ms >= failure->began_ms;
       if (const Slot* successor = may_have_successor ? find_successor(records_.catalog().ports(), *slot) : nullptr)
@@ -66,7 +67,8 @@ void Successors::examine(const std::vector<Slot*>& at_one_port) {
 void Successors::write_own_address(Slot& slot) {
   const Record& before = slot.entry->record;
   if (is_checked(before) || !(slot.port.own_address || slot.evidence.own_address) || has_own_address(before)) return;
-  records_.note(slot, [&](Record& changed, const Version& version) { note_own_address(changed, true, version); });
+  records_.write_quietly(slot,
+                         [&](Record& changed, const Version& version) { set_own_address(changed, true, version); });
 }
 
 // --- leases
@@ -83,8 +85,8 @@ void Successors::await_heartbeat(const Slot& slot, WallMs newcomer_ms, WallMs fa
 bool Successors::review_lease(Slot& slot, Unheard& unheard) {
   if (is_checked(slot.entry->record) || last_heard_ms(slot.entry->record) >= unheard.since_ms) return false;
   if (has_renewed(slot, unheard)) {
-    records_.note(slot,
-                  [&](Record& changed, const Version& version) { note_heard(changed, unheard.since_ms, version); });
+    records_.write_quietly(
+        slot, [&](Record& changed, const Version& version) { set_heard(changed, unheard.since_ms, version); });
     return false;
   }
   slot.lease_is_succeeded ? leases_.recall_failure(slot) : judge_lease(slot);
@@ -111,9 +113,9 @@ bool Successors::has_renewed(const Slot& slot, Unheard& unheard) const {
 void Successors::judge_lease(Slot& slot) {
   if (slot.lease == LeaseState::ok || slot.lease_is_succeeded) return;
   const auto note = [&](Failure failure) {
-    records_.note(slot, [&](Record& changed, const Version& version) {
-      if (!has_own_address(changed)) note_own_address(changed, true, version);
-      note_failure(changed, failure, version);
+    records_.write_quietly(slot, [&](Record& changed, const Version& version) {
+      if (!has_own_address(changed)) set_own_address(changed, true, version);
+      field::failure.set(changed, version, failure);
     });
   };
   if (!slot.lease_has_failed && !would_hear_heartbeats(slot)) {
@@ -172,7 +174,8 @@ void Successors::review_suspected(SuccessorsByInstance& of_one_service) {
 
 void Successors::heard_from(Slot& slot) {
   if (slot.entry->suspicion == Suspicion::none) return;
-  records_.note(slot, [&](Record& changed, const Version& version) { note_heard(changed, time_.wall_ms(), version); });
+  records_.write_quietly(
+      slot, [&](Record& changed, const Version& version) { set_heard(changed, time_.wall_ms(), version); });
 }
 
 void Successors::keep_last_instances() {

@@ -34,6 +34,7 @@ Verdict verdict_on(const Observations& seen, FailOpen service) {
       break;
   }
   if (seen.proof == Proof::none) return {not_checked, false};
+  if (seen.proof == Proof::unknown_check) return {check_unknown, false};
   if (leased) return {renewed, false};
   return {seen.suspicion == Suspicion::none ? check_passed : check_suspected, false};
 }

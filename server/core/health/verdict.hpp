@@ -8,7 +8,7 @@
 namespace muster::core {
 
 /// How an instance shows that it lives. A TTL is a check.
-enum class Proof : std::uint8_t { lease, check, none };
+enum class Proof : std::uint8_t { lease, check, none, unknown_check };
 
 /// How that is going. The order is from good to bad.
 enum class Sign : std::uint8_t {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
-#include "server/core/values/owner_writes.hpp"
+#include "server/core/encoding/dated_writes.hpp"
 
 namespace muster::core {
 namespace {

@@ -12,11 +12,12 @@
 #include "proto/model/utf8.hpp"
 #include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
-#include "server/core/values/author.hpp"
+#include "server/core/encoding/author.hpp"
+#include "server/core/encoding/dated_writes.hpp"
+#include "server/core/merge/check_parts.hpp"
+#include "server/core/merge/patches.hpp"
+#include "server/core/values/checked_record.hpp"
 #include "server/core/values/gateway.hpp"
-#include "server/core/values/metadata_undo.hpp"
-#include "server/core/values/owner_writes.hpp"
-#include "server/core/values/registration_parts.hpp"
 #include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -146,9 +147,9 @@ Outcome Commands::dispatch(const Command& command) {
   return std::visit([this](const auto& each) { return execute_and_charge(each); }, command);
 }
 
-/// Answers a request to end something that this node does not have, if there is no room to note that. It is done
+/// Answers a request to end something that this node does not have, if there is no room to remember that. It is done
 /// unless a missing peer may have it.
-Outcome Commands::answer_without_note(const Slot& slot) {
+Outcome Commands::answer_without_remembering(const Slot& slot) {
   return is_peer_missing() ? budget_.refuse() : answer(Result::unchanged, slot);
 }
 
@@ -173,11 +174,8 @@ Outcome Commands::execute_from_gateway(Command command, const Key& key) {
   const Version before = version_of_override(slot);
   Outcome outcome = dispatch(command);
   slot = records_.find(key);
-  if (slot != nullptr && slot->live && version_of_override(slot) != before && !has_owned_drains(slot->entry->record)) {
-    Record record = slot->entry->record;
-    mark_gateway_override(record, records_.next_version(record));
-    records_.replace_quietly(*slot, std::move(record));
-  }
+  if (slot != nullptr && slot->live && version_of_override(slot) != before && !has_owned_drains(slot->entry->record))
+    records_.set_field(*slot, field::override_by_gateway);
   return outcome;
 }
 
@@ -226,7 +224,7 @@ Result Commands::renew(const Renew& command) {
   if (incarnation && *incarnation < slot->incarnation) return Result::ignored_as_late;
   if (slot->entry->visible == Status::unknown) {
     if (rules.needs_known_status) return Result::unknown_status;
-    if (is_reported_status_replaced(slot->entry->record)) return unknown();  // a registration tells its own status
+    if (replaced_status(slot->entry->record)) return unknown();  // a registration tells its own status
   }
   if (const OtherHosts::Host* other = slot->other_hosts && applies(Guess::other_host)
                                           ? sender_of(*slot, command, hash_of_caller(caller_))
@@ -319,7 +317,10 @@ Outcome Commands::execute(const SetStatus& command) {
     return with_replacement({.result = unknown()}, slot, command.incarnation);
   const bool same = slot->entry->record.registration->reported == command.status;
   if (is_checked(slot->entry->record)) {
-    set_status_of_checked(*slot, command.status);
+    Record record = slot->entry->record;
+    set_status_of_checked(record, command.status, records_.next_version(record));
+    if (same) field::repetition_of.set(record, record.registration->version, shown_version(slot->entry->record));
+    records_.write(*slot, std::move(record), Cause::changed);
   } else if (same) {
     status_writes_.confirm_reported_status(*slot);
   } else {
@@ -330,15 +331,6 @@ Outcome Commands::execute(const SetStatus& command) {
     crashes_.status_set(*slot, caller_);
   }
   return answer(same ? Result::unchanged : Result::ok, *slot);
-}
-
-void Commands::set_status_of_checked(Slot& slot, Status status) {
-  Record record = slot.entry->record;
-  record.registration->reported = status;
-  rewrite_registration(record, slot.entry->record, records_.next_version(record));
-  note_status(record);
-  if (status == slot.entry->record.registration->reported) mark_repetition(record, shown_version(slot.entry->record));
-  records_.write(slot, std::move(record), Cause::changed);
 }
 
 Outcome Commands::execute(const PatchMetadata& command) {
@@ -375,7 +367,7 @@ Outcome Commands::execute(const PatchMetadata& command) {
   if (!command.changes.empty()) {
     record.metadata_overrides = std::move(metadata_overrides);
     if (budget_.is_full() && !budget_.admits(command.key, slot, record)) return budget_.refuse();
-    note_patches(record, version, command.heritable);
+    log_patches(record, version, command.heritable);
     write_metadata(*slot, std::move(record));
   }
   return answer(same ? Result::unchanged : Result::ok, *slot);
@@ -391,8 +383,8 @@ Outcome Commands::execute(const UndoMetadata& command) {
     return !record.metadata_overrides || !record.metadata_overrides->contains(key);
   };
   const auto unseen = static_cast<std::size_t>(std::ranges::count_if(keys, is_unseen));
-  if (unseen > 0 && !budget_.has_room_for_notes(*slot, unseen, is_peer_missing())) {
-    if (unseen == keys.size() || is_peer_missing()) return answer_without_note(*slot);
+  if (unseen > 0 && !budget_.has_room_for_ends(*slot, unseen, is_peer_missing())) {
+    if (unseen == keys.size() || is_peer_missing()) return answer_without_remembering(*slot);
     std::erase_if(keys, is_unseen);
   }
   const bool changes = undo_metadata(record, keys, version);
@@ -407,20 +399,18 @@ Outcome Commands::execute(const SetOverride& command) {
   if (!slot || (!slot->live && (!orphaned || command.kind == OverrideKind::status))) return gone_or_unknown(slot);
   const bool has_room = slot->live ? budget_.has_room_for_small_changes() : budget_.has_room_for_orphans();
   if (!has_room && !command.is_moved && !is_small_drain(command, slot->entry->record)) return budget_.refuse();
-  auto override_ = std::make_shared<Override>();
-  override_->value = command.value;
-  override_->reason = command.reason;
-  override_->by = command.by.empty() ? records_.by() : command.by;
+  Override override_{.value = command.value, .reason = command.reason, .by = command.by};
+  if (command.by.empty()) override_.by = records_.by();
   if (command.ttl)
-    override_->until_ms =
+    override_.until_ms =
         time_.wall_ms() + std::chrono::milliseconds(std::min(*command.ttl, model::override_ttl_max)).count();
   if (command.kind == OverrideKind::status)
-    return answer(status_writes_.override_status(*slot, command, *override_, caller_), *slot);
+    return answer(status_writes_.override_status(*slot, command, override_, caller_), *slot);
   if (command.owner.empty())
     status_writes_.prepare_drain(*slot);
   else if (auto refused = refusal_of_owner(*slot, command.owner); refused && !command.is_moved)
     return std::move(*refused);
-  return answer(overrides_.put(*slot, std::move(override_), command.owner) ? Result::ok : Result::unchanged, *slot);
+  return answer(overrides_.put(*slot, override_, command.owner) ? Result::ok : Result::unchanged, *slot);
 }
 
 std::optional<Outcome> Commands::refusal_of_owner(const Slot& slot, const std::string& owner) const {
@@ -437,18 +427,15 @@ Outcome Commands::execute(const ClearOverride& command) {
     return gone_or_unknown(slot);
   if (!command.owner.empty()) return end_drain_of_owner(*slot, command);
   const Record& record = slot->entry->record;
-  const auto has_reason = [&](const auto& item) { return item.second.reason == command.reason; };
+  const auto has_reason = [&](const auto& item) { return as_written(item.second.reason) == command.reason; };
   // The reason of a summary stands for all its drains, unless it is that of a single one.
   if (!command.reason.empty() &&
-      (!override_value(record) || record.override_->reason != command.reason ||
+      (!override_value(record) || as_written(record.override_->reason) != command.reason ||
        (has_owned_drains(record) && std::ranges::any_of(overrides_by_owner(record), has_reason))))
     return end_drains_by_reason(*slot, command.reason);
   // The removal of a drain ends those of the owners too, but the removal of a status does not.
-  if (command.of_all_owners && has_owned_drains(record) && has_status_override(without_owned_drains(record))) {
-    OwnedDrains drains(record);
-    drains.end_all_before(records_.next_version(record));
-    overrides_.write(*slot, record, std::move(drains));
-  }
+  if (command.of_all_owners && has_owned_drains(record) && has_status_override(record))
+    overrides_.write(*slot, [](Draft& draft) { draft.end_owned_drains_before(draft.next_version()); });
   return clear_unowned(*slot, command);
 }
 
@@ -456,56 +443,49 @@ Outcome Commands::execute(const ClearOverride& command) {
 Outcome Commands::end_drain_of_owner(Slot& slot, const ClearOverride& command) {
   const OverridesByOwner all = overrides_by_owner(slot.entry->record);
   if (const auto own = all.find(command.owner);
-      own != all.end() && !command.reason.empty() && own->second.reason != command.reason)
+      own != all.end() && !command.reason.empty() && as_written(own->second.reason) != command.reason)
     return answer(Result::unchanged, slot);
-  if (!all.contains(command.owner) && !budget_.has_room_for_notes(slot, 1, is_peer_missing()))
-    return answer_without_note(slot);
-  auto cleared = std::make_shared<Override>();
-  cleared->by = records_.by();
-  const bool changed = overrides_.put(slot, std::move(cleared), command.owner);
+  if (!all.contains(command.owner) && !budget_.has_room_for_ends(slot, 1, is_peer_missing()))
+    return answer_without_remembering(slot);
+  const bool changed = overrides_.put(slot, {.by = records_.by()}, command.owner);
   lifecycle_.keep_end_of_override(slot);
   return answer(changed ? Result::ok : Result::unchanged, slot);
 }
 
 Outcome Commands::end_drains_by_reason(Slot& slot, const std::string& reason) {
-  const auto has_reason = [&](const auto& item) { return item.second.reason == reason; };
-  if (!budget_.has_room_for_notes(slot, 1, is_peer_missing()) &&
+  const auto has_reason = [&](const auto& item) { return as_written(item.second.reason) == reason; };
+  if (!budget_.has_room_for_ends(slot, 1, is_peer_missing()) &&
       std::ranges::none_of(overrides_by_owner(slot.entry->record), has_reason))
-    return answer_without_note(slot);
-  Record record = without_owned_drains(slot.entry->record);
-  end_unseen_drain(record, reason, records_.next_version(record));
-  bool changed = false;
-  if (has_owned_drains(slot.entry->record)) {
-    if (has_ended_override(record)) clear_override(record, records_.next_version(record));
-    changed = overrides_.write(slot, std::move(record), OwnedDrains(slot.entry->record));
-  } else {
-    records_.replace_quietly(slot, std::move(record));
-  }
+    return answer_without_remembering(slot);
+  const EntryPtr before = slot.entry;
+  overrides_.write(slot, [&](Draft& record) {
+    end_unseen_drain(record, reason, record.next_version());
+    if (override_value(record) && is_ended_by_request(record, *record.override_))
+      record.end_override(record.next_version());
+  });
+  const bool changed = !same_override(before->record, slot.entry->record);
   lifecycle_.keep_end_of_override(slot);
   return answer(changed ? Result::ok : Result::unchanged, slot);
 }
 
 Outcome Commands::clear_unowned(Slot& slot, const ClearOverride& command) {
-  const Record unowned = without_owned_drains(slot.entry->record);
-  if (override_value(unowned)) lifecycle_.raise_dirty(slot, command.dirty_ms);
-  if (slot.live && has_status_override(unowned)) {
+  const Record& record = slot.entry->record;
+  if (unowned_value(record)) lifecycle_.raise_dirty(slot, command.dirty_ms);
+  if (slot.live && has_status_override(record)) {
     status_writes_.clear_status_override(slot, command);
     return answer(Result::ok, slot);
   }
   if (!override_value(slot.entry->record) && settings_.peers == 0 && !settings_.has_disk)
     return answer(Result::unchanged, slot);
-  if (!override_value(unowned) && !command.reason_prefix.empty()) {
-    Record record = slot.entry->record;
-    end_unseen_override(record, command.reason_prefix, records_.next_version(record));
-    records_.replace_quietly(slot, std::move(record));
+  if (!unowned_value(record) && command.unseen_purpose) {
+    records_.write_quietly(slot, [&](Record& changed, const Version& version) {
+      end_unseen_override(changed, *command.unseen_purpose, version);
+    });
     return answer(Result::unchanged, slot);
   }
-  auto cleared = std::make_shared<Override>();
-  cleared->by = records_.by();
   // A reason must not end the drains of owners that this node has not seen.
-  if (!command.of_all_owners || (!command.reason.empty() && !has_owned_drains(slot.entry->record)))
-    cleared->reason = spares_owners_reason;
-  const bool changed = overrides_.put(slot, std::move(cleared));
+  const bool of_all_owners = command.of_all_owners && (command.reason.empty() || has_owned_drains(record));
+  const bool changed = overrides_.put(slot, removal_of_drain(records_.by(), of_all_owners));
   lifecycle_.keep_end_of_override(slot);
   return answer(changed ? Result::ok : Result::unchanged, slot);
 }

@@ -63,7 +63,7 @@ class Commands {
   Outcome dispatch(const Command& command);
   template <class Write>
   [[gnu::noinline]] Outcome execute_and_charge(const Write& command);
-  Outcome answer_without_note(const Slot& slot);
+  Outcome answer_without_remembering(const Slot& slot);
   bool is_peer_missing() const { return membership_.linked() < settings_.peers; }
   Outcome execute_from_gateway(Command command, const Key& key);
   Result unknown() const;
@@ -86,7 +86,6 @@ class Commands {
   Outcome end_drain_of_owner(Slot& slot, const ClearOverride& command);
   Outcome end_drains_by_reason(Slot& slot, const std::string& reason);
   Outcome clear_unowned(Slot& slot, const ClearOverride& command);
-  void set_status_of_checked(Slot& slot, Status status);
   void write_metadata(Slot& slot, Record record);
 
   const Settings& settings_;

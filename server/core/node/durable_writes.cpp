@@ -17,9 +17,7 @@ constexpr Monotonic rest_per_record{10'000}, rest_max{400'000};
 
 bool only_removes_checks(const Register& command) {
   if (!command.check_edit || !command.check_edit->only_checks) return false;
-  model::PayloadView payload;
-  model::unpack(*command.payload, payload);
-  return std::ranges::none_of(model::read_stored_checks(payload.check), [&](const model::Check& check) {
+  return std::ranges::none_of(model::checks_in(*command.payload), [&](const model::Check& check) {
     return std::ranges::count(command.check_edit->ids, check.id) > 0;
   });
 }
@@ -42,7 +40,7 @@ DurableWrites::Unstored DurableWrites::classify(const Command& command, const Ca
   const auto classify_one = [&]<class Kind>(const Kind& each) {
     if constexpr (std::is_same_v<Kind, Register>) {
       if (!model::has_check(*each.payload)) return Unstored::not_durable;
-      if (Registrations::only_marks(each, records_.find(each.key))) return Unstored::warning;
+      if (Registrations::only_sets_status(each, records_.find(each.key))) return Unstored::warning;
       return only_removes_checks(each) ? Unstored::error : Unstored::refusal;
     } else if constexpr (std::is_same_v<Kind, Cancel>) {
       if (each.succeeds_without_disk) return Unstored::warning;

@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include "server/core/encoding/dated_writes.hpp"
 #include "server/core/values/gateway.hpp"
-#include "server/core/values/owner_writes.hpp"
 #include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -51,41 +51,33 @@ void Lifecycle::remove(Slot& slot, const Tombstone& tombstone, bool via_gateway,
   Record ended;
   ended.tombstone = std::make_shared<const Tombstone>(std::move(named));
   record = merge(record, ended);
-  if (!bars && !is_checked(record)) note_end_without_bar(record, slot.entry->record);
-  if (via_gateway) mark_gateway_cancel(record, tombstone.cancelled);
-  if (tombstone.cancelled && tombstone.fenced == removed_ms(slot.entry->record))
-    date_cancel(record, tombstone.cancelled);
+  if (!bars && !is_checked(record)) set_end_without_bar(record, slot.entry->record);
+  if (via_gateway) field::cancel_by_gateway.set(record, tombstone.cancelled);
+  if (tombstone.cancelled) keep_date_of_cancel(record, slot.entry->record);
   end_and_settle_override(slot, std::move(record), tombstone);
 }
 
 void Lifecycle::cancel_by_time(Slot& slot, const Cancel& command) {
   const Record& before = slot.entry->record;
-  Tombstone tombstone;
-  tombstone.cancelled = records_.next_version(before);
-  tombstone.cancelled_by = !slot.live && is_cancelled(before) ? before.tombstone->cancelled_by : records_.by();
-  tombstone.fenced = std::max({command.as_of_ms.value_or(HybridClock::physical_ms(tombstone.cancelled)), fenced(before),
-                               before.registration ? before.registration->incarnation : 0});
-  Record ended;
-  ended.tombstone = std::make_shared<const Tombstone>(tombstone);
-  date_cancel(ended, tombstone.cancelled);
-  if (!command.ends_reason_prefix.empty()) end_unseen_override(ended, command.ends_reason_prefix, tombstone.cancelled);
-  if (slot.live) return end_and_settle_override(slot, merge(before, ended), tombstone);
+  const Version version = records_.next_version(before);
+  const std::string& by = !slot.live && is_cancelled(before) ? before.tombstone->cancelled_by : records_.by();
+  Record ended = dated_cancel(before, version, command.as_of_ms.value_or(time_of(version)), by);
+  if (command.ends_maintenance) end_unseen_override(ended, Purpose::instance_maintenance, version);
+  if (slot.live) return end_and_settle_override(slot, merge(before, ended), *ended.tombstone);
   leases_.forget(slot);
   records_.replace_quietly(slot, merge(before, ended));
   remember_end(slot, settings_.tombstone_retention);
 }
 
+/// A status ends with its instance. Drains stay, unless there is no room for further ones without an instance.
 void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombstone& tombstone) {
-  if (record.override_) record.override_ = unowned_override(slot.entry->record);
-  const bool ends = has_status_override(record) || has_ended_override(record);
-  const bool full = overrides_.orphaned().size() >= settings_.limits.orphaned_overrides ||
-                    !budget_.has_room_for_orphans();  // existing ones are kept
-  if (override_value(record) && (ends || full)) clear_override(record, tombstone.version());
-  if (has_drain_ledger(slot.entry->record)) {
-    OwnedDrains drains(slot.entry->record);
-    if (full) drains.end_all_before(tombstone.version());
-    records_.write_drains(record, std::move(drains));
-  }
+  const bool full =
+      overrides_.orphaned().size() >= settings_.limits.orphaned_overrides || !budget_.has_room_for_orphans();
+  record = records_.edited(std::move(record), [&](Draft& ended) {
+    if (override_value(ended) && (full || has_status_override(ended) || is_ended_by_request(ended, *ended.override_)))
+      ended.end_override(tombstone.version());
+    if (full) ended.end_owned_drains_before(tombstone.version());
+  });
   end(slot, std::move(record), tombstone.cause());
 }
 

@@ -10,7 +10,7 @@ namespace {
 constexpr std::chrono::minutes replacement_time{10};
 constexpr std::size_t small_change_bytes_max = 768;  ///< enough for a few patched keys
 constexpr std::size_t emptied_services_max = 1000;
-constexpr std::size_t few_notes_max = 4;
+constexpr std::size_t few_ends_max = 4;
 /// A service whose replacements crash too gets room for this many rounds of them, until some are evicted.
 constexpr std::size_t crashed_generations_max = 3;
 
@@ -32,10 +32,10 @@ bool MemoryBudget::admits(const Key& key, const Slot* slot, const Record& record
   return (!is_live || is_new_process) && admits_instance(key.service, bytes);
 }
 
-bool MemoryBudget::has_room_for_notes(const Slot& slot, std::size_t count, bool is_peer_missing) const {
+bool MemoryBudget::has_room_for_ends(const Slot& slot, std::size_t count, bool is_peer_missing) const {
   if (!slot.live) return has_room_for_orphans();
-  if (is_peer_missing) return count <= few_notes_max ? has_room_for_small_changes() : !is_full();
-  return count <= few_notes_max ? !is_full() : catalog_.live_bytes() < limits_.registry_bytes / 2;
+  if (is_peer_missing) return count <= few_ends_max ? has_room_for_small_changes() : !is_full();
+  return count <= few_ends_max ? !is_full() : catalog_.live_bytes() < limits_.registry_bytes / 2;
 }
 
 Outcome MemoryBudget::refuse() {

@@ -41,9 +41,9 @@ class MemoryBudget {
     return has_room_for_rollouts() || small_changes_bytes_ < limits_.small_changes_bytes;
   }
   bool has_room_for_orphans() const { return catalog_.orphan_bytes() < limits_.orphan_bytes; }
-  /// Whether a request may leave `count` notes that end writes which this node has not seen. While all peers are
-  /// linked, such writes are rare, so the notes must leave the room to instances.
-  bool has_room_for_notes(const Slot& slot, std::size_t count, bool is_peer_missing) const;
+  /// Whether a request may remember the end of `count` writes which this node has not seen. While all peers are
+  /// linked, such writes are rare, so these must leave the room to instances.
+  bool has_room_for_ends(const Slot& slot, std::size_t count, bool is_peer_missing) const;
   /// Counts a refusal, and returns its outcome.
   Outcome refuse();
 

@@ -8,13 +8,12 @@
 
 #include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
+#include "server/core/encoding/dated_writes.hpp"
 #include "server/core/leases/lease_terms.hpp"
-#include "server/core/values/failure_notes.hpp"
+#include "server/core/merge/check_parts.hpp"
+#include "server/core/merge/new_registration.hpp"
+#include "server/core/values/failure_facts.hpp"
 #include "server/core/values/gateway.hpp"
-#include "server/core/values/inheritance.hpp"
-#include "server/core/values/metadata_undo.hpp"
-#include "server/core/values/owner_writes.hpp"
-#include "server/core/values/registration_parts.hpp"
 #include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
@@ -52,22 +51,6 @@ bool changes_one_that_follows_a_name(const Register& command, const Record& befo
   return is_checked(before) && payload != *command.payload && check_target_of(payload).check.resolve;
 }
 
-/// If the registration of `record` has given a key another value than the payload `before`, the override of that key
-/// takes this value. If it has removed a key whose override only repeated its value, the key is removed.
-void follow_changed_metadata(Record& record, std::string_view before) {
-  model::PayloadView old_payload, new_payload;
-  model::unpack(before, old_payload);
-  model::unpack(*record.registration->payload, new_payload);
-  auto metadata_overrides = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
-  for (auto& [key, entry] : *metadata_overrides) {
-    const auto value = registered_value(new_payload, key);
-    const auto old_value = registered_value(old_payload, key);
-    if (value != old_value && (value || entry.value == old_value))
-      entry = {record.registration->version, std::optional<std::string>(value)};
-  }
-  record.metadata_overrides = std::move(metadata_overrides);
-}
-
 bool has_other_endpoint(const Register& command, const Record& before) {
   const auto endpoint = [](std::string_view payload) {
     model::PayloadView view;
@@ -77,7 +60,7 @@ bool has_other_endpoint(const Register& command, const Record& before) {
   return endpoint(*command.payload) != endpoint(*before.registration->payload);
 }
 
-/// Each id of a check leaves a note in the record, even if the payload does not grow.
+/// Each id of a check is logged in the record, even if the payload does not grow.
 bool names_new_check(const Register& command, const Record& wanted, const Record& before) {
   if (!is_checked(wanted) || !is_checked(before)) return is_checked(wanted);
   const auto is_new = [known = checks_of(before)](const std::string& id) {
@@ -87,26 +70,12 @@ bool names_new_check(const Register& command, const Record& wanted, const Record
          (command.check_edit && std::ranges::any_of(command.check_edit->ids, is_new));
 }
 
-void note_owners_write(const Register& command, Record& record, const Record& before) {
-  if (!command.incarnation) date_registration(record);
-  if (!is_checked(record)) return;
-  // An earlier release has changed the checks without notes, so the notes must not bring back others.
-  const bool has_old_notes =
-      is_live(before) && !is_dated(before) && (has_noted_checks(before) || before.superseded || before.tombstone);
-  note_checks(record, has_old_notes ? nullptr : command.check_edit.get());
-}
-
-/// Lets the new registration in `record` outlast an earlier cancel: see MergeCorrections::keep_restarted_lease().
-void note_restart_unless_stopping(const Register& command, Record& record) {
-  if (!command.rules.registers_after_cancel || command.reported != Status::down) note_restart(record);
-}
-
 }  // namespace
 
 Outcome Registrations::execute(const Register& command, const Caller* caller) {
   Slot* known = records_.find(command.key);
   if (command.check_edit && command.check_edit->only_checks) return edit_checks(command, known);
-  if (only_marks(command, known)) return mark_checked(command, *known);
+  if (only_sets_status(command, known)) return set_status_and_override(command, *known);
   const auto refused = refusal(command, known);
   const std::uint32_t sender = hash_of_caller(caller);
   if (known && known->live) report_conflict(*known, note_registration(*known, command, sender, refused.has_value()));
@@ -162,31 +131,31 @@ void Registrations::repeat_checked(const Register& command, Slot& slot, const Ca
   if (!applies(Rule::repeats_are_writes)) return;
   Record record = slot.entry->record;
   record.registration->version = records_.next_version(record);
-  note_owners_write(command, record, slot.entry->record);
-  mark_repetition(record, shown_version(slot.entry->record));
-  note_for_succession(command, record, slot, caller);
+  date_and_log_checks(record, slot.entry->record, command);
+  field::repetition_of.set(record, record.registration->version, shown_version(slot.entry->record));
+  add_facts_for_succession(command, record, slot, caller);
   records_.replace_quietly(slot, std::move(record));
 }
 
 /// Adds what successor_rules.hpp needs to `record`, which is about to replace the slot's record with a new
 /// registration.
-void Registrations::note_for_succession(const Register& command, Record& record, const Slot& slot,
-                                        const Caller* caller) const {
+void Registrations::add_facts_for_succession(const Register& command, Record& record, const Slot& slot,
+                                             const Caller* caller) const {
   const Record& before = slot.entry->record;
   const Version& version = record.registration->version;
   if (!before.registration && !is_checked(record)) return;
   const std::string address(model::addresses_in(*record.registration->payload).address);
   const bool is_own = caller != nullptr && !is_gateway(caller) && calls_from(*caller, {address});
-  if (is_checked(record) && is_own != has_own_address(record)) note_own_address(record, is_own, version);
+  if (is_checked(record) && is_own != has_own_address(record)) set_own_address(record, is_own, version);
   if (slot.live && (slot.lease_has_failed || (is_checked(before) && has_own_address(before))))
-    note_heard(record, time_.wall_ms(), version);
+    set_heard(record, time_.wall_ms(), version);
   // An eviction was not the owner's word, so a registration after it can be a repeated one.
   if (!before.registration || is_deregistered(before) || !(is_own || has_own_address(record))) return;
   const Endpoints endpoints = endpoints_of(record);
   if (!is_checked(before) && returns_to_port(command, slot, endpoints))
-    note_appearance(record, time_.wall_ms(), version);
+    set_appeared(record, time_.wall_ms(), version);
   else if (records_.catalog().ports().has_others(endpoints, slot))
-    note_appearance(record, endpoints == endpoints_of(before) ? appeared_ms(before) : time_.wall_ms(), version);
+    set_appeared(record, endpoints == endpoints_of(before) ? appeared_ms(before) : time_.wall_ms(), version);
 }
 
 /// Whether another instance may have had the port of this lease since its last heartbeat. A node that has restarted or
@@ -207,25 +176,22 @@ bool Registrations::returns_to_port(const Register& command, const Slot& slot, c
       [&](const Slot* other) { return other != &slot && appeared_ms(other->entry->record) > last_heard_ms(before); });
 }
 
-bool Registrations::only_marks(const Register& command, const Slot* slot) {
+bool Registrations::only_sets_status(const Register& command, const Slot* slot) {
   return command.override_ && slot != nullptr && slot->live && is_checked(slot->entry->record) &&
          *slot->entry->record.registration->payload == *command.payload;
 }
 
 /// It is an operator's write, so it must not bring back an instance that its owner has removed.
-Outcome Registrations::mark_checked(const Register& command, Slot& slot) {
-  Record record = without_owned_drains(slot.entry->record);
-  if (std::exchange(record.registration->reported, command.reported) != command.reported) {
-    rewrite_registration(record, slot.entry->record, records_.next_version(record));
-    note_status(record);
-  }
-  auto override_ = std::make_shared<Override>(
-      override_value(record) ? *record.override_
-                             : Override{{}, command.override_, {}, records_.by(), 0, /*ends_with_cancel=*/true, {}});
-  override_->version = records_.next_version(record);
-  override_->ends = {};
-  record.override_ = std::move(override_);
-  records_.keep_owned_drains(record, slot.entry->record);
+Outcome Registrations::set_status_and_override(const Register& command, Slot& slot) {
+  Record record = records_.edited(slot.entry->record, [&](Draft& draft) {
+    if (draft.registration->reported != command.reported)
+      set_status_of_checked(draft, command.reported, draft.next_version());
+    if (!override_value(draft))
+      return draft.set_status({.value = command.override_, .by = records_.by()}, std::nullopt);
+    Override again = *draft.override_;
+    again.ends = {};
+    draft.set_override(std::move(again), draft.next_version());
+  });
   records_.write(slot, std::move(record), Cause::changed);
   overrides_.update(slot);
   return answer(Result::ok, slot);
@@ -339,14 +305,15 @@ void Registrations::repeat_lease(const Register& command, Slot& slot) {
   Record record = before;
   record.registration->version = records_.next_version(record);
   set_home(record, {record.registration->version, settings_.origin});
-  note_restart_unless_stopping(command, record);
+  set_restart(record, command);
   if (command.dirty_ms) {
     record.registration->dirty_ms = *command.dirty_ms;
     // Spring registers as DOWN when it stops. If the old process did that behind a partition, the new process must
     // outrank that registration.
-    if (version_of_restart(record)) record.registration->rank = std::max(before.registration->rank, slot.incarnation);
+    if (field::restart.in(record).version)
+      record.registration->rank = std::max(before.registration->rank, slot.incarnation);
   } else {
-    mark_repetition(record, shown_version(before));
+    field::repetition_of.set(record, record.registration->version, shown_version(before));
   }
   records_.replace_quietly(slot, std::move(record));
 }
@@ -359,7 +326,7 @@ Incarnation Registrations::incarnation_for(const Register& command, const Slot& 
   if (slot.live && same && !command.new_incarnation && !changes_one_that_follows_a_name(command, slot.entry->record))
     return slot.entry->record.registration->incarnation;
   // Versions never go back, so this incarnation stays new even after the cancel is forgotten.
-  const Incarnation given = command.dirty_ms ? incarnation_of(*command.dirty_ms) : HybridClock::physical_ms(version);
+  const Incarnation given = command.dirty_ms ? incarnation_of(*command.dirty_ms) : time_of(version);
   return std::min(std::max({given, fenced(slot.entry->record) + 1, slot.incarnation + 1}), model::incarnation_max);
 }
 
@@ -388,47 +355,31 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
                               const Caller* caller) {
   const bool was_live = slot.live;
   const Record& before = slot.entry->record;
-  Record record = before;  // the tombstone stays, for the time after this incarnation
-  const bool has_ledger = has_drain_ledger(before);
-  if (has_ledger) record.override_ = unowned_override(before);
-
   Registration registration = registration_for(command, slot, terms);
   const bool same_incarnation = was_live && registration.incarnation == before.registration->incarnation;
-  set_home(record, {registration.version, settings_.origin});
-  // The node that ended the instance may not have known this override, or may run an earlier version.
-  if (!was_live && has_status_override(record)) clear_override(record, records_.next_version(record));
-  // A Eureka server repeats the drain that it was told of. That must not outlast the drain.
-  if (command.override_ && !override_value(record) && (command.override_ == Status::up || !has_owned_drains(before))) {
-    auto override_ = std::make_shared<Override>();
-    override_->version = records_.next_version(record);
-    override_->value = *command.override_;
-    override_->by = records_.by();
-    override_->ends_with_cancel = true;
-    record.override_ = std::move(override_);
-  }
   lifecycle_.note_incarnation(
       slot, same_incarnation ? std::max(slot.incarnation, registration.incarnation) : registration.incarnation,
       registration.dirty_ms);
-  record.registration = std::move(registration);
-  if (is_checked(record)) begin_check(record, was_live ? &before : nullptr, command.has_unresolved_name);
-  if (is_checked(record) || (was_live && is_checked(before)))
-    note_owners_write(command, record, before);
-  else if (same_incarnation && may_be_restart(command, slot, /*caller=*/nullptr))
-    note_restart_unless_stopping(command, record);
-  if (was_live && record.metadata_overrides) correct_patches(record, record.registration->version);
-  if (was_live && command.rules.replaces_patches && record.metadata_overrides)
-    follow_changed_metadata(record, *before.registration->payload);
-  // Metadata that was patched before the instance ended is dropped.
-  if (before.tombstone && (!was_live || !is_live(record)) && applies(Rule::old_metadata_ends))
-    supersede_end(record, record.registration->version);
-  drop_ended_metadata(record);
-  if (before.extensions) keep_ends_of_drains(record, before, record.registration->version);
-  if (command.inheritance && !was_live && record.superseded)
-    inherit(record, before, *command.inheritance, records_.next_version(record));
-  if (is_gateway(caller) || slot.via_gateway)
-    set_gateway(record, is_gateway(caller) ? caller->gateway : "", record.registration->version);
-  if (has_ledger) records_.keep_owned_drains(record, before);
-  note_for_succession(command, record, slot, caller);
+
+  Record record = records_.edited(before, [&](Draft& draft) {
+    // Every step reads the new registration. A new home ends a crash, and begin_check() may put a failed check back.
+    set_home(draft, {registration.version, settings_.origin});
+    draft.registration = std::move(registration);
+    if (is_checked(draft)) begin_check(draft, was_live ? &before : nullptr, command.has_unresolved_name);
+    // These decide how it fares against writes at other nodes.
+    if (is_checked(draft) || (was_live && is_checked(before)))
+      date_and_log_checks(draft, before, command);
+    else if (same_incarnation && may_be_restart(command, slot, /*caller=*/nullptr))
+      set_restart(draft, command);
+    // What operators have set comes next. The old status must be gone before a new life can inherit one.
+    settle_status_override(draft, before, command, records_.by());
+    adapt_patches(draft, before, command);
+    begin_new_life(draft, before, command);
+    if (is_gateway(caller) || slot.via_gateway)
+      set_gateway(draft, is_gateway(caller) ? caller->gateway : "", draft.registration->version);
+  });
+  // It writes only the fields that differ, so those of an earlier life must be gone.
+  add_facts_for_succession(command, record, slot, caller);
 
   Times times;
   times.registered_ms = time_of_own_write(record.registration->version, time_.wall_ms());

@@ -43,7 +43,7 @@ class Registrations {
 
   Outcome execute(const Register& command, const Caller* caller);
   /// Whether it repeats a checked instance only to set its override and its status at once. `slot` may be null.
-  static bool only_marks(const Register& command, const Slot* slot);
+  static bool only_sets_status(const Register& command, const Slot* slot);
   /// Notes through whom a live instance has just renewed. Call it before the crash detector learns of the renewal.
   void note_gateway(Slot& slot, const Caller* caller);
   /// Reports once that another host at `place` uses the same id. An empty place is ignored.
@@ -59,9 +59,9 @@ class Registrations {
   void renew_old_registration(const Register& command, Slot& slot);
   bool only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const;
   void repeat_checked(const Register& command, Slot& slot, const Caller* caller);
-  void note_for_succession(const Register& command, Record& record, const Slot& slot, const Caller* caller) const;
+  void add_facts_for_succession(const Register& command, Record& record, const Slot& slot, const Caller* caller) const;
   bool returns_to_port(const Register& command, const Slot& slot, const Endpoints& endpoints) const;
-  Outcome mark_checked(const Register& command, Slot& slot);
+  Outcome set_status_and_override(const Register& command, Slot& slot);
   Outcome edit_checks(const Register& command, Slot* slot);
   bool may_be_restart(const Register& command, const Slot& slot, const Caller* caller) const;
   void repeat_lease(const Register& command, Slot& slot);

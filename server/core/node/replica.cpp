@@ -7,12 +7,12 @@
 
 #include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
-#include "server/core/values/extensions.hpp"
-#include "server/core/values/failure_notes.hpp"
+#include "server/core/encoding/dated_writes.hpp"
+#include "server/core/merge/corrections.hpp"
+#include "server/core/merge/inheritance.hpp"
+#include "server/core/values/failure_facts.hpp"
 #include "server/core/values/gateway.hpp"
-#include "server/core/values/inheritance.hpp"
-#include "server/core/values/metadata_undo.hpp"
-#include "server/core/values/owner_writes.hpp"
+#include "server/core/values/record.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -23,39 +23,13 @@ Version written(const std::optional<Registration>& registration) {
   return registration ? registration->version : Version{};
 }
 
-/// Whether `news` registers the instance anew at the node that cancelled it, and that node has forgotten the cancel.
-/// Otherwise it would have superseded the cancel, which ends the earlier metadata overrides.
-bool follows_forgotten_cancel(const Record& ended, const Record& news) {
-  if (!ended.metadata_overrides || !is_cancelled(ended) || !news.registration || news.superseded) return false;
-  const Version& version = news.registration->version;
-  const Version& cancelled = ended.tombstone->cancelled;
-  return version == news.home.version && version.origin == cancelled.origin && version > cancelled;
-}
-
-/// Whether an old snapshot has an ended life that this node had forgotten when it stored `later` in its database. The
-/// later life must not get its patches now.
-bool was_forgotten_before(const Record& ended, const Record& later, std::chrono::milliseconds retention) {
-  if (override_value(ended)) return false;
-  if (is_heir(later)) return newest(ended) < end_of_last_life(later);
-  if (!ended.metadata_overrides || !is_cancelled(ended) || !later.registration || later.superseded) return false;
-  return !is_checked(later) && later.registration->incarnation > fenced(ended) &&
-         later.registration->version.clock > newest(ended).clock + HybridClock::clock_at(retention.count());
-}
-
-Record without_drains(const Record& record) {
-  Record out = without_owned_drains(record);
-  if (!has_status_override(out)) out.override_.reset();
-  if (has_drain_ledger(out)) set_extension(out, ledger_extension, {newest(record), DrainLedger().encode()});
-  return out;
-}
-
 bool has_other_drain(const Record& before, const Record& record) {
-  return override_value(before) && override_value(record) && !has_status_override(record) &&
+  return override_value(before) && override_value(record) && !record.override_->ends_with_cancel &&
          before.override_->version != record.override_->version;
 }
 
 bool has_other_summary(const Record& before, const Record& record) {
-  return has_owned_drains(before) && (!has_owned_drains(record) || before.override_->by != record.override_->by);
+  return has_owned_drains(before) && (!has_owned_drains(record) || !same_summary(*before.override_, *record.override_));
 }
 
 /// Restarts of 0.3.0 leave the versions minutes ahead. Returns to where HybridClock::pass_time() has since brought the
@@ -65,39 +39,74 @@ Version resumed_version(const Record& record, WallMs now_ms) {
   constexpr WallMs lead_max_ms = 600'000;
   const Version last = newest(record);
   const WallMs written_ms = time_of_write(record, last), half_age_ms = (now_ms - written_ms) / 2;
-  const WallMs lead_ms = static_cast<WallMs>(HybridClock::physical_ms(last)) - written_ms;
+  const WallMs lead_ms = static_cast<WallMs>(time_of(last)) - written_ms;
   if (lead_ms > lead_max_ms || lead_ms <= half_age_ms) return {};
   return {last.clock + HybridClock::clock_at(half_age_ms), last.origin};
 }
 
 }  // namespace
 
+class Replica::KnowledgeOfSlot final : public LocalKnowledge {
+ public:
+  KnowledgeOfSlot(Replica& node, const Slot& slot) : node_(node), slot_(slot) {}
+
+  bool has_had(const Version& write) const override { return node_.replication_.known().covers(write); }
+  bool may_have_forgotten(const Version& write) const override { return node_.replication_.floors().covers(write); }
+
+  /// A linked peer counts too, since the eviction may reach this node first when a long partition ends.
+  std::optional<model::Origin> renewing_at(const Record& ended) const override {
+    if (node_.leases_.renewed_in_time(slot_)) {
+      const bool runs = node_.leases_.has_renewed_since_start(slot_) ||
+                        (!(ended.registration && last_failure(ended)) && applies(Guess::taken_back_at_start));
+      return runs ? std::optional(node_.settings_.origin) : std::nullopt;
+    }
+    const model::Origin& home = slot_.entry->record.home.node;
+    const model::Origin& remover = ended.tombstone ? ended.tombstone->evicted.origin : node_.full_state_.sender;
+    return node_.leases_.is_renewed_at_peer(slot_) && remover.node != home.node ? std::optional(home) : std::nullopt;
+  }
+
+  /// Renewals before the start of this node do not count: the instance may have been cancelled since.
+  bool has_renewed_since_forgotten() const override {
+    Monotonic age = node_.time_.monotonic() - slot_.renewed_here;
+    if (node_.leases_.is_renewed_at_peer(slot_))
+      age = std::min<Monotonic>(age, std::chrono::seconds(slot_.entry->record.registration->lease.duration_s));
+    else if (!node_.leases_.has_renewed_since_start(slot_))
+      return false;
+    return HybridClock::clock_at(node_.time_.trusted().ms() - age.count() / 1000) > node_.full_state_.forgotten;
+  }
+  void count_lease_taken_back() override { ++node_.defended_; }
+
+  bool passed_before_removal(const Version& removal) const override {
+    return node_.checks_.passed_before_removal(slot_, removal);
+  }
+  bool apply_later_reports(Record& merged) const override { return node_.checks_.apply_later_reports(slot_, merged); }
+  bool fails_only_behind_partition(const Record& merged) const override {
+    return node_.checks_.fails_only_behind_partition(slot_, merged);
+  }
+
+ private:
+  Replica& node_;
+  const Slot& slot_;
+};
+
 void Replica::restore(const KeyedRecord& item) {
   records_.clock().observe(newest(item.record));
   records_.clock().own(newest(item.record).clock);
   if (item.record.extensions) records_.clock().observe(resumed_version(item.record, time_.wall_ms()));
   replication_.note_transferred(item.record);
-  if (Slot* old = is_durable(item.record) || is_heir(item.record) ? records_.find(item.key) : nullptr;
+  if (Slot* old = is_durable(item.record) || field::heir.in(item.record).version ? records_.find(item.key) : nullptr;
       old != nullptr && !old->live &&
       was_forgotten_before(old->entry->record, item.record, settings_.tombstone_retention))
     lifecycle_.forget(*old);
   Slot& slot = records_.slot(item.key);
   install(slot, slot.entry->record, item.record);  // a snapshot may have a record in two parts
   if (slot.live && is_checked(slot.entry->record)) checks_.restored(slot);
-  if (has_drain_ledger(item.record) && item.record.override_) end_drains_of_rollback(slot, item.record);
+  if (const Version end = end_of_drains_in_rollback(item.record))
+    overrides_.write(slot, [&](Draft& record) { record.end_owned_drains_before(end); });
   // The instance renewed at an earlier boot of this node. If others evicted it meanwhile, this node may take the lease
   // back for as long as it would have lasted.
   if (slot.live && slot.entry->record.home.node.node == settings_.origin.node)
     slot.renewed_here = time_.monotonic() - settings_.away;
-}
-
-/// Only an earlier release stores the drains of owners beside another override than their summary. It saw them as one
-/// drain, which somebody has ended or replaced there.
-void Replica::end_drains_of_rollback(Slot& slot, const Record& stored) {
-  if (has_owned_drains(stored) || !OwnedDrains(stored).has_owners()) return;
-  OwnedDrains drains(slot.entry->record);
-  drains.end_all_before(first_set(*stored.override_));
-  overrides_.write(slot, slot.entry->record, std::move(drains));
 }
 
 void Replica::restored(const VersionVector& known, const VersionVector& floors) {
@@ -233,30 +242,15 @@ Record Replica::keep_unreadable(const Slot& slot, Record kept) const {
 
 /// Replaces the record of a slot, live or not, with the merge of these two. Removes the slot if nothing is left of it.
 void Replica::install(Slot& slot, const Record& own, const Record& news) {
-  Record record = merge(own, news);
-  // The ledger or override that loses the merge may still have the last write of an owner.
-  const bool has_ledger = has_drain_ledger(own) || has_drain_ledger(news);
-  if (has_ledger) records_.write_drains(record, OwnedDrains(own, news));
+  Record record = Draft::merge_with_drains(own, news, records_.versions());
   if (same_writes(record, slot.entry->record)) return;
   const auto& before = slot.entry->record.tombstone;
   if (record.tombstone && record.tombstone->fenced > (before ? before->fenced : 0)) {
     slot.fenced_at = time_.running();
     slot.answered_unknown = false;
   }
-  const auto correct = [&](const auto& rule) {
-    if (!has_drain_ledger(record)) return rule();
-    const Record whole = std::exchange(record, without_owned_drains(record));
-    rule();
-    records_.keep_owned_drains(record, whole);
-  };
-  correct([&] { corrections_.apply(slot, record); });
-  if (slot.live && !is_live(record)) defend(slot, record);
-  correct([&] {
-    if (record.override_ && is_live(record)) correct_override(slot, record);
-  });
-  // The node that accepted the registration did not know of the undo yet, or runs an earlier version.
-  if (record.metadata_overrides && is_live(record) && has_outdated_patches(record))
-    correct_patches(record, records_.next_version(record));
+  KnowledgeOfSlot local(*this, slot);
+  record = corrected(std::move(record), slot.entry->record, local, records_.versions());
   if (!newest(record)) {
     slot.live ? lifecycle_.end(slot, std::move(record), Cause::expired)
               : records_.replace_quietly(slot, std::move(record));
@@ -267,66 +261,6 @@ void Replica::install(Slot& slot, const Record& own, const Record& news) {
   } else {
     apply_removed(slot, std::move(record));
   }
-}
-
-/// Whether the lease was renewed after the deletes that the sender of the last full state has forgotten. Renewals
-/// before the start of this node do not count: the instance may have been cancelled since.
-bool Replica::renewed_since_forgotten(const Slot& slot) const {
-  Monotonic age = time_.monotonic() - slot.renewed_here;
-  if (leases_.is_renewed_at_peer(slot))
-    age = std::min<Monotonic>(age, std::chrono::seconds(slot.entry->record.registration->lease.duration_s));
-  else if (!leases_.has_renewed_since_start(slot))
-    return false;
-  return HybridClock::clock_at(time_.trusted().ms() - age.count() / 1000) > full_state_.forgotten;
-}
-
-/// Takes back a lease that another node has evicted, although the client renews here or at a linked peer. That peer
-/// does so too, but the eviction may reach this node first, when a long partition ends.
-///
-/// It writes the home node again, because an eviction does not end a lease that has moved since. If the eviction is
-/// already forgotten and the client renewed after it, the whole record is written anew. Changes nothing if the record
-/// has ended for another reason, too.
-void Replica::defend(const Slot& slot, Record& record) {
-  if (!applies(Rule::home_defends)) return;
-  model::Origin home = settings_.origin;
-  if (!leases_.renewed_in_time(slot)) {
-    home = slot.entry->record.home.node;
-    const model::Origin& remover = record.tombstone ? record.tombstone->evicted.origin : full_state_.sender;
-    if (!leases_.is_renewed_at_peer(slot) || remover.node == home.node) return;
-  } else if (!leases_.has_renewed_since_start(slot) &&
-             ((record.registration && noted_failure(record)) || !applies(Guess::taken_back_at_start))) {
-    return;
-  }
-  Record reclaimed = record;
-  if (!record.registration && renewed_since_forgotten(slot)) {
-    // A node that forgets an instance keeps its drains. So if none has come with the state, they were ended.
-    const Record& own = slot.entry->record;
-    reclaimed = merge(record, written_anew(record.override_ ? own : without_drains(own), records_.next_version(own)));
-    if (!is_reported_status_replaced(slot.entry->record))  // with the version of the override, it would count as such
-      reclaimed.registration->version = records_.next_version(reclaimed);
-  }
-  set_home(reclaimed, {records_.next_version(reclaimed), home});
-  if (!is_live(reclaimed)) return;
-  record = std::move(reclaimed);
-  ++defended_;
-}
-
-/// Applies the rules to a live record with writes of other nodes. Those may have written at the same time, or run an
-/// earlier version.
-void Replica::correct_override(const Slot& slot, Record& record) {
-  const Record before = without_owned_drains(slot.entry->record);
-  if (lost_override_to_void_eviction(before, record)) {
-    Override restored = *before.override_;
-    restored.ends = record.override_->ends;  // it takes the place of the end, so that later overrides still win
-    const bool same_registration = record.registration->version == before.override_->version;
-    set_status_override(record, std::move(restored), same_registration ? replaced_status(before) : std::nullopt,
-                        records_.next_version(record));
-  } else if (before.registration && has_override_of_earlier_life(record) && !has_override_of_earlier_life(before)) {
-    // Only as it happens: an upgrade must not put instances back into service.
-    clear_override(record, records_.next_version(record));
-  }
-
-  if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
 }
 
 void Replica::apply_live(Slot& slot, Record record) {
@@ -356,12 +290,12 @@ void Replica::apply_live(Slot& slot, Record record) {
     Times times = slot.entry->times;
     if (!was_live) times = Times{0, time_.wall_ms(), 0, 0, 0};
     const bool registered =
-        !was_live || (registration.version != before.registration->version && !is_reported_status_replaced(record));
+        !was_live || (registration.version != before.registration->version && !replaced_status(record));
     const bool crash_uncovered =
         override_value(before) == Status::up && !override_value(record) && is_unreachable(record);
     Cause cause = was_live ? Cause::changed : Cause::registered;
     if (was_live && !registered && has_other_summary(before, record))
-      cause = cause_of_summary(before, record);
+      cause = cause_of_override(before, record);
     else if (was_live && override_value(before) != override_value(record) && !crash_uncovered)
       cause = override_value(record) ? Cause::drained : Cause::undrained;
     else if (was_live && awaits_first_check(before))
@@ -385,7 +319,7 @@ void Replica::apply_live(Slot& slot, Record record) {
 /// Whether deltas must list the removal, for readers that knew the instance from another node or from before the start.
 bool Replica::left_before_start(const Slot& slot, const Record& record) const {
   if (startup_.ready() || !record.registration || !record.tombstone || records_.log().has(slot.change)) return false;
-  const auto left_ms = static_cast<WallMs>(HybridClock::physical_ms(record.tombstone->version()));
+  const auto left_ms = static_cast<WallMs>(time_of(record.tombstone->version()));
   return time_.trusted().ms() - left_ms < std::chrono::milliseconds(settings_.change_retention).count();
 }
 

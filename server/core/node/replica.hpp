@@ -15,7 +15,6 @@
 #include "server/core/health/checks.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/node/lifecycle.hpp"
-#include "server/core/node/merge_corrections.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 #include "server/core/records/tombstones.hpp"
@@ -70,14 +69,12 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   std::uint64_t defended() const { return defended_; }
 
  private:
+  class KnowledgeOfSlot;
+
   std::optional<Record> unknown_part(const Record& record) const;
   std::uint64_t deleted_until() const;
   Record keep_unreadable(const Slot& slot, Record kept) const;
   void install(Slot& slot, const Record& own, const Record& news);
-  void end_drains_of_rollback(Slot& slot, const Record& stored);
-  bool renewed_since_forgotten(const Slot& slot) const;
-  void defend(const Slot& slot, Record& record);
-  void correct_override(const Slot& slot, Record& record);
   void apply_live(Slot& slot, Record record);
   bool left_before_start(const Slot& slot, const Record& record) const;
   void apply_removed(Slot& slot, Record record);
@@ -96,7 +93,6 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   const NodeNames& names_;
   Checks& checks_;
   Lifecycle& lifecycle_;
-  MergeCorrections corrections_{replication_, records_, checks_};
   std::uint64_t defended_ = 0;
   /// When anti-entropy last corrected a record, in running time. Version vectors do not show such a change, so readers
   /// that come from another node get full lists for a while.

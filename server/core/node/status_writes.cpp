@@ -2,21 +2,20 @@
 
 #include <utility>
 
-#include "server/core/base/rules.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
 
 Result StatusWrites::override_status(Slot& slot, const SetOverride& command, Override override_, const Caller* caller) {
-  const Record record = without_owned_drains(slot.entry->record);
-  if (status_if_reachable(record) == command.value) {
+  const Record& record = slot.entry->record;
+  if (status_under(unowned_value(record), record) == command.value) {
     repeat_status(slot);
     return Result::unchanged;
   }
   // A drain with this value is only hidden by the reported status. It must last longer than this override would.
-  if (override_value(record) == command.value && !has_status_override(record)) return Result::unchanged;
-  const bool replaces = !can_be_overridden(record.registration->reported) || is_reported_status_replaced(record);
+  if (unowned_value(record) == command.value && !has_status_override(record)) return Result::unchanged;
+  const bool replaces = !can_be_overridden(record.registration->reported) || replaced_status(record);
   lifecycle_.raise_dirty(slot, command.dirty_ms);
   write_status(slot, std::move(override_), replaces ? std::optional(command.value) : std::nullopt);
   crashes_.status_set(slot, caller);
@@ -24,23 +23,21 @@ Result StatusWrites::override_status(Slot& slot, const SetOverride& command, Ove
 }
 
 void StatusWrites::clear_status_override(Slot& slot, const ClearOverride& command) {
-  const Record record = without_owned_drains(slot.entry->record);
+  const Record& record = slot.entry->record;
   std::optional<Status> reported = command.status;
-  if (!is_reported_status_replaced(record)) {
+  if (!replaced_status(record)) {
     if (reported == record.registration->reported) reported.reset();
   } else if (!reported) {
     // A deployment ends its drain after the new process has said that it is UP. That must not take it out of service.
-    const bool stays_up = command.kind == OverrideKind::drain && override_value(record) == Status::up;
+    const bool stays_up = command.kind == OverrideKind::drain && unowned_value(record) == Status::up;
     reported = stays_up ? Status::up : Status::unknown;
     if (is_checked(record)) reported = model::reported_by(checks_of(record));  // nobody registers it again
   }
-  Override cleared;
-  cleared.by = records_.by();
-  write_status(slot, std::move(cleared), reported);
+  write_status(slot, {.by = records_.by()}, reported);
 }
 
 void StatusWrites::prepare_drain(Slot& slot) {
-  const Record before = without_owned_drains(slot.entry->record);
+  const Record& before = slot.entry->record;
   if (!slot.live || !has_status_override(before) || replaced_status(before) != Status::out_of_service) return;
   Record record = slot.entry->record;
   record.registration->version = records_.next_version(record);
@@ -50,23 +47,22 @@ void StatusWrites::prepare_drain(Slot& slot) {
 }
 
 void StatusWrites::confirm_reported_status(Slot& slot) {
-  if (!is_reported_status_replaced(without_owned_drains(slot.entry->record))) return;
+  if (!replaced_status(slot.entry->record)) return;
   Record record = slot.entry->record;
   record.registration->version = records_.next_version(record);
   records_.replace_quietly(slot, std::move(record));
 }
 
-/// Sets the override of a live instance, or clears it if `override_` has no value. See set_status_override().
+/// Sets the override of a live instance, or clears it if `override_` has no value. See Draft::set_status().
 void StatusWrites::write_status(Slot& slot, Override override_, std::optional<Status> reported) {
-  const Record before = without_owned_drains(slot.entry->record);
-  Record record = before;
-  set_status_override(record, std::move(override_), reported, records_.next_version(record));
-  if (reported) record.registration->dirty_ms = slot.dirty_ms;  // peers take it from each new registration
-  if (hides_crash(record)) uncover_crash(record, records_.next_version(record));
+  const Record& before = slot.entry->record;
+  Record record = records_.edited(before, [&](Draft& draft) {
+    draft.set_status(std::move(override_), reported);
+    if (reported) draft.registration->dirty_ms = slot.dirty_ms;  // peers take it from each new registration
+    draft.uncover_crash();
+  });
   Cause cause = Cause::changed;
-  if (override_value(record) != override_value(before))
-    cause = override_value(record) ? Cause::drained : Cause::undrained;
-  records_.keep_owned_drains(record, slot.entry->record);
+  if (unowned_value(record) != unowned_value(before)) cause = unowned_value(record) ? Cause::drained : Cause::undrained;
   records_.write(slot, std::move(record), cause);
   overrides_.update(slot);
 }
@@ -75,22 +71,16 @@ void StatusWrites::write_status(Slot& slot, Override override_, std::optional<St
 /// programs do not say their status twice. So this write replaces it. Readers see no change.
 void StatusWrites::repeat_status(Slot& slot) {
   if (settings_.peers == 0 && !settings_.has_disk) return;
-  const Record record = without_owned_drains(slot.entry->record);
-  const Status status = status_if_reachable(record);
-  if (has_status_override(record) && override_value(record) == status) {
-    Override again = *record.override_;
+  const Record& record = slot.entry->record;
+  const Status status = status_under(unowned_value(record), record);
+  if (unowned_value(record) == status) {
+    Override again = *unowned_override(record);
     again.ends = {};
-    write_status(slot, std::move(again), replaced_status(record));
-  } else if (override_value(record) == status && applies(Rule::repeats_are_writes)) {
-    Record again = record;
-    auto drain = std::make_shared<Override>(*record.override_);
-    drain->version = records_.next_version(record);
-    drain->ends = {};
-    again.override_ = std::move(drain);
-    records_.keep_owned_drains(again, slot.entry->record);
-    records_.replace_quietly(slot, std::move(again));
-    overrides_.update(slot);
-  } else if (!override_value(record) && can_be_overridden(status)) {
+    if (again.ends_with_cancel)
+      write_status(slot, std::move(again), replaced_status(record));
+    else
+      overrides_.put(slot, again);
+  } else if (!unowned_value(record) && can_be_overridden(status)) {
     write_status(slot, {}, replaced_status(record));
   }
 }

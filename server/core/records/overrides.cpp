@@ -19,53 +19,25 @@ constexpr std::chrono::hours orphaned_memory{24};  ///< an override outlives its
 /// would bring them back.
 constexpr Monotonic correction_delay{5'000'000};
 
-bool same(const Override& a, const Override& b) {
-  return a.value == b.value && a.until_ms == b.until_ms && a.reason == b.reason && a.by == b.by &&
-         a.ends_with_cancel == b.ends_with_cancel;
-}
-
 }  // namespace
 
-bool Overrides::put(Slot& slot, std::shared_ptr<Override> override_, const std::string& owner) {
-  Record record = slot.entry->record;
-  if (!owner.empty() || has_drain_ledger(record)) {
-    override_->version = records_.next_version(record);
-    OwnedDrains drains(record);
-    if (owner.empty())
-      record.override_ = std::move(override_);
-    else
-      drains.put(owner, *override_);
-    return write(slot, std::move(record), std::move(drains));
-  }
-  const bool set = override_->value.has_value();
-  const bool repeats = set && override_->until_ms == 0 && record.override_ && same(*record.override_, *override_);
-  if (slot.live && repeats && !applies(Rule::repeats_are_writes)) return false;
-  override_->version = records_.next_version(record);
-  if (slot.live && (repeats || (!set && !override_value(record)))) {
-    // Another node may have an earlier write that has not arrived here yet. This write will replace it.
-    record.override_ = std::move(override_);
-    records_.replace_quietly(slot, std::move(record));
-    update(slot);
+/// A write that changes nothing here is stored too, since it must replace an earlier one that has not arrived yet.
+bool Overrides::put(Slot& slot, const Override& override_, const std::string& owner) {
+  if (!applies(Rule::repeats_are_writes) && override_.value && override_.value == override_value(slot.entry->record) &&
+      override_.reason == slot.entry->record.override_->reason)
     return false;
-  }
-  if (slot.live) {
-    record.override_ = std::move(override_);
-    records_.modify(slot, std::move(record), set ? Cause::drained : Cause::undrained);
-  } else if (set || applies(Rule::repeats_are_writes)) {
-    record.override_ = std::move(override_);
-    records_.replace_quietly(slot, std::move(record));  // readers do not see orphaned overrides
-  } else {
-    return end(slot), true;
-  }
-  update(slot);
-  return true;
+  return write(slot, [&](Draft& record) { record.set_override(override_, record.next_version(), owner); });
 }
 
-bool Overrides::write(Slot& slot, Record record, OwnedDrains drains) {
-  records_.write_drains(record, std::move(drains));
-  const Cause cause = cause_of_summary(slot.entry->record, record);
-  const bool changes = !slot.live || !same_content(slot.entry->record, record);
-  slot.live ? records_.write(slot, std::move(record), cause) : records_.replace_quietly(slot, std::move(record));
+bool Overrides::write(Slot& slot, const std::function<void(Draft&)>& change) {
+  Record record = records_.edited(slot.entry->record, change);
+  const Cause cause = cause_of_override(slot.entry->record, record);
+  const Record& before = slot.entry->record;
+  const bool changes =
+      !slot.live || !same_content(before, record) ||
+      (override_value(record) && before.override_->ends_with_cancel != record.override_->ends_with_cancel);
+  slot.live&& changes ? records_.modify(slot, std::move(record), cause)
+                      : records_.replace_quietly(slot, std::move(record));
   update(slot);
   return changes;
 }
@@ -75,20 +47,9 @@ const std::pair<const std::string, Overrides::Term>& Overrides::End::first() con
 }
 
 void Overrides::end(Slot& slot) {
-  Record record = slot.entry->record;
-  if (has_owned_drains(record)) {
-    update(slot);
-    const std::string& owner = ends_.at(&slot).first().first;
-    const Override due = overrides_by_owner(record).at(owner);
-    OwnedDrains drains(record);
-    drains.put(owner, end_of(due, records_.next_version(record)));
-    write(slot, std::move(record), std::move(drains));
-    return;
-  }
-  clear_override(record, records_.next_version(record));
-  slot.live ? records_.modify(slot, std::move(record), Cause::undrained)
-            : records_.replace_quietly(slot, std::move(record));
   update(slot);
+  const std::string owner = ends_.at(&slot).first().first;
+  write(slot, [&](Draft& record) { record.end_override(record.next_version(), owner); });
 }
 
 void Overrides::update(Slot& slot) {
@@ -160,9 +121,9 @@ void Overrides::correct_end(Slot& slot, const std::string& owner, const Override
   const WallMs until_ms = time_.wall_ms() + left_ms;
   if (!is_own(before) || before.ends_with_cancel || left_ms <= 0) return;
   if (std::abs(until_ms - before.until_ms) <= TrustedClock::step_max_ms) return;
-  auto corrected = std::make_shared<Override>(before);
-  corrected->until_ms = until_ms;
-  put(slot, std::move(corrected), owner);
+  Override corrected = before;
+  corrected.until_ms = until_ms;
+  put(slot, corrected, owner);
 }
 
 void Overrides::set_due(Slot& slot, End& end, Monotonic due) {

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -33,9 +33,9 @@ class Overrides {
       : time_(time), membership_(membership), records_(records) {}
 
   /// Sets an override, or clears it if `override_` has no value. Returns false if readers see no change.
-  bool put(Slot& slot, std::shared_ptr<Override> override_, const std::string& owner = {});
-  /// Replaces the record of the slot with `record` and these drains. Returns false if readers see no change.
-  bool write(Slot& slot, Record record, OwnedDrains drains);
+  bool put(Slot& slot, const Override& override_, const std::string& owner = {});
+  /// Changes the overrides of the slot. Returns false if readers see no change.
+  bool write(Slot& slot, const std::function<void(Draft&)>& change);
   /// Returns a slot whose override must end now, or null if there is none. Pass it to end().
   Slot* next_due();
   /// The linked nodes that know no owners of drains.

@@ -4,9 +4,8 @@
 #include <utility>
 
 #include "server/core/base/rules.hpp"
-#include "server/core/values/extensions.hpp"
-#include "server/core/values/failure_notes.hpp"
-#include "server/core/values/owner_writes.hpp"
+#include "server/core/encoding/dated_writes.hpp"
+#include "server/core/values/failure_facts.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::core {
@@ -17,10 +16,6 @@ Records::Records(model::Origin self, std::uint64_t clock_mark, std::uint64_t see
   if (applies(Rule::clock_mark)) clock_.observe({clock_mark, self});
   clock_.own(clock_mark);
   clock_.own(HybridClock::clock_at(time.wall_ms()));
-}
-
-void Records::write_drains(Record& record, OwnedDrains drains) {
-  std::move(drains).write_to(record, [this](const Version& after) { return clock_.next(time_.trusted().ms(), after); });
 }
 
 void Records::commit(Slot& slot, Record record, Times times, Cause cause, Action action) {
@@ -144,7 +139,7 @@ void Records::store(Slot& slot, Record record, bool live) {
 void Records::replace(Slot& slot, EntryPtr entry, bool live) {
   const auto is_stored = [](const Record& record) {
     return is_durable(record) || is_deregistered(record) ||
-           (record.extensions && record.registration && noted_failure(record));
+           (record.extensions && record.registration && last_failure(record));
   };
   // A heartbeat need not say which registration it renews, so it would keep the older one of a snapshot alive for good.
   const auto changes_payload = [&before = slot.entry->record.registration, &after = entry->record.registration] {
@@ -171,7 +166,7 @@ void Records::date_own_writes(const Slot& slot, Record& record) const {
   // Each registration of a lease also writes its home node.
   if (record.registration && record.registration->version > record.home.version && !is_checked(record) &&
       is_own_write(record.registration->version))
-    mark_rewrite(record, record.home.version);
+    field::rewrite_of.set(record, record.registration->version, record.home.version);
 }
 
 /// Makes the times of a live instance and its record agree. After a write of this node, `times` wins.
@@ -212,18 +207,14 @@ void Records::report_drain_of_absent(const Slot& slot, const Record& before) {
   const Record& record = slot.entry->record;
   if (!reports_unseen_ || !record.override_ || same_override(before, record)) return;
   if (record.tombstone && record.override_->version <= record.tombstone->version()) return;  // it was not absent then
-  Change& change = report(slot, cause_of_summary(before, record), by_);
+  Change& change = report(slot, cause_of_override(before, record), by_);
   change.circumstance = Circumstance::absent;
   change.old_status.reset();
 }
 
 void Records::forget(Slot& slot) {
   replication_.forgot(slot.entry->record);
-  Record rest;
-  if (override_value(slot.entry->record)) rest.override_ = slot.entry->record.override_;
-  if (has_owned_drains(slot.entry->record))
-    set_extension(rest, ledger_extension, *find_extension(slot.entry->record, ledger_extension));
-  store(slot, std::move(rest), false);
+  store(slot, only_overrides(slot.entry->record), false);
   drop_if_empty(slot);
 }
 

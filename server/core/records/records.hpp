@@ -14,8 +14,8 @@
 #include "server/core/catalog/catalog.hpp"
 #include "server/core/catalog/change_log.hpp"
 #include "server/core/cluster/replication.hpp"
+#include "server/core/merge/draft.hpp"
 #include "server/core/values/change.hpp"
-#include "server/core/values/drains/owned_drains.hpp"
 
 namespace muster::core {
 
@@ -53,11 +53,11 @@ class Records {
   const HybridClock& clock() const { return clock_; }
   /// Returns a version for a new write to this record.
   Version next_version(const Record& record) { return clock_.next(time_.trusted().ms(), newest(record)); }
-  /// Calls OwnedDrains::write_to() with versions of this node.
-  void write_drains(Record& record, OwnedDrains drains);
-  /// Completes a write that began with without_owned_drains(before).
-  void keep_owned_drains(Record& record, const Record& before) {
-    if (has_drain_ledger(before)) write_drains(record, OwnedDrains(before));
+  VersionSource versions() { return {clock_, time_.trusted().ms()}; }
+  /// Calls Draft::edit() with the versions of this node. It stores nothing.
+  template <class Change>
+  Record edited(Record record, const Change& change) {
+    return Draft::edit(std::move(record), versions(), change);
   }
 
   /// Changes the record of an instance that is live after the change. Readers see new content. If the change is a write
@@ -75,12 +75,16 @@ class Records {
   void end_in_past(Slot& slot, Record record);
   /// Replaces a record without a change that readers see.
   void replace_quietly(Slot& slot, Record record);
-  /// Adds a note that readers do not see. `write` gets a copy of the record, and the version for the note.
+  /// Stores a fact that readers do not see. `write` gets a copy of the record, and a new version.
   template <class Write>
-  void note(Slot& slot, const Write& write) {
+  void write_quietly(Slot& slot, const Write& write) {
     Record record = slot.entry->record;
     write(record, next_version(record));
     replace_quietly(slot, std::move(record));
+  }
+  template <class Value>
+  void set_field(Slot& slot, const Field<Value>& which, const std::type_identity_t<std::optional<Value>>& value = {}) {
+    write_quietly(slot, [&](Record& record, const Version& version) { which.set(record, version, value); });
   }
   /// Calls modify() if readers see a change, and otherwise replace_quietly(). Precondition: the instance stays live.
   void write(Slot& slot, Record record, Cause cause) {

@@ -5,7 +5,7 @@
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/base/settings.hpp"
-#include "server/core/values/owner_writes.hpp"
+#include "server/core/encoding/dated_writes.hpp"
 
 namespace muster::core {
 namespace {
@@ -82,8 +82,7 @@ bool Tombstones::is_only_for_archive(const Slot& slot, Monotonic retention) cons
 Monotonic Tombstones::age(const Slot& slot) const {
   const Record& record = slot.entry->record;
   const Version end = record.tombstone ? record.tombstone->version() : newest(record);
-  return std::chrono::milliseconds(
-      std::max<WallMs>(time_.trusted().ms() - static_cast<WallMs>(HybridClock::physical_ms(end)), 0));
+  return std::chrono::milliseconds(std::max<WallMs>(time_.trusted().ms() - static_cast<WallMs>(time_of(end)), 0));
 }
 
 bool Tombstones::may_forget(Slot& slot, std::size_t peers) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/core/values/drains/owned_drains.hpp"
+#include "server/core/encoding/drain_ledger.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::core {
@@ -69,6 +69,14 @@ Source source_of(Cause cause, const Record& record, const Entry* earlier) {
 }
 
 }  // namespace
+
+Cause cause_of_override(const Record& before, const Record& after) {
+  const OverridesByOwner earlier = overrides_by_owner(before), later = overrides_by_owner(after);
+  const auto has_ended = [&](const auto& item) { return !later.contains(item.first); };
+  const auto is_new = [&](const auto& item) { return !earlier.contains(item.first); };
+  return std::ranges::any_of(earlier, has_ended) && std::ranges::none_of(later, is_new) ? Cause::undrained
+                                                                                        : Cause::drained;
+}
 
 std::string_view why_unreachable(const Change& change) {
   if (change.cause != Cause::unreachable) return {};

@@ -49,6 +49,9 @@ struct Change : ContentChange {  ///< `revision` is 0 if content did not change
   bool is_unseen() const { return circumstance >= Circumstance::check_failing; }
 };
 
+/// Whether a change of the overrides has only ended one (`undrained`), or not (`drained`).
+Cause cause_of_override(const Record& before, const Record& after);
+
 /// Returns why an instance has become unreachable. Empty if that is not the cause of the change.
 std::string_view why_unreachable(const Change& change);
 

@@ -39,6 +39,11 @@ struct CheckTarget {
   bool operator==(const CheckTarget&) const = default;
 };
 
+/// Whether the nodes have something to do for it. With the kind `none`, that is only to resolve the host name.
+inline bool can_be_run(const CheckTarget& target) {
+  return target.check.is_run() || (target.check.resolve && !target.stands_in);
+}
+
 /// Asks the caller of Node::handle() to run a check once. It then sends `Checked` with the same id, in every case.
 struct CheckRun {
   std::uint64_t id = 0;

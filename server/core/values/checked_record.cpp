@@ -34,7 +34,10 @@ CheckTarget target_of_one(const model::Check& check, const model::PayloadView& v
 CheckTarget check_target_of(std::string_view payload) {
   model::PayloadView view;
   model::unpack(payload, view);
-  const std::vector<model::Check> checks = model::read_stored_checks(view.check);
+  const std::vector<model::Check> checks = view.checks.all();
+  // A pass of the other checks would end a failure of the unknown one, so none of them is run here.
+  if (std::ranges::count(checks, model::CheckKind::unknown, &model::Check::kind) > 0)
+    return target_of_one({.kind = model::CheckKind::unknown}, view);
   CheckTarget out = target_of_one({.resolve = !checks.empty() && checks.front().resolve}, view);
   if (out.check.resolve && checks.front().kind == model::CheckKind::none)
     out.check.interval_s = checks.front().interval_s;
@@ -54,20 +57,14 @@ CheckTarget check_target_of(std::string_view payload) {
   return out;
 }
 
-std::vector<model::Check> checks_of(const Record& record) {
-  model::PayloadView view;
-  model::unpack(*record.registration->payload, view);
-  return model::read_stored_checks(view.check);
-}
-
 void set_checks(Record& record, const std::vector<model::Check>& checks) {
-  record.registration->payload = model::with_check(*record.registration->payload, model::stored_checks(checks));
+  record.registration->payload = model::with_checks(*record.registration->payload, checks);
 }
 
 std::uint64_t hash_of(const CheckTarget& target) {
   model::Check check = target.check;
   check.options = {};  // so that a node of 0.3.0 can be a witness
-  std::string text = model::stored_check(check) + " " + target.address;
+  std::string text = model::fingerprint_of(check) + " " + target.address;
   for (const CheckTarget& next : target.further) text.append(" ").append(std::to_string(hash_of(next)));
   return XXH3_64bits_withSeed(text.data(), text.size(), target.port);
 }
@@ -76,7 +73,7 @@ void begin_check(Record& record, const Record* before, bool has_unresolved_name)
   const Version version = record.registration->version;
   const CheckTarget target = check_target_of(*record.registration->payload);
   set_check_passed(record, version);
-  if (!target.check.is_run() || target.stands_in) return;
+  if (target.check.kind == model::CheckKind::none || target.stands_in) return;
   if (before != nullptr) {
     const CheckTarget earlier = check_target_of(*before->registration->payload);
     if (earlier.address == target.address && earlier.port == target.port) {

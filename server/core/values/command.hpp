@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "proto/model/check.hpp"
+#include "server/core/encoding/override_texts.hpp"
 #include "server/core/values/record.hpp"
 #include "server/core/values/view.hpp"
 
@@ -63,10 +64,10 @@ using CallerPtr = std::shared_ptr<const Caller>;
 struct CheckEdit {
   std::vector<std::string> ids;  ///< those that the payload lacks are removed
   bool only_checks = false;      ///< the rest of the payload is not meant either, and the instance must be live
-  std::optional<Incarnation> removed_as_of_ms = {};  ///< it only removes, and counts as made at this earlier time
+  std::optional<VersionMs> removed_as_of_ms = {};  ///< it only removes, and counts as made at this earlier time
 };
 
-/// What an instance takes over from its last life. See inheritance.hpp.
+/// What an instance takes over from its last life. See merge/inheritance.hpp.
 struct Inheritance {
   std::set<std::string> keys;  ///< of the patches that this node knows
   std::string enabling_key;    ///< its inherited value "false" takes the instance out of service, and "true" puts it in
@@ -127,10 +128,15 @@ struct Cancel {
   /// Remembers the cancel even if the key is unknown, since another node may have a checked instance with it.
   bool even_if_unknown = false;
   /// Counts as made at this earlier time. See removed_ms().
-  std::optional<Incarnation> as_of_ms = {};
-  bool succeeds_without_disk = false;   ///< as a drain does
-  std::string ends_reason_prefix = {};  ///< for a checked instance: see ClearOverride::reason_prefix
+  std::optional<VersionMs> as_of_ms = {};
+  bool succeeds_without_disk = false;  ///< as a drain does
+  bool ends_maintenance = false;       ///< that of a checked instance, also if only another node knows of it
 };
+
+/// Stores a request of encoding/stored_requests.hpp that, like a drain, succeeds without a disk.
+inline Cancel command_to_store(Key request, std::optional<VersionMs> as_of_ms = {}) {
+  return {.key = std::move(request), .even_if_unknown = true, .as_of_ms = as_of_ms, .succeeds_without_disk = true};
+}
 
 /// Sets the status that the instance itself reports. Does not renew the lease, since any client may send this command.
 /// Only registrations and heartbeats renew it.
@@ -149,8 +155,12 @@ struct SetOverride {
   std::optional<std::chrono::seconds> ttl = {};
   std::optional<std::int64_t> dirty_ms = {};  ///< raises the stored dirty timestamp
   OverrideKind kind = OverrideKind::drain;
-  std::string owner = {};  ///< of a drain; see drains/owned_drains.hpp
-  bool is_moved = false;   ///< the owner has drained the instance that this one replaces, so nothing refuses it
+  std::string owner = {};  ///< of a drain; see encoding/drain_ledger.hpp
+  bool is_moved = false;   ///< another record had this drain before, so nothing refuses it
+  /// With `other`, `reason` and `by` are a caller's words. Otherwise they come from encoding/, and are stored as they
+  /// are.
+  Purpose purpose = Purpose::other;
+  bool even_if_absent = false;  ///< a tombstone is enough, and the drain waits for an instance
 };
 
 /// Removes the override, of whichever kind it is.
@@ -159,8 +169,8 @@ struct ClearOverride {
   std::optional<std::int64_t> dirty_ms = {};
   OverrideKind kind = OverrideKind::drain;  ///< the kind that the caller means to remove
   std::optional<Status> status = {};        ///< the status afterwards, if the override was of the kind `status`
-  /// If no override is known here: ends an earlier one of another node only if its reason begins with this.
-  std::string reason_prefix = {};
+  /// If no override is known here: ends an earlier one of another node only if it has this purpose.
+  std::optional<Purpose> unseen_purpose = {};
   /// If not empty: ends only an override with exactly this reason, also an earlier one of another node.
   std::string reason = {};
   std::string owner = {};      ///< if not empty: ends only the drain of this owner
@@ -174,7 +184,7 @@ struct PatchMetadata {
   bool heritable = false;  ///< a registration with an Inheritance gets it even if its node has not seen it
 };
 
-/// Brings back the registered values of metadata keys that were patched. See metadata_undo.hpp.
+/// Brings back the registered values of metadata keys that were patched. See merge/patches.hpp.
 struct UndoMetadata {
   Key key = {};
   std::set<std::string> keys = {};  ///< empty for all
@@ -222,6 +232,11 @@ enum class CheckRefusal : std::uint8_t {
 /// Whether the registry is now as the command asked.
 inline bool executed(Result result) {
   return result == Result::ok || result == Result::created || result == Result::unchanged;
+}
+
+/// Whether the command could apply, but the node has turned it down.
+inline bool is_refusal(Result result) {
+  return result == Result::limit_reached || result == Result::check_refused;
 }
 
 /// What has become of the process that took the id of an incarnation. See replacement.hpp.

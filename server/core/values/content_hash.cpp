@@ -6,7 +6,7 @@
 #include <cstring>
 
 #include "server/core/base/hybrid_clock.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 
 namespace muster::core {
 namespace {
@@ -57,7 +57,7 @@ void put_override(Input& input, const Override* override_) {
 /// Adds nothing if the instance is reachable, as earlier versions do.
 void put_unreachable(Input& input, const Record& record) {
   if (!is_unreachable(record)) return;
-  input.number(HybridClock::physical_ms(record.unreachable->version));
+  input.number(time_of(record.unreachable->version));
   input.text(record.unreachable->reason);
 }
 

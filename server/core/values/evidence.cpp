@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "server/core/values/checked_record.hpp"
-#include "server/core/values/failure_notes.hpp"
+#include "server/core/values/failure_facts.hpp"
 
 namespace muster::core {
 namespace {
@@ -13,7 +13,7 @@ struct EvidenceWords {
   std::string_view name, reason;
 };
 
-constexpr std::array<EvidenceWords, 17> evidence_words{{
+constexpr std::array<EvidenceWords, 18> evidence_words{{
     {"crashed", "crash detection found that its process has ended"},
     {"renewed", "it renews its lease"},
     {"late", "its renewal is late, but its lease still runs"},
@@ -39,6 +39,7 @@ constexpr std::array<EvidenceWords, 17> evidence_words{{
      "self_preservation.preserve_max_infrastructure_s"},
     {"check_passed", "its check passes, but a newer instance at its address and port may be the one that responds"},
     {"succeeded", "checks.hide_succeeded hides it, because a newer instance may be the one that passes its check"},
+    {"check_unknown", "only a later release can run its check, so it keeps the status that such a node has given it"},
     {"not_checked", "it has neither a lease nor a check, so it keeps its status until it is deregistered"},
 }};
 static_assert(evidence_words.size() == static_cast<std::size_t>(Evidence::not_checked) + 1);
@@ -53,9 +54,36 @@ std::string_view reason_of(Evidence evidence) {
   return evidence_words[static_cast<std::size_t>(evidence)].reason;
 }
 
+std::string_view reason_of(ProbeObstacle obstacle) {
+  switch (obstacle) {
+    case ProbeObstacle::none:
+      break;
+    case ProbeObstacle::disabled:
+      return "crash_detection.enabled is false";
+    case ProbeObstacle::no_port:
+      return "it has registered no port";
+    case ProbeObstacle::no_ip_address:
+      return "its address is not the IP address of a host";
+    case ProbeObstacle::no_witness:
+      return "this node has no link to a second node, which must confirm a crash";
+    case ProbeObstacle::other_address:
+      return "it calls from another address than it has registered, and crash_detection.allow does not list its "
+             "network";
+    case ProbeObstacle::loopback:
+      return "it has registered a loopback address, and crash_detection.allow does not list that";
+    case ProbeObstacle::closed_port:
+      return "its home node could not connect to a registered port, or the connection was closed at once";
+    case ProbeObstacle::closed_to_witness:
+      return "the second node, which must confirm a crash, could not connect to its port, or may not";
+    case ProbeObstacle::queued:
+      return "it waits for its first probe, since more instances are new than crash_detection.probes_per_second allows";
+  }
+  return {};
+}
+
 std::string_view reason_of_presumption(const Record& record) {
   if (is_checked(record)) return reason_of(Evidence::check_silent);
-  const auto failure = noted_failure(record);
+  const auto failure = last_failure(record);
   return reason_of(failure && failure->ended_ms != 0 ? Evidence::succeeded : Evidence::port_closed);
 }
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "proto/model/record.hpp"
+#include "server/core/encoding/fields.hpp"
 
 namespace muster::core {
 
@@ -29,6 +29,7 @@ enum class Evidence : std::uint8_t {
   check_short,
   check_suspected,
   check_succeeded,
+  check_unknown,
   not_checked,
 };
 
@@ -39,8 +40,14 @@ enum class Suspicion : std::uint8_t { none, warns, hides };
 std::string_view to_string(Evidence evidence);
 /// A sentence for operators.
 std::string_view reason_of(Evidence evidence);
+std::string_view reason_of(ProbeObstacle obstacle);
 /// Why an instance is presumed dead.
 std::string_view reason_of_presumption(const model::Record& record);
+
+struct NotProbed {
+  ProbeObstacle obstacle = ProbeObstacle::none;
+  WallMs since_ms = 0;  ///< 0 if the obstacle is a matter of the node, not of the instance
+};
 
 struct SuspectedInstance {
   model::Key key;

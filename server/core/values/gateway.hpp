@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/core/values/record.hpp"
+#include "server/core/encoding/fields.hpp"
 
 // A gateway is a server of another registry that passes on the requests of its clients: see Caller::gateway. What it
 // sends may be late, repeated or out of order, so it counts for less than what a client sends itself.
@@ -25,16 +25,22 @@ struct GatewayInstances {
 };
 
 /// Returns the gateway of the last renewal. Empty if the client itself has sent it.
-std::string_view gateway_of(const Record& record);
-void set_gateway(Record& record, std::string_view gateway, const Version& version);
+inline std::string_view gateway_of(const Record& record) {
+  return field::gateway.in(record).value.value_or("");
+}
+inline void set_gateway(Record& record, std::string_view gateway, const Version& version) {
+  field::gateway.set(record, version, gateway.empty() ? std::nullopt : std::optional(gateway));
+}
 
 /// Whether the record ended with a cancel that a gateway has sent.
-bool is_cancelled_by_gateway(const Record& record);
-void mark_gateway_cancel(Record& record, const Version& cancelled);
+inline bool is_cancelled_by_gateway(const Record& record) {
+  const Version cancel = field::cancel_by_gateway.in(record).version;
+  return cancel && record.tombstone && cancel == record.tombstone->cancelled;
+}
 
 /// Whether the last write of the override, which may have ended it, came from a gateway.
-bool is_override_of_gateway(const Record& record);
-/// `version` is later than that of the override.
-void mark_gateway_override(Record& record, const Version& version);
+inline bool is_override_of_gateway(const Record& record) {
+  return record.override_ && record.override_->version < field::override_by_gateway.in(record).version;
+}
 
 }  // namespace muster::core

@@ -1,40 +1,24 @@
 #include "server/core/values/replacement.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <string>
-#include <string_view>
 #include <tuple>
 
-#include "server/core/values/checked_record.hpp"
-#include "server/core/values/extensions.hpp"
 #include "server/core/values/gateway.hpp"
-#include "server/core/values/owner_writes.hpp"
 
 namespace muster::core {
 namespace {
-
-/// It is stored, so its form never changes. The value is the latest barred incarnation. A later cancel outdates it.
-constexpr std::string_view barred_extension = "barred";
-
-/// It is stored too. The value is the last incarnation that has left below a cancelled one.
-constexpr std::string_view left_extension = "left";
 
 /// Two processes may start at two nodes at once. They get one of this many incarnations, so that one of them wins.
 /// Twice this is less than the milliseconds between two starts of a program, whose incarnation must be greater.
 constexpr Incarnation start_spread = 8;
 
 Incarnation latest_barred(const Record& record) {
-  Incarnation barred = fenced(record);
-  const MetadataOverride* note = record.tombstone ? find_extension(record, barred_extension) : nullptr;
-  if (note != nullptr && note->value && note->version >= record.tombstone->cancelled)
-    std::from_chars(note->value->data(), note->value->data() + note->value->size(), barred);
-  return barred;
+  const auto [version, barred] = field::barred.in(record);
+  return barred && record.tombstone && version >= record.tombstone->cancelled ? *barred : fenced(record);
 }
 
 bool is_known_to_have_left(const Record& record, Incarnation incarnation) {
-  const MetadataOverride* note = find_extension(record, left_extension);
-  return incarnation == fenced(record) || (note != nullptr && note->value == std::to_string(incarnation));
+  return incarnation == fenced(record) || incarnation == field::left.in(record).value;
 }
 
 bool has_ended_for_good(const Record& record, Incarnation incarnation) {
@@ -52,12 +36,12 @@ bool is_registered_as(const Record& record, Incarnation incarnation) {
 
 }  // namespace
 
-void note_end_without_bar(Record& record, const Record& before) {
+void set_end_without_bar(Record& record, const Record& before) {
   const Version version = record.tombstone->version();
   if (const Incarnation barred = latest_barred(before); barred < fenced(record))
-    set_extension(record, barred_extension, {version, std::to_string(barred)});
+    field::barred.set(record, version, barred);
   if (const Incarnation ended = before.registration->incarnation; is_cancelled(record) && ended < fenced(record))
-    set_extension(record, left_extension, {version, std::to_string(ended)});
+    field::left.set(record, version, ended);
 }
 
 Replacement replacement_of(const Record& record, Incarnation replaced) {
@@ -101,10 +85,11 @@ bool has_returned_as(const Record& record, Incarnation incarnation) {
 }
 
 /// The rank of a lease is above each incarnation that has had the id before it. That of a checked instance is a time,
-/// and so may be that of a noted restart.
+/// and so may be that of a restart.
 bool stands_in_for(const Record& record, Incarnation later) {
   const auto& own = record.registration;
-  return own && own->incarnation < later && later < own->rank && !is_checked(record) && !version_of_restart(record);
+  return own && own->incarnation < later && later < own->rank && !is_checked(record) &&
+         !field::restart.in(record).version;
 }
 
 }  // namespace muster::core

@@ -6,14 +6,14 @@
 // Tells a process that has lost its id to a later one whether it may have the id back.
 //
 // A cancel that names an incarnation is the process's own: it has *left*. Any other cancel may be an operator's, and
-// *bars* all incarnations up to its own. Earlier releases do not note the difference, so all their cancels bar.
+// *bars* all incarnations up to its own. Earlier releases do not store the difference, so all their cancels bar.
 //
 // A process that returns keeps its place in the order of the starts, so its incarnation may be below a cancelled one.
 // It only *stands in*: each later process that still runs can take the id from it.
 namespace muster::core {
 
-/// Notes that the record's latest end bars no more incarnations than were barred `before` it.
-void note_end_without_bar(Record& record, const Record& before);
+/// Stores that the record's latest end bars no more incarnations than were barred `before` it.
+void set_end_without_bar(Record& record, const Record& before);
 
 /// What has become of the registration that replaced this incarnation.
 Replacement replacement_of(const Record& record, Incarnation replaced);

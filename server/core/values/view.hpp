@@ -15,7 +15,6 @@
 #include "proto/model/preservation.hpp"
 #include "server/core/base/time.hpp"
 #include "server/core/values/evidence.hpp"
-#include "server/core/values/probe_obstacle.hpp"
 #include "server/core/values/record.hpp"
 
 // What readers get. All views are immutable, shared, and safe on any thread. The first reader that encodes a view
@@ -212,8 +211,10 @@ struct SelfPreservationView {
 /// An override without a live instance, for operators.
 struct OrphanedOverride {
   Key key;
-  std::shared_ptr<const Override> override_;
+  model::ShownOverride override_;
   std::shared_ptr<const model::Extensions> extensions = {};  ///< they have the drains of owners
+
+  Record as_record() const { return {.override_ = override_, .extensions = extensions}; }
 };
 
 }  // namespace muster::core

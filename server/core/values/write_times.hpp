@@ -2,19 +2,12 @@
 
 #include <cstdint>
 
+#include "server/core/encoding/wall_times.hpp"
 #include "server/core/values/view.hpp"
 
-// When each part of a record was written, by the wall clock of the writing node. That is usually the time in its
-// version. But versions follow the fastest clock of the cluster, and are a minute ahead after a node was killed. Then
-// an extension carries the time, so that all nodes show the same.
-//
-// When an instance registered and when it came up is read from its record, too. For most instances both are the time of
-// the registration. The others, such as those that have set their status since, have an extension. It counts until a
-// registration with a later version is written.
+// The times that all nodes show of an instance. When it registered and when it came up are mostly both the time of the
+// registration. Otherwise, as after a change of its status, field::times has them until the next registration.
 namespace muster::core {
-
-/// Returns the time of the write of this record that has this version.
-WallMs time_of_write(const Record& record, const Version& version);
 
 /// Since when the instance has reported its present status, unless that is UP. Precondition: there is a registration.
 WallMs reported_since(const Record& record);

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "server/core/values/checked_record.hpp"
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/values/record.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::parts::eureka_peers {

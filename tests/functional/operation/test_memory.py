@@ -305,6 +305,22 @@ class Refusals(unittest.TestCase):
             node.wait_for_log("reloaded changed=1")
             self.assertEqual([status("POST", port=2), status("PUT", weight=0, enabled="false")], [503, 200])
 
+    def test_a_maintenance_that_has_no_room_is_an_error(self):
+        with musterd.Daemon(config=OTHER_APIS) as node:
+            host = Consul(consul_port(node))
+            host.register("web")
+            for number in range(300):
+                node.put(path("other", str(number)), large_instance())
+            node.write_config(OTHER_APIS + '[memory]\nlimit_bytes = "1MiB"\n')
+            node.signal(signal.SIGHUP)
+            node.wait_for_log("reloaded changed=1")
+            drains = (node.put(path("other", str(number)) + "/drain", {"reason": "x" * 900}) for number in range(300))
+            self.assertIn(507, (reply.status for reply in drains))
+            for subject in ("maintenance", "service/maintenance/web"):
+                self.assertIn(REFUSAL, host.put(f"agent/{subject}?enable=true&reason={'x' * 150}", status=503).text)
+            host.put("agent/maintenance?enable=true&reason=disk")
+            self.assertEqual(host.addresses("web"), [])
+
     def test_each_api_refuses_as_its_clients_need_until_the_setting_ends_that(self):
         config = OTHER_APIS + '[memory]\nlimit_bytes = "1MiB"\n'
         with musterd.Daemon(config=config) as node:

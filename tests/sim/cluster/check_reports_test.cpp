@@ -37,7 +37,7 @@ struct Reporters : Programs {
   void add(unsigned number, const std::vector<model::Check>& checks) {
     model::Instance instance;
     instance.host_name = instance.address = "10.0.1." + std::to_string(number);
-    instance.check = model::stored_checks(checks);
+    instance.checks = checks;
     cluster.machine(0).ask(core::Register{.key = key(std::to_string(number)),
                                           .payload = model::pack(instance),
                                           .reported = model::reported_by(checks),

@@ -27,7 +27,7 @@ core::Register checked_registration(unsigned number, const model::Check& check =
   model::Instance instance;
   instance.host_name = instance.address = "10.0.1." + std::to_string(number);
   instance.metadata = std::move(metadata);
-  instance.check = model::stored_check(check);
+  instance.checks = {check};
   return {.key = key(std::to_string(number)), .payload = model::pack(instance)};
 }
 

@@ -24,7 +24,7 @@ struct NamedCheck : Programs {
       cluster.machine(i).check_by([this](const core::CheckTarget&) { return ++runs, result; });
     model::Instance instance;
     instance.host_name = instance.address = "10.0.1.1";
-    instance.check = model::stored_check({.kind = model::CheckKind::http, .id = "a", .options = options});
+    instance.checks = {{.kind = model::CheckKind::http, .id = "a", .options = options}};
     cluster.machine(0).ask(core::Register{.key = key("0"), .payload = model::pack(instance)});
     cluster.run_for(500ms);
     REQUIRE(all_show("0", model::Status::up));  // the first result needs no others
@@ -74,7 +74,7 @@ TEST_CASE("named checks: each of several keeps its own interval") {
       {.kind = model::CheckKind::tcp, .interval_s = 60, .id = "a"},
       {.kind = model::CheckKind::tcp, .interval_s = 4, .id = "b"},
       {.kind = model::CheckKind::tcp, .interval_s = 2, .id = "c", .options = {.interval_ms = 1500}}};
-  instance.check = model::stored_checks(checks);
+  instance.checks = checks;
   const core::CheckTarget target = core::check_target_of(*model::pack(instance));
   core::CheckTallies tallies;
   std::vector<unsigned> runs(checks.size());

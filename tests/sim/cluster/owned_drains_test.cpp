@@ -3,7 +3,9 @@
 #include <set>
 #include <string>
 
-#include "server/core/values/drains/owned_drains.hpp"
+#include "server/core/encoding/extensions.hpp"
+#include "server/core/merge/draft.hpp"
+#include "server/core/merge/merge.hpp"
 #include "tests/sim/cluster/fleet.hpp"
 
 // Several owners drain one instance, at nodes that may not reach each other. The last write of each owner decides.
@@ -105,14 +107,19 @@ TEST_CASE_METHOD(DrainedFleet, "owned drains end with an undrain without an owne
 }
 
 TEST_CASE_METHOD(DrainedFleet, "owned drains have a limit, and their ledger does not grow with past owners") {
-  for (std::size_t at = 0; at < 2 * core::DrainLedger::ended_max; ++at) undrain(0, "past" + std::to_string(at));
+  for (std::size_t at = 0; at < 2 * core::ended_drains_max; ++at) undrain(0, "past" + std::to_string(at));
   for (std::size_t at = 0; at < core::drain_owners_max; ++at) CHECK(drain(at % 3, std::to_string(at)));
   CHECK(!drain(0, "one-more"));
   CHECK(drain(0, "1"));
-  const std::string text = *core::find_extension(record(0), core::ledger_extension)->value;
-  CHECK(core::DrainLedger::decode(text).writes.size() == core::drain_owners_max + core::DrainLedger::ended_max);
-  for (std::size_t size = 20; size < 400; ++size)
-    CHECK(text.starts_with(core::DrainLedger::decode(text.substr(0, size + 50)).encode()));
+  CHECK(core::DrainLedger::of(record(0)).writes.size() == core::drain_owners_max + core::ended_drains_max);
+
+  const core::MetadataOverride whole = *core::find_extension(record(0), core::ledger_extension);
+  for (std::size_t size = 70; size < 450; ++size) {
+    core::Record damaged;
+    core::set_extension(damaged, core::ledger_extension, {whole.version, whole.value->substr(0, size)});
+    core::DrainLedger::of(damaged).store_in(damaged, whole.version);
+    CHECK(whole.value->starts_with(*core::find_extension(damaged, core::ledger_extension)->value));
+  }
 }
 
 TEST_CASE("owned drains follow the last write of each owner, through partitions and restarts of the instance") {

@@ -235,10 +235,10 @@ TEST_CASE("end of a split: a checked instance stays that only the far side could
     });
   model::Instance instance;
   instance.host_name = instance.address = "10.0.1.1";
-  instance.check = model::stored_check({.kind = has_ttl ? model::CheckKind::ttl : model::CheckKind::tcp,
-                                        .interval_s = 10,
-                                        .remove_after_s = remove_after_s,
-                                        .id = has_ttl || remove_after_s > 0 ? "ttl" : ""});
+  instance.checks = {{.kind = has_ttl ? model::CheckKind::ttl : model::CheckKind::tcp,
+                      .interval_s = 10,
+                      .remove_after_s = remove_after_s,
+                      .id = has_ttl || remove_after_s > 0 ? "ttl" : ""}};
   all.near().ask(core::Register{.key = key("a"), .payload = model::pack(instance)});
   if (has_ttl) all.report_every(7s);
   all.cluster.run_for(40s);

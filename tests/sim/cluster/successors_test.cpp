@@ -49,7 +49,7 @@ struct SharedPort : Fleet {
     instance.host_name = instance.address = entry.address;
     instance.port = {8080, true};
     instance.metadata = {{"version", entry.version}};
-    instance.check = model::stored_check({.kind = model::CheckKind::http, .path = entry.path, .remove_after_s = 90});
+    instance.checks = {{.kind = model::CheckKind::http, .path = entry.path, .remove_after_s = 90}};
     REQUIRE(cluster.machine(0).ask(core::Register{.key = entry.key, .payload = model::pack(instance)},
                                    std::make_shared<core::Caller>(core::Caller{entry.caller})));
     cluster.run_for(500ms);

@@ -313,7 +313,7 @@ TEST_CASE("an override ends after a year at the latest, even if a later end was 
   KeyedRecord kept{{"orders", "a"}, entry->record};
   auto override_ = std::make_shared<model::Override>(*entry->record.override_);
   override_->until_ms = until_ms;
-  kept.record.override_ = std::move(override_);
+  kept.record.override_ = model::ShownOverride(*override_);
   World second;
   second.node.restore(kept);
   second.node.restored({}, {});

@@ -65,7 +65,7 @@ TEST_CASE("a payload with another address equals one that was packed with it") {
     instance.host_name = "10.0.0.1";
     instance.zone = instance.vip_address = "db";
     instance.metadata = {{"address", "10.0.0.1"}};
-    instance.check = stored_check({.kind = CheckKind::tcp, .resolve = true});
+    instance.checks = {{.kind = CheckKind::tcp, .resolve = true}};
   }
   for (const std::string& before : addresses) {
     for (const std::string& after : addresses) {

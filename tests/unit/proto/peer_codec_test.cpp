@@ -309,7 +309,7 @@ TEST_CASE("records that no client can have registered are refused, and the error
   CHECK(problem([](auto& r) {
           model::Override drain;
           drain.by = "\xff";
-          r.record.override_ = std::make_shared<const model::Override>(drain);
+          r.record.override_ = model::ShownOverride(drain);
         }) == "records[0].override.by is not valid UTF-8");
   CHECK(problem([](auto& r) {
           model::Tombstone tombstone;

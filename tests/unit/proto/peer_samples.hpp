@@ -47,7 +47,7 @@ inline peer::KeyedRecord full_record() {
   drain.until_ms = 1795000002000;
   drain.ends_with_cancel = true;
   drain.ends = {clock_0 + 2, node_a};
-  out.record.override_ = std::make_shared<const model::Override>(drain);
+  out.record.override_ = model::ShownOverride(drain);
   out.record.home = {{clock_0 + 5, node_b}, node_a};
   out.record.unreachable = std::make_shared<const model::Unreachable>(
       model::Unreachable{{clock_0 + 10, node_a}, {clock_0 + 5, node_b}, "refused"});
@@ -74,8 +74,7 @@ inline std::vector<peer::KeyedRecord> single_members() {
   const peer::KeyedRecord full = full_record();
   out[0].record.registration = full.record.registration;
   out[1].record.metadata_overrides = full.record.metadata_overrides;
-  out[2].record.override_ =
-      std::make_shared<const model::Override>(model::Override{{clock_0, node_b}, {}, {}, {}, 0, false, {}});
+  out[2].record.override_ = model::ShownOverride(model::Override{{clock_0, node_b}, {}, {}, {}, 0, false, {}});
   out[3].record.home = full.record.home;
   auto tombstone = std::make_shared<model::Tombstone>();
   tombstone->cancelled_by = "10.0.0.9";

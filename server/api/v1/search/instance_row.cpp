@@ -6,7 +6,7 @@
 
 #include "server/api/v1/instance_document.hpp"
 #include "server/core/values/checked_record.hpp"
-#include "server/core/values/failure_notes.hpp"
+#include "server/core/values/failure_facts.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
@@ -28,8 +28,7 @@ void write_causes(muster::v1::JsonWriter& out, const FoundInstance& found, const
   const core::Record& record = found.entry->record;
   const core::Registration& registration = *record.registration;
   const bool overridden = core::override_value(record).has_value();
-  const bool reports =
-      registration.reported != core::Status::up && !(overridden && core::is_reported_status_replaced(record));
+  const bool reports = registration.reported != core::Status::up && !(overridden && core::replaced_status(record));
   const bool report_decides = !core::can_be_overridden(registration.reported);
   out.key("why").open_array();
   if (reports && report_decides) cause("reported", core::reported_since(record), {});
@@ -42,7 +41,7 @@ void write_causes(muster::v1::JsonWriter& out, const FoundInstance& found, const
   if (reports && !report_decides) cause("reported", core::reported_since(record), {});
   if (found.lease.state != core::LeaseState::ok)
     cause(core::to_string(found.lease.state), core::WallMs{found.lease.since_s} * 1000, home);
-  if (const auto failure = found.facts.suspected ? core::noted_failure(record) : std::nullopt)
+  if (const auto failure = found.facts.suspected ? core::last_failure(record) : std::nullopt)
     cause("suspected", failure->began_ms, {});
   out.close_array();
 }
@@ -110,7 +109,7 @@ std::string instance_row(const FoundInstance& found, const core::NodeNames& node
   payload.host_name = instance.payload->host_name;
   payload.port = instance.payload->port;
   payload.secure_port = instance.payload->secure_port;
-  payload.check = instance.payload->check;
+  payload.checks = instance.payload->checks;
   payload.country_id = instance.payload->country_id;
   payload.data_center = instance.payload->data_center;
   const auto metadata = some_of(instance.metadata);

@@ -101,7 +101,7 @@ core::Register Instance::registration() const {
   instance.port = {8080, true};
   if (options_.names_zone) instance.zone = "zone" + std::to_string(host().zone);
   if (options_.health != Health::lease) {
-    instance.check = model::stored_check(check_of(options_));
+    instance.checks = {check_of(options_)};
     return {.key = key_, .payload = model::pack(instance), .new_incarnation = true};
   }
   instance.native = api != Api::eureka;

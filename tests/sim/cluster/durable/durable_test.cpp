@@ -1,7 +1,8 @@
 // Goal: what was acknowledged is kept, and the later write wins. Method: random histories under a judge, and scenarios.
 #include <catch2/catch.hpp>
 
-#include "server/core/values/metadata_undo.hpp"
+#include "server/core/merge/maintenance_rules.hpp"
+#include "server/core/merge/patches.hpp"
 #include "tests/sim/cluster/durable/judge.hpp"
 #include "tests/sim/cluster/durable/scenarios.hpp"
 #include "tests/sim/cluster/durable/writes.hpp"
@@ -338,12 +339,12 @@ TEST_CASE("durable: a removal's time does not fence the incarnations of a client
 
 TEST_CASE("durable: the end of maintenance ends only maintenance at the other side") {
   Trio all;
-  const std::string reason = GENERATE("maintenance: update", "operator");
+  const bool is_maintenance = GENERATE(true, false);
   all.split();
-  all.write(all.c, draining(reason));
-  all.write(all.a, core::ClearOverride{.key = key("db"), .reason_prefix = "maintenance"});
+  all.write(all.c, is_maintenance ? core::drain_for(key("db"), {.of_instance = {"update"}}) : draining("operator"));
+  all.write(all.a, core::ClearOverride{.key = key("db"), .unseen_purpose = core::Purpose::instance_maintenance});
   all.heal();
-  CHECK(all.all_show("drain", reason == "operator" ? reason : ""));
+  CHECK(all.all_show("drain", is_maintenance ? "" : "operator"));
 }
 
 TEST_CASE("durable: a removal of a check that is applied late does not win over a later addition") {

@@ -32,7 +32,7 @@ inline core::Register checked(Machine& at, const std::string& id, const std::str
   instance.host_name = instance.address = "10.0.0.1";
   instance.port = {8080, true};
   instance.metadata = {{"zone", zone}};
-  instance.check = model::stored_checks(checks);
+  instance.checks = checks;
   return {.key = key(id),
           .payload = model::pack(instance),
           .reported = model::reported_by(checks),

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "server/core/cluster/replication.hpp"
+#include "server/core/merge/merge.hpp"
 
 namespace muster::sim {
 namespace {

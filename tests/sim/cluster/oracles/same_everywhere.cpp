@@ -3,6 +3,8 @@
 #include <stdexcept>
 #include <string>
 
+#include "server/core/merge/merge.hpp"
+
 namespace muster::sim {
 namespace {
 

@@ -80,7 +80,7 @@ TEST_CASE("status and override are shown side by side") {
   CHECK(shown(entry).texts.at("overriddenStatus") == "UNKNOWN");
   core::Override set;
   set.value = core::Status::out_of_service;
-  entry.record.override_ = std::make_shared<const core::Override>(set);
+  entry.record.override_ = model::ShownOverride(set);
   entry.visible = core::Status::out_of_service;
   for (const Format format : {Format::json, Format::xml}) {
     CHECK(shown(entry, format).texts.at("status") == "OUT_OF_SERVICE");

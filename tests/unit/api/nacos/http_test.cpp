@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "server/api/nacos/parameters.hpp"
+#include "server/core/merge/merge.hpp"
 #include "tests/unit/api/nacos/fixture.hpp"
 
 namespace muster::test::nacos {

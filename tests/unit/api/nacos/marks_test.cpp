@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "server/api/nacos/marks.hpp"
+#include "server/core/merge/draft.hpp"
 #include "server/core/values/status_rules.hpp"
 #include "tests/unit/api/nacos/fixture.hpp"
 
@@ -140,11 +141,12 @@ TEST_CASE("a peer's end of the override ends the mark only if a caller has asked
   Marked node;
   node.write("PUT", "enabled=false");
   core::Entry entry = *node.registry.core().instance(node.key).entry;
-  const core::Version of_peer{core::newest(entry.record).clock + 1, {2, 1}};
-  core::clear_override(entry.record, of_peer);
-  CHECK(api::nacos::after_end_of_override(entry).empty());
-  core::end_unseen_override(entry.record, "disabled", of_peer);
-  CHECK(api::nacos::after_end_of_override(entry).size() == 1);
+  core::HybridClock peer({2, 1});
+  entry.record = core::Draft::edit(entry.record, {peer, 0},
+                                   [](core::Draft& record) { record.end_override(record.next_version()); });
+  CHECK(api::nacos::marks_after_drains().correct(entry).empty());
+  core::end_unseen_override(entry.record, core::Purpose::disabling, entry.record.override_->version);
+  CHECK(api::nacos::marks_after_drains().correct(entry).size() == 1);
 }
 
 TEST_CASE("only an update with a weight replaces one that muster's command has set") {

@@ -137,7 +137,7 @@ TEST_CASE("a checked instance of another API is left out while it fails") {
   Checking node;
   model::Instance instance;
   instance.address = "10.0.0.5";
-  instance.check = model::stored_check({.kind = model::CheckKind::ttl, .id = "a"});
+  instance.checks = {{.kind = model::CheckKind::ttl, .id = "a"}};
   node.registry.run(core::Register{{"db", "a"}, model::pack(instance)});
   CHECK(node.hosts("db").size() == 1);
   const core::CheckReport report{"a", model::CheckState::failing};

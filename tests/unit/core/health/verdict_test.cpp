@@ -39,6 +39,7 @@ std::vector<VerdictRow> verdict_rows() {
       {check, {{.sign = pending}}},
       {both, {{.sign = on_time}, followed({.sign = on_time}), followed({.sign = on_time}, Suspicion::warns)}},
       {{Proof::none}, {{.sign = on_time}}},
+      {{Proof::unknown_check}, {{.sign = on_time}}},
       {both, {{.sign = late}, {.sign = late, .port = Port::silent}}},
       {lease, {{.sign = expired, .port = Port::open}}},
       {lease, {{.sign = expired}}},

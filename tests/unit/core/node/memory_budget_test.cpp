@@ -2,7 +2,7 @@
 // that has room for 100 instances.
 #include <span>
 
-#include "server/core/values/extensions.hpp"
+#include "server/core/encoding/extensions.hpp"
 #include "server/core/values/record_memory.hpp"
 #include "tests/unit/core/node_world.hpp"
 
@@ -212,9 +212,11 @@ TEST_CASE("no write with ever new names makes the records outgrow their shares")
   if (!is_orphaned) CHECK(executed(world.send(drain(sized("orders", instances - 1).key.id)).result));
 }
 
-const ExtensionKind* kind_of_extension(std::string_view name) {
-  for (const ExtensionKind& kind : extension_kinds)
-    if (kind.covers(name)) return &kind;
+const ExtensionFamily* family_of_extension(std::string_view name) {
+  for (const auto* kind :
+       {&family::patch_log, &family::check_definitions, &family::check_results, &family::late_check_removals,
+        &family::ended_reasons, &family::ended_purposes, &family::wall_times})
+    if (name.starts_with(kind->prefix)) return kind;
   return nullptr;
 }
 
@@ -224,13 +226,13 @@ TEST_CASE("each extension that a write leaves is declared, counted, and within i
   for (const auto& write : writes_with_new_names())
     for (int name = 0; name < 70; ++name) world.send(write(key, std::to_string(name)));
   const Record record = world.node.instance(key).entry->record;
-  std::map<const ExtensionKind*, std::size_t> counts;
-  for (const auto& [name, entry] : *record.extensions) ++counts[kind_of_extension(name)];
+  std::map<const ExtensionFamily*, std::size_t> counts;
+  for (const auto& [name, entry] : *record.extensions)
+    if (name != ledger_extension) ++counts[family_of_extension(name)];
   REQUIRE_FALSE(counts.contains(nullptr));
   for (const auto& [kind, count] : counts)
     CHECK(count <= kind->count_max + kind->per_patched_key * record.metadata_overrides->size());
   CHECK(world.node.gauges().instance_bytes > record.extensions->size() * sizeof(model::Extensions::value_type));
-  for (const ExtensionKind& kind : extension_kinds) CHECK(kind_of_extension(kind.name) == &kind);
 }
 
 TEST_CASE("without room for its note, an undo is refused only if a missing peer may have the patch") {

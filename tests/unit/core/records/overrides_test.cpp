@@ -18,11 +18,11 @@ struct OverridesWorld : RecordsWorld {
     override_->value = Status::out_of_service;
     override_->reason = "deploy";
     if (ttl.count() > 0) override_->until_ms = time.wall_ms() + ttl.count();
-    if (node == here) return overrides.put(slot, std::move(override_));
+    if (node == here) return overrides.put(slot, *override_);
     // As if another node had accepted it.
     override_->version = {records.next_version(slot.entry->record).clock, node};
     Record record = slot.entry->record;
-    record.override_ = std::move(override_);
+    record.override_ = model::ShownOverride(*override_);
     records.modify(slot, std::move(record), Cause::drained);
     overrides.update(slot);
     return true;

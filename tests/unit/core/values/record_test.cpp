@@ -1,6 +1,7 @@
 // Goal: the rules decide correctly which records are live and which status is visible. Method: the test checks each
 // rule on its own. tests/sim checks with random records that merging is commutative, associative and idempotent.
 #include "server/core/values/record.hpp"
+#include "server/core/merge/merge.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -30,7 +31,7 @@ void override_with(Record& record, std::uint64_t at, std::optional<Status> value
   auto override_ = std::make_shared<Override>();
   override_->version = version(at);
   override_->value = value;
-  record.override_ = override_;
+  record.override_ = muster::model::ShownOverride(*override_);
 }
 
 }  // namespace

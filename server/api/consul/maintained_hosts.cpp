@@ -1,0 +1,130 @@
+#include "server/api/consul/maintained_hosts.hpp"
+
+#include <utility>
+
+#include "server/api/consul/listed.hpp"
+
+namespace muster::api::consul {
+namespace {
+
+/// After this many instances, further hosts wait for the next review.
+constexpr std::size_t reviewed_instances_max = 2'000;
+
+/// Under a memory limit the core may forget the registration of an instance that has left. Then the address in its key
+/// stands for its agent.
+std::string agent_of_absent(const core::Key& key, const std::map<std::string, core::EntryPtr>& ended_by_id) {
+  const auto found = ended_by_id.find(key.id);
+  return found != ended_by_id.end() ? registered_service(*found->second).agent : core::Maintenance::host_in_id(key);
+}
+
+}  // namespace
+
+MaintainedHosts::MaintainedHosts(Registry& registry, const Access& access, const Agents& agents)
+    : registry_(registry),
+      access_(access),
+      agents_(agents),
+      corrector_(registry,
+                 {.selects = [this](const core::Entry& entry, auto /*cause*/) { return follow(entry), false; },
+                  .review = [this] { return review_some(); },
+                  .needs_whole_registry = true}) {}
+
+core::Maintenance MaintainedHosts::of_host(const std::string& agent, const std::string& service) {
+  if (!has_read_when_ready_) read_absent();
+  const auto host = hosts_.find(agent);
+  return host == hosts_.end() ? core::Maintenance{} : inherited(shared_on(agent, host->second), service);
+}
+
+MaintainedHosts::Shared MaintainedHosts::shared_on(const std::string& agent, const Host& host) const {
+  const core::Node& node = registry_.core();
+  Shared out{agent};
+  const Agents::Keys& all = agents_.keys(Agents::By::agent, agent);
+  for (const core::Key& key : host.live)
+    if (const core::EntryPtr entry = node.instance(key).entry;
+        entry && all.contains(key) && share(key, core::Maintenance::of(entry->record), out))
+      return out;
+  for (const auto& [key, as_last_read] : host.absent) {
+    const core::EntryPtr entry = node.orphaned(key);
+    if (!entry) continue;
+    const core::Maintenance own = core::Maintenance::of(entry->record);
+    // An old drain without a stored request may be one whose end 0.4.0 has lost.
+    if ((node.ended(key) || last_request_ms({agent, /*begins=*/true}, key.service, own.by) != 0) &&
+        share(key, own, out))
+      break;
+  }
+  return out;
+}
+
+std::vector<core::Key> MaintainedHosts::absent_of(const std::string& agent) {
+  read_absent();
+  std::vector<core::Key> out;
+  if (const auto host = hosts_.find(agent); host != hosts_.end())
+    for (const auto& [key, maintenance] : host->second.absent) out.push_back(key);
+  return out;
+}
+
+void MaintainedHosts::follow(const core::Entry& entry) {
+  if (!entry.record.override_ || !entry.record.registration || !core::is_checked(entry.record)) return;
+  const core::Maintenance maintenance = core::Maintenance::of(entry.record);
+  if (!maintenance) return;
+  Host& host = hosts_[registered_service(entry).agent];
+  if (core::is_live(entry.record))
+    host.live.insert(entry.key());
+  else if (maintenance.of_host && registry_.core().orphaned(entry.key()))
+    host.absent[entry.key()] = maintenance;
+}
+
+/// The core reports no change of a drain whose instance has left, so this reads them all.
+void MaintainedHosts::read_absent() {
+  has_read_when_ready_ = registry_.ready();
+  const std::uint64_t revision = registry_.core().orphaned_overrides_revision();
+  if (std::exchange(read_revision_, revision) == revision) return;
+  std::map<core::Key, Host*> known;
+  for (auto& [agent, host] : hosts_)
+    for (const auto& [key, maintenance] : std::exchange(host.absent, {})) known[key] = &host;
+  std::map<std::string, std::map<std::string, core::EntryPtr>> ended_by_service;
+  for (const core::OrphanedOverride& orphan : registry_.orphaned_overrides()) {
+    const auto maintenance = core::Maintenance::of(orphan.as_record());
+    if (!maintenance.of_host) continue;
+    Host*& host = known[orphan.key];
+    if (host == nullptr) {
+      const auto [ended, is_first] = ended_by_service.try_emplace(orphan.key.service);
+      if (is_first)
+        for (const core::EntryPtr& entry : registry_.core().ended_instances(orphan.key.service, SIZE_MAX))
+          if (core::override_value(entry->record)) ended->second[entry->id] = entry;
+      host = &hosts_[agent_of_absent(orphan.key, ended->second)];
+    }
+    host->absent[orphan.key] = maintenance;
+  }
+}
+
+Corrector::Commands MaintainedHosts::review_some() {
+  read_absent();
+  Corrector::Commands corrections;
+  auto host = hosts_.lower_bound(next_agent_);
+  for (std::size_t reviewed = 0; host != hosts_.end() && reviewed < reviewed_instances_max;) {
+    reviewed += review(host->first, host->second, corrections);
+    host = host->second.live.empty() && host->second.absent.empty() ? hosts_.erase(host) : std::next(host);
+  }
+  next_agent_ = host == hosts_.end() ? std::string() : host->first;
+  return corrections;
+}
+
+/// Returns how many instances it has read.
+std::size_t MaintainedHosts::review(const std::string& agent, Host& host, Corrector::Commands& corrections) const {
+  const core::Node& node = registry_.core();
+  const Agents::Keys& all = agents_.keys(Agents::By::agent, agent);
+  std::erase_if(host.live, [&](const core::Key& key) {
+    const core::EntryPtr entry = node.instance(key).entry;
+    return !entry || !all.contains(key) || !core::Maintenance::of(entry->record);
+  });
+  for (const auto& [key, maintenance] : host.absent)
+    if (is_ended_for_host(maintenance, agent, key.service)) corrections.push_back(core::command_for(key, {}));
+  const Shared shared = shared_on(agent, host);
+  const Agents::Keys live(host.live.begin(), host.live.end());
+  const Agents::Keys& keys = shared.by_service.empty() ? live : all;
+  for (const core::Key& key : keys)
+    if (const core::EntryPtr entry = node.instance(key).entry) correct(*entry, shared, corrections);
+  return keys.size() + host.absent.size();
+}
+
+}  // namespace muster::api::consul

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "proto/peer/notices.hpp"
+#include "server/core/base/record.hpp"
+
+// Some requests are about something that has no record, or none that this node knows. Each is stored as the dated
+// cancel of an instance that never existed, which all releases keep for days. Node::removed_ms() of its key is its
+// time.
+namespace muster::core {
+
+// Such a request can affect every team, so only a role for all services covers these two.
+inline constexpr const char* requests_service = "muster-consul-deregistrations";
+inline constexpr const char* retirements_service = "muster-retirements";
+
+/// The maintenance of a host begins or ends.
+struct HostRequest {
+  std::string host;
+  bool begins = false;
+
+  Key for_service(const std::string& service) const;
+  Key for_all_services() const { return for_service("*"); }
+  /// For whatever maintenance this author has asked for, also in services that this node does not know.
+  Key for_author(const std::string& author) const { return for_service("BY " + author); }
+};
+
+Key end_of_instance_maintenance(const Key& instance);
+
+/// An instance or a check is removed by its id alone, without the name of its service.
+struct RemovalRequest {
+  bool of_check = false;
+  std::string id;
+  std::string host;  ///< empty if any host is meant
+
+  /// By a caller that may change all services.
+  Key key() const;
+  /// Any other caller stores both of these, so that the identities need not be tried for every instance.
+  Key by_identity(const std::string& identity) const { return {requests_service, key().id + "-by-" + identity}; }
+  Key by_any_identity() const { return {requests_service, key().id + "-team"}; }
+};
+
+/// The checked instances at an address and port are removed, but not the one with a lease that has this as its id.
+inline Key removal_of_checked_at(const Key& address) {
+  return {address.service, "persistent@" + address.id};
+}
+
+Key key_of_retirement(peer::RetiredKind kind, const std::string& name);
+std::optional<peer::Retirement> retirement_in(const Key& key, const Record& record, WallMs now_ms);
+
+}  // namespace muster::core
