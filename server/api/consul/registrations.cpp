@@ -30,11 +30,7 @@ std::set<std::uint16_t> ports_at(const std::string& address, const wire::Service
 
 core::SetOverride moved_drain(const model::Override& set, const core::Key& key, core::WallMs now_ms,
                               const std::string& owner = {}) {
-  core::SetOverride drain{.key = key,
-                          .reason = std::string(core::as_written(set.reason)),
-                          .by = std::string(core::as_written(set.by)),
-                          .owner = owner,
-                          .is_moved = true};
+  core::SetOverride drain{.key = key, .reason = set.reason, .by = set.by, .owner = owner, .is_moved = true};
   if (set.until_ms != 0) drain.ttl = std::chrono::seconds(std::max<std::int64_t>((set.until_ms - now_ms) / 1000, 1));
   return drain;
 }

@@ -5,6 +5,7 @@
 
 #include "proto/v1/json_writer.hpp"
 #include "server/core/encoding/author.hpp"
+#include "server/core/encoding/override_texts.hpp"
 
 namespace muster::app {
 namespace {
@@ -42,7 +43,7 @@ void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& a
   } else {
     out.text("service", event.name).text("id", event.id);
   }
-  out.text_or_null("by", event.by).text_or_null("node_address", node);
+  out.text_or_null("by", core::as_written(event.by)).text_or_null("node_address", node);
   if (event.is_of_instance()) write_instance_details(out, event);
   if (event.is_of_node()) out.time_or_null("away_since", event.other_ms.value_or(0));
   if (const Finding finding = event.finding(); finding != Finding::none)

@@ -62,8 +62,9 @@ std::string stored_reason(Purpose purpose) {
   return std::string(purpose_texts.at(static_cast<std::size_t>(purpose)));
 }
 
-std::string escaped_reason(std::string_view text) {
-  return escaped_if(purpose_in(text) != Purpose::other, text);
+/// Nothing reads the purpose of an owner's drain.
+std::string escaped_reason(std::string_view text, bool has_owner) {
+  return escaped_if(!has_owner && purpose_in(text) != Purpose::other, text);
 }
 
 std::string escaped_author(std::string_view text) {

@@ -400,6 +400,10 @@ Outcome Commands::execute(const SetOverride& command) {
   const bool has_room = slot->live ? budget_.has_room_for_small_changes() : budget_.has_room_for_orphans();
   if (!has_room && !command.is_moved && !is_small_drain(command, slot->entry->record)) return budget_.refuse();
   Override override_{.value = command.value, .reason = command.reason, .by = command.by};
+  if (command.purpose == Purpose::other && !command.is_moved) {
+    override_.reason = escaped_reason(command.reason, /*has_owner=*/!command.owner.empty());
+    override_.by = escaped_author(command.by);
+  }
   if (command.by.empty()) override_.by = records_.by();
   if (command.ttl)
     override_.until_ms =

@@ -156,7 +156,7 @@ struct SetOverride {
   std::optional<std::int64_t> dirty_ms = {};  ///< raises the stored dirty timestamp
   OverrideKind kind = OverrideKind::drain;
   std::string owner = {};  ///< of a drain; see encoding/drain_ledger.hpp
-  bool is_moved = false;   ///< another record had this drain before, so nothing refuses it
+  bool is_moved = false;   ///< it comes from another record, so it is neither refused nor escaped
   /// With `other`, `reason` and `by` are a caller's words. Otherwise they come from encoding/, and are stored as they
   /// are.
   Purpose purpose = Purpose::other;

@@ -83,7 +83,7 @@ TEST_CASE_METHOD(TwoTeams, "metadata and a reason drain no other team") {
   REQUIRE(send(0, lookalike_of(cart)).ok());
   REQUIRE(send(0, drain_like_maintenance(cart)).ok());
   CHECK_FALSE(begins_drained(api));
-  CHECK(begins_drained(search));
+  CHECK_FALSE(begins_drained(search));
 }
 
 TEST_CASE_METHOD(TwoTeams, "an instance does not take an administrator's maintenance to another host") {
