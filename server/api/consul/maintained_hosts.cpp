@@ -47,19 +47,17 @@ MaintainedHosts::Shared MaintainedHosts::shared_on(const std::string& agent, con
     if (!entry) continue;
     const core::Maintenance own = core::Maintenance::of(entry->record);
     // An old drain without a stored request may be one whose end 0.4.0 has lost.
-    if ((node.ended(key) || last_request_ms({agent, /*begins=*/true}, key.service, own.by) != 0) &&
+    if ((node.ended(key) || key == core::holder_of_maintenance(agent) ||
+         last_request_ms({agent, /*begins=*/true}, key.service, own.by) != 0) &&
         share(key, own, out))
       break;
   }
   return out;
 }
 
-std::vector<core::Key> MaintainedHosts::absent_of(const std::string& agent) {
+std::map<core::Key, core::Maintenance> MaintainedHosts::absent_of(const std::string& agent) {
   read_absent();
-  std::vector<core::Key> out;
-  if (const auto host = hosts_.find(agent); host != hosts_.end())
-    for (const auto& [key, maintenance] : host->second.absent) out.push_back(key);
-  return out;
+  return hosts_.contains(agent) ? hosts_.at(agent).absent : Host().absent;
 }
 
 void MaintainedHosts::follow(const core::Entry& entry) {
@@ -117,8 +115,11 @@ std::size_t MaintainedHosts::review(const std::string& agent, Host& host, Correc
     const core::EntryPtr entry = node.instance(key).entry;
     return !entry || !all.contains(key) || !core::Maintenance::of(entry->record);
   });
-  for (const auto& [key, maintenance] : host.absent)
-    if (is_ended_for_host(maintenance, agent, key.service)) corrections.push_back(core::command_for(key, {}));
+  for (const auto& [key, maintenance] : host.absent) {
+    if (!is_ended_for_host(maintenance, agent, key.service)) continue;
+    keep_for_other_teams(key, maintenance, agent, corrections);
+    corrections.push_back(core::command_for(key, {}));
+  }
   const Shared shared = shared_on(agent, host);
   const Agents::Keys live(host.live.begin(), host.live.end());
   const Agents::Keys& keys = shared.by_service.empty() ? live : all;

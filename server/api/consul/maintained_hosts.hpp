@@ -21,7 +21,7 @@ class MaintainedHosts final : public core::MaintenanceRules {
   /// What a new instance of this host and service inherits.
   core::Maintenance of_host(const std::string& agent, const std::string& service);
   /// The instances of a host that have left during its maintenance, and still have that drain.
-  std::vector<core::Key> absent_of(const std::string& agent);
+  std::map<core::Key, core::Maintenance> absent_of(const std::string& agent);
 
  private:
   /// The instances of a host that have either kind of maintenance. The core's limits bound both members.

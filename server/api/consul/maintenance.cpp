@@ -94,11 +94,13 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   const auto may_change = [&](const core::Key& key) {
     return access_.has_role(request, Role::register_or_operate, key.service);
   };
+  const bool may_change_all = may_change({"*", ""}), ends_in_part = !*enable && !may_change_all;
   for (const std::string& agent : agents) {
     if (access_.has_tokens()) asked.host = agent;
-    for (const core::Key& key : maintenance_.absent_of(agent)) {
+    for (const auto& [key, present] : maintenance_.absent_of(agent)) {
       if (!may_change(key)) continue;
       services.insert(key.service);
+      if (ends_in_part) maintenance_.keep_for_other_teams(key, present, agent, commands);
       commands.push_back(core::command_for(key, asked));
     }
     for (const core::Key& key : agents_.keys(Agents::By::agent, agent)) {
@@ -110,10 +112,11 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
         continue;
       }
       services.insert(key.service);
-      if (*enable ? operator_decides(entry->record, /*enables=*/true) : !core::Maintenance::of(entry->record).of_host)
-        continue;
-      commands.push_back(core::command_for(
-          key, {asked.of_host, maintenance_.of_instance(*entry, agent).of_instance, asked.by, asked.host}));
+      const auto present = core::Maintenance::of(entry->record);
+      if (*enable ? operator_decides(entry->record, /*enables=*/true) : !present.of_host) continue;
+      if (ends_in_part) maintenance_.keep_for_other_teams(key, present, agent, commands);
+      const core::Maintenance::Request own = maintenance_.of_instance(*entry, agent).of_instance;
+      commands.push_back(core::command_for(key, {asked.of_host, own, asked.by, asked.host}));
     }
   }
   // A maintenance does not begin in part, since the caller would take the host for drained. But it ends in part, since
@@ -126,7 +129,7 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
     return exchange->fail(
         404, "The host " + exchange->host + " has registered nothing. For other instances, use `muster drain`.");
   // Only a caller that may change every service can store a request for those that this node does not know.
-  if (access_.has_role(request, Role::register_or_operate, "*")) services = {"*"};
+  if (may_change_all) services = {"*"};
   if (services.empty() && !registry_.core().hears_all_peers())
     return exchange->fail(
         503, "This node knows no service of the host, but one that cannot be reached may. Try again later.");

@@ -184,8 +184,9 @@ void Writes::execute_and_respond(const ExchangePtr& exchange, std::vector<core::
   });
   for (core::Command& command : commands) {
     const auto* const cancel = std::get_if<core::Cancel>(&command);
-    const core::CallerPtr caller =
-        cancel != nullptr && cancel->even_if_unknown ? nullptr : exchange->request.caller;  // for the audit log
+    const bool is_internal =
+        cancel != nullptr ? cancel->even_if_unknown : core::key_of_command(command).service == core::requests_service;
+    const core::CallerPtr caller = is_internal ? nullptr : exchange->request.caller;  // for the audit log
     registry_.execute(caller, std::move(command), /*confirm=*/true, batch.one_more());
   }
   batch.close();

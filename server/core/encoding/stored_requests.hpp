@@ -27,6 +27,11 @@ struct HostRequest {
   Key for_author(const std::string& author) const { return for_service("BY " + author); }
 };
 
+/// An absent instance of this host, which can have its maintenance while no other does.
+inline Key holder_of_maintenance(const std::string& host) {
+  return {requests_service, "maintenance@" + host};
+}
+
 Key end_of_instance_maintenance(const Key& instance);
 
 /// An instance or a check is removed by its id alone, without the name of its service.

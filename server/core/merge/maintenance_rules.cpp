@@ -31,6 +31,18 @@ Maintenance MaintenanceRules::of_instance(const Entry& entry, const std::string&
   return out;
 }
 
+void MaintenanceRules::keep_for_other_teams(const Key& key, const Maintenance& lost, const std::string& host,
+                                            std::vector<Command>& commands) const {
+  const Key holder = holder_of_maintenance(host);
+  Shared shared{host};
+  if (!has_tokens() || lost.host_for(key) != host || !share(holder, lost, shared)) return;
+  const Maintenance kept = inherited(shared, "*");
+  if (!kept || std::ranges::find(commands, holder, key_of_command) != commands.end()) return;
+  SetOverride drain = drain_for(holder, kept);
+  drain.is_moved = drain.even_if_absent = true;
+  commands.insert(commands.end(), {command_to_store(holder), drain});
+}
+
 VersionMs MaintenanceRules::last_request_ms(const HostRequest& request, const std::string& service,
                                             const std::string& author) const {
   return std::max({requested_ms(request.for_all_services()), requested_ms(request.for_service(service)),
@@ -68,7 +80,10 @@ void MaintenanceRules::correct(const Entry& entry, const Shared& shared, std::ve
   if (const Maintenance passed = wanted.of_host ? Maintenance{} : inherited(shared, *entry.service);
       passed && has_missed_begin(entry, shared.host, passed.by))
     wanted = {passed.of_host, wanted.of_instance, passed.by, passed.host};
-  if (wanted != Maintenance::of(entry.record)) commands.push_back(command_for(entry.key(), wanted));
+  const Maintenance present = Maintenance::of(entry.record);
+  if (wanted == present) return;
+  if (!wanted.of_host) keep_for_other_teams(entry.key(), present, shared.host, commands);
+  commands.push_back(command_for(entry.key(), wanted));
 }
 
 /// Whether the last request for the host began its maintenance, and no operator has decided otherwise for the instance.

@@ -35,6 +35,11 @@ class MaintenanceRules {
   /// The maintenance of an instance, without what a later request has ended.
   Maintenance of_instance(const Entry& entry, const std::string& host) const;
 
+  /// An administrator begins the maintenance of a host, and a team ends it for its own instances. They may be the only
+  /// ones. So when the instance with this key loses that maintenance, these commands give it to an absent one.
+  void keep_for_other_teams(const Key& key, const Maintenance& lost, const std::string& host,
+                            std::vector<Command>& commands) const;
+
  protected:
   ~MaintenanceRules() = default;
 

@@ -395,7 +395,7 @@ Outcome Commands::execute(const UndoMetadata& command) {
 
 Outcome Commands::execute(const SetOverride& command) {
   Slot* slot = records_.find(command.key);
-  const bool orphaned = slot && !slot->live && override_value(slot->entry->record);
+  const bool orphaned = slot && !slot->live && (override_value(slot->entry->record) || command.even_if_absent);
   if (!slot || (!slot->live && (!orphaned || command.kind == OverrideKind::status))) return gone_or_unknown(slot);
   const bool has_room = slot->live ? budget_.has_room_for_small_changes() : budget_.has_room_for_orphans();
   if (!has_room && !command.is_moved && !is_small_drain(command, slot->entry->record)) return budget_.refuse();

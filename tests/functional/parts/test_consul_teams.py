@@ -64,6 +64,16 @@ class Teams(secured.SecuredTest):
             self.pay.put("catalog/deregister", {"Node": "db", "ServiceID": "main"}, status)
         self.assertEqual((self.passing("pay-db"), self.passing("shop-db")), ([], ["192.0.2.2"]))
 
+    def test_what_is_left_of_a_maintenance_is_listed_with_its_host(self):
+        self.shop.register("shop-cart")
+        self.admin.put("agent/maintenance?enable=true")
+        self.shop.put("agent/maintenance?enable=false")
+        for host, expected in ((HOST, [(f"maintenance@{HOST}", HOST)]), ("127.0.0.3", [])):
+            listed = self.expect(200, "GET", f"/v1/overrides?host={host}", token=self.shop_token).json()["overrides"]
+            self.assertEqual([(one["id"], one["address"]) for one in listed], expected)
+        self.pay.register("pay-api")
+        self.assertEqual((self.passing("shop-cart"), self.passing("pay-api")), ([HOST], []))
+
     def test_a_team_cannot_bring_back_an_ended_maintenance(self):
         def move_to(agent):
             native = Consul(self.node.port, HOST, self.credentials.context,

@@ -8,6 +8,8 @@
 #include "proto/v1/write.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/search/segment_facts.hpp"
+#include "server/core/encoding/maintenance.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 
 namespace muster::api::v1 {
 namespace {
@@ -149,7 +151,9 @@ std::string overrides_on_hosts(const RegistryMoment& moment, const InstanceQuery
     const core::Key& key = absent.orphaned.key;
     const core::Override& override_ = *absent.orphaned.override_;
     model::PayloadView payload;
-    const bool placed = unpack_last(absent, payload);
+    const std::string host = core::Maintenance::host_in_id(key);
+    if (key == core::holder_of_maintenance(host)) payload.address = host;
+    const bool placed = !payload.address.empty() || unpack_last(absent, payload);
     if (!override_.value || (placed && !matches(key.id, payload))) continue;
     ++total;
     out.open_object().text("service", key.service).text("id", key.id).text_or_null("address", payload.address);

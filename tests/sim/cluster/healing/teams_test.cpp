@@ -63,6 +63,31 @@ TEST_CASE_METHOD(TwoTeams, "an administrator's maintenance passes to all teams, 
   CHECK_FALSE(is_drained(api));
 }
 
+TEST_CASE_METHOD(TwoTeams, "an administrator's maintenance goes on when the only team on the host ends its share") {
+  cart.address = GENERATE("10.0.1.1", "10.0.3.3");
+  const bool is_unseen = GENERATE(false, true), has_left = GENERATE(false, true);
+  add(0, cart);
+  run_for(1s);
+  if (is_unseen) cut_off(2);
+  set(0, by_admin(cart), Part::host_maintenance);
+  if (has_left) remove(0, cart);
+  run_for(1s);
+  set(2, cart, Part::host_maintenance, unset);
+  healed(cart);
+  CHECK_FALSE(begins_drained(cart));
+  SECTION("also after a restart of all nodes") {
+    for (const std::size_t node : site.cluster().members()) site.kill(node);
+    for (const std::size_t node : site.cluster().members()) site.start(node);
+    run_for(5s);
+    CHECK(begins_drained(api));
+  }
+  SECTION("until the administrator ends it") {
+    set(1, by_admin(cart), Part::host_maintenance, unset);
+    CHECK_FALSE(begins_drained(api));
+    CHECK(site.cluster().node(0).orphaned_overrides().empty());
+  }
+}
+
 TEST_CASE_METHOD(TwoTeams, "a team cannot begin the maintenance of a host on which another has instances") {
   add(0, cart);
   add(0, api);
