@@ -87,6 +87,7 @@ muster_test_program(sim_tests
     self_preservation_test.cpp
   BATCH
     cluster/owned_drains_test.cpp
+    parts_merge_test.cpp
   BATCH
     cluster/start_test.cpp
   BATCH
