@@ -188,6 +188,8 @@ WHOLE_SYSTEM = [
          reads=RELEASES),
     suite("upgrade-all", "upgrade", cli, earlier_daemons, subject=("server/store/", "tests/compatibility/upgrade/"),
           reads=RELEASES),
+    suite("later", "later", cli, pace=Pace.COMPUTES, reads=RELEASES,
+          subject=("proto/model/", "server/app/events/", "server/api/v1/event_causes.hpp", "tests/compatibility/later/")),
     test("console", "console", cli, subject=("server/console/", "tests/console/", "docs/guides/proxy.md"),
          reads=(*FUNCTIONAL, *DEMO, "tests/bench/*.py")),
     test("night", "night", cli, reads=(*FUNCTIONAL, *DEMO, "tests/console/", "tests/bench/*.py"),

@@ -78,4 +78,24 @@ TEST_CASE("a payload with another address equals one that was packed with it") {
   }
 }
 
+TEST_CASE("what a later release has added to a payload survives a change of its checks or its address") {
+  const std::string later_checks = "udp 10 2 53 0  id=dns payload=x\nttl 10 2 0 0  id=app jitter=3";
+  const std::string later_field = "\x7f\x04rack";
+  Instance instance;
+  instance.address = "10.0.0.1";
+  instance.checks = read_stored_checks(later_checks);
+  const std::string bytes = std::string(*pack(instance)) + later_field;
+
+  std::vector<Check> checks = checks_in(bytes);
+  REQUIRE(checks.size() == 2);
+  CHECK(checks[0].kind == CheckKind::unknown);
+  CHECK(checks[0].id == "dns");
+  CHECK(*with_checks(bytes, checks) == bytes);
+  checks[1].state = CheckState::warning;
+  const Payload changed = with_address(*with_checks(bytes, checks), "10.0.0.2");
+  CHECK((*changed).ends_with("udp 10 2 53 0  id=dns payload=x\nttl 10 2 0 0  id=app state=1 jitter=3" + later_field));
+  PayloadView view;
+  CHECK(!unpack(bytes.substr(0, bytes.size() - 1), view));
+}
+
 }  // namespace muster::model
