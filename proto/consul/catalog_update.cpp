@@ -15,7 +15,8 @@ void put_catalog_check(const CatalogCheck& given, UpdatedService& out) {
   model::Check check = given.check;
   const auto known = std::ranges::find(service.checks, check.id, &model::Check::id);
   const bool was_run = known != service.checks.end() && known->is_run();
-  if (was_run && given.is_copied) return;
+  const bool was_unknown = known != service.checks.end() && known->kind == model::CheckKind::unknown;
+  if ((was_run && given.is_copied) || (was_unknown && !check.is_run())) return;
   if (was_run && check.is_run()) check.state = known->state;
   if (given.service_id.empty() && std::ranges::count(service.node_checks, check.id) == 0)
     service.node_checks.push_back(check.id);

@@ -169,6 +169,7 @@ Check read_stored_check(std::string_view text) {
   return {.kind = CheckKind::unknown,
           .interval_s = out.interval_s,
           .timeout_s = out.timeout_s,
+          .resolve = out.resolve,
           .state = out.state,
           .id = out.id,
           .name = out.name,

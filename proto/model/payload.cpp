@@ -385,6 +385,12 @@ Payload with_address(std::string_view bytes, const std::string& address) {
   return Payload(std::string(bytes.substr(0, start)).append(field.data(), writer.end).append(bytes.substr(end)));
 }
 
+Payload with_unknown_fields(std::string_view bytes, std::string_view earlier) {
+  std::string_view last = earlier.substr(0, sizeof format);
+  read_fields(earlier, first_unknown_tag - 1, [&](std::uint8_t, std::string_view field) { return last = field, true; });
+  return Payload(std::string(bytes).append(last.data() + last.size(), earlier.data() + earlier.size()));
+}
+
 std::vector<std::string> payload_capabilities() {
   return {"payload-tags=" + std::to_string(first_unknown_tag - 1),
           "check-kinds=" + std::to_string(check_kind_names.size())};

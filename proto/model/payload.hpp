@@ -110,6 +110,8 @@ std::vector<Check> checks_in(std::string_view bytes);
 Payload with_address(std::string_view bytes, const std::string& address);
 /// The same for its checks. Without any, it gets one of the kind `none`. Precondition: has_check(bytes).
 Payload with_checks(std::string_view bytes, const std::vector<Check>& checks);
+/// For an instance that was unpacked from `earlier` and packed again: adds the fields of later releases.
+Payload with_unknown_fields(std::string_view bytes, std::string_view earlier);
 
 /// What this release reads of a payload, as capabilities for its peers. See "Growing the format" in
 /// proto/peer/README.md.

@@ -17,7 +17,7 @@ inline std::string check_refusal_text(const core::Outcome& outcome) {
     case core::CheckRefusal::unknown_name:
       return "the node cannot resolve " + subject + "; correct the name, or give the address";
     case core::CheckRefusal::earlier_release:
-      return "node " + subject + " runs a release without checks; upgrade it first";
+      return "node " + subject + " runs a release without checks of this kind; upgrade it first";
     case core::CheckRefusal::not_saved:
       break;
   }

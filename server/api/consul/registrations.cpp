@@ -202,8 +202,11 @@ void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared
     return refuse_field(*exchange, *error);
   core::Register command{wire::key_of(service), model::pack(instance), model::reported_by(service.checks)};
   command.check_edit = std::move(edit);
-  // The nodes write the states of the checks into the registration. Such a write must not undo a newer registration.
   const core::EntryPtr known = registry_.core().instance(command.key).entry;
+  // A request to the catalog may change only a part of a service.
+  if (const core::EntryPtr old = known || replaced.empty() ? known : replaced.front(); old && !service.node.empty())
+    command.payload = model::with_unknown_fields(*command.payload, *old->record.registration->payload);
+  // The nodes write the states of the checks into the registration. Such a write must not undo a newer registration.
   // And a program that has restarted gets the whole time of its checks again.
   const auto has_timer = [&](const model::Check& check) {
     return (check.kind == model::CheckKind::ttl && !wire::is_endless_ttl(check)) ||

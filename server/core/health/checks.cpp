@@ -29,6 +29,9 @@ std::optional<Outcome> Checks::refusal(const Register& command, const Slot* slot
       return refused_check(CheckRefusal::not_allowed, each.check.host);
   }
   const bool is_known = slot != nullptr && slot->live && is_checked(slot->entry->record);
+  // Some APIs copy a check from another instance. This node cannot adapt one that it does not know.
+  if (!is_known && target.check.kind == model::CheckKind::unknown)
+    return refused_check(CheckRefusal::earlier_release, names_.name(settings_.origin.node));
   if (!is_known && states_.size() >= settings_.limits.checked_instances)
     return Outcome{.result = Result::limit_reached, .limit = "limits.checked_instances"};
   if (is_known && *slot->entry->record.registration->payload == *command.payload) return std::nullopt;

@@ -11,10 +11,11 @@ sys.path += [str(Path(__file__).resolve().parents[2] / folder)
 
 import cluster
 import musterd
+from consul_calls import Consul, consul_port
 from nodes import Cluster, Program
 
 PATIENCE_S = 60
-CONFIG = '[checks]\nallow = ["127.0.0.0/8"]\n'
+CONFIG = '[checks]\nallow = ["127.0.0.0/8"]\n[consul]\nlisten = "127.0.0.1:0"\n'
 DB = "/v1/services/db/instances/"
 
 
@@ -59,6 +60,20 @@ class LaterRelease(unittest.TestCase):
         self.nodes.together(cluster.Node.restart)
         self.all_show_what_they_know()
         self.start_empty(self.first, self.later)
+
+    def test_the_catalog_keeps_them_and_copies_no_check_that_it_does_not_know(self):
+        node = {"Node": "db", "Address": "127.0.0.1"}
+        Consul(consul_port(self.first)).put("catalog/register", {**node, "Service": {"Service": "ext", "Port": 1}})
+        path = "/v1/services/ext/instances/ext@127.0.0.1"
+        body = {name: self.first.get(path).json()[name] for name in ("address", "host_name", "port", "metadata")}
+        self.assertEqual(self.first.put(path, {**body, "rack": "r7", "check": {"kind": "knock"}}).status, 200)
+        self.start_empty(self.second, self.today)
+        catalog = Consul(consul_port(self.second))
+        catalog.put("catalog/register", {**node, "Check": {"Name": "disk", "ServiceID": "ext", "Status": "warning"}})
+        catalog.put("catalog/register", {**node, "Address": "127.0.0.2"}, 503)
+        self.nodes.wait_equal()
+        kept = self.first.get(path).json()
+        self.assertEqual((kept["rack"], kept["check"]["kind"]), ("r7", "knock"))
 
     def test_an_event_outlasts_a_rollback(self):
         self.first.patch(DB + "open/metadata", {"weight": "5"})

@@ -91,6 +91,7 @@ TEST_CASE("what a later release has added to a payload survives a change of its 
   CHECK(checks[0].kind == CheckKind::unknown);
   CHECK(checks[0].id == "dns");
   CHECK(*with_checks(bytes, checks) == bytes);
+  CHECK(*with_unknown_fields(*pack(instance), bytes) == bytes);
   checks[1].state = CheckState::warning;
   const Payload changed = with_address(*with_checks(bytes, checks), "10.0.0.2");
   CHECK((*changed).ends_with("udp 10 2 53 0  id=dns payload=x\nttl 10 2 0 0  id=app state=1 jitter=3" + later_field));
