@@ -83,7 +83,7 @@ struct TextField {
   std::string_view PayloadView::*of_view;
 };
 
-/// In the order of their tags, from tag_host_name on.
+/// In the order of their tags, from tag_host_name on. A new text cannot join them, since its tag must be the last.
 constexpr std::array<TextField, tag_data_center - tag_host_name + 1> text_fields{{
     {&Instance::host_name, &PayloadView::host_name},
     {&Instance::address, &PayloadView::address},

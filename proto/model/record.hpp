@@ -61,9 +61,9 @@ struct MetadataOverride {
 };
 using MetadataOverrides = std::map<std::string, MetadataOverride, std::less<>>;
 
-/// Members of a record that later versions add, by name. A node keeps, merges, compares and forwards them without
-/// reading them. They follow the rules of metadata overrides: the last version of each wins, and they are dropped when
-/// the instance registers again after it was removed.
+/// Further members of a record, by name: see server/core/encoding. A node also keeps and forwards those that it does
+/// not know. The last version of each wins, and they are dropped when the instance registers again after it was
+/// removed.
 using Extensions = MetadataOverrides;
 
 /// The longest lifetime of an override. If a record has a later end, it is damaged or wrong, and the override ends
@@ -77,10 +77,9 @@ struct Override {
   std::string reason = {};
   std::string by = {};
   std::int64_t until_ms = 0;      ///< 0 if it has no end
-  bool ends_with_cancel = false;  ///< false for a drain
-  /// Set if the node removed the override itself, for example because it expired, or restored it after that. It is then
-  /// the version of the override that was removed. So a later override that the node had not received yet stays. Zero
-  /// if a caller made this write.
+  bool ends_with_cancel = false;  ///< true for a status, which an eviction ends too; false for a drain
+  /// Zero if a caller made this write. A node that ends, restores, inherits or sums up an override names that one here.
+  /// Its write then counts as made right after that, so a later override that it had not received yet still wins.
   Version ends = {};
 };
 

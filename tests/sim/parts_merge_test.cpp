@@ -69,7 +69,7 @@ struct Write {
     const core::Version version = record.next_version();
     if (random.permille(400)) {
       const bool of_all = random.permille(300);
-      core::undo_unseen_metadata(record, of_all ? std::set<std::string>() : std::set{key}, version);
+      core::log_undo(record, of_all ? std::set<std::string>() : std::set{key}, version);
       return erase_all(of_all ? "patch " : "patch " + key);
     }
     auto entries = record.metadata_overrides ? *record.metadata_overrides : core::MetadataOverrides();

@@ -32,7 +32,7 @@ void Writes::refuse_field(const Exchange& exchange, const model::FieldError& err
   exchange.fail(400, "Invalid request: " + cut_to(error.field, shown_bytes_max) + " " + error.message);
 }
 
-/// Maintenance ends with the instance, unlike an operator's drain.
+/// The maintenance of the instance ends with it. That of its host stays, as an operator's drain does.
 core::Cancel Writes::removal_of(core::Key key) {
   return {.key = std::move(key), .ends_maintenance = true};
 }

@@ -10,7 +10,7 @@
 namespace muster::core {
 namespace {
 
-constexpr Field<Incarnation> dated_rank{"owner"};
+constexpr Field<Incarnation> dated_rank{"owner"};  // these stored names have nothing to do with the owners of drains
 constexpr std::string_view dated_cancel_extension = "owner.cancel";
 constexpr Field<> cancel_is_dated{dated_cancel_extension};
 

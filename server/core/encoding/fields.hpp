@@ -8,8 +8,9 @@
 
 #include "server/core/base/record.hpp"
 
-// Facts about an instance that nodes write beside its registration. To add one, add a line at the end of this file.
-// Earlier releases pass it on unread. Of two writes the later wins, and a field ends with the life of its instance.
+// Facts about an instance that nodes write beside its registration, usually with Records::set_field(). Each write is
+// replicated, the later one wins, and a field ends with the life of its instance. To add one, add a line at the end of
+// this file; a new type also needs a FieldText in fields.cpp. Earlier releases pass it on unread.
 namespace muster::core {
 
 template <class Value = std::monostate>

@@ -76,7 +76,8 @@ Override removal_of_drain(std::string by, bool of_all_owners) {
 }
 
 bool ends_all_drains(const Override& override_) {
-  return !override_.value && !override_.ends && !override_.ends_with_cancel && override_.reason != spares_owners_reason;
+  const bool is_callers_removal = !override_.value && !override_.ends;
+  return is_callers_removal && !override_.ends_with_cancel && override_.reason != spares_owners_reason;
 }
 
 void end_unseen_override(Record& record, Purpose purpose, const Version& version) {

@@ -60,6 +60,7 @@ void apply_logged_definitions(const Record& record, std::vector<model::Check>& c
   const Version all_replaced = is_dated(record) ? field::all_checks_replaced.in(record).version : Version{};
   std::vector<LoggedDefinition> log = logged_definitions(record);
   // The instance is removed at node A. It registers again at node B, which does not know that and keeps its checks.
+  // Only those that were named since the removal stay.
   const bool follows_cancel = is_dated(record) && fenced(record) != 0;
   if (follows_cancel)
     std::erase_if(log, [&](const LoggedDefinition& logged) {

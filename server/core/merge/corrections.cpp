@@ -77,8 +77,8 @@ bool has_missed_cancel(const Record& record) {
 }
 
 /// An operator sets a weight or a status. The instance deregisters at node A, and registers again at node B, which has
-/// not heard of that. When the two meet, this ends what B would have ended. A record that was so `before` stays, since
-/// an upgrade must not change weights, or put instances back into service.
+/// not heard of that. When the two meet, the status, patches, fields and logged checks from before the cancel end. A
+/// record that was so `before` stays, since an upgrade must not change weights, or put instances back into service.
 void end_earlier_life(Draft& record, const Record& before) {
   if (!has_missed_cancel(record) || !newest(before) || has_missed_cancel(before)) return;
   const Record merged = record;

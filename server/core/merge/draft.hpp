@@ -23,8 +23,8 @@ struct VersionSource {
   Version after(const Version& version) const { return clock.next(now_ms, version); }
 };
 
-/// A record while a node writes it, and the only way to set or end an override. Here `override_` is the override
-/// without an owner. The drains of owners are set aside, and are summed up again at the end.
+/// A record while a node writes it, and the only way to set or end an override. The drains of owners are set aside,
+/// and summed up again at the end. So here `override_` and override_value() are the override without an owner.
 class Draft : public Record {
  public:
   /// Returns the record as `change(draft)` leaves it.

@@ -73,7 +73,7 @@ bool undo_metadata(Record& record, const std::set<std::string>& keys, const Vers
   return !changing.empty();
 }
 
-void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, const Version& version) {
+void log_undo(Record& record, const std::set<std::string>& keys, const Version& version) {
   std::vector<std::string> known;
   if (record.metadata_overrides)
     for (const auto& [key, entry] : *record.metadata_overrides)

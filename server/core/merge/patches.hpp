@@ -20,8 +20,8 @@ namespace muster::core {
 void log_patches(Record& record, const Version& version, bool heritable);
 /// Undoes the patches of these keys, or all if no key is given. Returns false if there is none to undo.
 bool undo_metadata(Record& record, const std::set<std::string>& keys, const Version& version);
-/// Makes that undo win over earlier patches that have not arrived yet.
-void undo_unseen_metadata(Record& record, const std::set<std::string>& keys, const Version& version);
+/// Logs that undo as requested, so that it also wins over earlier patches that have not arrived yet.
+void log_undo(Record& record, const std::set<std::string>& keys, const Version& version);
 /// For clients that change their metadata by registering. If the registration has given a key another value than the
 /// payload `before`, its override takes this value. If it has removed a key whose override only repeated its value, the
 /// key is removed.

@@ -388,7 +388,7 @@ Outcome Commands::execute(const UndoMetadata& command) {
     std::erase_if(keys, is_unseen);
   }
   const bool changes = undo_metadata(record, keys, version);
-  if (applies(Rule::repeats_are_writes)) undo_unseen_metadata(record, keys, version);
+  if (applies(Rule::repeats_are_writes)) log_undo(record, keys, version);
   write_metadata(*slot, std::move(record));
   return answer(changes ? Result::ok : Result::unchanged, *slot);
 }
@@ -433,14 +433,13 @@ Outcome Commands::execute(const ClearOverride& command) {
   const Record& record = slot->entry->record;
   const auto has_reason = [&](const auto& item) { return as_written(item.second.reason) == command.reason; };
   // The reason of a summary stands for all its drains, unless it is that of a single one.
-  if (!command.reason.empty() &&
-      (!override_value(record) || as_written(record.override_->reason) != command.reason ||
-       (has_owned_drains(record) && std::ranges::any_of(overrides_by_owner(record), has_reason))))
-    return end_drains_by_reason(*slot, command.reason);
+  const bool names_all = override_value(record) && as_written(record.override_->reason) == command.reason &&
+                         !(has_owned_drains(record) && std::ranges::any_of(overrides_by_owner(record), has_reason));
+  if (!command.reason.empty() && !names_all) return end_drains_by_reason(*slot, command.reason);
   // The removal of a drain ends those of the owners too, but the removal of a status does not.
   if (command.of_all_owners && has_owned_drains(record) && has_status_override(record))
     overrides_.write(*slot, [](Draft& draft) { draft.end_owned_drains_before(draft.next_version()); });
-  return clear_unowned(*slot, command);
+  return remove_override(*slot, command);
 }
 
 /// It is written even if the owner has no drain here, since another node may have one.
@@ -472,7 +471,7 @@ Outcome Commands::end_drains_by_reason(Slot& slot, const std::string& reason) {
   return answer(changed ? Result::ok : Result::unchanged, slot);
 }
 
-Outcome Commands::clear_unowned(Slot& slot, const ClearOverride& command) {
+Outcome Commands::remove_override(Slot& slot, const ClearOverride& command) {
   const Record& record = slot.entry->record;
   if (unowned_value(record)) lifecycle_.raise_dirty(slot, command.dirty_ms);
   if (slot.live && has_status_override(record)) {

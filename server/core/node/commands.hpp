@@ -85,7 +85,7 @@ class Commands {
   std::optional<Outcome> refusal_of_owner(const Slot& slot, const std::string& owner) const;
   Outcome end_drain_of_owner(Slot& slot, const ClearOverride& command);
   Outcome end_drains_by_reason(Slot& slot, const std::string& reason);
-  Outcome clear_unowned(Slot& slot, const ClearOverride& command);
+  Outcome remove_override(Slot& slot, const ClearOverride& command);
   void write_metadata(Slot& slot, Record record);
 
   const Settings& settings_;

@@ -81,7 +81,8 @@ void StatusWrites::repeat_status(Slot& slot) {
     else
       overrides_.put(slot, again);
   } else if (!unowned_value(record) && can_be_overridden(status)) {
-    write_status(slot, {}, replaced_status(record));
+    // A removal, which ends an earlier status or drain without an owner that another node may have.
+    write_status(slot, {.value = std::nullopt}, replaced_status(record));
   }
 }
 

@@ -141,7 +141,7 @@ class Records {
   /// Returns a delta view if the log has dropped changes early. It lists all live instances after `ended`.
   DeltaViewPtr delta_view_of_all(std::vector<EntryPtr> ended) const;
 
-  /// From now on, notes each change of a record that is durable, deregistered or noted as failed, or was so before.
+  /// From now on, collects each change of a record that is durable, deregistered or has a failure, or was so before.
   void track_unsaved() { tracks_unsaved_ = true; }
   /// Their latest entries. The caller removes those that it saves.
   std::map<Key, EntryPtr>& unsaved() { return unsaved_; }
