@@ -1,5 +1,6 @@
 #include "config/endpoint.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 namespace muster::config {
@@ -17,17 +18,12 @@ bool is_host_character(char c) {
 }
 
 bool is_host(std::string_view host) {
-  if (host.empty() || host.size() > 253) return false;
-  for (const char c : host)
-    if (!is_host_character(c)) return false;
-  return true;
+  return !host.empty() && host.size() <= 253 && std::ranges::all_of(host, is_host_character);
 }
 
 bool is_ipv6(std::string_view host) {
   if (host.find(':') == std::string_view::npos || host.size() > 64) return false;
-  for (const char c : host)
-    if (!is_host_character(c) && c != ':' && c != '%') return false;
-  return true;
+  return std::ranges::all_of(host, [](char c) { return is_host_character(c) || c == ':' || c == '%'; });
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "server/api/eureka/reads.hpp"
 #include "server/api/eureka/responses.hpp"
 #include "server/api/eureka/writes.hpp"
+#include "server/api/http/content.hpp"
 
 namespace muster::api::eureka {
 namespace {
@@ -95,7 +96,7 @@ std::vector<core::Key> keys_in_path(std::string_view app, std::string_view id) {
     for (const std::string& each : ids) keys.push_back({model::service_key(service), each});
   // An earlier release has stored names with their blanks. A new registration, which lacks them, takes over.
   std::stable_partition(keys.begin(), keys.end(),
-                        [](const core::Key& key) { return without_outer_blanks(key.service) == key.service; });
+                        [](const core::Key& key) { return trimmed(key.service) == key.service; });
   return keys;
 }
 

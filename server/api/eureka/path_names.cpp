@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "proto/model/limits.hpp"
+#include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
 
 namespace muster::api::eureka {
@@ -38,12 +39,6 @@ std::string without_parameters(std::string_view text) {
   return out;
 }
 
-std::string_view without_outer_slashes(std::string_view text) {
-  const auto begin = text.find_first_not_of('/');
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of('/') - begin + 1);
-}
-
 /// Turns "http:/host" into "http://host". Proxies and path functions merge double slashes, so the client may have sent
 /// two.
 std::string with_double_slash(std::string_view text) {
@@ -62,7 +57,7 @@ bool has_one_meaning(std::string_view text) {
 std::vector<std::string> names_in_path(std::string_view text) {
   if (has_one_meaning(text)) return {std::string(text)};
   Meanings meanings;
-  const std::string_view inner = without_outer_slashes(text);
+  const std::string_view inner = trimmed(text, "/");
   if (inner.find(';') != std::string_view::npos) {
     meanings.add(percent_decode(inner));
     meanings.add(percent_decode(without_parameters(inner)));
@@ -86,13 +81,8 @@ std::vector<std::string> services_in_path(std::string_view segment) {
   meanings.add(percent_decode(without_parameters(segment)));
   meanings.add_decoded(segment);
   for (const std::string& name : std::vector(meanings.texts))
-    if (const std::string_view bare = without_outer_blanks(name); !bare.empty()) meanings.add(std::string(bare));
+    if (const std::string_view bare = trimmed(name); !bare.empty()) meanings.add(std::string(bare));
   return std::move(meanings.texts);
-}
-
-std::string_view without_outer_blanks(std::string_view name) {
-  name.remove_prefix(std::min(name.find_first_not_of(" \t"), name.size()));
-  return name.substr(0, name.find_last_not_of(" \t") + 1);
 }
 
 }  // namespace muster::api::eureka

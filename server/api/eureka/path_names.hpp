@@ -20,7 +20,4 @@ std::vector<std::string> names_in_path(std::string_view text);
 /// notices it at once, because registrations have the name in their path too.
 std::vector<std::string> services_in_path(std::string_view segment);
 
-/// A line of a properties file keeps the blanks at its end. A registration drops them from its names.
-std::string_view without_outer_blanks(std::string_view name);
-
 }  // namespace muster::api::eureka

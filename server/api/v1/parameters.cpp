@@ -4,6 +4,7 @@
 
 #include "proto/v1/nearest.hpp"
 #include "proto/v1/read.hpp"
+#include "server/api/http/content.hpp"
 #include "server/api/v1/single_parameters.hpp"
 
 namespace muster::api::v1 {
@@ -16,10 +17,8 @@ constexpr int wait_ms_max = 60'000;
 constexpr std::size_t waiting_values_max = 100;
 
 std::optional<Problem> read_incarnation(std::string_view value, std::optional<model::Incarnation>& out) {
-  value = without_blanks(value);
-  model::Incarnation number = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-  if (error != std::errc{} || end != value.data() + value.size() || number == 0 || number > model::incarnation_max)
+  const auto number = whole_number(value, 1, model::incarnation_max);
+  if (!number)
     return query_problem("incarnation", "incarnation must be a whole number from 1 to " +
                                             std::to_string(model::incarnation_max) +
                                             ", as in the response to the registration.");
@@ -134,10 +133,7 @@ std::optional<Problem> read_wait(const Query& query, std::optional<std::chrono::
 }
 
 std::string_view without_blanks(std::string_view value) {
-  constexpr std::string_view blanks = " \t\r\n";
-  const auto begin = value.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) return {};
-  return value.substr(begin, value.find_last_not_of(blanks) - begin + 1);
+  return trimmed(value, " \t\r\n");
 }
 
 std::vector<std::string_view> split_at_commas(std::string_view value) {

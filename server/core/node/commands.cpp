@@ -18,6 +18,7 @@
 #include "server/core/merge/patches.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/gateway.hpp"
+#include "server/core/values/record.hpp"
 #include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -42,12 +43,8 @@ bool too_many(const MetadataOverrides& metadata_overrides, std::string_view payl
   if (metadata_overrides.size() <= entries_max) return false;
   model::PayloadView view;
   model::unpack(payload, view);
-  const auto is_idle = [&](const auto& item) {
-    const auto has_key = [&](const auto& entry) { return entry.first == item.first; };
-    return !item.second.value && std::none_of(view.metadata.begin(), view.metadata.end(), has_key);
-  };
-  const auto idle =
-      static_cast<std::size_t>(std::count_if(metadata_overrides.begin(), metadata_overrides.end(), is_idle));
+  const auto is_idle = [&](const auto& item) { return !item.second.value && !registered_value(view, item.first); };
+  const auto idle = static_cast<std::size_t>(std::ranges::count_if(metadata_overrides, is_idle));
   return metadata_overrides.size() - idle > entries_max || idle > idle_removals_factor * entries_max;
 }
 
@@ -359,10 +356,8 @@ Outcome Commands::execute(const PatchMetadata& command) {
   const bool entries_full = exceeds(after) && (after.size() > before.size() || !exceeds(before));
   const std::size_t bytes = text_bytes_of(record, after);
   if (entries_full || (bytes > settings_.limits.metadata_override_bytes && bytes > text_bytes_of(record, before))) {
-    Outcome out;
-    out.result = Result::limit_reached;
-    out.limit = entries_full ? "limits.metadata_override_entries" : "limits.metadata_override_bytes";
-    return out;
+    return {.result = Result::limit_reached,
+            .limit = entries_full ? "limits.metadata_override_entries" : "limits.metadata_override_bytes"};
   }
   if (!command.changes.empty()) {
     record.metadata_overrides = std::move(metadata_overrides);

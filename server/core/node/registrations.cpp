@@ -81,16 +81,9 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
   if (known && known->live) report_conflict(*known, note_registration(*known, command, sender, refused.has_value()));
   if (refused) {
     if (*refused == Result::ignored_as_late) return answer(*refused, *known);
-    Outcome out;
-    out.result = *refused;
-    return out;
+    return {.result = *refused};
   }
-  if (auto limit = limit_for(command.key, known)) {
-    Outcome out;
-    out.result = Result::limit_reached;
-    out.limit = std::move(*limit);
-    return out;
-  }
+  if (auto limit = limit_for(command.key, known)) return {.result = Result::limit_reached, .limit = std::move(*limit)};
   if (budget_.is_full() && !has_memory_for(command, known)) [[unlikely]] {
     if (known && known->live) renew_old_registration(command, *known);
     return budget_.refuse();
@@ -216,9 +209,7 @@ void Registrations::note_gateway(Slot& slot, const Caller* caller) {
   const std::string_view gateway = is_gateway(caller) ? std::string_view(caller->gateway) : std::string_view();
   if (gateway_of(slot.entry->record) == gateway) return;
   if (!is_gateway(caller)) CrashDetector::calls_directly(slot);
-  Record record = slot.entry->record;
-  set_gateway(record, gateway, records_.next_version(record));
-  records_.replace_quietly(slot, std::move(record));
+  records_.write_quietly(slot, [&](Record& record, const Version& version) { set_gateway(record, gateway, version); });
 }
 
 void Registrations::report_conflict(Slot& slot, const std::string& place) {

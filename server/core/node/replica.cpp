@@ -244,8 +244,7 @@ Record Replica::keep_unreadable(const Slot& slot, Record kept) const {
 void Replica::install(Slot& slot, const Record& own, const Record& news) {
   Record record = Draft::merge_with_drains(own, news, records_.versions());
   if (same_writes(record, slot.entry->record)) return;
-  const auto& before = slot.entry->record.tombstone;
-  if (record.tombstone && record.tombstone->fenced > (before ? before->fenced : 0)) {
+  if (fenced(record) > fenced(slot.entry->record)) {
     slot.fenced_at = time_.running();
     slot.answered_unknown = false;
   }

@@ -48,9 +48,7 @@ void StatusWrites::prepare_drain(Slot& slot) {
 
 void StatusWrites::confirm_reported_status(Slot& slot) {
   if (!replaced_status(slot.entry->record)) return;
-  Record record = slot.entry->record;
-  record.registration->version = records_.next_version(record);
-  records_.replace_quietly(slot, std::move(record));
+  records_.write_quietly(slot, [](Record& record, const Version& version) { record.registration->version = version; });
 }
 
 /// Sets the override of a live instance, or clears it if `override_` has no value. See Draft::set_status().

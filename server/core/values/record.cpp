@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "server/core/encoding/patch_log.hpp"
+#include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
 
@@ -72,15 +73,7 @@ bool same_override(const Record& a, const Record& b) {
 
 Status visible_status(const Record& record) {
   const Status reported = record.registration->reported;
-  switch (reported) {
-    case Status::down:
-    case Status::starting:
-    case Status::unknown:
-      return reported;
-    case Status::up:
-    case Status::out_of_service:
-      break;
-  }
+  if (!can_be_overridden(reported)) return reported;
   if (!is_unreachable(record)) return override_value(record).value_or(reported);
   return override_value(record).value_or(awaits_first_check(record) ? Status::starting : Status::down);
 }
