@@ -1,7 +1,6 @@
 #include "proto/consul/mapping.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <string>
 #include <utility>
@@ -9,6 +8,7 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/endpoint.hpp"
 #include "proto/model/ip_address.hpp"
+#include "proto/model/number.hpp"
 #include "proto/model/peer_address.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/model/tags.hpp"
@@ -35,11 +35,6 @@ std::string scaled_weight_of(const Weights& weights) {
   return std::to_string(std::min(weights.passing * weight_factor, scaled_weight_max));
 }
 
-std::uint32_t leading_number(std::string_view text, std::uint32_t otherwise) {
-  std::from_chars(text.data(), text.data() + text.size(), otherwise);
-  return otherwise;
-}
-
 std::string addresses_text(const std::vector<TaggedAddress>& all) {
   std::vector<std::string> texts;
   for (const TaggedAddress& one : all) texts.insert(texts.end(), {one.tag, one.address, std::to_string(one.port)});
@@ -50,7 +45,8 @@ std::vector<TaggedAddress> read_addresses(std::string_view text) {
   const std::vector<std::string> texts = model::read_tags(text);
   std::vector<TaggedAddress> out;
   for (std::size_t at = 0; at + 2 < texts.size(); at += 3)
-    out.push_back({texts[at], texts[at + 1], static_cast<std::uint16_t>(leading_number(texts[at + 2], 0))});
+    out.push_back(
+        {texts[at], texts[at + 1], static_cast<std::uint16_t>(model::leading_number<std::uint32_t>(texts[at + 2], 0))});
   return out;
 }
 
@@ -123,12 +119,14 @@ std::string_view value_or(const MetadataByKey& entries, std::string_view key, st
 /// Removes the metadata `weight` if it only repeats the result.
 Weights take_weights(MetadataByKey& entries, bool follows_metadata) {
   const std::string_view text = value_or(entries, weights_key, "1 1"), scaled = value_or(entries, "weight", "");
-  Weights out{leading_number(text, 1), leading_number(text.substr(text.find(' ') + 1), 1)};
+  Weights out{model::leading_number<std::uint32_t>(text, 1),
+              model::leading_number<std::uint32_t>(text.substr(text.find(' ') + 1), 1)};
   if (out.passing != 1 && scaled == scaled_weight_of(out))
     entries.erase("weight");
   else if (follows_metadata)
     out.passing =
-        (std::min(leading_number(scaled, weight_factor), scaled_weight_max) + weight_factor / 2) / weight_factor;
+        (std::min(model::leading_number<std::uint32_t>(scaled, weight_factor), scaled_weight_max) + weight_factor / 2) /
+        weight_factor;
   out.passing = std::clamp(out.passing, 1U, Weights::max);
   return out;
 }

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <utility>
 
 #include "proto/consul/service.hpp"
 #include "proto/model/ascii.hpp"
+#include "proto/model/number.hpp"
 
 namespace muster::consul {
 
@@ -24,11 +24,10 @@ std::optional<std::chrono::microseconds> parse_duration(std::string_view text) {
     text.remove_prefix(count.size());
     const std::string_view name = text.substr(0, text.find_first_of(digits));
     text.remove_prefix(name.size());
-    double number = 0;
-    const auto [end, error] = std::from_chars(count.data(), count.data() + count.size(), number);
+    const auto number = model::parse_number<double>(count);
     const auto* const unit = std::ranges::find(units, name, &Unit::first);
-    if (error != std::errc() || end != count.data() + count.size() || unit == units.end()) return std::nullopt;
-    total += number * unit->second;
+    if (!number || unit == units.end()) return std::nullopt;
+    total += *number * unit->second;
   }
   return std::chrono::microseconds(static_cast<std::int64_t>(std::min(total, ten_years)));
 }

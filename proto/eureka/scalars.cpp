@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/number.hpp"
 
 namespace muster::eureka {
 namespace {
@@ -41,19 +42,13 @@ std::string_view trim(std::string_view text) {
 
 std::optional<std::int64_t> read_number(std::string_view text) {
   text = trim(text);
-  std::int64_t value = 0;
-  const char* end = text.data() + text.size();
-  const auto result = std::from_chars(text.data(), end, value);
-  if (result.ec == std::errc{} && result.ptr == end) return value;
+  if (const auto whole = model::parse_number<std::int64_t>(text)) return whole;
   const std::optional<double> wide = read_double(text);
   return wide ? std::optional(clamp(*wide)) : std::nullopt;
 }
 
 std::optional<std::uint16_t> read_port_number(std::string_view text) {
-  std::uint16_t whole = 0;
-  const char* end = text.data() + text.size();
-  if (const auto result = std::from_chars(text.data(), end, whole); result.ec == std::errc{} && result.ptr == end)
-    return whole;
+  if (const auto whole = model::parse_number<std::uint16_t>(text)) return whole;
   const std::optional<double> value = read_double(trim(text));
   if (!value || *value < 0 || *value > 65535 || *value != std::floor(*value)) return std::nullopt;
   return static_cast<std::uint16_t>(*value);

@@ -1,9 +1,9 @@
 #include "proto/eureka/xml_scan.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "proto/model/limits.hpp"
+#include "proto/model/number.hpp"
 
 namespace muster::eureka {
 namespace {
@@ -15,10 +15,7 @@ bool is_character_reference(std::string_view name) {
   name.remove_prefix(1);
   const bool hexadecimal = name.starts_with('x');
   if (hexadecimal) name.remove_prefix(1);
-  unsigned code = 0;
-  const char* end = name.data() + name.size();
-  const auto result = std::from_chars(name.data(), end, code, hexadecimal ? 16 : 10);
-  if (result.ec != std::errc{} || result.ptr != end) return false;
+  const unsigned code = model::parse_number<unsigned>(name, hexadecimal ? 16 : 10).value_or(0);
   return code != 0 && code <= 0x10ffff && (code < 0xd800 || code > 0xdfff);
 }
 

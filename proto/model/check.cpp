@@ -7,6 +7,7 @@
 
 #include "proto/model/hex.hpp"
 #include "proto/model/instance.hpp"
+#include "proto/model/number.hpp"
 
 // The stored form is "KIND INTERVAL TIMEOUT PORT RESOLVE PATH". Words of the form NAME=VALUE may follow, in which "%XX"
 // stands for a byte. Unknown ones are kept. Each check has one line.
@@ -39,10 +40,7 @@ std::string_view take_word(std::string_view& text) {
 }
 
 std::uint32_t take_number(std::string_view& text, std::uint32_t min, std::uint32_t max) {
-  const std::string_view word = take_word(text);
-  std::uint32_t number = 0;
-  std::from_chars(word.data(), word.data() + word.size(), number);
-  return std::clamp(number, min, max);
+  return std::clamp(leading_number<std::uint32_t>(take_word(text), 0), min, max);
 }
 
 constexpr std::array<std::pair<std::string_view, std::string Check::*>, 6> stored_texts{{

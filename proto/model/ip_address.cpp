@@ -3,7 +3,8 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <charconv>
+
+#include "proto/model/number.hpp"
 
 namespace muster::model {
 namespace {
@@ -63,11 +64,9 @@ std::optional<IpNetwork> parse_ip_network(std::string_view text) {
   if (!first) return std::nullopt;
   if (slash == std::string_view::npos) return IpNetwork{*first, 128};
   const bool v4 = text.substr(0, slash).find(':') == std::string_view::npos;
-  const std::string_view digits = text.substr(slash + 1);
-  unsigned bits = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), bits);
-  if (error != std::errc{} || end != digits.data() + digits.size() || bits > (v4 ? 32 : 128)) return std::nullopt;
-  return IpNetwork{*first, bits + (v4 ? mapped_bits : 0)};
+  const auto bits = parse_number<unsigned>(text.substr(slash + 1));
+  if (!bits || *bits > (v4 ? 32U : 128U)) return std::nullopt;
+  return IpNetwork{*first, *bits + (v4 ? mapped_bits : 0)};
 }
 
 }  // namespace muster::model

@@ -1,9 +1,9 @@
 #include "proto/nacos/read.hpp"
 
-#include <charconv>
 #include <cmath>
 #include <utility>
 
+#include "proto/model/number.hpp"
 #include "proto/v1/parse.hpp"
 
 namespace muster::nacos {
@@ -153,11 +153,8 @@ OrFailure<std::vector<Host>> read_hosts(std::string_view json, int depth_max, st
 }
 
 std::optional<double> parse_number(std::string_view text) {
-  double out = 0;
-  const char* const end = text.data() + text.size();
-  const auto [last, error] = std::from_chars(text.data(), end, out);
-  if (error != std::errc{} || last != end || !std::isfinite(out)) return std::nullopt;
-  return out;
+  const auto number = model::parse_number<double>(text);
+  return number && std::isfinite(*number) ? number : std::nullopt;
 }
 
 }  // namespace muster::nacos

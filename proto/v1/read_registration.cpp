@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <limits>
 #include <span>
@@ -9,6 +8,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
+#include "proto/model/number.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/v1/parse.hpp"
 #include "proto/v1/read.hpp"
@@ -25,11 +25,8 @@ constexpr std::uint64_t lease_max_s = std::numeric_limits<std::int32_t>::max(); 
 std::optional<std::uint16_t> port_of_id(std::string_view id) {
   const auto colon = id.rfind(':');
   if (colon == std::string_view::npos || model::parse_ip_address(id)) return std::nullopt;
-  const std::string_view digits = id.substr(colon + 1);
-  std::uint16_t number = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (error != std::errc{} || end != digits.data() + digits.size() || number == 0) return std::nullopt;
-  return number;
+  const auto port = model::parse_number<std::uint16_t>(id.substr(colon + 1));
+  return port && *port != 0 ? port : std::nullopt;
 }
 
 /// Whether the value is a text, or an array or object of texts and nulls, as in the fields that only responses have.

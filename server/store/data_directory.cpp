@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -18,6 +17,7 @@
 #include <string_view>
 #include <utility>
 
+#include "proto/model/number.hpp"
 #include "server/store/damaged_files.hpp"
 #include "server/store/database.hpp"
 #include "server/store/read_errors.hpp"
@@ -70,13 +70,6 @@ void write_durably(const std::string& directory, const std::string& name, const 
   if (!failed) return;
   // After the rename, writing in place would reach only the new file, whose name may not survive a crash.
   if (failed->renamed || !write_in_place(path, text)) refuse_with_errno(failed->path, failed->action, failed->error);
-}
-
-std::optional<std::uint64_t> parse_number(std::string_view text, int base) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  if (text.empty() || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return number;
 }
 
 std::uint64_t random_id() {
@@ -225,7 +218,8 @@ std::uint64_t DataDirectory::read_number(const std::string& name, std::size_t le
   if (is_read_error(file.error))
     throw std::runtime_error("data_dir: " + unreadable_text(path_ + "/" + name, file.error,
                                                             "the node then gets a new id, and keeps its instances"));
-  const auto number = length == 0 || file.text.size() == length ? parse_number(file.text, base) : std::nullopt;
+  const auto number =
+      length == 0 || file.text.size() == length ? model::parse_number<std::uint64_t>(file.text, base) : std::nullopt;
   if (number.value_or(0) != 0) return *number;
   std::string reason = file.error != 0 ? std::generic_category().message(file.error) : "";
   if (reason.empty()) reason = file.text.empty() ? "it is empty" : "it does not contain a valid number";

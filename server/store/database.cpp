@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <charconv>
 #include <cstdint>
 #include <filesystem>
 #include <optional>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "proto/model/hex.hpp"
+#include "proto/model/number.hpp"
 #include "server/store/damaged_files.hpp"
 #include "server/store/read_errors.hpp"
 #include "server/store/snapshot_directory.hpp"
@@ -185,8 +185,7 @@ void compare_with_count(const std::string& counter, std::int64_t commits, Databa
     write_count(create_file(counter), commits);
     return;
   }
-  std::int64_t counted = -1;
-  std::from_chars(file.text.data(), file.text.data() + file.text.size(), counted);
+  const auto counted = model::leading_number<std::int64_t>(file.text, -1);
   if (commits < counted || (commits < 0 && (file.error == 0 || ::access(counter.c_str(), F_OK) == 0)))
     out.damage = "some of its writes are missing";
   else if (commits > 0 && counted < 0)

@@ -5,13 +5,13 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <filesystem>
 #include <functional>
 #include <optional>
 #include <string_view>
 #include <system_error>
 
+#include "proto/model/number.hpp"
 #include "server/store/read_errors.hpp"
 
 namespace muster::store {
@@ -23,10 +23,7 @@ constexpr std::string_view unreadable_suffix = ".unreadable";
 constexpr std::size_t generation_digits = 12;  // as many as generation_max has
 
 std::optional<std::uint64_t> parse_generation(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.size() != generation_digits || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return number;
+  return text.size() == generation_digits ? model::parse_number<std::uint64_t>(text) : std::nullopt;
 }
 
 void add_name(SnapshotListing& listing, std::string_view name) {

@@ -1,9 +1,9 @@
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "proto/consul/filter/filter.hpp"
 #include "proto/model/ascii.hpp"
+#include "proto/model/number.hpp"
 #include "proto/model/utf8.hpp"
 
 // Reads a filter by recursive descent. `not` binds more tightly than `and`, and that more tightly than `or`.
@@ -138,12 +138,9 @@ bool FilterParser::choose_field(const Operand& selector, Filter& out) {
   if (out.key || out.field->type == Field::Type::text) return true;
   if (out.field->type != Field::Type::number)
     return !is_equality || fail(cited(name) + " needs `in`, `contains` or `is empty`");
-  std::int64_t number = 0;
-  const char* const last = out.value.data() + out.value.size();
-  const auto [end, error] = std::from_chars(out.value.data(), last, number);
-  if (!is_equality || error != std::errc() || end != last)
-    return fail(cited(name) + " needs `==` or `!=`, and a number");
-  out.value = std::to_string(number);
+  const auto number = model::parse_number<std::int64_t>(out.value);
+  if (!is_equality || !number) return fail(cited(name) + " needs `==` or `!=`, and a number");
+  out.value = std::to_string(*number);
   return true;
 }
 

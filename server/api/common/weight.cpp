@@ -1,11 +1,11 @@
 #include "server/api/common/weight.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 
 #include "proto/model/check.hpp"
+#include "proto/model/number.hpp"
 #include "server/core/values/record.hpp"
 
 namespace muster::api {
@@ -23,8 +23,7 @@ bool consists_of(std::string_view text, std::string_view letters) {
 
 /// Converts the weight of Consul or Nacos with which the text begins.
 std::uint32_t read_exact_weight(std::string_view text) {
-  double number = 1;
-  std::from_chars(text.data(), text.data() + text.size(), number);
+  const auto number = model::leading_number<double>(text, 1);
   if (std::isnan(number) || number < 0) return usual_weight;
   if (number == 0) return 0;
   return static_cast<std::uint32_t>(std::max(std::lround(std::min(number, exact_weight_max) * usual_weight), 1L));

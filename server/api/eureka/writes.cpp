@@ -1,8 +1,8 @@
 #include "server/api/eureka/writes.hpp"
 
-#include <charconv>
 #include <utility>
 
+#include "proto/model/number.hpp"
 #include "proto/model/status.hpp"
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/client_kind.hpp"
@@ -60,10 +60,8 @@ bool is_replicated(const Request& request) {
 DirtyTimestamp dirty_timestamp(const Target& target) {
   const std::optional<std::string_view> text = target.parameter("lastDirtyTimestamp");
   if (!text) return {};
-  std::int64_t ms = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), ms);
-  if (error != std::errc{} || end != text->data() + text->size()) return {std::nullopt, false};
-  return {ms, true};
+  const auto ms = model::parse_number<std::int64_t>(*text);
+  return {ms, ms.has_value()};
 }
 
 void respond_done(Responder& responder, unsigned status, const core::Outcome& outcome, bool may_read) {

@@ -1,10 +1,10 @@
 #include "server/api/nacos/parameters.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/number.hpp"
 #include "proto/nacos/read.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
@@ -67,9 +67,7 @@ std::optional<bool> Parameters::boolean(std::string_view name) {
 std::uint64_t Parameters::number(std::string_view name, std::uint64_t max, std::uint64_t otherwise) {
   const std::string_view value = text(name);
   if (value.empty()) return otherwise;
-  std::uint64_t out = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), out);
-  if (error == std::errc{} && end == value.data() + value.size() && out <= max) return out;
+  if (const auto out = model::parse_number<std::uint64_t>(value); out && *out <= max) return *out;
   refuse(std::string(name) + " must be a whole number from 0 to " + std::to_string(max));
   return otherwise;
 }

@@ -1,9 +1,9 @@
 #include "server/api/nacos/subscriptions.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 
+#include "proto/model/number.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/nacos/payload.hpp"
 
@@ -164,9 +164,7 @@ void Subscriber::push(ListSubscription& subscription) {
 }
 
 void Subscriber::confirm(std::string_view request_id) {
-  std::uint64_t request = 0;
-  std::from_chars(request_id.data(), request_id.data() + request_id.size(), request);
-  const auto place = unconfirmed_.find(request);
+  const auto place = unconfirmed_.find(model::leading_number<std::uint64_t>(request_id, 0));
   if (place == unconfirmed_.end()) return;
   ListSubscription& subscription = *place->second;
   unconfirmed_.erase(place);

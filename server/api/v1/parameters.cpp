@@ -1,7 +1,6 @@
 #include "server/api/v1/parameters.hpp"
 
-#include <charconv>
-
+#include "proto/model/number.hpp"
 #include "proto/v1/nearest.hpp"
 #include "proto/v1/read.hpp"
 #include "server/api/http/content.hpp"
@@ -88,13 +87,11 @@ std::optional<Problem> read_incarnation(const Query& query, std::optional<model:
 
 std::optional<Problem> read_ms(std::string_view name, std::string_view value, int min, int max,
                                std::chrono::milliseconds& out) {
-  value = without_blanks(value);
-  int number = 0;
-  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
-  if (error != std::errc{} || end != value.data() + value.size() || number < min || number > max)
+  const auto number = model::parse_number<int>(without_blanks(value));
+  if (!number || *number < min || *number > max)
     return query_problem(name, std::string(name) + " must be a whole number from " + std::to_string(min) + " to " +
                                    std::to_string(max) + ": milliseconds, without a unit.");
-  out = std::chrono::milliseconds(number);
+  out = std::chrono::milliseconds(*number);
   return std::nullopt;
 }
 

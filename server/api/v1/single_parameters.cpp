@@ -1,8 +1,7 @@
 #include "server/api/v1/single_parameters.hpp"
 
-#include <charconv>
-
 #include "proto/model/ascii.hpp"
+#include "proto/model/number.hpp"
 #include "server/api/v1/parameters.hpp"
 
 namespace muster::api::v1 {
@@ -17,11 +16,8 @@ std::optional<Problem> read_each_once(const Query& query, const ReadParameter& r
 }
 
 std::optional<std::uint64_t> whole_number(std::string_view text, std::uint64_t least, std::uint64_t greatest) {
-  text = without_blanks(text);
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size() || number < least || number > greatest)
-    return std::nullopt;
+  const auto number = model::parse_number<std::uint64_t>(without_blanks(text));
+  if (!number || *number < least || *number > greatest) return std::nullopt;
   return number;
 }
 

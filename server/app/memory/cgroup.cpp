@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstdint>
 #include <filesystem>
 #include <sstream>
@@ -11,6 +10,7 @@
 #include <utility>
 
 #include "config/bounded_file.hpp"
+#include "proto/model/number.hpp"
 
 namespace muster::app {
 namespace {
@@ -28,14 +28,11 @@ CgroupReading unreadable_file(const std::string& path, int error) {
               path + ": " + (error != 0 ? std::generic_category().message(error) : "its content is not understood")};
 }
 
-std::size_t leading_number(std::string_view text, std::size_t otherwise) {
-  std::from_chars(text.data(), text.data() + text.size(), otherwise);
-  return otherwise;
-}
-
 std::size_t memory_statistic(const std::string& statistics, const std::string& name) {
   const std::size_t at = ("\n" + statistics).find("\n" + name + " ");
-  return at == std::string::npos ? 0 : leading_number(std::string_view(statistics).substr(at + name.size() + 1), 0);
+  return at == std::string::npos
+             ? 0
+             : model::leading_number<std::size_t>(std::string_view(statistics).substr(at + name.size() + 1), 0);
 }
 
 bool lists_memory_controller(const std::string& list) {
@@ -54,7 +51,7 @@ CgroupReading read_group_of_version_1(const std::string& folder) {
   if (error != 0 || limit == 0) return unreadable_file(folder + "/memory.stat", error);
   if (limit >= unlimited_bytes) return {};
   return {{limit, memory_statistic(text, "total_rss") + memory_statistic(text, "total_shmem"),
-           leading_number(read_kernel_file(folder + "/memory.kmem.usage_in_bytes").text, 0)}};
+           model::leading_number<std::size_t>(read_kernel_file(folder + "/memory.kmem.usage_in_bytes").text, 0)}};
 }
 
 /// Above memory.high the kernel all but stops a process, so that is a limit too.
@@ -64,16 +61,16 @@ CgroupReading read_group_of_version_2(const std::string& folder) {
     const auto [text, error] = read_kernel_file(folder + name);
     // A group without the controller has no such file, but it has others.
     if (std::error_code missing; error == ENOENT && !std::filesystem::is_empty(folder, missing) && !missing) continue;
-    if (error != 0 || (!text.starts_with("max") && leading_number(text, SIZE_MAX) == SIZE_MAX))
+    if (error != 0 || (!text.starts_with("max") && model::leading_number<std::size_t>(text, SIZE_MAX) == SIZE_MAX))
       return unreadable_file(folder + name, error);
-    limit = std::min(limit, leading_number(text, SIZE_MAX));
+    limit = std::min(limit, model::leading_number<std::size_t>(text, SIZE_MAX));
   }
   if (limit == SIZE_MAX) return {};
   const auto current = read_kernel_file(folder + "/memory.current");
   const auto statistics = read_kernel_file(folder + "/memory.stat");
   if (current.error != 0) return unreadable_file(folder + "/memory.current", current.error);
   if (statistics.error != 0) return unreadable_file(folder + "/memory.stat", statistics.error);
-  std::size_t used = leading_number(current.text, 0);
+  std::size_t used = model::leading_number<std::size_t>(current.text, 0);
   for (const char* reclaimable : {"active_file", "inactive_file", "slab_reclaimable"})
     used -= std::min(used, memory_statistic(statistics.text, reclaimable));
   return {{limit, used}};

@@ -1,7 +1,7 @@
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "proto/model/number.hpp"
 #include "server/net/checks/dialogue.hpp"
 
 namespace muster::net {
@@ -12,8 +12,7 @@ namespace {
 std::uint16_t status_in(std::string_view line) {
   constexpr std::size_t start = std::string_view("HTTP/1.1 ").size(), digits = 3;
   if (!line.starts_with("HTTP/1.") || line.size() < start + digits) return 0;
-  std::uint16_t status = 0;
-  std::from_chars(line.data() + start, line.data() + line.size(), status);
+  const auto status = model::leading_number<std::uint16_t>(line.substr(start), 0);
   return status >= 100 && status <= 999 ? status : std::uint16_t{0};
 }
 

@@ -3,11 +3,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <variant>
 
 #include <boost/asio/ip/address.hpp>
 
+#include "proto/model/number.hpp"
 #include "proto/model/peer_address.hpp"
 
 namespace muster::net {
@@ -41,9 +41,8 @@ std::optional<tcp::endpoint> endpoint_of(std::string_view text) {
 
 std::uint16_t port_of(std::string_view text) {
   const auto colon = text.rfind(':');
-  std::uint16_t out = 0;
-  if (colon != std::string_view::npos) std::from_chars(text.data() + colon + 1, text.data() + text.size(), out);
-  return out;
+  if (colon == std::string_view::npos) return 0;
+  return model::leading_number<std::uint16_t>(text.substr(colon + 1), 0);
 }
 
 std::optional<tcp::endpoint> own_end(int socket) {
