@@ -3,21 +3,18 @@
 #include <algorithm>
 
 #include "proto/model/number.hpp"
+#include "proto/model/peer_address.hpp"
 
 namespace muster::config {
 namespace {
 
-bool is_host_character(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-' || c == '_';
-}
-
 bool is_host(std::string_view host) {
-  return !host.empty() && host.size() <= 253 && std::ranges::all_of(host, is_host_character);
+  return !host.empty() && host.size() <= 253 && std::ranges::all_of(host, model::may_stand_in_host);
 }
 
 bool is_ipv6(std::string_view host) {
   if (host.find(':') == std::string_view::npos || host.size() > 64) return false;
-  return std::ranges::all_of(host, [](char c) { return is_host_character(c) || c == ':' || c == '%'; });
+  return std::ranges::all_of(host, model::may_stand_in_ipv6);
 }
 
 }  // namespace

@@ -11,14 +11,6 @@ namespace {
 constexpr std::size_t peer_name_bytes_max = 253;  // the limit of DNS
 constexpr std::size_t peer_ipv6_bytes_max = 64;   // with the name of an interface
 
-bool may_stand_in_host(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-' || c == '_';
-}
-
-bool may_stand_in_ipv6(char c) {
-  return may_stand_in_host(c) || c == ':' || c == '%';
-}
-
 /// Returns null if the host is valid.
 const char* peer_host_problem(std::string_view host, bool ipv6) {
   if (host.empty()) return "it has no host";
@@ -73,6 +65,14 @@ std::vector<std::string> valid_peers_between(std::string_view text, std::string_
 }
 
 }  // namespace
+
+bool may_stand_in_host(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-' || c == '_';
+}
+
+bool may_stand_in_ipv6(char c) {
+  return may_stand_in_host(c) || c == ':' || c == '%';
+}
 
 std::vector<std::string> split_peer_addresses(std::string_view text) {
   std::vector<std::string> out;

@@ -24,6 +24,11 @@ struct PeerAddressError {
   bool tolerated = false;
 };
 
+/// The characters of a host name or an IPv4 address.
+bool may_stand_in_host(char c);
+/// Those of an IPv6 address, with the name of an interface.
+bool may_stand_in_ipv6(char c);
+
 /// Accepts `http://host:port`, with or without a path, `host:port` and `host`. An IPv6 address needs brackets.
 std::variant<PeerAddress, PeerAddressError> parse_peer_address(std::string_view text);
 

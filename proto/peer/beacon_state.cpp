@@ -1,5 +1,7 @@
 #include "proto/peer/beacon_state.hpp"
 
+#include "proto/peer/cbor_writer.hpp"
+
 namespace muster::peer {
 namespace {
 
@@ -11,10 +13,6 @@ constexpr unsigned all_flags = 7;
 void put_varint(std::string& out, std::uint64_t value) {
   for (; value >= 0x80; value >>= 7) out.push_back(static_cast<char>(value | 0x80));
   out.push_back(static_cast<char>(value));
-}
-
-void write_word(std::string& out, std::uint64_t word) {
-  for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(word >> shift & 0xff));
 }
 
 bool read_varint(std::string_view& rest, std::uint64_t& value) {
@@ -45,12 +43,12 @@ std::string pack_state(const Beacon& beacon) {
   out.push_back(static_cast<char>((beacon.ready ? flag_ready : 0) | (beacon.full ? flag_full : 0) |
                                   (beacon.repeat ? flag_repeat : 0)));
   put_varint(out, beacon.tick);
-  write_word(out, beacon.known_digest);
-  write_word(out, beacon.content);
-  write_word(out, beacon.leases.sum);
+  append_word(out, beacon.known_digest);
+  append_word(out, beacon.content);
+  append_word(out, beacon.leases.sum);
   put_varint(out, beacon.leases.count);
   for (const auto& [origin, tick] : beacon.relayed) {
-    write_word(out, origin.node);
+    append_word(out, origin.node);
     put_varint(out, origin.boot);
     put_varint(out, tick);
   }

@@ -118,6 +118,12 @@ std::size_t CborReader::array(const char* field, std::size_t item_bytes) {
   return 0;
 }
 
+std::size_t CborReader::flat_array(const char* field, std::size_t items_each, std::size_t entries_max) {
+  const std::size_t items = array(field);
+  if (items % items_each != 0 || items / items_each > entries_max) refuse(field, "has a wrong length");
+  return good() ? items / items_each : 0;
+}
+
 void CborReader::array_of(const char* field, std::size_t items) {
   const std::uint64_t found = head_of(field, CborType::array);
   if (!good() || found == items) return;

@@ -35,6 +35,8 @@ class CborReader {
   std::size_t array(const char* field, std::size_t item_bytes = 1);
   /// Reads the beginning of an array that must have exactly `items` items.
   void array_of(const char* field, std::size_t items);
+  /// Reads the beginning of a flat array. Returns the number of its entries.
+  std::size_t flat_array(const char* field, std::size_t items_each, std::size_t entries_max);
   /// Reads an enum whose last value is `last`.
   template <typename Enum>
   Enum choice(const char* field, Enum last) {

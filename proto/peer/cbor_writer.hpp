@@ -14,6 +14,12 @@ inline constexpr std::uint64_t cbor_false = 20;
 inline constexpr std::uint64_t cbor_true = 21;
 inline constexpr std::uint64_t cbor_null = 22;
 
+/// Appends a hash or an id to the content of a byte string. These are rarely small numbers, so eight bytes each is the
+/// shortest encoding.
+inline void append_word(std::string& out, std::uint64_t word) {
+  for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(word >> shift & 0xff));
+}
+
 /// Appends CBOR to a string, with definite lengths in their shortest form. After array(), the caller must write exactly
 /// that many items. We do not use nlohmann::json here because it allocates memory for every item, which costs several
 /// microseconds per record.

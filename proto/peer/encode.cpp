@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "proto/peer/beacon_state.hpp"
+#include "proto/peer/cbor_writer.hpp"
 #include "proto/peer/kind.hpp"
 #include "proto/peer/record_writer.hpp"
 
@@ -19,15 +20,10 @@ CborWriter& begin(RecordWriter& out, Kind kind, std::uint64_t fields) {
   return out.cbor();
 }
 
-/// Hashes are rarely small numbers, so eight bytes each is the shortest encoding.
-void put_hash(std::string& out, std::uint64_t hash) {
-  for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(hash >> shift & 0xff));
-}
-
 std::string packed(const std::vector<std::uint64_t>& hashes) {
   std::string out;
   out.reserve(8 * hashes.size());
-  for (const std::uint64_t hash : hashes) put_hash(out, hash);
+  for (const std::uint64_t hash : hashes) append_word(out, hash);
   return out;
 }
 
@@ -143,8 +139,8 @@ void write(RecordWriter& out, const LeafDigests& message) {
   std::string pairs;
   pairs.reserve(16 * message.records.size());
   for (const auto& [key_hash, digest] : message.records) {
-    put_hash(pairs, key_hash);
-    put_hash(pairs, digest);
+    append_word(pairs, key_hash);
+    append_word(pairs, digest);
   }
   cbor.bytes(pairs);
 }

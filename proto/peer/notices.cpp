@@ -21,13 +21,6 @@ std::string read_notice_text(CborReader& in, const char* field) {
   return std::string(in.bytes(field).substr(0, notice_text_bytes_max));
 }
 
-/// Reads the beginning of a flat array. Returns the number of its entries.
-std::size_t read_notice_count(CborReader& in, const char* field, std::size_t items_each, std::size_t entries_max) {
-  const std::size_t items = in.array(field);
-  if (items % items_each != 0 || items > items_each * entries_max) in.refuse(field, "has a wrong length");
-  return in.good() ? items / items_each : 0;
-}
-
 }  // namespace
 
 std::string encode_notices(const Notices& notices) {
@@ -64,20 +57,20 @@ std::optional<Notices> decode_notices(std::string_view bytes) {
   // Further items are fields of later versions.
   if (in.array("The message") < notices_items || !in.read_if(notices_kind)) return std::nullopt;
   Notices out;
-  out.faults.resize(read_notice_count(in, "faults", fault_items, faults_max));
+  out.faults.resize(in.flat_array("faults", fault_items, faults_max));
   for (Fault& fault : out.faults) {
     fault.alert = read_notice_text(in, "alert");
     fault.summary = read_notice_text(in, "summary");
     fault.detail = read_notice_text(in, "detail");
   }
-  out.retirements.resize(read_notice_count(in, "retirements", retirement_items, retirements_max));
+  out.retirements.resize(in.flat_array("retirements", retirement_items, retirements_max));
   for (Retirement& retirement : out.retirements) {
     retirement.kind = in.choice("kind", RetiredKind::node);
     retirement.name = read_notice_text(in, "name");
     retirement.stamp = static_cast<std::int64_t>(in.number("stamp", notice_ms_max));
     retirement.age_ms = static_cast<std::int64_t>(in.number("age", notice_ms_max));
   }
-  out.empty_services.resize(read_notice_count(in, "empty services", empty_service_items, empty_services_max));
+  out.empty_services.resize(in.flat_array("empty services", empty_service_items, empty_services_max));
   for (EmptyService& service : out.empty_services) {
     service.name = read_notice_text(in, "name");
     service.age_ms = static_cast<std::int64_t>(in.number("age", notice_ms_max));

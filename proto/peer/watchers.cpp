@@ -19,13 +19,6 @@ std::string read_watcher_text(CborReader& in, const char* field) {
   return in.good() ? std::string(text) : std::string();
 }
 
-/// Reads the beginning of a flat array. Returns the number of its entries.
-std::size_t read_watcher_entries(CborReader& in, const char* field, std::size_t items_each, std::size_t entries_max) {
-  const std::size_t items = in.array(field);
-  if (items % items_each != 0 || items / items_each > entries_max) in.refuse(field, "has a wrong length");
-  return in.good() ? items / items_each : 0;
-}
-
 WatchersRequest read_watchers_request(CborReader& in) {
   WatchersRequest out;
   out.id = in.number("id");
@@ -40,7 +33,7 @@ WatchersResponse read_watchers_response(CborReader& in) {
   Watchers& watchers = out.watchers;
   watchers.total = in.number("total", watcher_count_max);
   watchers.truncated = in.boolean("truncated");
-  watchers.rows.resize(read_watcher_entries(in, "rows", watcher_row_items, watcher_rows_max));
+  watchers.rows.resize(in.flat_array("rows", watcher_row_items, watcher_rows_max));
   for (WatcherRow& row : watchers.rows) {
     row.identity = read_watcher_text(in, "identity");
     row.address = read_watcher_text(in, "address");
@@ -50,7 +43,7 @@ WatchersResponse read_watchers_response(CborReader& in) {
     row.count = in.number("count", watcher_count_max);
     row.since_ms = in.signed_number("since");
   }
-  watchers.identities.resize(read_watcher_entries(in, "identities", 2, watcher_identities_max));
+  watchers.identities.resize(in.flat_array("identities", 2, watcher_identities_max));
   for (auto& [identity, count] : watchers.identities) {
     identity = read_watcher_text(in, "identity");
     count = in.number("count", watcher_count_max);

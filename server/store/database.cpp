@@ -50,11 +50,6 @@ std::int64_t checksum_of(const Row& row) {
   return static_cast<std::int64_t>(checksum(row.bytes, checksum(row.key.id, checksum(row.key.service, 0))));
 }
 
-std::int64_t number_from(const sqlite::Connection& connection, const char* sql) {
-  sqlite::Statement query(connection, sql);
-  return query.next() ? query.number(0) : 0;
-}
-
 /// Ends one attempt to read. Its text is that of DatabaseReading::inaccessible.
 struct Inaccessible : std::runtime_error {
   using std::runtime_error::runtime_error;
@@ -113,14 +108,14 @@ sqlite::Connection open_for_reading(const std::string& path, bool has_wal) {
 
 /// Returns the number of commits, or -1 if the tables are missing.
 std::int64_t read_content(const sqlite::Connection& connection, const RowSink& take, DatabaseReading& out) {
-  const std::int64_t format = number_from(connection, "PRAGMA user_version");
-  if (format == 0 && number_from(connection, "SELECT count(*) FROM sqlite_master") == 0)
+  const std::int64_t format = sqlite::number_from(connection, "PRAGMA user_version");
+  if (format == 0 && sqlite::number_from(connection, "SELECT count(*) FROM sqlite_master") == 0)
     return -1;  // its creation was interrupted
   read_rows(connection, take, out);
   if (format != database_format) out.damage = "its format is unknown";
   sqlite::Statement check(connection, "PRAGMA integrity_check(1)");
   if (!check.next() || check.bytes(0) != "ok") out.damage = "its pages do not fit together";
-  return number_from(connection, "SELECT count FROM commits");
+  return sqlite::number_from(connection, "SELECT count FROM commits");
 }
 
 /// SQLite's own hook ignores errors, so the WAL would grow in silence while the database cannot be written.
@@ -231,7 +226,7 @@ struct Database::Open {
   ino_t inode, wal_inode;
   sqlite::Statement put{connection, put_sql};
   sqlite::Statement count{connection, "UPDATE commits SET count = ?"};
-  std::int64_t commits = number_from(connection, "SELECT count FROM commits");
+  std::int64_t commits = sqlite::number_from(connection, "SELECT count FROM commits");
 };
 
 Database::Database(std::string data_directory, bool is_damaged)

@@ -55,11 +55,6 @@ std::uint64_t count_in(const sqlite::Statement& row, int column) {
   return static_cast<std::uint64_t>(row.number(column));
 }
 
-std::uint64_t pragma_value(const sqlite::Connection& connection, const char* sql) {
-  sqlite::Statement query(connection, sql);
-  return query.next() ? count_in(query, 0) : 0;
-}
-
 /// All zero if the file is missing.
 struct stat file_status(const std::string& path) {
   struct stat status {};
@@ -133,7 +128,7 @@ Problem EventFile::load(std::optional<Found>& found) {
   if (file_status(path_).st_size == 0) return std::nullopt;
   try {
     sqlite::Connection connection = connect_to_events(path_);
-    const std::uint64_t format = pragma_value(connection, "PRAGMA user_version");
+    const auto format = static_cast<std::uint64_t>(sqlite::number_from(connection, "PRAGMA user_version"));
     if (format == 0) return std::nullopt;  // its creation was interrupted
     if (as_column(format) != event_file_format) return path_ + " has an unknown format";
     sqlite::Statement row(connection, "SELECT * FROM mark");
@@ -224,8 +219,8 @@ Problem EventFile::write(const EventBlocks& blocks, const EventMark& mark,
 EventReach EventFile::drop_oldest(std::uint64_t bytes_max, core::WallMs now_ms) {
   const sqlite::Connection& connection = open_->connection;
   for (EventReach reach = reach_;;) {
-    const std::uint64_t pages =
-        pragma_value(connection, "PRAGMA page_count") - pragma_value(connection, "PRAGMA freelist_count");
+    const std::uint64_t pages = static_cast<std::uint64_t>(sqlite::number_from(connection, "PRAGMA page_count") -
+                                                           sqlite::number_from(connection, "PRAGMA freelist_count"));
     const std::uint64_t used = pages * event_page_bytes;
     // A block can take twice its size in pages. So each round drops only half of the excess, and measures again.
     const std::uint64_t wanted = used > bytes_max ? (used - bytes_max) / 2 + bytes_max / 32 : 0;

@@ -94,4 +94,10 @@ class Statement {
   std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_finalize)> handle_{nullptr, sqlite3_finalize};
 };
 
+/// Returns the first column of the first row, or 0 if there is no row.
+inline std::int64_t number_from(const Connection& connection, const char* sql) {
+  Statement query(connection, sql);
+  return query.next() ? query.number(0) : 0;
+}
+
 }  // namespace muster::store::sqlite

@@ -28,12 +28,8 @@ bool update_from(FromFiles<Pointer, Files>& out, const Files& files, std::varian
   return out.problem.empty();
 }
 
-net::TlsContext::Time wall_seconds() {
-  return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-}
-
 std::chrono::seconds time_left(const net::TlsContext& tls) {
-  return tls.not_after() - wall_seconds();
+  return tls.not_after() - net::present_second();
 }
 
 std::string date_text(net::TlsContext::Time time) {
@@ -137,7 +133,7 @@ void Credentials::apply_tokens(const FileTexts& files) {
 }
 
 void Credentials::apply_tls(const TlsFiles& files) {
-  const auto now = wall_seconds();
+  const auto now = net::present_second();
   if (files == state_.tls.files && now < retry_tls_at_) return;
   retry_tls_at_ = net::TlsContext::Time::max();
   state_.tls.files = files;
@@ -181,8 +177,8 @@ std::vector<std::string> Credentials::State::warnings() const {
     out.push_back("access.tokens_file has no tokens. Add one with `musterd token new`");
   if (tokens.value && !tokens.value->doubt().empty()) out.push_back("access.tokens_file, " + tokens.value->doubt());
   if (tls.value)
-    for (std::string& flaw : tls.value->flaws(wall_seconds())) out.push_back(std::move(flaw));
-  if (tls.value && wall_seconds() < tls.value->not_before()) out.push_back(not_yet_valid(*tls.value));
+    for (std::string& flaw : tls.value->flaws(net::present_second())) out.push_back(std::move(flaw));
+  if (tls.value && net::present_second() < tls.value->not_before()) out.push_back(not_yet_valid(*tls.value));
   if (tls.value && is_renewal_overdue(*tls.value)) out.push_back(renewal_warning(*tls.value));
   return out;
 }

@@ -109,10 +109,6 @@ int note_expiry(SSL* session, void*) {
   return SSL_SESSION_set1_ticket_appdata(SSL_get_session(session), &seconds, sizeof seconds);
 }
 
-TlsContext::Time present_second() {
-  return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-}
-
 /// Ignores a session ticket if its client certificate has expired, which forces a full handshake. OpenSSL does not
 /// check the certificate when it resumes a session.
 SSL_TICKET_RETURN check_ticket(SSL*, SSL_SESSION* session, const unsigned char*, std::size_t, SSL_TICKET_STATUS status,

@@ -66,6 +66,10 @@ class TlsContext {
   Time not_after_ = Time::max();
 };
 
+inline TlsContext::Time present_second() {
+  return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+}
+
 /// When the certificate of the client expires, or one of the authorities above it. Time::max() without a certificate.
 TlsContext::Time client_expiry(SSL* session);
 
