@@ -353,10 +353,14 @@ void Payload::Block::release() noexcept {
   return (flags & flag_check) != 0;
 }
 
-std::vector<Check> checks_in(std::string_view bytes) {
+PayloadView unpacked(std::string_view bytes) {
   PayloadView view;
   unpack(bytes, view);
-  return view.checks.all();
+  return view;
+}
+
+std::vector<Check> checks_in(std::string_view bytes) {
+  return unpacked(bytes).checks.all();
 }
 
 Payload with_checks(std::string_view bytes, const std::vector<Check>& checks) {

@@ -87,6 +87,8 @@ struct PayloadView {
 /// Reads packed bytes. Skips the fields of later releases. Returns false if the bytes are damaged. Reuses
 /// the memory of `view`.
 bool unpack(std::string_view bytes, PayloadView& view);
+/// Returns a new view. If unpack() refuses the bytes, fields may be missing.
+PayloadView unpacked(std::string_view bytes);
 
 /// The fields that tell how to reach an instance, as views into its packed bytes.
 struct Addresses {

@@ -123,8 +123,7 @@ std::string version_text(const model::Version& version) {
 }  // namespace
 
 void write_registration(JsonWriter& out, std::string_view packed_payload, model::Status reported) {
-  model::PayloadView payload;
-  model::unpack(packed_payload, payload);
+  model::PayloadView payload = model::unpacked(packed_payload);
   if (payload.checks.first().resolve) payload.address = {};
   out.open_object().text("status", model::to_string(reported));
   write_payload(out, payload, model::effective_zone(payload));

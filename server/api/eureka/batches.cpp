@@ -171,8 +171,7 @@ std::string RunningBatch::add_registration(const BatchEntry& entry) {
     run(std::move(command), std::move(gateway));
   } else if (stays_here || command.dirty_ms == shown.dirty_ms) {
     // This is what the server was sent of an instance that renews here, after a change of metadata there.
-    model::PayloadView sent;
-    model::unpack(*command.payload, sent);
+    const model::PayloadView sent = model::unpacked(*command.payload);
     core::PatchMetadata patch{.key = command.key};
     for (const auto& item : sent.metadata)
       if (std::ranges::find(shown.metadata, item) == shown.metadata.end())

@@ -43,8 +43,7 @@ bool has_marked_weight(const core::Record& record) {
 
 /// The instance without any override. The result points into the entry.
 wire::HostOut as_registered(const core::Entry& entry, bool of_nacos) {
-  model::PayloadView payload;
-  model::unpack(*entry.record.registration->payload, payload);
+  const model::PayloadView payload = model::unpacked(*entry.record.registration->payload);
   wire::HostOut out;
   wire::to_host(payload, nullptr, of_nacos, {}, out);
   return out;

@@ -20,8 +20,7 @@ constexpr std::size_t clusters_bytes_max = 512;
 
 /// With that of its mark.
 model::Metadata shown_metadata(const core::Entry& entry) {
-  model::PayloadView payload;
-  model::unpack(*entry.record.registration->payload, payload);
+  const model::PayloadView payload = model::unpacked(*entry.record.registration->payload);
   wire::HostOut host;
   wire::to_host(payload, entry.record.metadata_overrides.get(), /*spelled=*/true, {}, host);
   return {host.metadata.begin(), host.metadata.end()};

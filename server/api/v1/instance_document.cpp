@@ -45,10 +45,6 @@ muster::v1::OverrideOut override_out(const core::Record& record) {
   return out;
 }
 
-muster::v1::OverrideOut override_out(const core::OrphanedOverride& orphaned) {
-  return override_out(orphaned.as_record());
-}
-
 void InstanceDocument::open(const core::Entry& entry) {
   entry_ = &entry;
   last_check_.reset();

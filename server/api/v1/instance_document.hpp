@@ -14,7 +14,6 @@ namespace muster::api::v1 {
 
 /// The result refers to the override, which must be set.
 muster::v1::OverrideOut override_out(const core::Record& record);
-muster::v1::OverrideOut override_out(const core::OrphanedOverride& orphaned);
 
 /// Writes entries of the registry as JSON. Reuses its buffers: use one object for a whole list.
 class InstanceDocument {

@@ -136,7 +136,7 @@ std::string encode(const std::vector<core::OrphanedOverride>& overrides, std::si
     const core::Override& override_ = *orphaned.override_;
     if (!override_.value) continue;
     out.open_object().text("service", orphaned.key.service).text("id", orphaned.key.id);
-    muster::v1::write_override(out, override_out(orphaned));
+    muster::v1::write_override(out, override_out(orphaned.as_record()));
     out.close_object();
   }
   out.close_array().close_object();

@@ -18,8 +18,7 @@ void forget_older_half(WatchTopic& vip) {
 }  // namespace
 
 std::vector<std::string> vips_of(const model::Payload& packed) {
-  model::PayloadView payload;
-  model::unpack(*packed, payload);
+  const model::PayloadView payload = model::unpacked(*packed);
   return core::vip_keys(payload);
 }
 

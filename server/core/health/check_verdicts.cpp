@@ -134,7 +134,7 @@ void Checks::on_pass_while_hidden(State& state) {
   state.passes = 0;
   if (is_unreachable(state.slot->entry->record)) return;
   Record changed = state.slot->entry->record;
-  set_check_failed(changed, records_.next_version(changed), std::string(reason_of(Evidence::check_succeeded)));
+  set_unreachable(changed, records_.next_version(changed), std::string(reason_of(Evidence::check_succeeded)));
   record(state, std::move(changed), Cause::unreachable);
 }
 
@@ -210,7 +210,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   if (state.last.witness != 0) nodes += " and " + names_.name(state.last.witness);
   Record changed = state.slot->entry->record;
   store_run_states(state, changed);
-  set_check_failed(
+  set_unreachable(
       changed, records_.next_version(changed),
       reason_of_failed_check(state.target.check.kind, state.target.further.empty(), nodes, state.last.result));
   record(state, std::move(changed), Cause::unreachable);

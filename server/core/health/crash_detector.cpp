@@ -363,8 +363,7 @@ void CrashDetector::probe_again_later(Checks::iterator place, Slot& slot) {
 
 void CrashDetector::report_unreachable(Slot& slot, std::string reason) {
   Record record = slot.entry->record;
-  record.unreachable = std::make_shared<const Unreachable>(
-      Unreachable{records_.next_version(record), record.home.version, std::move(reason)});
+  set_unreachable(record, records_.next_version(record), std::move(reason));
   if (override_value(record) == Status::up) record = records_.edited(record, std::mem_fn(&Draft::uncover_crash));
   records_.modify(slot, std::move(record), Cause::unreachable);
   overrides_.update(slot);

@@ -106,7 +106,7 @@ void undo_automatic_removal(Draft& record, const Record& before, const LocalKnow
   Record kept = record;
   set_check_passed(kept, record.next_version());
   const Record& last_seen = has_passed ? before : record;
-  if (is_unreachable(last_seen)) set_check_failed(kept, record.next_version(), last_seen.unreachable->reason);
+  if (is_unreachable(last_seen)) set_unreachable(kept, record.next_version(), last_seen.unreachable->reason);
   if (is_live(kept)) record.merge_in(kept);
 }
 

@@ -10,8 +10,7 @@ namespace {
 
 void write_undone(Record& record, const std::vector<std::string>& keys, const Version& version) {
   if (keys.empty()) return;
-  model::PayloadView payload;
-  model::unpack(*record.registration->payload, payload);
+  const model::PayloadView payload = model::unpacked(*record.registration->payload);
   auto entries = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
   PatchLogWrite log(version);
   for (const std::string& key : keys) {
@@ -38,8 +37,7 @@ std::optional<MetadataOverride> wanted_patch(const Record& record, std::string_v
 std::vector<std::string> outdated_keys(const Record& record) {
   std::vector<std::string> keys;
   if (!record.metadata_overrides || !record.extensions) return keys;
-  model::PayloadView payload;
-  model::unpack(*record.registration->payload, payload);
+  const model::PayloadView payload = model::unpacked(*record.registration->payload);
   for (const auto& [key, entry] : *record.metadata_overrides) {
     const auto patch = wanted_patch(record, key, entry);
     const bool has_value = patch ? entry.value == patch->value : entry.value == registered_value(payload, key);
@@ -62,8 +60,7 @@ void log_patches(Record& record, const Version& version, bool heritable) {
 
 bool undo_metadata(Record& record, const std::set<std::string>& keys, const Version& version) {
   if (!record.metadata_overrides) return false;
-  model::PayloadView payload;
-  model::unpack(*record.registration->payload, payload);
+  const model::PayloadView payload = model::unpacked(*record.registration->payload);
   std::vector<std::string> changing;
   for (const auto& [key, entry] : *record.metadata_overrides) {
     if (!keys.empty() && !keys.contains(key)) continue;
@@ -88,9 +85,8 @@ void log_undo(Record& record, const std::set<std::string>& keys, const Version& 
 }
 
 void follow_changed_metadata(Record& record, std::string_view before) {
-  model::PayloadView old_payload, new_payload;
-  model::unpack(before, old_payload);
-  model::unpack(*record.registration->payload, new_payload);
+  const model::PayloadView old_payload = model::unpacked(before);
+  const model::PayloadView new_payload = model::unpacked(*record.registration->payload);
   auto metadata_overrides = std::make_shared<MetadataOverrides>(*record.metadata_overrides);
   for (auto& [key, entry] : *metadata_overrides) {
     const auto value = registered_value(new_payload, key);

@@ -41,8 +41,7 @@ std::size_t text_bytes_of(const Record& record, const MetadataOverrides& metadat
 /// Whether the metadata overrides have more entries than allowed.
 bool too_many(const MetadataOverrides& metadata_overrides, std::string_view payload, std::size_t entries_max) {
   if (metadata_overrides.size() <= entries_max) return false;
-  model::PayloadView view;
-  model::unpack(payload, view);
+  const model::PayloadView view = model::unpacked(payload);
   const auto is_idle = [&](const auto& item) { return !item.second.value && !registered_value(view, item.first); };
   const auto idle = static_cast<std::size_t>(std::ranges::count_if(metadata_overrides, is_idle));
   return metadata_overrides.size() - idle > entries_max || idle > idle_removals_factor * entries_max;

@@ -53,8 +53,7 @@ bool changes_one_that_follows_a_name(const Register& command, const Record& befo
 
 bool has_other_endpoint(const Register& command, const Record& before) {
   const auto endpoint = [](std::string_view payload) {
-    model::PayloadView view;
-    model::unpack(payload, view);
+    const model::PayloadView view = model::unpacked(payload);
     return std::tuple(view.address, view.host_name, view.port, view.secure_port);
   };
   return endpoint(*command.payload) != endpoint(*before.registration->payload);
@@ -79,10 +78,8 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
   const auto refused = refusal(command, known);
   const std::uint32_t sender = hash_of_caller(caller);
   if (known && known->live) report_conflict(*known, note_registration(*known, command, sender, refused.has_value()));
-  if (refused) {
-    if (*refused == Result::ignored_as_late) return answer(*refused, *known);
-    return {.result = *refused};
-  }
+  if (refused == Result::ignored_as_late) return answer(*refused, *known);
+  if (refused) return {.result = *refused};
   if (auto limit = limit_for(command.key, known)) return {.result = Result::limit_reached, .limit = std::move(*limit)};
   if (budget_.is_full() && !has_memory_for(command, known)) [[unlikely]] {
     if (known && known->live) renew_old_registration(command, *known);

@@ -32,8 +32,7 @@ CheckTarget target_of_one(const model::Check& check, const model::PayloadView& v
 }  // namespace
 
 CheckTarget check_target_of(std::string_view payload) {
-  model::PayloadView view;
-  model::unpack(payload, view);
+  const model::PayloadView view = model::unpacked(payload);
   const std::vector<model::Check> checks = view.checks.all();
   // A pass of the other checks would end a failure of the unknown one, so none of them is run here.
   if (std::ranges::count(checks, model::CheckKind::unknown, &model::Check::kind) > 0)
@@ -87,14 +86,14 @@ void begin_check(Record& record, const Record* before, bool has_unresolved_name)
   }
   const auto waits = [](const model::Check& check) { return check.is_run() && !check.starts_passed; };
   if (has_unresolved_name || std::ranges::any_of(checks_of(record), waits))
-    set_check_failed(record, version, "its check has had no result yet");
+    set_unreachable(record, version, "its check has had no result yet");
 }
 
 void set_check_passed(Record& record, const Version& version) {
   set_home(record, {version, {}});
 }
 
-void set_check_failed(Record& record, const Version& version, std::string reason) {
+void set_unreachable(Record& record, const Version& version, std::string reason) {
   record.unreachable =
       std::make_shared<const Unreachable>(Unreachable{version, record.home.version, std::move(reason)});
 }

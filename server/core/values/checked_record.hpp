@@ -25,6 +25,6 @@ void begin_check(Record& record, const Record* before, bool has_unresolved_name)
 
 /// Ends a failure, or the wait for the first result.
 void set_check_passed(Record& record, const Version& version);
-void set_check_failed(Record& record, const Version& version, std::string reason);
+void set_unreachable(Record& record, const Version& version, std::string reason);
 
 }  // namespace muster::core

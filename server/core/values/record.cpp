@@ -30,8 +30,7 @@ bool is_zone_restored(const Record& record) {
   const auto zone = record.metadata_overrides->find("zone");
   if (zone == record.metadata_overrides->end() || !zone->second.value || !is_undone(record, zone->first, zone->second))
     return false;
-  model::PayloadView payload;
-  model::unpack(*record.registration->payload, payload);
+  const model::PayloadView payload = model::unpacked(*record.registration->payload);
   return model::effective_zone(payload) != *zone->second.value;
 }
 

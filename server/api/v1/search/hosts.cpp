@@ -157,7 +157,7 @@ std::string overrides_on_hosts(const RegistryMoment& moment, const InstanceQuery
     if (!override_.value || (placed && !matches(key.id, payload))) continue;
     ++total;
     out.open_object().text("service", key.service).text("id", key.id).text_or_null("address", payload.address);
-    muster::v1::write_override(out, override_out(absent.orphaned));
+    muster::v1::write_override(out, override_out(absent.orphaned.as_record()));
     out.close_object();
   }
   out.close_array().count("total", total).close_object();
