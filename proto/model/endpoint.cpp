@@ -1,7 +1,6 @@
 #include "proto/model/endpoint.hpp"
 
 #include "proto/model/ascii.hpp"
-#include "proto/model/check.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/tags.hpp"
 

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "proto/model/check.hpp"
-#include "proto/model/status.hpp"
 
 namespace muster::model {
 

@@ -2,7 +2,6 @@
 #include <array>
 #include <cmath>
 #include <limits>
-#include <span>
 
 #include <boost/unordered/unordered_flat_set.hpp>
 

@@ -8,8 +8,6 @@
 #include "config/printable.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/app/registry/saved_state.hpp"
-#include "server/core/base/hybrid_clock.hpp"
-#include "server/core/values/checked_record.hpp"
 #include "server/store/restore.hpp"
 
 namespace muster::app {

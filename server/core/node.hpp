@@ -1,13 +1,11 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "proto/peer/message.hpp"
@@ -15,14 +13,12 @@
 #include "server/core/base/settings.hpp"
 #include "server/core/base/time.hpp"
 #include "server/core/catalog/entry_table.hpp"
-#include "server/core/cluster/anti_entropy.hpp"
 #include "server/core/cluster/peer_view.hpp"
 #include "server/core/cluster/refill.hpp"
 #include "server/core/cluster/replication.hpp"
 #include "server/core/cluster/startup.hpp"
 #include "server/core/values/change.hpp"
 #include "server/core/values/check_run.hpp"
-#include "server/core/values/command.hpp"
 #include "server/core/values/events.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/known_port.hpp"

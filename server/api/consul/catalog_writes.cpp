@@ -4,7 +4,6 @@
 #include "proto/model/ascii.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/consul/writes.hpp"
-#include "server/core/values/checked_record.hpp"
 
 // External services. They belong to the node that the request names, and no caller finds them in its agent.
 namespace muster::api::consul {

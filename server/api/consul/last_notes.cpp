@@ -5,7 +5,6 @@
 #include <memory>
 #include <vector>
 
-#include "server/core/base/hybrid_clock.hpp"
 #include "server/core/merge/check_parts.hpp"
 #include "server/core/values/checked_record.hpp"
 

@@ -1,8 +1,5 @@
 #pragma once
 
-#include <string>
-#include <string_view>
-
 #include "server/api/consul/exchange.hpp"
 #include "server/core/values/view.hpp"
 

@@ -3,7 +3,6 @@
 #include <map>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "server/api/access/access.hpp"
 #include "server/api/common/corrector.hpp"

@@ -8,7 +8,6 @@
 #include "proto/model/service_alias.hpp"
 #include "proto/model/tags.hpp"
 #include "server/api/consul/listed.hpp"
-#include "server/core/values/checked_record.hpp"
 
 namespace muster::api::consul {
 namespace {

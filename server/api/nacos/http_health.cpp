@@ -3,7 +3,6 @@
 
 #include "proto/nacos/checker.hpp"
 #include "server/api/nacos/http_call.hpp"
-#include "server/core/values/checked_record.hpp"
 
 // The HTTP requests that decide how healthy persistent instances are.
 namespace muster::api::nacos {

@@ -7,7 +7,6 @@
 
 #include "server/api/common/client_kind.hpp"
 #include "server/api/common/cut_off.hpp"
-#include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
 #include "server/api/nacos/http_call.hpp"
 

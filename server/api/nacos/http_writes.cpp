@@ -6,11 +6,9 @@
 #include "proto/model/sorting.hpp"
 #include "proto/nacos/read.hpp"
 #include "server/api/common/client_kind.hpp"
-#include "server/api/common/cut_off.hpp"
 #include "server/api/http/uri.hpp"
 #include "server/api/http/warning.hpp"
 #include "server/api/nacos/http_call.hpp"
-#include "server/core/values/checked_record.hpp"
 
 // The HTTP requests that register, renew, mark and remove instances, and that create and remove services.
 namespace muster::api::nacos {

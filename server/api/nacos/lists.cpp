@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "server/core/base/hybrid_clock.hpp"
-
 namespace muster::api::nacos {
 namespace {
 

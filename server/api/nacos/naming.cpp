@@ -9,7 +9,6 @@
 #include "server/api/nacos/marks.hpp"
 #include "server/core/encoding/stored_requests.hpp"
 #include "server/core/merge/late_removals.hpp"
-#include "server/core/values/checked_record.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::api::nacos {

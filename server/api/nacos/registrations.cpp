@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "proto/model/sorting.hpp"
-#include "server/core/values/checked_record.hpp"
 
 namespace muster::api::nacos {
 namespace {

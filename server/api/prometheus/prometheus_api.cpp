@@ -6,7 +6,6 @@
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <utility>
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/check.hpp"
@@ -16,7 +15,6 @@
 #include "proto/v1/json_writer.hpp"
 #include "server/api/common/doubt.hpp"
 #include "server/api/http/content.hpp"
-#include "server/api/http/document.hpp"
 #include "server/api/http/problem.hpp"
 #include "server/api/http/uri.hpp"
 #include "server/api/lists/json_list.hpp"

@@ -1,6 +1,5 @@
 #include "server/api/v1/event_query.hpp"
 
-#include <algorithm>
 #include <vector>
 
 #include "proto/model/preservation.hpp"

@@ -10,9 +10,7 @@
 
 #include "proto/model/ip_address.hpp"
 #include "server/api/v1/event_causes.hpp"
-#include "server/api/v1/problems.hpp"
 #include "server/api/v1/single_parameters.hpp"
-#include "server/api/v1/target.hpp"
 
 namespace muster::api::v1 {
 

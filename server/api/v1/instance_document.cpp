@@ -5,7 +5,6 @@
 #include "server/core/encoding/author.hpp"
 #include "server/core/encoding/dated_writes.hpp"
 #include "server/core/encoding/drain_ledger.hpp"
-#include "server/core/values/checked_record.hpp"
 #include "server/core/values/record.hpp"
 #include "server/core/values/write_times.hpp"
 

@@ -20,7 +20,6 @@
 #include "server/api/v1/registration.hpp"
 #include "server/api/v1/replaced_elsewhere.hpp"
 #include "server/core/encoding/author.hpp"
-#include "server/core/values/checked_record.hpp"
 #include "server/core/values/replacement.hpp"
 
 namespace muster::api::v1 {

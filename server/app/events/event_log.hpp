@@ -10,7 +10,6 @@
 #include "server/app/events/empty_services.hpp"
 #include "server/app/events/event_history.hpp"
 #include "server/app/process/log.hpp"
-#include "server/core/node.hpp"
 
 namespace muster::app {
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "proto/model/utf8.hpp"
-#include "server/core/values/checked_record.hpp"
 
 namespace muster::app {
 namespace {

@@ -5,7 +5,6 @@
 #include <string_view>
 #include <vector>
 
-#include "config/printable.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/api/v1/problems.hpp"

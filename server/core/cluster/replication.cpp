@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "server/core/base/guesses.hpp"
-#include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
 
 namespace muster::core {

@@ -2,9 +2,7 @@
 
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
-#include <string_view>
 
 #include "server/core/base/record.hpp"
 

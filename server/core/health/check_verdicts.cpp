@@ -9,7 +9,6 @@
 #include "server/core/health/successor_rules.hpp"
 #include "server/core/merge/check_parts.hpp"
 #include "server/core/values/failure_facts.hpp"
-#include "server/core/values/status_rules.hpp"
 
 // What the results of a round mean for an instance.
 namespace muster::core {

@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <chrono>
 
-#include "server/core/values/failure_facts.hpp"
-
 // Which instances are checked, by which node, and when. check_verdicts.cpp draws the conclusions.
 namespace muster::core {
 namespace {

@@ -6,7 +6,6 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/encoding/failure_reason.hpp"
 #include "server/core/values/checked_record.hpp"
-#include "server/core/values/status_rules.hpp"
 
 namespace muster::core {
 namespace {

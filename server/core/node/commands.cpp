@@ -16,7 +16,6 @@
 #include "server/core/encoding/dated_writes.hpp"
 #include "server/core/merge/check_parts.hpp"
 #include "server/core/merge/patches.hpp"
-#include "server/core/values/checked_record.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/record.hpp"
 #include "server/core/values/replacement.hpp"

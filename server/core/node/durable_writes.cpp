@@ -6,7 +6,6 @@
 
 #include "server/core/base/rules.hpp"
 #include "server/core/node/registrations.hpp"
-#include "server/core/values/checked_record.hpp"
 
 namespace muster::core {
 namespace {

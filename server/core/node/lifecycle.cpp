@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "server/core/encoding/dated_writes.hpp"
-#include "server/core/values/gateway.hpp"
 #include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 

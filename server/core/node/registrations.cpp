@@ -1,7 +1,6 @@
 #include "server/core/node/registrations.hpp"
 
 #include <algorithm>
-#include <memory>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -15,7 +14,6 @@
 #include "server/core/values/failure_facts.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/replacement.hpp"
-#include "server/core/values/status_rules.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::core {

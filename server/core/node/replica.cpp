@@ -2,14 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 #include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/encoding/dated_writes.hpp"
 #include "server/core/merge/corrections.hpp"
-#include "server/core/merge/inheritance.hpp"
 #include "server/core/values/failure_facts.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/record.hpp"

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "server/core/values/checked_record.hpp"
 #include "server/core/values/status_rules.hpp"
 
 namespace muster::core {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "server/core/base/hybrid_clock.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/base/settings.hpp"
 #include "server/core/encoding/dated_writes.hpp"

@@ -12,7 +12,6 @@
 
 #include "proto/model/check.hpp"
 #include "server/core/encoding/override_texts.hpp"
-#include "server/core/values/record.hpp"
 #include "server/core/values/view.hpp"
 
 namespace muster::core {

@@ -5,7 +5,6 @@
 #include <cassert>
 #include <cstring>
 
-#include "server/core/base/hybrid_clock.hpp"
 #include "server/core/values/record.hpp"
 
 namespace muster::core {

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "server/core/values/command.hpp"
-#include "server/core/values/record.hpp"
 
 // Tells a process that has lost its id to a later one whether it may have the id back.
 //

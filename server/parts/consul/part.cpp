@@ -1,6 +1,5 @@
 #include "server/parts/consul/part.hpp"
 
-#include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>

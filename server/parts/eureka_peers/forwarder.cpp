@@ -4,7 +4,6 @@
 #include <type_traits>
 #include <variant>
 
-#include "server/core/values/checked_record.hpp"
 #include "server/core/values/record.hpp"
 #include "server/core/values/write_times.hpp"
 

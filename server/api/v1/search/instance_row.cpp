@@ -1,11 +1,9 @@
 #include "server/api/v1/search/instance_row.hpp"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "server/api/v1/instance_document.hpp"
-#include "server/core/values/checked_record.hpp"
 #include "server/core/values/failure_facts.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/status_rules.hpp"
