@@ -16,8 +16,6 @@ class CommandBatch {
   /// Gets one outcome for each command, in their order.
   using Done = std::function<void(const std::vector<core::Outcome>&)>;
 
-  explicit CommandBatch(Done done) : state_(std::make_shared<State>(State{std::move(done)})) {}
-
   /// Returns the callback for one command. It may outlive this object.
   std::function<void(core::Outcome)> one_more() {
     ++state_->open;
@@ -28,7 +26,10 @@ class CommandBatch {
     };
   }
   /// No command follows. `done` is called now, or with the last outcome.
-  void close() { state_->finish_one(); }
+  void close(Done done) {
+    state_->done = std::move(done);
+    state_->finish_one();
+  }
 
  private:
   struct State {
@@ -40,14 +41,14 @@ class CommandBatch {
       if (--open == 0 && done) done(outcomes);
     }
   };
-  std::shared_ptr<State> state_;
+  std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
 inline void execute_all(Registry& registry, const core::CallerPtr& caller, std::vector<core::Command> commands,
                         CommandBatch::Done done = {}) {
-  CommandBatch batch(std::move(done));
+  CommandBatch batch;
   for (core::Command& command : commands) registry.execute(caller, std::move(command), batch.one_more());
-  batch.close();
+  batch.close(std::move(done));
 }
 
 }  // namespace muster::api

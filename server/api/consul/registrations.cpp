@@ -5,6 +5,7 @@
 #include "proto/consul/mapping.hpp"
 #include "proto/consul/scalars.hpp"
 #include "server/api/common/check_refusal.hpp"
+#include "server/api/common/command_batch.hpp"
 #include "server/api/consul/listed.hpp"
 #include "server/api/consul/writes.hpp"
 #include "server/core/values/record.hpp"
@@ -44,11 +45,12 @@ bool passes_on(const core::Entry& replaced, const core::Key& key, const Access& 
 /// `has_stopgap` is true if the registration has set an override only to keep callers away until now.
 void move_owned_drains(Registry& registry, const std::vector<core::EntryPtr>& replaced, const core::Key& key,
                        bool has_stopgap) {
-  const auto ignore = [](const core::Outcome&) {};
+  std::vector<core::Command> commands;
   for (const core::EntryPtr& old : replaced)
     for (const auto& [owner, set] : core::overrides_by_owner(old->record))
-      if (!owner.empty()) registry.execute(nullptr, moved_drain(set, key, registry.wall_ms(), owner), ignore);
-  if (has_stopgap) registry.execute(nullptr, core::ClearOverride{key}, ignore);
+      if (!owner.empty()) commands.emplace_back(moved_drain(set, key, registry.wall_ms(), owner));
+  if (has_stopgap) commands.emplace_back(core::ClearOverride{key});
+  execute_all(registry, nullptr, std::move(commands));
 }
 
 /// Returns what must be written after a registration, so that the instance has `drain`. An operator's drain stays. A

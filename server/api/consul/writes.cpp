@@ -177,11 +177,7 @@ void Writes::remove_unknown(const Search& search) {
 
 /// Responds when all are done, with the first refusal if there is one. It is no error if an instance is gone already.
 void Writes::execute_and_respond(const ExchangePtr& exchange, std::vector<core::Command> commands) {
-  CommandBatch batch([respond = responding(exchange)](const std::vector<core::Outcome>& outcomes) {
-    const auto refused = std::ranges::find_if(outcomes, core::is_refusal, &core::Outcome::result);
-    if (refused != outcomes.end()) return respond(*refused);
-    respond({.not_stored = std::ranges::any_of(outcomes, &core::Outcome::not_stored)});
-  });
+  CommandBatch batch;
   for (core::Command& command : commands) {
     const auto* const cancel = std::get_if<core::Cancel>(&command);
     const bool is_internal =
@@ -189,7 +185,11 @@ void Writes::execute_and_respond(const ExchangePtr& exchange, std::vector<core::
     const core::CallerPtr caller = is_internal ? nullptr : exchange->request.caller;  // for the audit log
     registry_.execute(caller, std::move(command), /*confirm=*/true, batch.one_more());
   }
-  batch.close();
+  batch.close([respond = responding(exchange)](const std::vector<core::Outcome>& outcomes) {
+    const auto refused = std::ranges::find_if(outcomes, core::is_refusal, &core::Outcome::result);
+    if (refused != outcomes.end()) return respond(*refused);
+    respond({.not_stored = std::ranges::any_of(outcomes, &core::Outcome::not_stored)});
+  });
 }
 
 Writes::Delayed::Delayed(Writes& writes, Search search)

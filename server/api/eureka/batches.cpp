@@ -9,6 +9,7 @@
 
 #include "proto/eureka/batch.hpp"
 #include "proto/model/service_name.hpp"
+#include "server/api/common/command_batch.hpp"
 #include "server/api/common/gateway_names.hpp"
 #include "server/api/eureka/client_rules.hpp"
 #include "server/api/eureka/entry_out.hpp"
@@ -81,7 +82,7 @@ bool shows_override(const BatchEntry& entry, const core::InstanceState& known) {
 }
 
 /// The entries of one batch. It responds when all of them have their result.
-class RunningBatch : public std::enable_shared_from_this<RunningBatch> {
+class RunningBatch {
  public:
   RunningBatch(Registry& registry, const Settings& settings, JavaServers& servers, const Exchange& exchange,
                core::CallerPtr gateway)
@@ -95,10 +96,8 @@ class RunningBatch : public std::enable_shared_from_this<RunningBatch> {
 
   /// Executes an entry. Returns why it is left out, or an empty text.
   std::string add(const BatchEntry& entry);
-  /// Call it once after the last entry.
-  void finish_one() {
-    if (--open_ == 0) responder_.respond(batch_response(results_));
-  }
+  /// Call it once after the last entry. The response may follow after this object has ended.
+  void close();
 
  private:
   std::string add_registration(const BatchEntry& entry);
@@ -110,13 +109,14 @@ class RunningBatch : public std::enable_shared_from_this<RunningBatch> {
 
   Registry& registry_;
   const Settings& settings_;
-  JavaServers& servers_;  ///< valid while entries are added
+  JavaServers& servers_;
   Responder& responder_;
   const bool may_read_;
   const core::CallerPtr gateway_;
   EntryWriter writer_;
   std::vector<BatchResult> results_;
-  std::size_t open_ = 1;
+  CommandBatch commands_;
+  std::vector<std::size_t> places_;  ///< for each command, the place of its entry in results_
 };
 
 std::string RunningBatch::add(const BatchEntry& entry) {
@@ -221,16 +221,24 @@ core::CallerPtr RunningBatch::gateway_for(std::string_view payload) const {
 }
 
 void RunningBatch::run(core::Command command, core::CallerPtr gateway) {
-  ++open_;
-  registry_.execute(std::move(gateway), std::move(command),
-                    [self = shared_from_this(), at = results_.size() - 1](const core::Outcome& outcome) {
-                      BatchResult& result = self->results_[at];
-                      result.status = status_in_batch(outcome.result);
-                      if (result.status == 409 && self->may_read_ && outcome.state.entry)
-                        muster::eureka::write_instance(result.instance, self->writer_.describe(outcome.state),
-                                                       Format::json, Shape::full);
-                      self->finish_one();
-                    });
+  places_.push_back(results_.size() - 1);
+  registry_.execute(std::move(gateway), std::move(command), commands_.one_more());
+}
+
+void RunningBatch::close() {
+  commands_.close([&responder = responder_, may_read = may_read_, presentation = settings_.presentation(),
+                   results = std::move(results_),
+                   places = std::move(places_)](const std::vector<core::Outcome>& outcomes) mutable {
+    EntryWriter writer(presentation);
+    for (std::size_t at = 0; at < outcomes.size(); ++at) {
+      const core::Outcome& outcome = outcomes[at];
+      BatchResult& result = results[places[at]];
+      result.status = status_in_batch(outcome.result);
+      if (result.status == 409 && may_read && outcome.state.entry)
+        muster::eureka::write_instance(result.instance, writer.describe(outcome.state), Format::json, Shape::full);
+    }
+    responder.respond(batch_response(results));
+  });
 }
 
 }  // namespace
@@ -261,17 +269,17 @@ void Batches::execute(Exchange& exchange) {
     return respond_error(exchange, 400, reason_of(*error));
   const auto& entries = std::get<std::vector<BatchEntry>>(read);
   const core::CallerPtr gateway = as_gateway(exchange.request);
-  const auto batch = std::make_shared<RunningBatch>(registry_, settings_, *servers_, exchange, gateway);
+  RunningBatch batch(registry_, settings_, *servers_, exchange, gateway);
   std::size_t unreadable = 0;
   for (const BatchEntry& entry : entries) {
-    const std::string problem = batch->add(entry);
+    const std::string problem = batch.add(entry);
     if (problem.empty() || unreadable++ > 0) continue;
     access_.warn(*exchange.request.caller, "batch entry ignored",
                  entry.app.substr(0, logged_name_bytes) + "/" + entry.id.substr(0, logged_name_bytes) + ": " +
                      problem.substr(0, 2 * logged_name_bytes));
   }
   servers_->on_batch(gateway->gateway, entries.size(), unreadable);
-  batch->finish_one();
+  batch.close();
 }
 
 void Batches::recognize_server(Request& request) {

@@ -232,7 +232,7 @@ void Naming::cancel(const core::CallerPtr& caller, const std::vector<core::Entry
   const core::NodeState state = registry.core().state();
   if (entries.empty() && (state == core::NodeState::cold || state == core::NodeState::syncing))
     return done(not_ready_failure());
-  CommandBatch open(with_first_failure(std::move(done)));
+  CommandBatch open;
   for (const core::EntryPtr& entry : entries) {
     if (core::is_checked(entry->record) == ephemeral) continue;
     const bool is_renewed = registry.core().instance(entry->key()).lease == core::LeaseState::ok;
@@ -242,7 +242,7 @@ void Naming::cancel(const core::CallerPtr& caller, const std::vector<core::Entry
     else
       registry.execute(caller, core::Cancel{entry->key()}, /*confirm=*/!ephemeral, open.one_more());
   }
-  open.close();
+  open.close(with_first_failure(std::move(done)));
 }
 
 std::optional<wire::Failure> Naming::check_ready() {

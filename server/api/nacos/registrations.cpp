@@ -52,7 +52,7 @@ void Registrations::replace(const Request& request, const wire::ServiceName& ser
   entry.login = request.connection->login;
   std::vector<Held> before = std::exchange(entry.instances, std::get<std::vector<Held>>(std::move(prepared)));
 
-  CommandBatch open(with_first_failure(std::move(done)));
+  CommandBatch open;
   // New instances come first, so that no reader finds the service empty in between.
   auto old = before.begin();
   for (Held& held : entry.instances) {
@@ -70,7 +70,7 @@ void Registrations::replace(const Request& request, const wire::ServiceName& ser
   size_ = size_ - before.size() + entry.instances.size();
   naming_.counts.instances = naming_.counts.instances - before.size() + entry.instances.size();
   if (entry.instances.empty()) services_.erase(place);
-  open.close();
+  open.close(with_first_failure(std::move(done)));
 }
 
 void Registrations::deregister(const Request& request, const wire::ServiceName& service, wire::Host address,
