@@ -175,8 +175,13 @@ class UnderRealLimit(unittest.TestCase):
         node = self.nodes[0]
         forms = list(itertools.product(("/eureka/apps", "/eureka/apps/delta"), ("application/json", "application/xml"),
                                        ("identity", "gzip")))
+
+        def read(form):
+            # All lists wait for one thread, whose priority is below that of the tests that run beside this one.
+            with node.connect(timeout=300) as connection:
+                return connection.exchange("GET", form[0], {"Accept": form[1], "Accept-Encoding": form[2]})
         with ThreadPoolExecutor(len(forms)) as pool:
-            replies = pool.map(lambda form: node.get(form[0], accept=form[1], accept_encoding=form[2]), forms * 2)
+            replies = pool.map(read, forms * 2)
             self.assertIn({reply.status for reply in replies}, ({200}, {200, 503}))
         eventually(SECONDS, lambda: self.expect(node.get("/eureka/apps"), 200))
 
