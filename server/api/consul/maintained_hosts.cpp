@@ -29,7 +29,7 @@ MaintainedHosts::MaintainedHosts(Registry& registry, const Access& access, const
                   .needs_whole_registry = true}) {}
 
 core::Maintenance MaintainedHosts::of_host(const std::string& agent, const std::string& service) {
-  if (!has_read_when_ready_) read_absent();
+  if (!has_read_when_ready_ || registry_.core().orphaned(core::holder_of_maintenance(agent))) read_absent();
   const auto host = hosts_.find(agent);
   return host == hosts_.end() ? core::Maintenance{} : inherited(shared_on(agent, host->second), service);
 }
