@@ -189,7 +189,7 @@ WHOLE_SYSTEM = [
     suite("upgrade-all", "upgrade", cli, earlier_daemons, subject=("server/store/", "tests/compatibility/upgrade/"),
           reads=RELEASES),
     suite("later", "later", cli, pace=Pace.COMPUTES, reads=RELEASES,
-          subject=("proto/model/", "server/app/events/", "server/api/v1/event_causes.hpp", "tests/compatibility/later/")),
+          subject=("proto/model/", "server/app/events/", "server/api/v1/event_", "tests/compatibility/later/")),
     test("console", "console", cli, subject=("server/console/", "tests/console/", "docs/guides/proxy.md"),
          reads=(*FUNCTIONAL, *DEMO, "tests/bench/*.py")),
     test("night", "night", cli, reads=(*FUNCTIONAL, *DEMO, "tests/console/", "tests/bench/*.py"),

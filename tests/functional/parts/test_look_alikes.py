@@ -34,7 +34,8 @@ class LookAlikes(unittest.TestCase):
                 self.assertEqual(self.node.put(WEB + "/drain", {"reason": reason}).status, 200)
                 self.host.register("other")
                 self.assertEqual(self.host.addresses("other"), [HOST])
-                for path in ("maintenance?enable=false", "service/maintenance/web?enable=false", "service/deregister/web"):
+                for path in ("maintenance?enable=false", "service/maintenance/web?enable=false",
+                             "service/deregister/web"):
                     self.host.put("agent/" + path)
                 self.host.register("web")
                 self.assertEqual((self.override()["reason"], self.last_drain()["reason"]), (reason, reason))
