@@ -154,7 +154,9 @@ TEST_CASE("damaged bytes are refused or give another instance, and are never rea
   CHECK(unpack("\1\6\1a\21\1d", view));
   CHECK_FALSE(unpack("\1\21\1d\6\1a", view));  // addresses_in() would miss a field that is out of order
   CHECK_FALSE(unpack(std::string_view("\x02", 1), view));
-  CHECK_FALSE(unpack(std::string_view("\x01\x63\x00", 3), view));
+  CHECK(unpack(std::string_view("\x01\x63\x00", 3), view));        // a field of a later release
+  CHECK_FALSE(unpack(std::string_view("\x01\x63\x01", 3), view));  // the same, cut short
+  CHECK_FALSE(unpack(std::string_view("\x01\x00\x00", 3), view));  // no release has the tag 0
   CHECK_FALSE(unpack(std::string_view("\x01\x05\x7f", 3), view));
 }
 

@@ -22,8 +22,8 @@ TEST_CASE("an unusable record costs only itself, although later records use the 
       with([](auto&, auto& key) { key.service = ""; }),
       with([](auto& r, auto&) { r.registration->reported = model::Status{9}; }),
       with([](auto& r, auto&) { r.registration->version.clock = model::clock_max + 1; }),
-      // A payload of the size of an origin, with a tag of a later version.
-      with([](auto& r, auto&) { r.registration->payload = muster::model::Payload("\x01\x63\x0dsome new text"); }),
+      // A payload of the size of an origin, in a later format.
+      with([](auto& r, auto&) { r.registration->payload = muster::model::Payload("\x02\x63\x0dsome new text"); }),
       replaced(whole, "\x62w0\x18\x3f", "\x62w0\x18\x7f"),
       // A member of a later version: one item more.
       replaced(whole, "\x89\x66orders\x62w0\x18\x3f", "\x8a\x66orders\x62w0\x18\x7f\xa1\x01\x81\x02"),
@@ -36,6 +36,13 @@ TEST_CASE("an unusable record costs only itself, although later records use the 
     CHECK(partly->unusable.count == 1);
     CHECK(same(partly->message, peer::Message(peer::Repair{1, {full_record(), registered_record()}, {}})));
   }
+}
+
+TEST_CASE("a record with a field of a later release arrives whole") {
+  peer::KeyedRecord later = full_record();
+  later.record.registration->payload = muster::model::Payload("\x01\x63\x0dsome new text");
+  const peer::Message message = peer::Repair{1, {later}, {}};
+  CHECK(same(message, understood(encode(message))));
 }
 
 TEST_CASE("the report of unusable records names the first") {
