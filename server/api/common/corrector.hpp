@@ -20,7 +20,7 @@ class Corrector final : Follower {
     std::function<bool(const core::Entry&, std::optional<core::Cause>)> selects;
     /// Gets such an instance soon afterwards, if it is live.
     std::function<Commands(const core::Entry&)> correct = {};
-    /// For what the core does not report as a change. It is called each second.
+    /// Runs each second, to find what needs a correction although the core has reported no change.
     std::function<Commands()> review = {};
     bool needs_whole_registry = false;  ///< it waits until the node is ready
   };

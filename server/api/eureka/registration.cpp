@@ -137,7 +137,7 @@ void Writes::register_instance(Exchange& exchange) {
                                            : muster::eureka::read_xml(text, settings_.depth_max);
   if (const auto* error = std::get_if<ReadError>(&read)) return respond_error(exchange, 400, reason_of(*error));
   Registration& registration = std::get<Registration>(read);
-  // A line of a properties file keeps the blanks at its end.
+  // Names are trimmed, because Java keeps the trailing spaces of a value in a properties file.
   for (std::string* name :
        {&registration.app, &registration.instance.vip_address, &registration.instance.secure_vip_address})
     if (const std::string_view bare = trimmed(*name); bare.size() != name->size()) *name = std::string(bare);

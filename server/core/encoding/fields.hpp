@@ -84,7 +84,7 @@ inline constexpr Field<> override_by_gateway{"gateway_override"};  ///< has a la
 inline constexpr Field<Incarnation> barred{"barred"};  ///< the latest that may not return; a later cancel outdates it
 inline constexpr Field<Incarnation> left{"left"};      ///< the last that has left, if it is below a cancelled one
 
-// See values/write_times.hpp. A write that repeats a status stores the time of the first such write.
+// When the current status was first set. Setting it again keeps that time. See values/write_times.hpp.
 inline constexpr Field<WallMs> reported_since{"since.reported"}, overridden_since{"since.override"};
 inline constexpr Field<SharedTimes> times{"times"};
 

@@ -23,9 +23,9 @@ KeyHash hash_of_key(std::string_view key);
 
 /// The last request in the present life of the instance.
 std::optional<PatchRequest> own_request(const Record& record, std::string_view key);
-/// The last one of an earlier life. Its version has only a clock.
+/// The last request from before the instance left and registered again. Its version has only a clock.
 std::optional<PatchRequest> inherited_request(const Record& record, std::string_view key);
-/// The version of the last request whose patch the next life may inherit, or zero.
+/// The version of the last patch of `key` that may be kept if the instance leaves and registers again, or zero.
 Version heritable_request(const Record& record, std::string_view key);
 /// The version of the last request to undo all patches, or zero.
 Version undo_of_all(const Record& record);

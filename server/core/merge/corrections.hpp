@@ -17,7 +17,7 @@ class LocalKnowledge {
   /// Whether it has forgotten a removal that may have ended this write.
   virtual bool may_have_forgotten(const Version& write) const = 0;
 
-  /// The node at which the client still renews its lease, although the merged record has `ended`.
+  /// The merged record `ended` says that the instance is gone. Returns the node where it still renews, if any.
   virtual std::optional<model::Origin> renewing_at(const Record& ended) const = 0;
   /// Whether it has renewed after the removals that the sender of the last full state has forgotten.
   virtual bool has_renewed_since_forgotten() const = 0;

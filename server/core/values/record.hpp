@@ -19,8 +19,8 @@ std::optional<std::string_view> registered_value(const model::PayloadView& paylo
 const MetadataOverride* find_patch(const Record& record, std::string_view key);
 std::optional<std::string> patched_value(const Record& record, std::string_view key);
 
-/// Whether the zone differs only by an undo: the registration has one zone in its metadata, and another that beats it.
-/// No other undo changes what readers see. Precondition: there is a registration.
+/// Whether undoing a patch of `zone` has brought back a registered zone that differs from the one in the metadata.
+/// Only then can readers tell an undo from a patch to the registered value. The record must have a registration.
 bool is_zone_restored(const Record& record);
 
 /// Returns the zone of an instance, whose unpacked payload is given. A metadata override of `zone` replaces every

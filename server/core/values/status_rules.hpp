@@ -4,7 +4,7 @@
 
 #include "server/core/encoding/drain_ledger.hpp"
 
-// The override without an owner. The drains of owners make no difference to these functions, unless they say so.
+// Rules for the override that has no owner. A function ignores drains with an owner, unless its comment mentions them.
 //
 // It is a drain, or of the kind `status`, as Eureka's `PUT status` sets it. Programs report their own health that way,
 // and operators take instances out of service. Where such an override would not show, it replaces the reported status.
