@@ -199,9 +199,13 @@ if(MUSTER_SERVER)
   endif()
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # These passes lengthen the first build. Without them, a heartbeat takes about 1.5 % more instructions.
-    set(without_slow_passes -fno-tree-vectorize -fno-schedule-insns2 -fno-tree-pta -fno-ipa-modref)
-    foreach(library http proto proto_dns config core api net store app)
-      target_compile_options(muster_${library} PRIVATE "$<$<CONFIG:Release>:${without_slow_passes}>")
+    # -fno-thread-jumps would save more, but g++ 12 then warns wrongly when a vector is assigned from a set.
+    set(without_slow_passes -fno-tree-vectorize -fno-schedule-insns2 -fno-tree-pta -fno-ipa-modref -fno-ipa-cp
+                            -fno-gcse)
+    foreach(part http proto proto_dns config core api net store app client_registry cli)
+      if(TARGET muster_${part})
+        target_compile_options(muster_${part} PRIVATE "$<$<CONFIG:Release>:${without_slow_passes}>")
+      endif()
     endforeach()
   endif()
 endif()
