@@ -20,10 +20,11 @@ struct VersionEvent {
 };
 
 std::vector<VersionEvent> events_with_version(std::string_view document) {
-  const auto page = nlohmann::json::parse(document, nullptr, /*allow_exceptions=*/false);
+  // The rest of the daemon uses ordered_json too, so the library's templates are compiled only once.
+  const auto page = nlohmann::ordered_json::parse(document, nullptr, /*allow_exceptions=*/false);
   std::vector<VersionEvent> out;
   if (!page.contains("events")) return out;
-  for (const nlohmann::json& event : page["events"]) {
+  for (const nlohmann::ordered_json& event : page["events"]) {
     const auto text = [&event](const char* name) {
       const auto found = event.find(name);
       return found != event.end() && found->is_string() ? found->get<std::string>() : std::string();
