@@ -9,7 +9,10 @@ add_library(muster_test_support STATIC
 target_link_libraries(muster_test_support
   PUBLIC muster_proto
   PRIVATE nlohmann_json::nlohmann_json pugixml::pugixml)
-target_compile_options(muster_test_support PRIVATE -O0)
+target_compile_options(muster_test_support PRIVATE -O1)  # the tests of large lists spend most of their time here
+# Of several copies of a template, the linker keeps the first. Link this library before the unoptimised tests.
+target_link_options(muster_test_support INTERFACE
+  "LINKER:--whole-archive,$<TARGET_FILE:muster_test_support>,--no-whole-archive")
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ 13 and later assume that a function returns a reference into any temporary argument.
   target_compile_options(muster_test_support PRIVATE -Wno-dangling-reference)
