@@ -44,7 +44,7 @@ class Job:
         command = shlex.split(part.command)
         if part.stage is Stage.RUN:
             command = ["tests/support/isolated", *command]
-        command = ["nice", "-n", "0" if part.pace.has_deadlines else "19", *command]
+        command = ["nice", "-n", str(part.pace.niceness), *command]
         with log.open("wb") as output:
             # It gets no session of its own, since Linux would then give it an equal share of the CPU despite nice.
             self._process = subprocess.Popen(command, env={**os.environ, "TEST_STAGE": part.stage.value},

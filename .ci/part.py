@@ -16,6 +16,11 @@ class Pace(Enum):
     def has_deadlines(self) -> bool:
         return self in (Pace.WAITS, Pace.ALONE)
 
+    @property
+    def niceness(self) -> int:
+        """Installations take turns, and each holds up a test. So they get the CPU before the builds."""
+        return {Pace.COMPUTES: 19, Pace.INSTALLS: 10}.get(self, 0)
+
 
 class Stage(Enum):
     """The values of TEST_STAGE, which tests/support/stages.sh explains."""
