@@ -34,15 +34,15 @@ bool is_sendable(const std::string& field, const std::string& text, Faults& faul
 }  // namespace
 
 bool read_check(Element value, RequestedCheck& out, Faults& faults) {
-  static constexpr std::array<std::string_view, 8> parts{"kind",      "path", "service", "interval_s",
-                                                         "timeout_s", "port", "resolve", "last"};
+  static constexpr std::array<std::string_view, 9> parts{"kind", "path",    "service", "interval_s", "timeout_s",
+                                                         "port", "resolve", "last",    "warning"};
   Check& check = out.check;
   std::string service;
   bool kind_given = false, timeout_given = false;
   const bool read = read_object(value, "check.", parts, faults, [&](std::size_t index, Element part) {
     const std::string_view name = parts[index];
     const std::string field = "check." + std::string(name);
-    if (part.is_null() || name == "last") return true;  // only responses have `last`
+    if (part.is_null() || name == "last" || name == "warning") return true;  // only responses have these two
     if (name == "kind") return kind_given = read_check_kind(part, check.kind, faults);
     if (name == "path") return read_text(part, field, check.path, faults) && is_sendable(field, check.path, faults);
     if (name == "service") return read_text(part, field, service, faults) && is_sendable(field, service, faults);

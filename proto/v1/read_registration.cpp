@@ -29,13 +29,15 @@ std::optional<std::uint16_t> port_of_id(std::string_view id) {
 }
 
 /// Whether the value is a text, or an array or object of texts and nulls, as in the fields that only responses have.
+/// An object may also have flags.
 bool made_of_texts(Element value) {
   const auto is_text = [](Element part) { return part.is_string() || part.is_null(); };
   simdjson::dom::array items;
   if (value.get_array().get(items) == simdjson::SUCCESS) return std::all_of(items.begin(), items.end(), is_text);
   simdjson::dom::object members;
   if (value.get_object().get(members) == simdjson::SUCCESS)
-    return std::all_of(members.begin(), members.end(), [&](const auto& member) { return is_text(member.value); });
+    return std::all_of(members.begin(), members.end(),
+                       [&](const auto& member) { return is_text(member.value) || member.value.is_bool(); });
   return is_text(value);
 }
 
@@ -83,6 +85,9 @@ class Reader {
   bool ignored(Element value, std::string_view name) {
     return made_of_texts(value) || faults_.wrong(std::string(name), "as in a response, or left out", value);
   }
+  bool ignored_flag(Element value, std::string_view name) {
+    return value.is_bool() || faults_.wrong(std::string(name), "as in a response, or left out", value);
+  }
   bool ignored_objects(Element value, std::string_view name) {
     return made_of_objects(value) || faults_.wrong(std::string(name), "as in a response, or left out", value);
   }
@@ -91,7 +96,7 @@ class Reader {
     if (value.get_object().get(members) != simdjson::SUCCESS || members["drains"].error() != simdjson::SUCCESS)
       return ignored(value, name);
     for (const auto [key, member] : members)
-      if (!(key == "drains" ? ignored_objects(member, name) : ignored(member, name))) return false;
+      if (!(key == "drains" ? ignored_objects(member, name) : member.is_bool() || ignored(member, name))) return false;
     return true;
   }
   template <std::string model::Instance::*member>
@@ -154,6 +159,7 @@ constexpr std::array fields{
     Field{"override", &Reader::ignored_override},
     Field{"unreachable", &Reader::ignored},
     Field{"not_probed", &Reader::ignored},
+    Field{"fails_open", &Reader::ignored_flag},
     Field{"version", &Reader::ignored},
     Field{"registered_at", &Reader::ignored},
     Field{"updated_at", &Reader::ignored},
@@ -163,6 +169,7 @@ constexpr std::array fields{
     Field{"health", &Reader::ignored},
     Field{"api", &Reader::ignored},
     Field{"home_node", &Reader::ignored},
+    Field{"renews_at", &Reader::ignored},
     Field{"why", &Reader::ignored_objects},
 };
 
