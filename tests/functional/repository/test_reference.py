@@ -40,7 +40,8 @@ class Schemas(unittest.TestCase):
     def test_a_registration_allows_each_field_of_an_instance(self) -> None:
         """Clients may send an instance back. tests/interop/schemathesis checks that a node accepts what is allowed."""
         schemas = json.loads((ROOT / "proto" / "v1" / "openapi.json").read_bytes())["components"]["schemas"]
-        for shown, sent, refused in (("Instance", "Registration", set()), ("InstanceRow", "Registration", {"truncated"}),
+        for shown, sent, refused in (("Instance", "Registration", set()),
+                                     ("InstanceRow", "Registration", {"truncated"}),
                                      ("Lease", "LeaseIn", set()), ("Check", "CheckIn", set())):
             with self.subTest(shown):
                 self.assertEqual(schemas[shown]["properties"].keys() - schemas[sent]["properties"].keys(), refused)
