@@ -58,8 +58,9 @@ struct Host {
 void host_names_of(const core::Entry& entry, const std::function<void(std::string_view)>& add) {
   thread_local model::PayloadView payload;
   if (!model::unpack(*entry.record.registration->payload, payload)) return;
-  for (const std::string_view given : {payload.address, payload.host_name == payload.address ? "" : payload.host_name,
-                                       core::registered_value(payload, "consul-node").value_or("")}) {
+  const std::string_view host_name = payload.host_name == payload.address ? "" : payload.host_name;
+  const std::string_view node = core::registered_value(payload, "consul-node").value_or("");
+  for (const std::string_view given : {payload.address, host_name, node}) {
     if (!muster::dns::is_host_name(given)) continue;
     const std::string name = model::to_lower(given);
     for (std::size_t at = 0; at != std::string::npos; at = name.find('.', at + 1))
