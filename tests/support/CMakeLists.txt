@@ -25,6 +25,9 @@ find_package(Catch2 REQUIRED)
 add_library(muster_catch INTERFACE)
 target_link_libraries(muster_catch INTERFACE muster_options)
 target_compile_options(muster_catch INTERFACE -O0)  # optimising the assertions takes longer than the tests run
+if(MUSTER_HAS_GOLD AND NOT MUSTER_SANITIZE)
+  target_link_options(muster_catch INTERFACE -fuse-ld=gold)  # it takes less than half the time
+endif()
 if(MUSTER_SANITIZE MATCHES address)
   target_compile_definitions(muster_catch INTERFACE MUSTER_WITH_ASAN)
 elseif(MUSTER_SANITIZE MATCHES thread)
@@ -46,4 +49,4 @@ add_library(muster_catch_header OBJECT ${CMAKE_CURRENT_BINARY_DIR}/empty.cpp)
 target_link_libraries(muster_catch_header PRIVATE muster_catch)
 target_precompile_headers(muster_catch_header PRIVATE
   <catch2/catch.hpp> <chrono> <deque> <filesystem> <fstream> <functional> <map> <memory> <optional> <random> <set> <span>
-  <thread> <unordered_map> <variant>)
+  <thread> <unordered_map> <variant> <boost/container/deque.hpp> <boost/unordered/unordered_flat_map.hpp>)
