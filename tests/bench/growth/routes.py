@@ -55,7 +55,7 @@ READS = [
         instances?meta.number=$n instances?address=127.1.0.0/30 instances?service=stray summary whoami
         self-preservation overrides
         overrides?host=$ip node peers diff alerts snapshot events?limit=20 events?id=n$n&limit=1
-        watchers?service=beats"""),
+        watchers?service=beats calls calls?service=beats"""),
     "main 4 GET /v1/services/stray$n", *each("stream 2 GET /v1/watch", "?service=$service ?vip=e$n ?"),
     *each("main 2 GET /eureka/", """apps apps/delta apps/$service apps/$service/e$n instances/e$n vips/$service
         svips/e7 status"""),

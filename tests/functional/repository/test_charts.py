@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Goal: the charts of the manual show the measured figures.
-Method: the test draws each chart again, and compares it with the file."""
+"""Goal: the charts of the manual show the measured figures, and the benchmark of all routes leaves none out.
+Method: the test draws each chart again, and compares it with the file. It looks for routes in the daemon's source."""
 import runpy
 import subprocess
 import sys
@@ -38,6 +38,12 @@ class Charts(unittest.TestCase):
 
     def test_the_chart_of_policies_shows_the_measured_figures(self):
         self.assert_current("tests/balancing/policies.svg", "tests/balancing/chart.py", "tests/balancing/README.md")
+
+
+class Growth(unittest.TestCase):
+    def test_the_benchmark_requests_every_route(self):
+        routes = runpy.run_path(str(ROOT / "tests/bench/growth/routes.py"))
+        self.assertEqual(list(routes["missing_routes"]()), [])
 
 
 class ApOrCp(unittest.TestCase):
