@@ -1,7 +1,8 @@
 #include "server/app/attention/drained_hosts.hpp"
 
 #include <algorithm>
-#include <map>
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <memory>
 #include <tuple>
 
 #include "proto/model/service_name.hpp"
@@ -23,27 +24,25 @@ void keep_earliest(core::WallMs& kept_ms, core::WallMs time_ms) {
   kept_ms = kept_ms == 0 ? time_ms : std::min(kept_ms, time_ms);
 }
 
+/// Empty if no registration is known.
+std::string_view payload_of(const DrainedInstance& drain) {
+  if (!drain.place || !drain.place->record.registration) return {};
+  return *drain.place->record.registration->payload;
+}
+
+bool is_drained(const core::Record& record) { return core::override_value(record) == core::Status::out_of_service; }
+
 class DrainsByHost {
  public:
-  /// Counts the instance under its host, if `record` has a drain. The host is read from `place`: the entry with the
-  /// instance's last registration, or null if none is known. Returns false if the limit of drains is reached.
-  bool add(const core::Key& key, const core::Record& record, const core::Entry* place, bool is_registered) {
-    if (core::override_value(record) != core::Status::out_of_service) return true;
-    const bool is_placed =
-        place != nullptr && place->record.registration && model::unpack(*place->record.registration->payload, payload_);
-    DrainedHost& host = entry_for(is_placed ? payload_.address : "");
-    if (host.instances + host.absent == 0) std::tie(host.example, host.example_record) = std::tie(key, record);
-    if (is_placed && host.host_name.empty() && payload_.host_name != payload_.address)
-      host.host_name = payload_.host_name;
-    ++(is_registered ? host.instances : host.absent);
-    const core::WallMs since_ms = core::overridden_since(record);
-    const muster::v1::OverrideOut drain = api::v1::override_out(record);
-    keep_earliest(host.since_ms, since_ms);
-    host.until_ms = std::max(host.until_ms, drain.until_ms);
-    if (drain.until_ms == 0) ++host.endless;
-    if (drain.until_ms == 0 && is_registered) keep_earliest(host.endless_since_ms, since_ms);
-    add_distinct(host.by, drain.by);
-    add_distinct(host.reasons, drain.reason);
+  /// Returns false if the limit of drains is reached.
+  bool add(DrainedInstance drain, bool is_registered) {
+    DrainedHost& host = entry_for(model::addresses_in(payload_of(drain)).address);
+    const core::Record& record = drain.entry->record;
+    if (is_registered) {
+      ++host.registered;
+      if (record.override_->until_ms == 0) keep_earliest(host.endless_since_ms, core::overridden_since(record));
+    }
+    host.drains.push_back(std::move(drain));
     return ++drains_ < drains_read_max;
   }
 
@@ -52,13 +51,12 @@ class DrainsByHost {
  private:
   DrainedHost& entry_for(std::string_view address) {
     if (address.empty()) return hosts.emplace_back();
-    const auto [found, is_new] = positions_.try_emplace(std::string(address), hosts.size());
-    if (is_new) hosts.push_back({.address = found->first});
+    const auto [found, is_new] = positions_.try_emplace(address, hosts.size());
+    if (is_new) hosts.push_back({.address = address});
     return hosts[found->second];
   }
 
-  std::map<std::string, std::size_t> positions_;
-  model::PayloadView payload_;
+  boost::unordered_flat_map<std::string_view, std::size_t> positions_;
   std::size_t drains_ = 0;
 };
 
@@ -73,11 +71,21 @@ void add_registered_drains(const core::Node& node, const api::ServiceFilter& rea
       for (const core::SegmentPtr& segment : service->segments) {
         for (const core::EntryPtr& entry : segment->entries) {
           if (++read > instances_read_max) return;
-          if (entry->record.override_ && !out.add(entry->key(), entry->record, entry.get(), /*is_registered=*/true))
-            return;
+          if (is_drained(entry->record) && !out.add({entry, entry}, /*is_registered=*/true)) return;
         }
       }
     }
+  }
+}
+
+void add_absent_drains(const core::Node& node, const api::ServiceFilter& readable, DrainsByHost& out) {
+  for (const core::OrphanedOverride& one : node.orphaned_overrides(drains_read_max)) {
+    if (!readable.shows(one.key.service)) continue;
+    auto entry = std::make_shared<core::Entry>();
+    entry->service = std::make_shared<const std::string>(one.key.service);
+    entry->id = one.key.id;
+    entry->record = one.as_record();
+    if (is_drained(entry->record) && !out.add({std::move(entry), node.ended(one.key)}, /*is_registered=*/false)) return;
   }
 }
 
@@ -87,41 +95,58 @@ void write_drain_texts(v1::JsonWriter& out, std::string_view name, const std::ve
   out.close_array();
 }
 
+void write_drained_host(v1::JsonWriter& out, const DrainedHost& host, core::WallMs now_ms) {
+  std::string_view host_name;
+  std::size_t endless = 0;
+  core::WallMs since_ms = 0, until_ms = 0;
+  std::vector<std::string> by, reasons;
+  for (const DrainedInstance& one : host.drains) {
+    if (host_name.empty()) host_name = model::unpacked(payload_of(one)).host_name;
+    if (host_name == host.address) host_name = {};
+    const muster::v1::OverrideOut drain = api::v1::override_out(one.entry->record);
+    keep_earliest(since_ms, core::overridden_since(one.entry->record));
+    until_ms = std::max(until_ms, drain.until_ms);
+    if (drain.until_ms == 0) ++endless;
+    add_distinct(by, drain.by);
+    add_distinct(reasons, drain.reason);
+  }
+  out.open_object().text_or_null("address", host.address).text_or_null("host_name", host_name);
+  out.count("instances", host.registered).count("absent", host.drains.size() - host.registered);
+  out.count("endless", endless).time("since", since_ms).time_or_null("until", endless > 0 ? 0 : until_ms);
+  out.boolean("forgotten", host.is_forgotten(now_ms));
+  write_drain_texts(out, "by", by);
+  write_drain_texts(out, "reasons", reasons);
+  const core::Entry& example = *host.drains.front().entry;
+  out.key("example").open_object().text("service", *example.service).text("id", example.id);
+  muster::v1::write_override(out, api::v1::override_out(example.record));
+  out.close_object().close_object();
+}
+
 }  // namespace
 
 std::string DrainedHost::name() const {
-  return address.empty() ? model::name_with_slashes(example.service) + " " + example.id : address;
+  const core::Entry& first = *drains.front().entry;
+  return address.empty() ? model::name_with_slashes(*first.service) + " " + first.id : std::string(address);
 }
 
 std::vector<DrainedHost> drained_hosts(const core::Node& node, const api::ServiceFilter& readable,
                                        core::WallMs now_ms) {
   DrainsByHost drains;
   add_registered_drains(node, readable, drains);
-  for (const core::OrphanedOverride& one : node.orphaned_overrides(drains_read_max)) {
-    if (!readable.shows(one.key.service)) continue;
-    if (!drains.add(one.key, one.as_record(), node.ended(one.key).get(), /*is_registered=*/false)) break;
-  }
-  model::stable_sort(drains.hosts, {}, &DrainedHost::address);
-  model::stable_sort(drains.hosts, std::greater(), [now_ms](const DrainedHost& host) {
-    return std::tuple(host.is_forgotten(now_ms), host.instances, host.absent);
+  add_absent_drains(node, readable, drains);
+  const auto urgency = [now_ms](const DrainedHost& host) {
+    return std::tuple(host.is_forgotten(now_ms), host.registered, host.drains.size());
+  };
+  model::stable_sort(drains.hosts, [&](const DrainedHost& a, const DrainedHost& b) {
+    return urgency(a) != urgency(b) ? urgency(a) > urgency(b) : a.address < b.address;
   });
   return std::move(drains.hosts);
 }
 
 void write_drains(v1::JsonWriter& out, const std::vector<DrainedHost>& hosts, core::WallMs now_ms) {
   out.key("drains").open_array();
-  for (std::size_t at = 0; at < std::min(hosts.size(), drained_hosts_written_max); ++at) {
-    const DrainedHost& host = hosts[at];
-    out.open_object().text_or_null("address", host.address).text_or_null("host_name", host.host_name);
-    out.count("instances", host.instances).count("absent", host.absent).count("endless", host.endless);
-    out.time("since", host.since_ms).time_or_null("until", host.endless > 0 ? 0 : host.until_ms);
-    out.boolean("forgotten", host.is_forgotten(now_ms));
-    write_drain_texts(out, "by", host.by);
-    write_drain_texts(out, "reasons", host.reasons);
-    out.key("example").open_object().text("service", host.example.service).text("id", host.example.id);
-    muster::v1::write_override(out, api::v1::override_out(host.example_record));
-    out.close_object().close_object();
-  }
+  for (std::size_t at = 0; at < std::min(hosts.size(), drained_hosts_written_max); ++at)
+    write_drained_host(out, hosts[at], now_ms);
   out.close_array().count("drains_total", hosts.size());
 }
 

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "proto/v1/json_writer.hpp"
@@ -15,17 +16,18 @@ namespace muster::app {
 /// A drain without an end is taken for forgotten after this time. deploy/monitoring/alerts.yml has it too.
 inline constexpr std::chrono::milliseconds drain_patience = std::chrono::hours(1);
 
-/// The drains at one address. An instance whose address is not known has an entry of its own.
+struct DrainedInstance {
+  core::EntryPtr entry;  ///< has the key and the drain
+  core::EntryPtr place;  ///< has the last registration; null if none is known
+};
+
+/// The drains at one address. An instance whose address is not known has an entry of its own. There can be thousands
+/// of hosts for each scrape, so this holds only what orders them; write_drains() reads the rest for the few it shows.
 struct DrainedHost {
-  std::string address = {}, host_name = {};
-  std::size_t instances = 0;  ///< that are registered
-  std::size_t absent = 0;     ///< that have left, and are drained if they return
-  std::size_t endless = 0;    ///< of both
-  core::WallMs since_ms = 0, until_ms = 0;
-  core::WallMs endless_since_ms = 0;               ///< of the registered instances; 0 if all their drains end
-  std::vector<std::string> by = {}, reasons = {};  ///< the first few that differ
-  core::Key example = {};
-  core::Record example_record = {};
+  std::string_view address;  ///< points into the registration of the first drain
+  std::vector<DrainedInstance> drains = {};
+  std::size_t registered = 0;         ///< the other instances have left, and are drained if they return
+  core::WallMs endless_since_ms = 0;  ///< of the registered instances; 0 if all their drains end
 
   bool is_forgotten(core::WallMs now_ms) const {
     return endless_since_ms != 0 && now_ms - endless_since_ms > drain_patience.count();
