@@ -47,6 +47,9 @@ def build_node_image(tag: str) -> None:
     program = Path(os.environ.get("MUSTERD") or ROOT / "build/release/bin/musterd")
     if not program.is_file():
         raise SystemExit(f"There is no program {program}. Build it, or set MUSTERD.")
-    libraries = re.findall(r"(\S+) => (/\S+)", subprocess.check_output(["ldd", program], text=True))
+    needed = subprocess.check_output(["ldd", program], text=True)
+    if missing := re.findall(r"(\S+) => not found", needed):
+        raise SystemExit(f"{program} needs libraries that this machine lacks: {', '.join(missing)}")
+    libraries = re.findall(r"(\S+) => (/\S+)", needed)
     files = {f"lib/{name}": Path(path) for name, path in libraries if not re.match(r"lib[cm]\.so", name)}
     build_image(tag, NODE_DOCKERFILE, {"musterd": program, **files})
