@@ -30,7 +30,9 @@ std::string_view payload_of(const DrainedInstance& drain) {
   return *drain.place->record.registration->payload;
 }
 
-bool is_drained(const core::Record& record) { return core::override_value(record) == core::Status::out_of_service; }
+bool is_drained(const core::Record& record) {
+  return core::override_value(record) == core::Status::out_of_service;
+}
 
 class DrainsByHost {
  public:
