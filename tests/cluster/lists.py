@@ -23,7 +23,7 @@ from apps.readers import READERS, native_entries
 from faults import CONVERGE_S, connect, equal, in_namespaces, running, wait_until
 from history import History
 from nemesis import FleetNemesis
-from nodes import CONSUL_PORT, DNS_PORT, NACOS_PORT, faulty_disk
+from nodes import CONSUL_PORT, DNS_PORT, NACOS_PORT, faulty_disk, wrong_clock
 
 ROUND_S = 30
 REPAIR_PERIOD_S = 40
@@ -162,7 +162,8 @@ def run_seed(options):
 
 
 def main(options):
-    faulty_disk.library()  # compiled once for all seeds
+    faulty_disk.library()  # both are compiled once for all seeds
+    wrong_clock.library()
     seeds = [argparse.Namespace(**vars(options) | {"seed": options.seed + step}) for step in range(options.seeds)]
     codes, counts, slowest = [], Counter({IMPERSONATED: 0, LINGERED: 0}), Counter()
     with multiprocessing.get_context("fork").Pool(min(options.jobs, options.seeds), maxtasksperchild=1) as pool:

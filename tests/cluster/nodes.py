@@ -10,11 +10,11 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "support"))
 
 import faulty_disk
 import world
+import wrong_clock
 from servers import Musterd
 from waiting import until
 
 PORT, CONSUL_PORT, NACOS_PORT, DNS_PORT = 8761, 8500, 8848, 8600  # the namespaces belong to the test
-FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 CONFIG = """
 [snapshot]
 period_ms = 500
@@ -54,11 +54,8 @@ class Node(Musterd):
         return [*super().own_options(), "--insecure", "--config", self.config_path, *peers]
 
     def launch(self):
-        self.environment = dict(self.disk.environment(), DONT_FAKE_MONOTONIC="1", FAKETIME_TIMESTAMP_FILE=self.clock_path,
-                                FAKETIME_CACHE_DURATION="1", FAKETIME_DONT_RESET="1")
-        self.environment["LD_PRELOAD"] += f":{FAKETIME}"
-        # Otherwise ASan's allocator reads the clock, which can deadlock while libfaketime starts.
-        self.environment["ASAN_OPTIONS"] += ":allocator_release_to_os_interval_ms=-1"
+        disk, clock = self.disk.environment(), wrong_clock.following(self.clock_path, cache_s=1)
+        self.environment = {**disk, **clock, "LD_PRELOAD": f"{disk['LD_PRELOAD']}:{clock['LD_PRELOAD']}"}
         super().launch()
         self.boots += 1
 
@@ -74,9 +71,7 @@ class Node(Musterd):
         self.resume()
 
     def set_clock(self, seconds):
-        with open(self.clock_path + ".new", "w", encoding="ascii") as file:
-            file.write(f"{seconds:+d}\n")
-        os.replace(self.clock_path + ".new", self.clock_path)
+        wrong_clock.set_offset(self.clock_path, seconds)
 
     def fill_disk(self):
         self.disk.cause(faulty_disk.FULL)

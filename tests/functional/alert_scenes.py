@@ -1,7 +1,6 @@
 """Real faults, one after the other, for the tests of what `muster status` and the console say about them."""
 import contextlib
 import http.server
-import os
 import re
 import signal
 import tempfile
@@ -11,8 +10,8 @@ from typing import NamedTuple
 
 import cluster
 import musterd
+import wrong_clock
 from consul_calls import Consul, consul_port
-from credentials import FAKETIME
 from muster_command import SECONDS, closed_url, path, register
 from secured import Credentials
 
@@ -128,8 +127,7 @@ def fail_to_run(node, service, name, **fields):
 def restart_later(node, seconds):
     """Restarts the node with a wall clock that is so far ahead of the true time."""
     node.stop()
-    node.environment = {"LD_PRELOAD": FAKETIME, "FAKETIME": f"{seconds:+}", "DONT_FAKE_MONOTONIC": "1",
-                        "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+    node.environment = wrong_clock.shifted(seconds)
     node.restart()
 
 

@@ -1,17 +1,14 @@
 """Disks that a test can fill, break and repair while a daemon uses them."""
-import atexit
 import errno
-import functools
 import os
-import shutil
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "functional"))
 
 import namespaces
+import preloaded
 
 FULL = "full"
 FAILING = "failing"    # writes and syncs end with EIO
@@ -27,19 +24,13 @@ def use_own_mounts():
                    {**os.environ, "HAS_OWN_MOUNTS": "1"})
 
 
-@functools.cache
 def library():
-    folder = tempfile.mkdtemp(prefix="muster-disk-")
-    atexit.register(shutil.rmtree, folder)
-    path = f"{folder}/faulty_disk.so"
-    subprocess.run(["c++", "-shared", "-fPIC", "-o", path, Path(__file__).with_suffix(".cpp")], check=True)
-    return path
+    return preloaded.library(Path(__file__).with_suffix(".cpp"))
 
 
 def environment(link):
     """A program with this environment has the fault that the symbolic link names, for as long as that exists."""
-    return {"LD_PRELOAD": library(), "DISK_FAULT": str(link),
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+    return {**preloaded.environment(library()), "DISK_FAULT": str(link)}
 
 
 class Disk:

@@ -1,6 +1,5 @@
 """What the recorders and the tests of this folder share."""
 import json
-import os
 import subprocess
 import time
 from pathlib import Path
@@ -8,6 +7,7 @@ from typing import Any
 
 import muster_command
 import musterd
+import wrong_clock
 
 RELEASES = Path(__file__).resolve().parent / "releases"
 
@@ -31,9 +31,7 @@ def write_shown(folder: Path, lists: dict[str, list[Any]], **values: Any) -> Non
 
 def clock_at(time_s: int) -> dict[str, str]:
     """The environment of a daemon whose clock starts at this time."""
-    return {"LD_PRELOAD": str(min(Path("/usr/lib").glob("*/faketime/libfaketime.so.1"))),
-            "FAKETIME": f"{time_s - int(time.time()):+d}", "DONT_FAKE_MONOTONIC": "1",
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+    return wrong_clock.shifted(time_s - int(time.time()))
 
 
 def run_command(daemon: musterd.Daemon, *words: str | Path, token: str = "") -> None:

@@ -2,7 +2,6 @@
 """Goal: a node's history is whole after a partition, a wrong clock or damage, and says what it could not read.
 Method: nodes with few events in memory, whose peers, clocks and files the test changes."""
 import contextlib
-import os
 import re
 import sqlite3
 import sys
@@ -16,10 +15,12 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[2] / name) for name in ("fu
 import cluster
 import faulty_disk
 import musterd
+import wrong_clock
 from event_reads import expect_causes, page
 
 FEW = "[limits]\nevents = 3\n"
 PAGE = 4096
+HOUR_S, DAY_S = 3600, 86400
 
 
 def path(name, service="shop"):
@@ -190,20 +191,13 @@ class OneNode(unittest.TestCase):
 
     def test_a_wrong_clock_hides_and_deletes_nothing(self):
         clock = Path(self.enterContext(tempfile.TemporaryDirectory()), "clock")
-
-        def set_clock(offset):
-            clock.with_suffix(".new").write_text(offset + "\n")
-            clock.with_suffix(".new").replace(clock)
-        set_clock("+8h")
-        node = self.start(environment={
-            "LD_PRELOAD": str(min(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))), "DONT_FAKE_MONOTONIC": "1",
-            "FAKETIME_TIMESTAMP_FILE": str(clock), "FAKETIME_NO_CACHE": "1",
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
-        for number, offset in enumerate(("+8d", "-8d", "+0")):
-            set_clock("+0")
+        wrong_clock.set_offset(clock, 8 * HOUR_S)
+        node = self.start(environment=wrong_clock.following(clock))
+        for number, offset_s in enumerate((8 * DAY_S, -8 * DAY_S, 0)):
+            wrong_clock.set_offset(clock, 0)
             register(node, f"right{number}")
             node.stop()
-            set_clock(offset)
+            wrong_clock.set_offset(clock, offset_s)
             node.restart()
             register(node, f"wrong{number}", "other")
             restart(node)

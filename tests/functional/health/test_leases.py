@@ -14,10 +14,10 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import musterd
+import wrong_clock
 from eureka import ids, lease, read, register
 
 LATE_S = 10  # tolerance for a busy machine
-FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 NO_PRESERVATION = "[self_preservation]\nenabled = false\n"
 
 
@@ -132,31 +132,19 @@ class Pauses(unittest.TestCase):
 
 
 class WallClock(unittest.TestCase):
-    def start_with_clock(self, offsets):
-        environment = {"LD_PRELOAD": FAKETIME, "DONT_FAKE_MONOTONIC": "1", "FAKETIME_TIMESTAMP_FILE": offsets,
-                       "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_RESET": "1",
-                       "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
-        return musterd.Daemon(config=NO_PRESERVATION, environment=environment)
-
     def test_a_clock_step_of_an_hour_changes_no_lease(self):
         with tempfile.TemporaryDirectory() as folder:
             offsets = os.path.join(folder, "offsets")
-
-            def set_clock(text):
-                """Replaces the file, since libfaketime ends a program that finds it empty."""
-                with open(offsets + ".new", "w", encoding="ascii") as file:
-                    file.write(text + "\n")
-                os.replace(offsets + ".new", offsets)
-            set_clock("+0")
+            wrong_clock.set_offset(offsets, 0)
             names = [f"i{number}" for number in range(10)]
-            with self.start_with_clock(offsets) as daemon:
+            with musterd.Daemon(config=NO_PRESERVATION, environment=wrong_clock.following(offsets)) as daemon:
                 for name in names:
                     register(daemon, "CLOCK", name, leaseInfo=lease(1, 6))
                 with Keeper(daemon, "CLOCK", names) as keeper:
-                    for offset in ("+3600", "-3600", "+0"):
-                        set_clock(offset)
+                    for offset in (3600, -3600, 0):
+                        wrong_clock.set_offset(offsets, offset)
                         register(daemon, "CLOCK", f"new{offset}", leaseInfo=lease(1, 3), lastDirtyTimestamp="1")
-                        self.shows_offset(daemon, f"new{offset}", int(offset))
+                        self.shows_offset(daemon, f"new{offset}", offset)
                         gone_after(daemon, "CLOCK", f"new{offset}", 3 + LATE_S)
                         self.assertEqual(ids(daemon, "CLOCK"), sorted(names))
                 self.assertEqual(keeper.bad, [])

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Goal: filters and indexes of Consul's API mean what they mean in Consul.
 Method: one real node. Consul 1.7.3 selects the same instances for each row of SELECTED."""
-import os
 import sys
 import time
 import urllib.parse
@@ -11,9 +10,8 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import musterd
-import secured  # noqa: F401 (it adds tests/support to the path)
+import wrong_clock
 from consul_calls import Consul, Reply, consul_port
-from credentials import FAKETIME
 from test_consul import CONFIG, PASSING
 
 INSTANCES: dict[str, dict[str, Any]] = {
@@ -84,8 +82,7 @@ class Indexes(musterd.DaemonTest):
     config = CONFIG
 
     def test_lua_can_print_it_in_20_years(self) -> None:
-        clock = {"LD_PRELOAD": FAKETIME, "FAKETIME": "+20y", "DONT_FAKE_MONOTONIC": "1",
-                 "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+        clock = wrong_clock.shifted(20 * 365 * 86400)
         later = self.enterContext(musterd.Daemon(config=CONFIG, environment=clock))
         today, then = (Consul(consul_port(node)).get("catalog/services").index for node in (self.daemon, later))
         self.assertTrue(2 * today < then < 10 ** 14)

@@ -15,10 +15,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import cluster
 import musterd
+import wrong_clock
 from eureka import read, register
 from musterd import eventually
 
-FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"
 CONFIG = "[self_preservation]\nenabled = false\n[snapshot]\nperiod_ms = 500\n"
 LASTING = {"lease": {"interval_s": 600, "duration_s": 3000}}
 SHORT = {"lease": {"interval_s": 1, "duration_s": 3}}
@@ -30,14 +30,9 @@ def path(name):
 
 
 def set_clock(node, offset_s):
-    """Replaces the file, since libfaketime ends a program that finds it empty."""
     file = os.path.join(node.folder, "offset")
-    with open(file + ".new", "w", encoding="ascii") as out:
-        out.write(f"{offset_s:+}\n")
-    os.replace(file + ".new", file)
-    node.environment = {"LD_PRELOAD": FAKETIME, "DONT_FAKE_MONOTONIC": "1", "FAKETIME_TIMESTAMP_FILE": file,
-                        "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_RESET": "1",
-                        "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+    wrong_clock.set_offset(file, offset_s)
+    node.environment = wrong_clock.following(file)
 
 
 def stored_lead_s(node):

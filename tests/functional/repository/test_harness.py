@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Goal: no test can pass if its node has failed, and the relay and the wait do what the tests rely on.
+"""Goal: no test can pass if its node has failed, and the relay, the wait and the wrong clock do what tests rely on.
 Method: a stand-in for the daemon fails on demand. The relay connects sockets of the test."""
 import os
 import re
@@ -8,6 +8,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -17,6 +18,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import musterd
 import servers
+import wrong_clock
 from cable import Cable
 from servers import NodeFailed, StartFailed
 from waiting import TimedOut, eventually, until
@@ -208,6 +210,26 @@ class Waits(unittest.TestCase):
         self.assertEqual(look.call_count, 3)
         self.assertRaises(OSError, until, SECONDS, look, "it")
         self.assertRaisesRegex(TimedOut, ": 41", until, 0, lambda: 41, "it", accept=lambda number: number == 42)
+
+
+class WrongClock(unittest.TestCase):
+    """The program sets a timer as Asio does for one that is due: to the first nanosecond of the monotonic clock."""
+
+    PROGRAM = """
+import ctypes, select, time
+MONOTONIC, ABSOLUTE, libc = 1, 1, ctypes.CDLL(None)
+timer = libc.timerfd_create(MONOTONIC, 0)
+libc.timerfd_settime(timer, ABSOLUTE, (ctypes.c_long * 4)(0, 0, 0, 1), None)
+print(time.time(), len(select.select([timer], [], [], 5)[0]))
+"""
+
+    def test_it_moves_the_wall_clock_and_stops_no_timer(self):
+        for offset_s in (10 ** 8, -10 ** 8):
+            with self.subTest(offset_s):
+                wall_s, fired = subprocess.check_output([sys.executable, "-c", self.PROGRAM], timeout=SECONDS,
+                                                        env={**os.environ, **wrong_clock.shifted(offset_s)}).split()
+                self.assertAlmostEqual(float(wall_s), time.time() + offset_s, delta=2 * SECONDS)
+                self.assertEqual(int(fired), 1)
 
 
 if __name__ == "__main__":
