@@ -3,6 +3,7 @@
 Method: readers fetch every 2 s while instances are replaced. The node gets half of the CPU time that it has used, and
 half of that again until it is overloaded. Waits count fetches, and bytes are compared for each replacement."""
 import contextlib
+import re
 import sys
 import tempfile
 import threading
@@ -28,6 +29,10 @@ CONFIG = "[eureka]\nrepair_period_s = 0\n[crash_detection]\nenabled = false\n"
 def pod(number, duration_s=3000):
     return eureka.an_instance("SHOP", str(number), ipAddr="127.0.0.1", port={"$": 0, "@enabled": "false"},
                               leaseInfo=eureka.lease(duration_s // 3, duration_s))
+
+
+def postponed(node):
+    return int(re.search(r"(?m)^muster_deltas_postponed_total (\d+)$", node.get("/metrics").text)[1])
 
 
 class Fleet(contextlib.ExitStack):
@@ -106,8 +111,9 @@ class SlowNode(unittest.TestCase):
         calm = fleet.bytes_per_replacement(rounds=3)
         share = (time.clock_gettime(clock) - used_s) / (time.monotonic() - began)
 
+        before = postponed(node)  # the start of the readers may have overloaded the node for a moment
         with CpuLimit(node.process.pid, share) as limit:
-            while "\nmuster_deltas_postponed_total 0\n" in node.get("/metrics").text:
+            while postponed(node) == before:
                 limit.share /= 2
                 self.assertLess(fleet.bytes_per_replacement(rounds=6), calm)
 
