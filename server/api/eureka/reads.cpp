@@ -148,9 +148,8 @@ LiveList::Done Reads::list_callback(const ListRead& read) {
   return [this, read](const ListResult& result) { respond_list(read, result); };
 }
 
-/// A client that is over its rate limit gets what is encoded already. Returns false if it has got no response.
+/// Responds with what is encoded already, if that is at most a second old. Returns false otherwise.
 bool Reads::respond_with_last(const LiveList& list, const ListRead& read) {
-  if (!read.exchange->request.connection->throttled) return false;
   const ListResult last = list.last();
   if (!last.list || last.age > std::chrono::seconds(1)) return false;
   respond_list(read, last);
@@ -161,7 +160,7 @@ void Reads::registry(const ExchangePtr& exchange) {
   const ListRead read{exchange, readers_.plan(*exchange, ListReply::full_list)};
   const Form form = read.plan.form;
   const auto list = list_of('r', form);
-  if (respond_with_last(*list, read)) return;
+  if (exchange->request.connection->throttled && respond_with_last(*list, read)) return;
   const core::DeltaReach reach = registry_.core().delta_reach();
   const bool needs_newest = would_undo_changes(*list, read.plan);
   if (reach.is_overloaded && !needs_newest && list->try_read_recent(list_callback(read))) return;
@@ -231,8 +230,11 @@ void Reads::read_delta(const ListRead& read) {
   const char kind = window ? 'n' : read.plan.kind.eureka_js_client ? 'D' : 'd';
   const auto list = list_of(kind, form, window ? std::to_string(window->count()) : "");
   const bool needs_newest = would_undo_changes(*list, read.plan);
+  // At an overloaded node, a write comes between most reads. To encode the delta for each would keep it overloaded.
+  const bool saves_work = read.exchange->request.connection->throttled || registry_.core().delta_reach().is_overloaded;
+  if (!needs_newest && saves_work && respond_with_last(*list, read)) return;
   // A view of the delta lists all recent changes. With 100,000 of them, making it blocks the loop for milliseconds.
-  if (!needs_newest && (respond_with_last(*list, read) || list->try_read_recent(list_callback(read)))) return;
+  if (!needs_newest && list->try_read_recent(list_callback(read))) return;
   Presentation presentation = presentation_now();
   presentation.removes_first = read.plan.kind.eureka_js_client;
   presentation.shrinks_removed = window.has_value();

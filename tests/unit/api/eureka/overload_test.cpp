@@ -101,6 +101,22 @@ TEST_CASE_METHOD(OverloadedServer, "a reader that may soon give up does not wait
   CHECK(reader.ask(delta_path)->responses == 1);
 }
 
+TEST_CASE_METHOD(OverloadedServer, "the readers of one second share a delta, but only at an overloaded node") {
+  const bool is_overloaded = GENERATE(true, false);
+  set_overloaded(is_overloaded);
+  const auto shows_last_write = [this] {
+    SpringReader other(*this);
+    other.waited = std::chrono::seconds(2);  // so it does not wait for the budget
+    other.apply();
+    return other.ids.contains(live.back());
+  };
+  CHECK(shows_last_write());
+  add();
+  CHECK(shows_last_write() != is_overloaded);
+  registry.advance(std::chrono::milliseconds(1'010));
+  CHECK(shows_last_write());
+}
+
 TEST_CASE_METHOD(OverloadedServer, "a reader that asks for the full list without a pause gets only the budget") {
   std::size_t bytes = 0;
   const core::Monotonic end = registry.monotonic() + std::chrono::seconds(10);
