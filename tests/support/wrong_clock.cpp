@@ -1,7 +1,7 @@
-// Preloaded by wrong_clock.py ahead of libfaketime, so that it cannot change timers.
+// Preloaded by wrong_clock.py ahead of libfaketime, so that libfaketime cannot change timers.
 //
 // libfaketime shifts the absolute time of every timer, also on the monotonic clock. Asio sets such a time when a timer
-// is already due. With a wall clock that is further back than the machine's uptime, all its timers would then stop.
+// is already due. If the wall clock were set back by more than the machine's uptime, all of Asio's timers would stop.
 #include <sys/syscall.h>
 #include <unistd.h>
 #include <ctime>
