@@ -4841,7 +4841,7 @@ return { closeOnSigterm, forgetOnSigterm };
 
 modules['lib/version.js'] = (() => {
 /** The version of this package. */
-const version = '0.6.0';
+const version = '0.7.0';
 return { version };
 })();
 

@@ -11,7 +11,7 @@
   </parent>
   <groupId>muster</groupId>
   <artifactId>muster-spring-boot-starter</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <name>muster-spring-boot-starter</name>
   <description>Lets Spring Cloud's Eureka client learn of changes in muster at once</description>
   <properties>
