@@ -239,13 +239,8 @@ PACKAGES_AND_PLATFORMS = [
     benchmarks,
 ]
 
-LINTERS = [
-    # `tidy` reads the same files as the clang-tidy of `linters`, and follows more calls.
-    test("linters-all", "linters --all --without clang-tidy", subject=("tests/linters/new_files",), reads=EVERYTHING,
-         pace=Pace.COMPUTES, stage=Stage.WHOLE, lock="linters"),
-    test("tidy", "tidy", pace=Pace.COMPUTES, stage=Stage.WHOLE, lock="linters",
-         subject=(".clang-tidy", "tests/linters/deep_tidy", "tests/linters/tidy_units", "tests/linters/new_files"),
-         reads=(*DAEMON, *CPP_CLIENT, *CPP_TESTS, "client/sync/", "deploy/archive/", "tests/linters/")),
-]
+all_linters = test("linters-all", "linters --all", pace=Pace.COMPUTES, stage=Stage.WHOLE, lock="linters",
+                   subject=("tests/linters/new_files", "tests/linters/whole_daemon", "tests/linters/tidy_units"),
+                   reads=EVERYTHING)
 
-ALL = [*EVERY_COMMIT, *SANITIZERS, *REAL_PROGRAMS, *WHOLE_SYSTEM, *PACKAGES_AND_PLATFORMS, *LINTERS]
+ALL = [*EVERY_COMMIT, *SANITIZERS, *REAL_PROGRAMS, *WHOLE_SYSTEM, *PACKAGES_AND_PLATFORMS, all_linters]

@@ -49,10 +49,10 @@ def only_in(paths, findings):
     return sorted({finding for finding in findings if finding.path in paths})
 
 
-def clang_tidy(root, build, paths, included=(), depth="shallow"):
+def clang_tidy(root, build, paths, included=()):
     """Also returns findings in the headers `included`. A file without a compile command gets a neighbour's.
 
-    `depth` is the mode of the static analyzer. "deep" also follows calls of longer functions, and is much slower.
+    The static analyzer runs in its shallow mode. The deep one also follows calls of longer functions, which takes hours.
     """
     database = build / "compile_commands.json"
     try:
@@ -64,7 +64,7 @@ def clang_tidy(root, build, paths, included=(), depth="shallow"):
     # The commands are for g++, which also judges the compiler warnings. -w turns clang's own off.
     command = [tools.clang_tidy(), "--quiet", f"--config-file={tools.ROOT / '.clang-tidy'}",
                "--header-filter=.*", "--extra-arg=-w", "--extra-arg=-Wno-unknown-warning-option",
-               *(f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", f"mode={depth}"))]
+               *(f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"))]
 
     def check(unit):
         # A header's using-declarations are for the files that include it.

@@ -10,6 +10,7 @@ import checks
 import full_check
 import new_files
 import tools
+import whole_daemon
 
 
 class Check(NamedTuple):
@@ -18,6 +19,7 @@ class Check(NamedTuple):
     languages: tuple
     covers_tests: bool = True
     is_slow: bool = False  # it reads only what has changed since the last full check
+    run_full: Callable | None = None  # replaces `run` in a full check
 
 
 CHECKS = (
@@ -28,7 +30,7 @@ CHECKS = (
     Check("checkstyle", checks.checkstyle, ("Java",)),
     Check("go vet", checks.go_vet, ("Go",), is_slow=True),
     Check("clippy", checks.clippy, ("Rust",), is_slow=True),
-    Check("clang-tidy", checks.clang_tidy, ("C++",), is_slow=True),
+    Check("clang-tidy", checks.clang_tidy, ("C++",), is_slow=True, run_full=whole_daemon.clang_tidy),
 )
 
 
@@ -40,9 +42,10 @@ def report(name, subject, findings):
     return not findings
 
 
-def run_check(check, root, build, paths):
+def run_check(check, root, build, paths, is_full):
+    run = check.run_full if is_full and check.run_full else check.run
     try:
-        findings = check.run(root, build, paths)
+        findings = run(root, build, paths)
     except tools.ToolError as error:
         findings = [f"{check.name} could not run: {error}"]
     return report(check.name, f"{len(paths)} file{'s' if len(paths) > 1 else ''}", findings)
@@ -61,7 +64,7 @@ def run_all(root, build, is_full=False, left_out=None):
             paths = sorted(full_check.unchecked(root, paths))
         if paths:
             saves_time |= check.is_slow
-            results.append(run_check(check, root, build, paths))
+            results.append(run_check(check, root, build, paths, is_full))
         else:
             print(f"{check.name}: no files to check")
     if not all(results):
@@ -78,7 +81,7 @@ def main():
     parser.add_argument("build", metavar="BUILD_DIRECTORY", type=Path,
                         help="configured by CMake, without precompiled headers")
     parser.add_argument("--all", action="store_true",
-                        help="also check what has not changed since the last full check")
+                        help="also check what has not changed since the last full check, and the daemon's old C++")
     parser.add_argument("--without", metavar="LINTER", choices=[check.name for check in CHECKS],
                         help="leave this one out, and record no commit")
     arguments = parser.parse_args()

@@ -54,7 +54,7 @@ def run_in(root, is_full=False):
         return run.run_all(root, root / "out", is_full), output.getvalue()
 
 
-def lint(new, old=None, moved=None, in_one_batch=False):
+def lint(new, old=None, moved=None, in_one_batch=False, is_full=False):
     """Checks a sample project. Each dictionary maps paths to contents."""
     old, moved = old or {}, moved or {}
     with sample_project(old) as root:
@@ -71,7 +71,7 @@ def lint(new, old=None, moved=None, in_one_batch=False):
             "out/generated.py": PYTHON,
             new_files.MOVED_FILES: "".join(f"{path} <- origin\n" for path in moved),
         })
-        return run_in(root)
+        return run_in(root, is_full)
 
 
 def write(root, files):
@@ -180,6 +180,13 @@ class Verdicts(unittest.TestCase):
             ("a/first.cpp:2", "modernize-use-nullptr"), ("a/first.hpp:3", "modernize-use-nullptr"),
             ("b/second.cpp:3", "clang-analyzer-core.NullDereference")]), output)
 
+    def test_a_full_check_shows_the_findings_in_old_files_of_the_daemon_but_fails_only_for_new_ones(self):
+        old = {"server/old.cpp": CPP.replace("NAME", "old"), "client/old.cpp": CPP.replace("NAME", "old")}
+        for text, expected_code in (("", 0), (CPP.replace("NAME", "fresh"), 1)):
+            code, output = lint({"server/fresh.cpp": text}, old, is_full=True)
+            shown = re.findall(r"(?m)^In an old file: ([^:]+)", output)
+            self.assertEqual((code, shown), (expected_code, ["server/old.cpp"]), output)
+
     def test_clang_tidy_fails_if_it_cannot_compile(self):
         broken_include = lint({"a.cpp": '#include "old.hpp"\n'}, {"old.hpp": "not C++\n"})
         no_commands = lint({"a.hpp": ""})
@@ -198,9 +205,9 @@ class KeptResults(unittest.TestCase):
                      "command": f"g++ {options} -o {path}.o -c {self.root / path}"} for path in ("a.cpp", "b.cpp")]
         write(self.root, {"out/compile_commands.json": json.dumps(commands)})
 
-    def read_and_found(self, depth="shallow"):
+    def read_and_found(self):
         with mock.patch.object(tools, "execute", wraps=tools.execute) as execute:
-            findings = checks.clang_tidy(self.root, self.root / "out", ["a.cpp", "b.cpp"], ["a.hpp"], depth)
+            findings = checks.clang_tidy(self.root, self.root / "out", ["a.cpp", "b.cpp"], ["a.hpp"])
         read = [call.args[0][-1].name for call in execute.call_args_list if "-p" in call.args[0]]
         return sorted(read), [finding.path for finding in findings]
 
@@ -212,9 +219,8 @@ class KeptResults(unittest.TestCase):
         write(self.root, {"b.cpp": ""})
         self.assertEqual(self.read_and_found(), (["b.cpp"], ["a.hpp"]))
 
-    def test_other_options_of_the_compiler_or_the_analyzer_need_a_new_reading(self):
+    def test_other_options_of_the_compiler_need_a_new_reading(self):
         self.read_and_found()
-        self.assertEqual(self.read_and_found("deep")[0], ["a.cpp", "b.cpp"])
         self.configure("-DOTHER")
         self.assertEqual(self.read_and_found()[0], ["a.cpp", "b.cpp"])
 

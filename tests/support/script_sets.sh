@@ -263,13 +263,6 @@ run_sanitized_sync() {
 # has_no_files FOLDER: prints those that it has.
 has_no_files() { ! grep -r '' "$1"; }
 
-run_tidy() {
-  install_test_packages "${linter_packages[@]}"
-  need_build batches
-  step "clang-tidy" python3 -B tests/linters/deep_tidy.py build/batches
-  finish tidy
-}
-
 run_portable() {
   install_test_packages git debootstrap debian-archive-keyring
   local part
