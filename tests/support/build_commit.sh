@@ -2,8 +2,8 @@
 # deploy/release.sh before this file.
 
 # shellcheck shell=bash
-# build_commit COMMIT [BUILD_TYPE]: builds its daemon, unless that is there, and prints the path. The type is Release, or
-# None, which does not optimise and takes half the time.
+# build_commit COMMIT [BUILD_TYPE [FOLDER]]: builds its daemon below FOLDER, unless it is there, and prints the path. The
+# type is Release, or None, which does not optimise and takes half the time.
 build_commit() (
   type=${2:-Release}
   install_packages git "${build_packages[@]:?}" >&2 || exit 1
@@ -11,9 +11,10 @@ build_commit() (
     echo "This clone has no commit '$1'. If it is shallow, run: git fetch --unshallow" >&2
     exit 1
   fi
-  folder=$root/build/upgrade/$hash-$type
+  folder=${3:-$root/build/upgrade}/$hash-$type
   lock_build "$folder" >&2
-  if ! [ -x "$folder/musterd" ]; then
+  # A daemon that was built earlier no longer starts if the system's libraries have been replaced.
+  if ! "$folder/musterd" --version >/dev/null 2>&1; then
     echo "Building the daemon of $1 in ${folder#"$root"/}" >&2
     mkdir -p "$folder/source"
     git -C "$root" archive "$hash" | tar -x -C "$folder/source" || exit 1
