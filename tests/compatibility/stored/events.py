@@ -1,7 +1,9 @@
-"""Lets a daemon store events, as releases do since 0.5.0. It leaves three data directories: `killed` after SIGKILL,
-`stopped` after a later run with a clean stop, and `restored` after the restore of a backup."""
-import shutil
+"""Lets a daemon store events, as releases do since 0.5.0. It leaves four data directories: `killed` after SIGKILL,
+`stopped` after a later run with a clean stop, `restored` after the restore of a backup, and `set_back` after two steps
+of the clock."""
+import tempfile
 import time
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -9,6 +11,7 @@ import cluster
 import failures
 import musterd
 import recordings
+import wrong_clock
 from check_targets import HttpTarget
 from edge_names import native_path
 from event_reads import page
@@ -110,9 +113,7 @@ def shown(node: musterd.Daemon) -> dict[str, Any]:
 
 def keep(node: musterd.Daemon, folder: Path, found: dict[str, Any]) -> None:
     """Copies the data directory of a node that has ended. Other recordings cover its database and older snapshots."""
-    shutil.copytree(node.data_dir, folder / "data", ignore=shutil.ignore_patterns("lock", "checked", "replaced-*"))
-    for snapshot in sorted(folder.glob("data/snapshot-*"))[:-1]:
-        snapshot.unlink()
+    recordings.copy_data(node, folder / "data", "checked", "replaced-*")
     lists = {name: found.pop(name) for name in ("events", "gaps")}
     recordings.write_shown(folder, lists, **found, ended_at_s=int(time.time()))
 
@@ -152,6 +153,36 @@ def record_restore(folder: Path) -> None:
         keep(node, folder, found)
 
 
+def in_gaps(node: musterd.Daemon) -> list[str]:
+    """The instances with an event at a time of which the node claims to have no record."""
+    found = page(node, "after=0&service=orders")
+    return [one["id"] for one in found["events"]
+            if any(gap["from"] < one["at"] < gap["until"] for gap in found["gaps"])]
+
+
+def record_clock_steps(folder: Path) -> None:
+    """The clock is eight hours ahead for a moment in which nothing happens, so the events do not show the steps."""
+    with tempfile.TemporaryDirectory() as scratch:
+        clock = Path(scratch, "clock")
+        wrong_clock.set_offset(clock, 0)
+        with musterd.Daemon(environment=wrong_clock.following(clock)) as node:
+            def gap_is_open(wanted: bool) -> None:
+                ends = [datetime.fromisoformat(gap["until"]).timestamp() for gap in page(node)["gaps"]]
+                assert (max(ends, default=0) > time.time() - 1) == wanted, ends
+            register(node, "orders", "before")
+            wait_until_stored(node)
+            wrong_clock.set_offset(clock, 8 * 3600)
+            musterd.eventually(failures.PATIENCE_S, lambda: gap_is_open(True), "the step forward")
+            wrong_clock.set_offset(clock, 0)
+            musterd.eventually(failures.PATIENCE_S, lambda: gap_is_open(False), "the step back")
+            register(node, "orders", "after")
+            assert not in_gaps(node)
+            found = shown(node)
+            node.stop()
+            keep(node, folder, found)
+
+
 def record(folder: Path) -> None:
     record_history(folder)
     record_restore(folder / "restored")
+    record_clock_steps(folder / "set_back")

@@ -1,5 +1,5 @@
 """Lets a daemon store what it remembers of failures and of replaced processes: `known-ports`, and the NOTES in its
-records. Each scene has ports of its own, and instances are found by their service."""
+records. A backup has the known ports too. Each scene has ports of its own, and instances are found by their service."""
 import contextlib
 from pathlib import Path
 from typing import Any
@@ -188,6 +188,7 @@ def record(folder: Path) -> None:
         found = registrations(daemon)
         verdicts = [[one["service"], one["id"], *verdict(daemon, one["service"], one["id"])] for one in found]
         suspicions = suspected(daemon)
+        recordings.save_backup(daemon, folder / "backup")
     for path in [folder / "data" / "lock", *sorted(folder.glob("data/snapshot-*"))[:-1]]:
         path.unlink()
     snapshot = max(folder.glob("data/snapshot-*")).read_bytes()

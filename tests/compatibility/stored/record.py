@@ -23,9 +23,11 @@ import eureka
 import events
 import failures
 import killed
+import maintenance
 import musterd
 import nacos_port
 import own_network
+import returns
 import since_0_2
 import teams
 from edge_names import eureka_path, native_path, quoted
@@ -185,6 +187,8 @@ def main():
         killed.record(Path(folder, "killed"))
         teams.record(Path(folder, "teams"))
         failures.record(Path(folder, "failures"))
+        returns.record(Path(folder, "returns"))
+        maintenance.record(Path(folder, "maintenance"))
         for file in list(Path(folder).rglob("events.db*")):  # they are large, so only events/ keeps them
             file.unlink()
         events.record(Path(folder, "events"))

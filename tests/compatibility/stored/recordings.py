@@ -1,5 +1,6 @@
 """What the recorders and the tests of this folder share."""
 import json
+import shutil
 import subprocess
 import time
 from pathlib import Path
@@ -27,6 +28,13 @@ def write_shown(folder: Path, lists: dict[str, list[Any]], **values: Any) -> Non
     parts = [f'"{name}": [\n' + ",\n".join(map(json.dumps, items)) + "]" for name, items in lists.items()]
     parts += [f'"{name}": {json.dumps(value)}' for name, value in values.items()]
     (folder / "shown.json").write_text("{" + ",\n".join(parts) + "}\n", encoding="ascii")
+
+
+def copy_data(daemon: musterd.Daemon, target: Path, *left_out: str) -> None:
+    """Copies the data directory of a node that has ended, with only its latest snapshot."""
+    shutil.copytree(daemon.data_dir, target, ignore=shutil.ignore_patterns("lock", *left_out))
+    for snapshot in sorted(target.glob("snapshot-*"))[:-1]:
+        snapshot.unlink()
 
 
 def clock_at(time_s: int) -> dict[str, str]:
