@@ -11,6 +11,7 @@ import subprocess
 import guarded
 import musterd
 import nacos_port
+from event_stream import Watcher
 from guarded import ELSEWHERE
 from json_facts import json_facts
 from muster_command import SECONDS, Running, binary, closed_url, register, url
@@ -187,6 +188,26 @@ def add_commands_since_0_5(command):
         command.add_result(line)
 
 
+def add_commands_since_0_6(command):
+    """An instance flaps and has a caller, another is DOWN, a host is drained, and a service needs its reserve."""
+    daemon = command.daemon
+    for version in "1222":
+        register(daemon, "flaps", "a", address=ELSEWHERE, port=80, metadata={"version": version})
+        daemon.delete("/v1/services/flaps/instances/a?reason=its%20program%20exited%20with%203")
+    register(daemon, "flaps", "a", address=ELSEWHERE, port=80, metadata={"version": "2"})
+    for name, status in (("a", "UP"), ("b", "DOWN")):
+        register(daemon, "degraded", name, address=ELSEWHERE, port=81, status=status)
+    register(daemon, "spare", "a", address="192.0.2.98", port=80)
+    register(daemon, "spare", "b", address="192.0.2.99", port=80, metadata={"muster-reserve": "true"})
+    headers = {"Authorization": f"Bearer {daemon.admin}", "Muster-Caller": "told"}
+    with Watcher(daemon.port, "flaps", headers=headers) as watcher:
+        watcher.synced()
+        for line in ("why flaps a", "watchers flaps", "why spare b", "drain --host 192.0.2.98 --reason disk --force",
+                     "instances spare", "status --nodes NODE", "history flaps --problems", "history flaps --all",
+                     "history flaps --since 2h --until 1h", "events flaps --since 1h", "events flaps --until 1h"):
+            command.add_result(line)
+
+
 def fill(daemon):
     """Registers `orders`, and a service whose instances all stop renewing."""
     for name in "ab":
@@ -215,4 +236,7 @@ def command_facts():
         add_commands_since_0_3(command)
         add_commands_since_0_4(command)
         add_commands_since_0_5(command)
-    return command.facts
+    with guarded.daemon(nacos_port.CONFIG) as daemon:  # what `status` shows of the first one changes with time
+        later = Command(daemon)
+        add_commands_since_0_6(later)
+    return command.facts | later.facts

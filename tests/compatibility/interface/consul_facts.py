@@ -124,9 +124,18 @@ def writing_to_the_catalog(talk):
     talk.http("GET", "health/service/external", "removed")
 
 
+def removing_checks(talk):
+    """Since 0.6.0, an empty list removes the checks of a service again, and null does not."""
+    body = {"Node": "cache", "Address": "192.0.2.7", "Service": {"Service": "emptied", "Port": 6379}}
+    check = {"CheckID": "memory", "ServiceID": "emptied", "Status": "critical"}
+    for case, checks in (("a list of checks", [check]), ("null checks", None), ("no checks", [])):
+        talk.http("PUT", "catalog/register", case, {**body, "Checks": checks})
+        talk.http("GET", "health/checks/emptied", case)
+
+
 def consul_facts():
     with guarded.daemon(CONFIG) as daemon:
         talk = Dialogue(daemon)
-        for part in (reading, tokens, changing, checking, writing_to_the_catalog):
+        for part in (reading, tokens, changing, checking, writing_to_the_catalog, removing_checks):
             part(talk)
     return talk.facts

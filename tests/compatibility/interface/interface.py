@@ -25,6 +25,7 @@ from credentials import Credentials
 from java_server import JavaServer
 from later_nacos_facts import later_nacos_facts
 from nacos_facts import nacos_facts
+from native_facts import native_facts
 from openapi_facts import openapi_facts
 from source_facts import chart_facts, starter_facts
 
@@ -86,7 +87,7 @@ def offered_facts(openapi, metrics, checkout=ROOT):
                      **discovery_facts.discovery_facts()}
     return {"flags.txt": flag_facts(), "openapi.txt": openapi_facts(openapi), "metrics.txt": metric_facts(metrics),
             "nacos.txt": nacos.result(), "command.txt": command.result(), "chart.txt": chart_facts(checkout),
-            "starter.txt": starter_facts(checkout), **since_0_3}
+            "starter.txt": starter_facts(checkout), "native.txt": native_facts(), **since_0_3}
 
 
 def write_facts(path, facts):
