@@ -21,6 +21,7 @@ from imports import ImportTest
 
 LEASE_S = 30  # of the copies
 DAY_S = 86400  # the lease of the originals
+REUSED_ADDRESS = "198.51.100.1"
 FIELDS = (*scenario.REGISTERED, "zone", "status", "app_group", "data_center", "home_page_url", "health_check_url")
 
 
@@ -30,7 +31,8 @@ def kubernetes_objects() -> dict[str, list[Any]]:
         return {"namespace": space, "name": name, "labels": {"muster/import": "true", **labels}}
 
     def pod(address: str, **conditions: bool) -> dict[str, Any]:
-        return {"addresses": [address], "zone": "zone-a", "targetRef": {"kind": "Pod", "name": f"pod-{address[-1]}"},
+        reference = {"kind": "Pod", "name": f"pod-{address[-1]}", "uid": f"uid-{address[-1]}"}
+        return {"addresses": [address], "zone": "zone-a", "targetRef": reference,
                 "conditions": {"ready": True, "serving": True, "terminating": False, **conditions}}
 
     def pods(space: str, service: str, labels: dict[str, str], *endpoints: Any, family: str = "IPv4") -> Any:
@@ -38,12 +40,20 @@ def kubernetes_objects() -> dict[str, list[Any]]:
                 "addressType": family, "endpoints": endpoints,
                 "ports": [{"name": "http", "port": 8080}, {"name": "https", "port": 8443}]}
     balanced = {"muster/address": "load-balancer"}
-    return {"endpointslices": [pods("shop", "web", {}, pod("198.51.100.1"), pod("198.51.100.2", ready=False)),
+    described = {"muster/secure-port": "https", "muster/weight": "10", "muster/zone": "zone-b"}
+    annotations = {"muster/tags": "canary,v2", "muster/meta.version": "größe 2"}
+    return {"endpointslices": [pods("shop", "web", {}, pod(REUSED_ADDRESS), pod("198.51.100.2", ready=False)),
                                pods("pay", "api", {"muster/name": "Payments", "muster/port": "https"},
                                     pod("2001:db8::3"), family="IPv6"),
-                               pods("shop", "gate", balanced, pod("198.51.100.4"))],
+                               pods("shop", "gate", balanced, pod("198.51.100.4")),
+                               pods("pay", "canary", described, pod("198.51.100.5"),
+                                    pod("198.51.100.6", ready=False, terminating=True))],
             "services": [{"metadata": metadata("shop", "gate", balanced), "spec": {"ports": [{"port": 80}]},
-                          "status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.1"}]}}}]}
+                          "status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.1"}]}}},
+                         {"metadata": metadata("pay", "named", balanced), "spec": {"ports": [{"port": 80}]},
+                          "status": {"loadBalancer": {"ingress": [{"hostname": "localhost"}]}}},
+                         {"metadata": {**metadata("pay", "canary", described), "annotations": annotations},
+                          "spec": {"selector": {"app": "canary"}}}]}
 
 
 def fill_region(region: Muster) -> None:
@@ -120,6 +130,12 @@ def are_stale(node: Muster) -> bool:
     return bool(marks) and all(marks)
 
 
+def are_last_reserves(node: Muster) -> bool:
+    """Since 0.6.0, stale copies become that after three seconds."""
+    return all(one["metadata"].get("muster-reserve") == "last"
+               for one in copies(node).values() if one["status"] == "UP")
+
+
 def save(node: Muster, file: Path) -> None:
     reply = node.get("/v1/snapshot")
     assert reply.status == 200, reply.text
@@ -131,6 +147,14 @@ def write_lines(file: Path, entries: dict[str, Any]) -> None:
     file.write_text("{" + ",\n".join(lines) + "}\n", encoding="ascii")
 
 
+def replace_drained_pod(sources: Sources, node: Muster) -> None:
+    """Another pod gets the address of one whose copy is drained. Since 0.6.0, the id of its copy has a suffix."""
+    for sync in sources.start_links(node).values():
+        sync.stop(at_once=True)
+    node.change("PUT", "web", f"muster-sync.shop-pods.{REUSED_ADDRESS}:8080", "/drain", {})
+    sources.kubernetes.objects["endpointslices"][0]["endpoints"][0]["targetRef"]["uid"] = "uid-of-the-next"
+
+
 def record(folder: Path) -> None:
     folder.mkdir()
     sources = Sources()
@@ -138,6 +162,7 @@ def record(folder: Path) -> None:
         sources.start(kubernetes_objects())
         fill_region(sources.region)
         node = sources.start_node()
+        replace_drained_pod(sources, node)
         sources.start_links(node, "--unreachable-limit", "5s")
         write_lines(folder / "kubernetes.json", sources.kubernetes.objects)
         write_lines(folder / "copies.json", copies(node))
@@ -145,7 +170,7 @@ def record(folder: Path) -> None:
         save(node, folder / "copies.snapshot.gz")
         sources.region.stop()
         sources.kubernetes.fail()
-        sources.wait(lambda: sources.assertTrue(are_stale(node)))
+        sources.wait(lambda: sources.assertTrue(are_stale(node) and are_last_reserves(node)))
         save(node, folder / "stale.snapshot.gz")
     finally:
         sources.doCleanups()

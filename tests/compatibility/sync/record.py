@@ -7,6 +7,7 @@ import json
 import sys
 
 import imported
+import reserves
 import scenario
 import since_0_3
 
@@ -53,6 +54,7 @@ def main():
         finally:
             registries.doCleanups()
     imported.record(folder / "imported")
+    reserves.record(folder / "reserves")
 
 
 if __name__ == "__main__":

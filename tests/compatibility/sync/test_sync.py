@@ -9,6 +9,7 @@ import posixpath
 from collections import Counter
 
 import imported
+import reserves
 import scenario
 import since_0_3
 from scenario import RELEASES, is_copy
@@ -18,6 +19,7 @@ import interface
 import musterd
 import release_table
 from caching_caller import CachingCaller
+from consul_calls import Consul, consul_port
 from edge_names import native_path
 
 
@@ -123,10 +125,11 @@ class Imports:
         node = self.sources.start_node(self.recorded / "copies.snapshot.gz")
         self.assertEqual(imported.copies(node), self.copies)
         before, renewed = imported.identities(node), imported.renewals(node)
+        restored = imported.changes(node)  # a node reports the deregistrations that it finds in a snapshot
         syncs = self.sources.start_links(node)
         self.sources.wait(lambda: self.assertEqual(imported.renewals(node) & renewed, set(), "not renewed"))
         self.assertEqual((imported.copies(node), imported.identities(node), imported.changes(node)),
-                         (self.copies, before, []))
+                         (self.copies, before, restored))
         for link, sync in syncs.items():
             metrics = sync.metrics()
             self.assertEqual([metrics[f'muster_sync_{name}{{side="muster"}}'] for name in ("writes_total", "copies")],
@@ -137,9 +140,73 @@ class Imports:
     def test_stale_copies_return_with_their_source(self):
         node = self.sources.start_node(self.recorded / "stale.snapshot.gz")
         self.assertTrue(imported.are_stale(node))
+        restored = len(imported.changes(node))
         self.sources.start_links(node)
         self.sources.wait(lambda: self.assertEqual(imported.copies(node), self.copies))
-        self.assertEqual({event["cause"] for event in imported.changes(node)}, {"changed"})
+        self.assertEqual({event["cause"] for event in imported.changes(node)[restored:]}, {"changed"})
+
+
+@release_table.for_releases(release_table.since("0.6.0"))
+class MarksOfCopies:
+    """The nodes act on the metadata that the release's muster-sync has written, also while no muster-sync runs."""
+
+    maxDiff = None
+
+    def setUp(self):
+        self.recorded = RELEASES / self.release
+        self.regions = reserves.Regions()
+        self.addCleanup(self.regions.doCleanups)
+        self.regions.setUp()
+
+    def start(self, snapshot):
+        return self.regions.start_node(self.recorded / f"{snapshot}.snapshot.gz")
+
+    def expect_status_of_copy(self, node, service, status):
+        self.regions.wait(lambda: self.assertEqual(
+            [one["status"] for one in node.instances(service) if is_copy(one["id"])], [status]))
+
+    def test_muster_sync_still_writes_them(self):
+        recorded = json.loads((self.recorded / "reserves" / "marks.json").read_text(encoding="ascii"))
+        self.assertEqual(reserves.marks(self.regions.import_reserves()), recorded)
+
+    def test_a_reserve_and_a_stale_copy_give_way_to_an_own_instance(self):
+        for snapshot, service in (("reserves/copies", "works"), ("imported/stale", "both")):
+            node = self.start(snapshot)
+            self.expect_status_of_copy(node, service, "UP")
+            node.register(service, "192.0.2.9:9")
+            self.expect_status_of_copy(node, service, "OUT_OF_SERVICE")
+
+    def test_a_stale_copy_gives_way_to_a_reserve(self):
+        node = self.start("imported/stale")
+        node.register("both", "192.0.2.9:9", metadata={"muster-reserve": "true"})
+        self.expect_status_of_copy(node, "both", "OUT_OF_SERVICE")
+
+    def test_a_reserve_takes_over_from_a_hanging_instance_unless_its_original_fails_too(self):
+        node = self.start("reserves/copies")
+        for service in ("works", "fails"):
+            self.regions.add_hanging_instance(node, service)
+        self.regions.wait(lambda: self.assertEqual(reserves.own_instance(node, "works")["status"], "DOWN"))
+        self.expect_status_of_copy(node, "works", "UP")
+        self.regions.wait(lambda: self.assertTrue(reserves.own_instance(node, "fails").get("fails_open")))
+        self.expect_status_of_copy(node, "fails", "OUT_OF_SERVICE")
+
+    def test_callers_of_consul_see_the_warning_of_an_original(self):
+        consul = Consul(consul_port(self.start("reserves/copies")))
+        self.assertEqual([consul.addresses(service) for service in ("works", "warns")], [["192.0.2.1"], []])
+        self.assertIn("warning", consul.states("warns").values())
+
+    def test_prometheus_gets_the_name_of_a_load_balancer(self):
+        groups = self.start("imported/copies").get("/prometheus/targets?service=named.pay").json()
+        self.assertEqual([group["targets"] for group in groups], [["localhost:80"]])
+
+    def test_muster_sync_gives_the_next_pod_at_a_drained_address_the_same_id(self):
+        self.regions.start(imported.kubernetes_objects())
+        node = self.regions.start_node()
+        imported.replace_drained_pod(self.regions, node)
+        self.regions.start_links(node)
+        recorded = json.loads((self.recorded / "imported" / "copies.json").read_text(encoding="ascii"))
+        self.assertEqual([key for key in imported.copies(node) if key.startswith("web/")],
+                         [key for key in recorded if key.startswith("web/")])
 
 
 if __name__ == "__main__":
