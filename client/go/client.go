@@ -251,7 +251,8 @@ func (c *Client) Stats() Stats {
 }
 
 // Close drains and cancels all registrations at the same time, then stops the client. A second call is allowed. If the
-// context ends first, Close sends nothing more and returns the error of the context. Close also undoes CloseOnSIGTERM.
+// context ends first, Close sends nothing more and returns the error of the context. Close also undoes
+// CloseOnSIGTERM(nil). A function that was passed to CloseOnSIGTERM still runs when the signal arrives.
 func (c *Client) Close(ctx context.Context) error { return c.CloseAfter(ctx, c.config.Drain) }
 
 // CloseAfter is Close with another drain time. With 0 it cancels all registrations at once.

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// closers counts the clients of this program that close on SIGTERM and are still open.
+// closers counts the calls of CloseOnSIGTERM in this program that still wait for the signal or drain.
 var closers struct {
 	mu    sync.Mutex // guards the fields below
 	count int
@@ -18,7 +18,8 @@ var closers struct {
 
 // CloseOnSIGTERM drains and cancels when SIGTERM arrives, and after that calls the function then. The program can serve
 // requests meanwhile, and find services until Close. If then is nil, the signal ends the program as soon as all clients
-// with this option have cancelled. A second SIGTERM takes effect at once. To undo this, call stop or Close.
+// with this option have cancelled. A second SIGTERM takes effect at once. Call stop to undo this. Close undoes it only
+// if then is nil, since a program that has left the registry early still needs its shutdown.
 //
 // A program that waits for the signal itself uses NotifyContext instead.
 func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
@@ -53,9 +54,11 @@ func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
 			close(undone)
 		})
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.undoSIGTERM = append(c.undoSIGTERM, stop)
+	if then == nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.undoSIGTERM = append(c.undoSIGTERM, stop)
+	}
 	return stop
 }
 

@@ -66,7 +66,8 @@ func TestTheProgramShutsDownAfterTheDrain(t *testing.T) {
 	fmt.Println("shut down")
 }
 
-// Goal: after Close, SIGTERM does what it did before. Method: a program closes its client, and gets the signal.
+// Goal: SIGTERM does what it did before, once Close has undone a call without a function, and stop one with a function.
+// Method: a program does both, and gets the signal.
 func TestCloseGivesTheSignalBack(t *testing.T) {
 	const childVariable = "MUSTER_TEST_CLOSED_CLIENT"
 	if os.Getenv(childVariable) == "" {
@@ -76,10 +77,43 @@ func TestCloseGivesTheSignalBack(t *testing.T) {
 		return
 	}
 	client, _, _ := testClient(t, nil, silent)
-	client.CloseOnSIGTERM(func() { os.Exit(3) })
+	client.CloseOnSIGTERM(nil)
+	stop := client.CloseOnSIGTERM(func() { os.Exit(3) })
+	stop()
 	equal(t, "close", client.Close(context.Background()), nil)
+	for openClients() > 0 {
+		runtime.Gosched()
+	}
 	equal(t, "signal", syscall.Kill(os.Getpid(), syscall.SIGTERM), nil)
 	select {}
+}
+
+// Goal: the program's shutdown runs although the client was closed before the signal. Method: a program registers,
+// closes its client, and gets the signal. A call without a function must not end it first.
+func TestTheFunctionRunsAfterClose(t *testing.T) {
+	const childVariable = "MUSTER_TEST_FUNCTION_AFTER_CLOSE"
+	if os.Getenv(childVariable) == "" {
+		child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), childVariable+"=yes")
+		said, err := child.CombinedOutput()
+		equal(t, string(said), strings.Contains(string(said), "shut down\n"), true)
+		equal(t, "exit", err, nil)
+		return
+	}
+	client, _, _ := testClient(t, func(c *Config) { c.Drain = -1 }, healthy().respond)
+	if _, err := client.Register(context.Background(), Registration{Service: "s", ID: "a", Address: "10.0.0.1"}); err != nil {
+		t.Fatal(err)
+	}
+	stopping := make(chan struct{})
+	client.CloseOnSIGTERM(nil)
+	client.CloseOnSIGTERM(func() { close(stopping) })
+	equal(t, "close", client.Close(context.Background()), nil)
+	equal(t, "signal", syscall.Kill(os.Getpid(), syscall.SIGTERM), nil)
+	<-stopping
+	for openClients() > 0 {
+		runtime.Gosched()
+	}
+	fmt.Println("shut down")
 }
 
 // twoClients does not return.

@@ -4749,11 +4749,12 @@ function closeOnSigterm(client, leave, log, then) {
 }
 
 /**
- * The client no longer waits for the signal. After the last one, `process` is as it was before.
+ * A closed client no longer waits for the signal, except to call a function of the program. When nothing waits any more,
+ * `process` is as it was before.
  * @param {object} client
  */
 function forgetOnSigterm(client) {
-  waiting = waiting.filter((one) => one.client !== client);
+  waiting = waiting.filter((one) => one.client !== client || one.then);
   if (waiting.length) return;
   process.off('SIGTERM', keepSignal);
   restoreIfIdle();
@@ -5441,7 +5442,7 @@ class Client extends EventEmitter {
    * Drains and cancels when SIGTERM arrives. The program can serve requests meanwhile, and find services until it ends.
    * When all clients with this option have cancelled, the program's own listeners get the signal, and then `then` is
    * called. Without any of these, the signal ends the program. A second SIGTERM takes effect at once.
-   * `close` undoes this.
+   * `close` undoes this only without `then`, since a program that has left the registry early still needs its shutdown.
    * @param {() => void} [then]
    */
   closeOnSigterm(then) {

@@ -430,6 +430,7 @@ export class Client extends EventEmitter {
    * Drains and cancels when SIGTERM arrives. The program can serve requests meanwhile, and find services until it ends.
    * When all clients with this option have cancelled, the program's own listeners get the signal, and then `then` is
    * called. Without any of these, the signal ends the program. A second SIGTERM takes effect at once.
+   * `close` undoes this only without `then`, since a program that has left the registry early still needs its shutdown.
    */
   closeOnSigterm(then?: () => void): void;
   on(event: 'warning', listener: (warning: MusterError) => void): this;

@@ -39,11 +39,12 @@ export function closeOnSigterm(client, leave, log, then) {
 }
 
 /**
- * The client no longer waits for the signal. After the last one, `process` is as it was before.
+ * A closed client no longer waits for the signal, except to call a function of the program. When nothing waits any more,
+ * `process` is as it was before.
  * @param {object} client
  */
 export function forgetOnSigterm(client) {
-  waiting = waiting.filter((one) => one.client !== client);
+  waiting = waiting.filter((one) => one.client !== client || one.then);
   if (waiting.length) return;
   process.off('SIGTERM', keepSignal);
   restoreIfIdle();

@@ -125,7 +125,7 @@ test('the last client that closes leaves process as it was, and a later one drai
       const state = () => [process.emit, Object.hasOwn(process, 'emit'), ...['SIGTERM', 'removeListener'].map((one) => process.listeners(one))];
       process.on('SIGTERM', () => process.exit(me.state === 'cancelled' ? 3 : 4));
       const [before, other] = [state(), new Client({ nodes: client.settings.nodes })];
-      for (const one of [client, other]) one.closeOnSigterm(() => process.exit(5));
+      for (const one of [client, other]) one.closeOnSigterm();
       await client.close();
       notDeepEqual(state(), before);
       await other.close();
@@ -140,7 +140,7 @@ test('the last client that closes leaves process as it was, and a later one drai
 
 test('after the close, the signal ends the program, and what another package has put into process.emit stays', async () => {
   const text = `
-    client.closeOnSigterm(() => process.exit(5));
+    client.closeOnSigterm();
     const inner = process.emit;
     const outer = (process.emit = (...values) => inner.apply(process, values));
     await client.close();
@@ -148,6 +148,34 @@ test('after the close, the signal ends the program, and what another package has
     setInterval(() => {}, 1e6);
     process.kill(process.pid, 'SIGTERM');`;
   assert.deepEqual(await program('http://127.0.0.1:1', text).ended, [null, 'SIGTERM']);
+});
+
+test('a function of the program runs once, after its listeners, although the client was closed before the signal', () =>
+  withNode(async (node, asked) => {
+    const text = `${REGISTER}
+      const running = setInterval(() => {}, 1e6);
+      process.exitCode = 0;
+      process.on('SIGTERM', () => (process.exitCode += 1));
+      client.closeOnSigterm(() => { process.exitCode *= 3; clearInterval(running); });
+      await client.close();
+      process.kill(process.pid, 'SIGTERM');`;
+    assert.deepEqual(await program(node, text).ended, [3, null]);
+    assert.equal(asked.filter((one) => one.startsWith('DELETE')).length, 1);
+  }));
+
+test('after a close, a call without a function does not end the shutdown of the program', async () => {
+  const text = `
+    const running = setInterval(() => {}, 1e6);
+    client.closeOnSigterm();
+    client.closeOnSigterm(() => setImmediate(() => { process.exitCode = 3; clearInterval(running); }));
+    await client.close();
+    process.kill(process.pid, 'SIGTERM');`;
+  assert.deepEqual(await program('http://127.0.0.1:1', text).ended, [3, null]);
+});
+
+test('a function that waits for the signal does not keep a program running', async () => {
+  const text = 'client.closeOnSigterm(() => process.exit(5)); await client.close();';
+  assert.deepEqual(await program('http://127.0.0.1:1', text).ended, [0, null]);
 });
 
 test('the first process of a container ends', () =>
