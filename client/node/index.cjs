@@ -1422,25 +1422,74 @@ function isNewer(handler) {
 }
 
 /**
- * @param {any} handler with the newer methods
+ * What a newer handler gets with each event. It has every member of undici's public type `DispatchController`, and not
+ * only those that one version of `fetch` reads: without `aborted`, undici 8.11.2 takes its own abort for a failure.
+ */
+class Controller {
+  aborted = false;
+  paused = false;
+  /** @type {unknown} */
+  reason = null;
+  /** @type {any[]|null} */
+  rawHeaders = null;
+  rawTrailers = null;
+  #abort = (/** @type {unknown} */ _reason) => {};
+  #resume = () => {};
+
+  /** @param {unknown} reason */
+  abort(reason) {
+    if (this.aborted) return;
+    this.aborted = true;
+    this.reason = reason;
+    this.#abort(reason);
+  }
+
+  pause() {
+    this.paused = true;
+  }
+
+  resume() {
+    if (!this.paused) return;
+    this.paused = false;
+    this.#resume();
+  }
+
+  /** @param {(reason?: any) => void} abort */
+  beginRequest(abort) {
+    this.#abort = abort;
+  }
+
+  /**
+   * @param {any[]} rawHeaders
+   * @param {() => void} resume
+   */
+  beginResponse(rawHeaders, resume) {
+    this.rawHeaders = rawHeaders;
+    this.#resume = resume;
+  }
+}
+
+/**
+ * @param {any} handler with the newer methods, each of which is optional
  * @returns {Handler}
  */
 function asOlder(handler) {
-  let isPaused = false;
-  /** @type {Record<string, any>} */
-  const controller = { pause: () => (isPaused = true) };
+  const controller = new Controller();
   return {
-    onConnect: (abort) => handler.onRequestStart(Object.assign(controller, { abort })),
+    onConnect(abort) {
+      controller.beginRequest(abort);
+      handler.onRequestStart?.(controller, {});
+    },
     onHeaders(status, rawHeaders, resume, text) {
-      handler.onResponseStart(Object.assign(controller, { rawHeaders, resume }), status, {}, text);
+      controller.beginResponse(rawHeaders, resume);
+      handler.onResponseStart?.(controller, status, headersByName(rawHeaders), text);
     },
     onData(chunk) {
-      isPaused = false;
-      handler.onResponseData(controller, chunk);
-      return !isPaused;
+      handler.onResponseData?.(controller, chunk);
+      return !controller.paused;
     },
-    onComplete: () => handler.onResponseEnd(controller, {}),
-    onError: (error) => handler.onResponseError(controller, error),
+    onComplete: () => handler.onResponseEnd?.(controller, {}),
+    onError: (error) => handler.onResponseError?.(controller, error),
   };
 }
 
@@ -1471,6 +1520,23 @@ function asNewer(handler) {
 function flatHeaders(headers) {
   if (Array.isArray(headers)) return headers;
   return Object.entries(headers).flatMap(([name, values]) => [values].flat().flatMap((one) => [name, String(one)]));
+}
+
+/**
+ * The values by lower-case names. A repeated header has an array of them.
+ * @param {any[]} headers names and values in turn
+ */
+function headersByName(headers) {
+  /** @type {Record<string, string|string[]>} */
+  const found = Object.create(null);
+  for (let at = 0; at < headers.length; at += 2) {
+    const name = headers[at].toString('latin1').toLowerCase();
+    for (const raw of [headers[at + 1]].flat()) {
+      const value = raw.toString('latin1');
+      found[name] = name in found ? [found[name], value].flat() : value;
+    }
+  }
+  return found;
 }
 return { isNewer, asOlder, asNewer, flatHeaders };
 })();
