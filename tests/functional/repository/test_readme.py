@@ -3,6 +3,7 @@
 Method: the test changes only addresses, ports and the heartbeat interval. It runs the curl lines in order, and each
 program until it has registered and renewed. The Java example needs a JDK, so it runs only when it is named:
 test_readme.py JavaExample."""
+import contextlib
 import json
 import os
 import re
@@ -10,6 +11,7 @@ import shlex
 import signal
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -58,8 +60,8 @@ class ExampleTest(musterd.DaemonTest):
         example.send_signal(signal.SIGCONT)
 
     def keeps_alive(self, instance_id, text, short, name, *command):
-        """Runs an example until it has renewed its lease, also at a node that has missed its start. `short`: the
-        interval in the example, and a shorter one for the test."""
+        """Runs an example until it has renewed its lease, also at a node that has missed its start, and after an
+        earlier process whose clock was ahead. `short`: the interval in the example, and a shorter one for the test."""
         self.assertIn(short[0], text)
         path = os.path.join(self.daemon.folder, name)
         with open(path, "w", encoding="utf-8") as file:
@@ -67,25 +69,37 @@ class ExampleTest(musterd.DaemonTest):
         target = f"/v1/services/orders/instances/{instance_id}"
         environment = {**os.environ, "GO111MODULE": "off", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"}
         environment.setdefault("GOCACHE", os.path.join(languages.ROOT, "build", "go-cache"))
-        with open(path + ".log", "w+", encoding="utf-8") as log:
-            if name.endswith(".go"):
-                subprocess.run([*command, path], env=environment, check=True, timeout=RUN_SECONDS, stderr=log)
-                command, path = (), path.removesuffix(".go")
-            process = subprocess.Popen([*command, path], stdout=log, stderr=log, env=environment)
-            try:
-                def instance():
-                    self.assertIsNone(process.poll(), "it has ended")
-                    reply = self.expect(self.daemon.get(target), 200)
-                    return reply.json()
+        if name.endswith(".go"):
+            subprocess.run([*command, path], env=environment, check=True, timeout=RUN_SECONDS)
+            command, path = (), path.removesuffix(".go")
 
-                def renewed():
-                    now = instance()
-                    self.assertGreater(now["lease"]["renewed_at"], now["registered_at"])
-                first = musterd.eventually(RUN_SECONDS, instance, "its registration")
-                self.assertEqual(first["port"], 9000)
-                musterd.eventually(RUN_SECONDS, renewed, "its renewal")
-                self.replace_node_by_one_that_knows_only_an_earlier_cancel(process, target)
-                musterd.eventually(RUN_SECONDS, renewed, "its return")
+        def renews(process, what, above=0):
+            def renewed():
+                self.assertIsNone(process.poll(), "it has ended")
+                now = self.expect(self.daemon.get(target), 200).json()
+                self.assertEqual(now["port"], 9000)
+                self.assertGreater(now["incarnation"], above)
+                self.assertGreater(now["lease"]["renewed_at"], now["updated_at"])
+            musterd.eventually(RUN_SECONDS, renewed, what)
+
+        with self.running([*command, path], environment) as process:
+            renews(process, "its renewal")
+            self.replace_node_by_one_that_knows_only_an_earlier_cancel(process, target)
+            renews(process, "its return")
+        for hours, end in enumerate((None, target, target + "?incarnation={}"), 1):
+            ahead = time.time_ns() // 1_000_000 + hours * 3_600_000
+            self.expect(self.daemon.put(target, {"port": 1, "incarnation": ahead}), 200)
+            if end:
+                self.expect(self.daemon.delete(end.format(ahead)), 204)
+            with self.running([*command, path], environment) as process:
+                renews(process, f"its renewal after the clock was set back, and the request DELETE {end}", above=ahead)
+
+    @contextlib.contextmanager
+    def running(self, command, environment):
+        with open(os.path.join(self.daemon.folder, "example.log"), "w+", encoding="utf-8") as log:
+            process = subprocess.Popen(command, stdout=log, stderr=log, env=environment)
+            try:
+                yield process
             except AssertionError as error:
                 log.seek(0)
                 raise AssertionError(f"{error}\nOutput:\n{log.read(1000)}") from error
