@@ -2,27 +2,33 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import time
 from collections.abc import AsyncIterator, Iterator
 from typing import Any
 
-import httpx
-
 from .attempts import Attempts
 from .call import Call
+from .httpx_packages import Package
 from .outcomes import SUCCESS
 
 
-class Upload(httpx.SyncByteStream, httpx.AsyncByteStream):
+@functools.cache
+def stream_class(kind: type, package: Package) -> type:
+    """`Upload` or `Download` with the base classes that the package demands of a stream."""
+    return type(kind.__name__, (kind, package.SyncByteStream, package.AsyncByteStream), {})
+
+
+class Upload:
     """Tells the attempt if the program's body fails, and ends it when its time is over."""
 
-    def __init__(self, stream: Any, attempts: Attempts):
-        self._stream, self._attempts = stream, attempts
+    def __init__(self, stream: Any, attempts: Attempts, package: Package):
+        self._stream, self._attempts, self._package = stream, attempts, package
 
     @contextlib.contextmanager
     def _reading(self) -> Iterator[None]:
         self._attempts.has_left = True
-        self._attempts.check_time(httpx.WriteTimeout)
+        self._attempts.check_time(self._package.WriteTimeout)
         began = time.monotonic()
         try:
             yield
@@ -52,7 +58,7 @@ class Upload(httpx.SyncByteStream, httpx.AsyncByteStream):
             yield chunk
 
 
-class Download(httpx.SyncByteStream, httpx.AsyncByteStream):
+class Download:
     """Ends a call with its last byte, when it breaks, or when the program closes it."""
 
     def __init__(self, stream: Any, call: Call):

@@ -1,26 +1,27 @@
-"""The transports for httpx. Only `with_httpx` imports this file, since it needs that package."""
+"""The transports for httpx and httpx2. Only `with_httpx` imports this file, since it needs one of these packages."""
 from __future__ import annotations
 
 import asyncio
 import contextlib
+import ssl
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
 from typing import Any, Generic, TypeVar
 
 import anyio.to_thread
-import httpx
 
 from .attempts import Attempts, Router
 from .by_name import service_in
 from .errors import MusterError
-from .httpx_streams import Download, Upload
+from .httpx_packages import Package, httpx, package_of
+from .httpx_streams import Download, Upload, stream_class
 
 Inner = TypeVar("Inner")
 # By default a pool of httpx keeps 20 connections, which is too few for a request to each instance in turn. But its
 # work for each request grows with the square of that number. So there are several small pools.
 POOLS = 16
-LIMITS = httpx.Limits(max_connections=16, max_keepalive_connections=16)
+LIMITS = {"max_connections": 16, "max_keepalive_connections": 16}
 BUSY = 6  # a pool with so many requests leaves further ones to the next
 
 
@@ -28,44 +29,47 @@ class _Pools(Generic[Inner]):
     """The transports of httpx that send the requests. Such a transport reuses a connection for any request to the same
     address, so each service has its own for HTTPS."""
 
-    def __init__(self, kind: Callable[..., Inner], options: dict[str, Any]):
-        self._kind, self._options = kind, {"limits": LIMITS, **options}
-        tls = {name: self._options.pop(name) for name in ("verify", "cert", "trust_env") if name in options}
-        self._options["verify"] = httpx.create_ssl_context(**tls)  # only once, since it reads files
+    def __init__(self, kind: Callable[[Package], Callable[..., Inner]], options: dict[str, Any]):
+        self._kind, self._options = kind, dict(options)
+        self._tls = {name: self._options.pop(name) for name in ("verify", "cert", "trust_env") if name in options}
         # A client with a transport ignores the proxies of the environment, which other requests still need.
         self._proxy = self._options.pop("proxy", None)
-        self._proxies = urllib.request.getproxies() if tls.get("trust_env", True) else {}
+        self._proxies = urllib.request.getproxies() if self._tls.get("trust_env", True) else {}
         self._count = 1 if "limits" in options else POOLS  # the program's limits are for all requests together
-        self._made: dict[tuple[str, Any, int], Inner] = {}
-        self._get("", None, 0)  # raises an error for wrong options
+        self._contexts: dict[Package, ssl.SSLContext] = {}
+        self._made: dict[tuple[Package, str, Any, int], Inner] = {}
+        self._get(httpx, "", None, 0)  # raises an error for wrong options
 
-    def by_name(self, attempts: Attempts) -> Inner:
-        return self._choose(attempts.service if attempts.tls_name else "", None, attempts.call.endpoint.id)
+    def by_name(self, package: Package, attempts: Attempts) -> Inner:
+        return self._choose(package, attempts.service if attempts.tls_name else "", None, attempts.call.endpoint.id)
 
-    def by_address(self, url: httpx.URL) -> Inner:
+    def by_address(self, package: Package, url: httpx.URL) -> Inner:
         proxy = self._proxies.get(url.scheme) or self._proxies.get("all")
         bypasses: Callable[..., bool] = vars(urllib.request)["proxy_bypass_environment"]
         if not proxy or any(bypasses(host, self._proxies) for host in (url.netloc.decode(), url.host)):
-            return self._choose("", self._proxy, url.netloc)
-        return self._choose("", self._proxy or (proxy if "://" in proxy else f"http://{proxy}"), url.netloc)
+            return self._choose(package, "", self._proxy, url.netloc)
+        return self._choose(package, "", self._proxy or (proxy if "://" in proxy else f"http://{proxy}"), url.netloc)
 
     def all(self) -> list[Inner]:
         return list(self._made.values())
 
-    def _choose(self, service: str, proxy: Any, server: object) -> Inner:
+    def _choose(self, package: Package, service: str, proxy: Any, server: object) -> Inner:
         """The first pool of this server that is not busy, else the least busy one."""
         busy = []
         for step in range(self._count):
-            pool = self._get(service, proxy, (hash(server) + step) % self._count)
+            pool = self._get(package, service, proxy, (hash(server) + step) % self._count)
             if _requests_in(pool) < BUSY:
                 return pool
             busy.append(pool)
         return min(busy, key=_requests_in)
 
-    def _get(self, service: str, proxy: Any, number: int) -> Inner:
-        key = service, proxy, number
+    def _get(self, package: Package, service: str, proxy: Any, number: int) -> Inner:
+        key = package, service, proxy, number
         if key not in self._made:
-            self._made.setdefault(key, self._kind(proxy=proxy, **self._options))  # another thread may be quicker
+            if package not in self._contexts:  # only once, since it reads files
+                self._contexts[package] = package.create_ssl_context(**self._tls)
+            options = {"limits": package.Limits(**LIMITS), **self._options, "verify": self._contexts[package]}
+            self._made.setdefault(key, self._kind(package)(proxy=proxy, **options))  # another thread may be quicker
         return self._made[key]
 
 
@@ -93,29 +97,34 @@ def _errors_of_httpx(request: httpx.Request) -> Iterator[None]:
     try:
         yield
     except MusterError as error:
-        raise httpx.ConnectError(str(error), request=request) from error
+        raise package_of(request).ConnectError(str(error), request=request) from error
 
 
 def _attempts_of(router: Router, request: httpx.Request) -> Attempts:
     limits = request.extensions.get("timeout", {})
+    is_streamed = not isinstance(request.stream, package_of(request).ByteStream)
     with _errors_of_httpx(request):
-        return Attempts(router, str(request.url), request.method, not isinstance(request.stream, httpx.ByteStream),
-                        limits.get("connect"), limits.get("read"))
+        return Attempts(router, str(request.url), request.method, is_streamed, limits.get("connect"),
+                        limits.get("read"))
 
 
 def _to_instance(request: httpx.Request, attempts: Attempts) -> httpx.Request:
-    url, headers = httpx.URL(attempts.url), request.headers.copy()
+    package = package_of(request)
+    url, headers = package.URL(attempts.url), request.headers.copy()
     if headers.raw[:1] == [(b"Host", request.url.netloc)]:  # else the program has set this header
         headers["Host"] = url.netloc.decode()
     headers.pop("Proxy-Authorization", None)
     extensions = {"sni_hostname": attempts.tls_name, **request.extensions,
                   "timeout": _Limits(request.extensions.get("timeout", {}), attempts)}
-    stream = request.stream if isinstance(request.stream, httpx.ByteStream) else Upload(request.stream, attempts)
-    return httpx.Request(request.method, url, headers=headers, stream=stream, extensions=extensions)
+    stream = request.stream
+    if not isinstance(stream, package.ByteStream):
+        stream = stream_class(Upload, package)(stream, attempts, package)
+    sent: httpx.Request = package.Request(request.method, url, headers=headers, stream=stream, extensions=extensions)
+    return sent
 
 
-def _retries_after(error: BaseException, attempts: Attempts) -> bool:
-    attempts.has_left |= not isinstance(error, (httpx.ConnectError, httpx.ConnectTimeout))
+def _retries_after(error: BaseException, attempts: Attempts, package: Package) -> bool:
+    attempts.has_left |= not isinstance(error, (package.ConnectError, package.ConnectTimeout))
     return attempts.retries_after_error(error)
 
 
@@ -131,31 +140,33 @@ async def _is_due_to_lookup(attempts: Attempts) -> bool:
     return attempts.lookup_s > attempts.settings.call_connect_timeout_ms / 1000 / 2
 
 
-def _to_program(response: httpx.Response, attempts: Attempts) -> httpx.Response:
+def _to_program(response: httpx.Response, attempts: Attempts, package: Package) -> httpx.Response:
     location = attempts.location_by_name(response.status_code, response.headers.get("Location"))
     if location is not None:
         response.headers["Location"] = location
-    response.stream = Download(response.stream, attempts.call)
+    response.stream = stream_class(Download, package)(response.stream, attempts.call)
     return response
 
 
 class Transport(httpx.BaseTransport):
     def __init__(self, router: Router, options: dict[str, Any]):
-        self._router, self._pools = router, _Pools(httpx.HTTPTransport, options)
+        self._router = router
+        self._pools = _Pools[httpx.HTTPTransport](lambda package: package.HTTPTransport, options)
 
     def handle_request(self, request: httpx.Request) -> httpx.Response:
+        package = package_of(request)
         if service_in(str(request.url)) is None:
-            return self._pools.by_address(request.url).handle_request(request)
+            return self._pools.by_address(package, request.url).handle_request(request)
         attempts = _attempts_of(self._router, request)
         while True:
             try:
-                response = self._pools.by_name(attempts).handle_request(_to_instance(request, attempts))
+                response = self._pools.by_name(package, attempts).handle_request(_to_instance(request, attempts))
             except BaseException as error:
-                if not _retries_after(error, attempts):
+                if not _retries_after(error, attempts, package):
                     raise
                 continue
             if not attempts.retries_after_status(response.status_code):
-                return _to_program(response, attempts)
+                return _to_program(response, attempts, package)
             response.close()
 
     def close(self) -> None:
@@ -165,26 +176,28 @@ class Transport(httpx.BaseTransport):
 
 class AsyncTransport(httpx.AsyncBaseTransport):
     def __init__(self, router: Router, options: dict[str, Any]):
-        self._router, self._pools = router, _Pools(httpx.AsyncHTTPTransport, options)
+        self._router = router
+        self._pools = _Pools[httpx.AsyncHTTPTransport](lambda package: package.AsyncHTTPTransport, options)
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        service = service_in(str(request.url))
+        package, service = package_of(request), service_in(str(request.url))
         if service is None:
-            return await self._pools.by_address(request.url).handle_async_request(request)
+            return await self._pools.by_address(package, request.url).handle_async_request(request)
         with _errors_of_httpx(request):
             await self._wait_for_list(self._router.service_of(service))
         attempts = _attempts_of(self._router, request)
         while True:
             try:
-                response = await self._pools.by_name(attempts).handle_async_request(_to_instance(request, attempts))
+                pool = self._pools.by_name(package, attempts)
+                response = await pool.handle_async_request(_to_instance(request, attempts))
             except BaseException as error:
-                if isinstance(error, httpx.ConnectTimeout) and await _is_due_to_lookup(attempts):
+                if isinstance(error, package.ConnectTimeout) and await _is_due_to_lookup(attempts):
                     continue
-                if not _retries_after(error, attempts):
+                if not _retries_after(error, attempts, package):
                     raise
                 continue
             if not attempts.retries_after_status(response.status_code):
-                return _to_program(response, attempts)
+                return _to_program(response, attempts, package)
             await response.aclose()
 
     async def _wait_for_list(self, service: str) -> None:

@@ -1,4 +1,4 @@
-"""Requests to `http://orders/path` with the package httpx, which only programs that use these transports need."""
+"""Requests to `http://orders/path` with the package httpx or httpx2, which only programs with these transports need."""
 from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
@@ -16,7 +16,8 @@ if TYPE_CHECKING:
 def httpx_transport(client: Client, policy: str | None = None, key: KeyOf = None, metadata: Metadata = None,
                     **options: Any) -> httpx.BaseTransport:
     """For `httpx.Client(transport=muster.httpx_transport(client))`. `key` returns the key of a URL, for
-    consistent_hash. `metadata` is that of `Client.call`. `options` are those of `httpx.HTTPTransport`."""
+    consistent_hash. `metadata` is that of `Client.call`. `options` are those of `httpx.HTTPTransport`. The same
+    transport works in a client of httpx2."""
     from .httpx_transports import Transport
     return Transport(Router(client, policy, key, metadata), options)
 

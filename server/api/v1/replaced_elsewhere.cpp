@@ -35,8 +35,11 @@ std::optional<OwnPlace> read_own_place(const Exchange& exchange, const Settings&
 }
 
 std::optional<Problem> replaced_elsewhere(const core::Outcome& outcome, const OwnPlace& own) {
-  if (outcome.replacement == core::Replacement::not_asked || !outcome.state.entry) return std::nullopt;
-  if (!is_elsewhere(model::addresses_in(*outcome.state.entry->record.registration->payload), own)) return std::nullopt;
+  if (outcome.replacement != core::Replacement::registered || !outcome.state.entry) return std::nullopt;
+  const auto& later = *outcome.state.entry->record.registration;
+  // The process's own word counts, and not the visible status: an operator's drain does not undo a move.
+  if (later.reported != core::Status::up) return std::nullopt;
+  if (!is_elsewhere(model::addresses_in(*later.payload), own)) return std::nullopt;
   std::optional<Problem> problem = outcome_problem(outcome);
   if (!problem) return std::nullopt;
   problem->detail = "A later process at another address or port has taken the id, so this registration has ended.";

@@ -8,8 +8,11 @@
 #include "server/api/v1/exchange.hpp"
 #include "server/api/v1/native_api.hpp"
 
-// Tells a replaced process whether its replacement runs at another address or port. The process sends its own in the
+// Tells a replaced process whether its replacement serves at another address or port. The process sends its own in the
 // body of a heartbeat, and the node compares them, since the process may lack the role to read those of another.
+//
+// Another address alone shows no move. A one-off command, such as a migration, may import the server's code in a
+// container of its own, register the same id, and leave.
 namespace muster::api::v1 {
 
 /// Where the sender of a heartbeat has registered.
@@ -22,7 +25,8 @@ struct OwnPlace {
 /// Returns none unless the body is a registration with an address. Heartbeats have always accepted any body.
 std::optional<OwnPlace> read_own_place(const Exchange& exchange, const Settings& settings);
 
-/// Returns the problem of a refused heartbeat if its replacement has another address, or a port that `own` lacks.
+/// Returns the problem of a refused heartbeat if its replacement is registered, reports UP, and has another address or
+/// a port that `own` lacks.
 std::optional<Problem> replaced_elsewhere(const core::Outcome& outcome, const OwnPlace& own);
 
 }  // namespace muster::api::v1

@@ -5,6 +5,8 @@ import errno
 import http.client
 import os
 import socket
+import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -13,6 +15,7 @@ import urllib.request
 from unittest import mock
 
 import httpx
+import httpx2
 import muster
 import requests
 from credentials import Authority
@@ -20,6 +23,7 @@ from tests.by_name import ByName
 
 from tests.support import Script
 
+from . import ROOT
 from .instances import PATIENCE_S, InstancesTest
 
 SECRET = {"Authorization": "Bearer made-up"}
@@ -156,11 +160,12 @@ class LikeByAddress:
         send = self.web(self.client_of(self.instance(), self.instance()))
         with mock.patch.object(socket.socket, "connect", side_effect=OSError(errno.EADDRNOTAVAIL, "no port is left")):
             self.assertRaises(self.Error, send, "http://orders/")
-        for error in (FileNotFoundError(errno.ENOENT, "no file"), TimeoutError(), httpx.ReadError("of the source")):
+        of_sources = [package.ReadError("of the source") for package in (httpx, httpx2)]
+        for error in (FileNotFoundError(errno.ENOENT, "no file"), TimeoutError(), *of_sources):
             self.assertRaises((self.Error, type(error)), send, "http://orders/", "PUT", chunks(error))
         self.assertRaises((self.Error, ValueError), send, "http://orders/", headers={"Bad": "a\nb"})
         self.assertLessEqual(set(self.outcomes), {"caller_error"})
-        self.assertGreaterEqual(len(self.outcomes), 4, "requests refuses the header before the adapter")
+        self.assertGreaterEqual(len(self.outcomes), 5, "requests refuses the header before the adapter")
 
     def test_connecting_has_its_own_limit(self):
         send = self.web(self.client_of(self.port(listens=True), self.port(listens=True), call_connect_timeout_ms=20))
@@ -250,11 +255,11 @@ class RequestsTest(LikeByAddress, InstancesTest):
 
 
 class HttpxTest(LikeByAddress, ByName, InstancesTest):
-    Error = httpx.HTTPError
+    package, Error = httpx, httpx.HTTPError
 
     def web(self, client, **options):
         transport = muster.httpx_transport(client, verify=self.authority.context(), **options)
-        web = self.enterContext(httpx.Client(transport=transport, follow_redirects=True))
+        web = self.enterContext(self.package.Client(transport=transport, follow_redirects=True))
 
         def send(url, method="GET", body=None, headers=None, timeout=PATIENCE_S):
             response = web.request(method, url, content=body, headers=headers, timeout=timeout)
@@ -263,13 +268,13 @@ class HttpxTest(LikeByAddress, ByName, InstancesTest):
 
     def test_a_streamed_response_is_in_flight_until_it_is_closed(self):
         transport = muster.httpx_transport(self.client_of(self.instance()))
-        with httpx.Client(transport=transport) as web, web.stream("GET", "http://orders/") as response:
+        with self.package.Client(transport=transport) as web, web.stream("GET", "http://orders/") as response:
             self.assertEqual((response.url, self.outcomes), ("http://orders/", []))
         self.assertEqual(self.outcomes, ["success"])
 
 
 class AsyncHttpxTest(LikeByAddress, ByName, InstancesTest):
-    Error = httpx.HTTPError
+    package, Error = httpx, httpx.HTTPError
 
     def setUp(self):
         super().setUp()
@@ -277,7 +282,7 @@ class AsyncHttpxTest(LikeByAddress, ByName, InstancesTest):
 
     def async_web(self, client, **options):
         transport = muster.httpx_async_transport(client, verify=self.authority.context(), **options)
-        web = httpx.AsyncClient(transport=transport, follow_redirects=True, timeout=PATIENCE_S)
+        web = self.package.AsyncClient(transport=transport, follow_redirects=True, timeout=PATIENCE_S)
         self.addCleanup(lambda: self.runner.run(web.aclose()))
         return web
 
@@ -346,3 +351,28 @@ class AsyncHttpxTest(LikeByAddress, ByName, InstancesTest):
         async def main():
             return await asyncio.gather(*(web.get("http://orders/") for _ in range(60)))
         self.assertEqual({one.status_code for one in self.runner.run(main())}, {200})
+
+
+class Httpx2Test(HttpxTest):
+    package, Error = httpx2, httpx2.HTTPError
+
+    def test_one_transport_serves_both_packages(self):
+        transport = muster.httpx_transport(self.client_of(self.instance()))
+        self.addCleanup(transport.close)
+        for package in (httpx, httpx2):
+            response = package.Client(transport=transport).get("http://orders/")
+            self.assertEqual((type(response), response.text), (package.Response, "ok"))
+
+    def test_it_needs_no_httpx_and_accepts_the_alias(self):
+        url = f"http://127.0.0.1:{self.instance().port}/"
+        for set_up in ("sys.modules['httpx'] = None", "httpx2.alias_httpx()"):
+            program = (f"import sys, httpx2; {set_up}; import muster\n"
+                       "transport = muster.httpx_transport(muster.Client(nodes=['http://127.0.0.1:1']))\n"
+                       f"print(httpx2.Client(transport=transport).get({url!r}).text)")
+            done = subprocess.run([sys.executable, "-B", "-c", program], cwd=ROOT / "client/python", text=True,
+                                  capture_output=True, timeout=PATIENCE_S, check=False)
+            self.assertEqual(done.stdout, "ok\n", done.stderr)
+
+
+class AsyncHttpx2Test(AsyncHttpxTest):
+    package, Error = httpx2, httpx2.HTTPError

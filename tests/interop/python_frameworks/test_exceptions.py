@@ -6,6 +6,7 @@ import urllib.request
 
 import aiohttp
 import httpx
+import httpx2
 import requests
 
 from .instances import PATIENCE_S, InstancesTest
@@ -24,6 +25,10 @@ def with_requests(url, timeout):
 
 def with_httpx(url, timeout):
     httpx.get(url, timeout=httpx.Timeout(PATIENCE_S, read=timeout), verify=False).raise_for_status().json()
+
+
+def with_httpx2(url, timeout):
+    httpx2.get(url, timeout=httpx2.Timeout(PATIENCE_S, read=timeout), verify=False).raise_for_status().json()
 
 
 def with_aiohttp(url, timeout):
@@ -50,7 +55,7 @@ class ExceptionsTest(InstancesTest):
         urls = {base + path: outcome for path, outcome in paths.items()}
         urls |= {f"http://127.0.0.1:{self.port()}/": "not_sent", "http://127.0.0.1:port/": "caller_error",
                  "unknown://127.0.0.1/": "caller_error"}
-        for get in (with_urllib, with_requests, with_httpx, with_aiohttp):
+        for get in (with_urllib, with_requests, with_httpx, with_httpx2, with_aiohttp):
             for url, outcome in urls.items():
                 with self.subTest(client=get.__name__, url=url):
                     with self.assertRaises(Exception) as raised, client.call("orders") as call:

@@ -428,7 +428,7 @@ TEST_CASE("a heartbeat with a registration learns whether its replacement runs e
 
   SECTION("it has left") {
     fixture.call("DELETE", path + "?incarnation=6");
-    CHECK(told(own) == (is_elsewhere ? "elsewhere" : "left"));
+    CHECK(told(own) == "left");
   }
   SECTION("it was evicted") {
     fixture.registry.advance(std::chrono::seconds(91));
@@ -437,5 +437,50 @@ TEST_CASE("a heartbeat with a registration learns whether its replacement runs e
   SECTION("an operator has cancelled it") {
     fixture.call("DELETE", path);
     CHECK(told(own) == "cancelled");
+  }
+}
+
+TEST_CASE("a replacement elsewhere is final only while it is registered and reports UP") {
+  Fixture fixture;
+  Process server{fixture, 1000}, later{fixture, 2000};
+  const auto answer = [&] { return json_of(server.renew(R"({"address": "192.0.2.1", "port": 80})")); };
+  const auto report = [&](const std::string& status) {
+    REQUIRE(fixture.put(path + "/status", Json{{"status", status}, {"incarnation", 2000}}.dump()).status == 200);
+  };
+  const auto check_return = [&](const std::string& replacement) {
+    const Json told = answer();
+    CHECK(told["replacement"] == replacement);
+    CHECK(server.return_as(told["next_incarnation"].get<std::uint64_t>()) == 201);
+  };
+  const std::string status = GENERATE(as<std::string>{}, "STARTING", "DOWN", "OUT_OF_SERVICE");
+  CAPTURE(status);
+  REQUIRE(server.start() == 201);
+  const Json registration{{"incarnation", 2000}, {"address", "192.0.2.2"}, {"port", 80}, {"status", status}};
+  REQUIRE(fixture.put(path, registration.dump()).status == 200);
+  CHECK(answer()["replacement"] == "registered");
+
+  SECTION("it leaves") {
+    later.leave();
+    check_return("left");
+  }
+  SECTION("it is evicted") {
+    fixture.registry.advance(std::chrono::seconds(91));
+    check_return("evicted");
+  }
+  SECTION("it reports UP") {
+    report("UP");
+    CHECK(answer()["replacement"] == "elsewhere");
+  }
+  SECTION("it reports UP, and an operator drains it") {
+    report("UP");
+    REQUIRE(fixture.put(path + "/drain", "{}").status == 200);
+    CHECK(answer()["replacement"] == "elsewhere");
+  }
+  SECTION("it reports UP, drains itself, and leaves") {
+    report("UP");
+    report("OUT_OF_SERVICE");
+    CHECK(answer()["replacement"] == "registered");
+    later.leave();
+    check_return("left");
   }
 }
