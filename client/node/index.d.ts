@@ -161,7 +161,7 @@ export class Registration extends EventEmitter {
   /** In lower case. */
   readonly service: string;
   readonly instance: string;
-  /** `refused` and `cancelled` are final. So is `replaced`, except after a second start at the same address and port. */
+  /** `refused` and `cancelled` are final. So is `replaced`, once the later process reports UP at another address or port. */
   get state(): RegistrationState;
   /** The status that was set last. */
   get status(): Status;

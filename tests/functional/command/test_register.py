@@ -349,6 +349,19 @@ class WithoutProgram(RegisterTest):
         self.daemon.put(path, {"port": 1, "incarnation": later + 100})
         self.assertEqual((wrapper.wait(), [one["port"] for one in self.instances()]), (1, [1]))
 
+    def test_it_outlasts_a_one_off_process_at_another_port_and_fails_once_one_reports_up(self):
+        wrapper = self.wrap("--json", "--id", "a", "--lease", "3s", program=[])
+        self.enterContext(socket.create_server(("127.0.0.1", self.port)))
+        first = self.becomes("UP")
+        path, later = f"/v1/services/{first['service']}/instances/a", first["incarnation"] + 100
+        self.daemon.put(path, {"port": 1, "status": "STARTING", "incarnation": later})
+        self.prints_event(wrapper, "replaced")
+        self.daemon.delete(f"{path}?incarnation={later}")
+        self.assertEqual(self.becomes("UP")["port"], self.port)
+        self.daemon.put(path, {"port": 1, "status": "STARTING", "incarnation": later + 100})
+        self.daemon.put(path + "/status", {"status": "UP"})
+        self.assertEqual(wrapper.wait(), 1)
+
     def test_a_refused_registration_fails(self):
         wrapper = self.wrap("--meta", "long=" + "x" * 5000, program=[])
         self.assertEqual(wrapper.wait(), 1)

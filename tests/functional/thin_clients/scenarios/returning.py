@@ -1,5 +1,5 @@
 """Goal: a running server whose id a later process has taken is listed again when that one has gone, and only then.
-If the later process has another address or port, the registration ends.
+If the later process reports UP at another address or port, the registration ends.
 Method: the test plays the later process and the operator at real daemons. It also opens the agents' ports."""
 import socket
 
@@ -58,12 +58,42 @@ class Returning(Scenario):
             node.delete(leave)
 
     def test_a_status_finds_that_a_replacement_elsewhere_has_already_left(self):
-        node = self.daemon()
-        agent = self.server(node, self.port(), interval_s=200)
+        node, port = self.daemon(), self.port()
+        agent = self.server(node, port, interval_s=200)
         node.delete(self.replace(node, port=1))
         agent.ask("status", service="shop", instance="s", status="DOWN")
+        self.is_listed(node, port, "DOWN")
+
+    def test_it_returns_after_a_one_off_process_elsewhere_has_left_or_was_evicted(self):
+        node, port = self.daemon(), self.port()
+        agent = self.server(node, port)
+        leave = self.replace(node, agent, address="127.0.0.2", status="STARTING")
+        self.keeps_waiting(agent)
+        node.delete(leave)
+        self.is_listed(node, port)
+        self.replace(node, port=1, status="STARTING", lease={"interval_s": 1, "duration_s": 2})
+        self.is_listed(node, port)
+
+    def test_the_wait_ends_when_the_replacement_elsewhere_reports_up(self):
+        node = self.daemon()
+        agent = self.server(node, self.port())
+        self.replace(node, agent, port=1, status="STARTING")
+        self.keeps_waiting(agent)
+        node.put(PATH + "/status", {"status": "UP"})
         self.has_ended(agent)
-        self.assertEqual(node.get(PATH).status, 404)
+
+    def test_the_later_process_may_use_another_node(self):
+        (home, other, third), port = self.cluster().nodes, self.port()
+        agent = self.server(home, port)
+        self.is_listed(other, port)
+        leave = self.replace(other, agent, address="127.0.0.2", status="STARTING")
+        self.keeps_waiting(agent)
+        other.delete(leave)
+        self.soon_state(agent, "shop", "s", state="registered")
+        self.soon_equal(lambda: [node.get(PATH).json().get("address") for node in (other, third)], ["127.0.0.1"] * 2)
+        self.replace(third, agent, address="127.0.0.2", status="STARTING", incarnation=2 ** 50)
+        third.put(PATH + "/status", {"status": "UP"})
+        self.has_ended(agent)
 
     def test_a_start_elsewhere_ends_the_wait_for_a_second_start(self):
         node = self.daemon()
