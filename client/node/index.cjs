@@ -1433,7 +1433,8 @@ class Controller {
   /** @type {any[]|null} */
   rawHeaders = null;
   rawTrailers = null;
-  #abort = (/** @type {unknown} */ _reason) => {};
+  /** @type {(reason?: any) => void} */
+  #abort = () => {};
   #resume = () => {};
 
   /** @param {unknown} reason */
@@ -4815,7 +4816,7 @@ function closeOnSigterm(client, leave, log, then) {
 }
 
 /**
- * A closed client no longer waits for the signal, except to call a function of the program. When nothing waits any more,
+ * A closed client no longer waits for the signal, except to call a function of the program. When nothing waits,
  * `process` is as it was before.
  * @param {object} client
  */

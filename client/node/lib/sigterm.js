@@ -39,7 +39,7 @@ export function closeOnSigterm(client, leave, log, then) {
 }
 
 /**
- * A closed client no longer waits for the signal, except to call a function of the program. When nothing waits any more,
+ * A closed client no longer waits for the signal, except to call a function of the program. When nothing waits,
  * `process` is as it was before.
  * @param {object} client
  */

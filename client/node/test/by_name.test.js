@@ -25,7 +25,7 @@ async function serve(request, response) {
   const [, kind, value] = url.split('/');
   if (kind === 'status') response.writeHead(Number(value)).end();
   else if (kind === 'path') response.writeHead(Number(value), { location: '/' }).end('moved');
-  else if (kind === 'unfinished') response.writeHead(Number(value), { location: '/', 'content-length': 5 }).flushHeaders();
+  else if (kind === 'unfinished') response.writeHead(308, { location: '/', 'content-length': 5 }).flushHeaders();
   else if (kind === 'host') response.writeHead(Number(value), { location: `http://${headers.host}/?q=1` }).end();
   else if (kind === 'to') response.writeHead(302, { location: decodeURIComponent(value) }).end();
   else if (kind === 'gzip') response.writeHead(200, { 'content-encoding': 'gzip' }).end(value ?? gzipSync(LARGE));
@@ -46,7 +46,7 @@ const TRIALS = {
   'wrong header': (send, at) => send(at, { headers: { 'transfer-encoding': 'gzip' } }),
   'manual redirect': (send, at) => send(`${at}/host/307`, { redirect: 'manual' }),
   'forbidden redirect': (send, at) => send(`${at}/path/302`, { redirect: 'error' }),
-  'redirect whose body is still to come': (send, at) => send(`${at}/unfinished/308`),
+  'redirect whose body is still to come': (send, at) => send(`${at}/unfinished`),
   'wrong redirect': (send, at) => send(`${at}/to/${encodeURIComponent('http://[')}`),
   'integrity after a redirect': (send, at) => send(`${at}/to/%2Flarge`, { integrity }),
   'wrong integrity': (send, at) => send(at, { integrity }),

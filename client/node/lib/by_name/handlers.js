@@ -30,7 +30,8 @@ class Controller {
   /** @type {any[]|null} */
   rawHeaders = null;
   rawTrailers = null;
-  #abort = (/** @type {unknown} */ _reason) => {};
+  /** @type {(reason?: any) => void} */
+  #abort = () => {};
   #resume = () => {};
 
   /** @param {unknown} reason */
