@@ -175,6 +175,11 @@ REAL_PROGRAMS = [
     interop("install", (*LIBRARIES, "tests/interop/install", "docs/clients/*.md"), *release, reads=("LICENSE",),
             stage=Stage.WHOLE),
     interop("starter-all", (*STARTER, *EUREKA), reads=("client/testdata/", "docs/clients/*.md")),
+    *(interop(f"newest-{name}", (f"client/{name}/", "client/testdata/", "tests/functional/thin_clients/",
+                                 "tests/interop/newest/"), reads=(*NATIVE, "docs/clients/*.md"))
+      for name in ("node", "python", "go")),
+    interop("newest-spring", (*STARTER, "tests/interop/newest/"),
+            reads=(*EUREKA, "client/testdata/", "docs/clients/*.md")),
     interop("dns", (*CORE, "proto/dns/", "server/api/dns/", "server/net/dns/", "server/parts/dns/",
                     "tests/interop/dns/", "docs/guides/finding-by-dns.md", "docs/reference/dns.md")),
     *(interop(f"nacos{name}", NACOS) for name in ("", "-frameworks", "-go-frameworks")),

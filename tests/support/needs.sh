@@ -98,12 +98,17 @@ need_maven_build() {
   printf '%s\n' "$stamp" >"$target/stamp"
 }
 
-# gRPC needs a newer Go than Debian's. Any Go can download one, as a module from the Go proxy.
+# gRPC needs a newer Go than Debian's.
 need_new_go() {
+  need_command go golang-go
+  printf 'go1.24\n%s\n' "$(go env GOVERSION)" | sort -CV || need_go_toolchain 1.26.8
+}
+
+# need_go_toolchain VERSION: puts that Go first on the PATH. Any Go can download one, as a module from the Go proxy.
+need_go_toolchain() {
   local folder toolchain
   need_command go golang-go
-  if printf 'go1.24\n%s\n' "$(go env GOVERSION)" | sort -CV; then return; fi
-  toolchain=golang.org/toolchain@v0.0.1-go1.26.8.$(go env GOOS)-$(go env GOARCH)
+  toolchain=golang.org/toolchain@v0.0.1-go$1.$(go env GOOS)-$(go env GOARCH)
   (cd "$MUSTER_CACHE" && go mod download "$toolchain")
   folder=$(go env GOMODCACHE)/$toolchain
   chmod +x "$folder"/bin/* "$folder"/pkg/tool/*/*  # a module has no file modes
@@ -121,7 +126,7 @@ need_starter() {
 }
 
 # need_spring_caller BOOT: builds the caller of tests/interop/spring with the starter, outside the checkout, for
-# Spring Boot 3.5 or 4.
+# Spring Boot 3.5 or 4. For another name, two further arguments give the versions of Spring Boot and Spring Cloud.
 need_spring_caller() {
   local -A boot=([3.5]=3.5.7 [4]=4.0.7) cloud=([3.5]=2025.0.0 [4]=2025.1.1)
   local project starter
@@ -129,7 +134,8 @@ need_spring_caller() {
   starter=$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' "$root/client/spring/pom.xml")
   project=$(mktemp -d)
   cp -r "$root/tests/interop/spring/caller/." "$project"
-  sed -i "s/BOOT_VERSION/${boot[$1]}/; s/CLOUD_VERSION/${cloud[$1]}/; s/STARTER_VERSION/$starter/" "$project/pom.xml"
+  sed -i "s/BOOT_VERSION/${2:-${boot[$1]}}/; s/CLOUD_VERSION/${3:-${cloud[$1]}}/; s/STARTER_VERSION/$starter/" \
+    "$project/pom.xml"
   cp "$MUSTER_CACHE/spring-starter/stamp" "$project/starter-stamp" # a new starter needs a new build
   need_maven_build "$project" "spring-caller-$1"
   rm -rf "$project"

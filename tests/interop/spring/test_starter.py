@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Goal: with the starter, callers learn of changes from muster's stream, and use Eureka's list if there is none.
 Method: a Spring program with the installed starter calls instances by name. Its Eureka client fetches only at the
-start, so any change that the program sees came from the stream. SPRING_BOOT names the version: 3.5 or 4."""
+start, so any change that the program sees came from the stream. SPRING_BOOT names the version: 3.5, 4 or newest."""
 import os
 import re
 import secrets
