@@ -46,7 +46,7 @@ test('a pause lasts until the handler resumes', () => {
 test('the headers come both raw and by name', () => {
   const seen = [];
   const raw = ['Set-Cookie', 'a=1', 'X-One', 'é', 'set-cookie', 'b=2'].map((one) => Buffer.from(one, 'latin1'));
-  const onResponseStart = ({ rawHeaders }, status, headers, text) => seen.push(rawHeaders, status, { ...headers }, text);
+  const onResponseStart = ({ rawHeaders }, status, named, text) => seen.push(rawHeaders, status, { ...named }, text);
   begun({ onResponseStart }).handler.onHeaders(200, raw, () => {}, 'OK');
   assert.deepEqual(seen, [raw, 200, { 'set-cookie': ['a=1', 'b=2'], 'x-one': 'é' }, 'OK']);
 });
