@@ -72,7 +72,8 @@ wire::Listed listed_of(const core::Entry& entry) {
     out.health.push_back(
         {"_node_maintenance", "Node Maintenance Mode", wire::critical, "maintenance", maintenance.of_host.reason});
   if (maintenance.of_instance || (!maintenance && is_drained(record))) {
-    const std::string reason(maintenance ? maintenance.of_instance.reason : core::as_written(record.override_->reason));
+    const std::string reason(maintenance ? maintenance.of_instance.reason
+                                         : core::reason_as_written(record.override_->reason));
     out.health.push_back(
         {"_service_maintenance:" + service.id, "Service Maintenance Mode", wire::critical, "maintenance", reason});
   }

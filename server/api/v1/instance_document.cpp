@@ -29,17 +29,17 @@ void apply_metadata_overrides(std::vector<std::pair<std::string_view, std::strin
 }  // namespace
 
 muster::v1::OverrideOut override_out(const core::Record& record) {
-  const auto text = [](const std::string& stored) { return std::string(core::as_written(stored)); };
+  const auto author = [](const std::string& stored) { return std::string(core::author_as_written(stored)); };
   const core::Override& shown = *record.override_;
-  muster::v1::OverrideOut out{*shown.value, core::as_written(shown.reason), text(shown.by), shown.until_ms,
+  muster::v1::OverrideOut out{*shown.value, core::reason_as_written(shown.reason), author(shown.by), shown.until_ms,
                               {},           core::is_author_via(shown.by)};
   if (!core::has_owned_drains(record)) return out;
   out.by.clear();
   for (const auto& [owner, drain] : core::overrides_by_owner(record)) {
-    if (std::ranges::count(out.drains, text(drain.by), &muster::v1::DrainOut::by) == 0)
-      out.by.append(out.by.empty() ? "" : ", ").append(text(drain.by));
-    out.drains.push_back(
-        {owner, *drain.value, text(drain.reason), text(drain.by), drain.until_ms, core::is_author_via(drain.by)});
+    if (std::ranges::count(out.drains, author(drain.by), &muster::v1::DrainOut::by) == 0)
+      out.by.append(out.by.empty() ? "" : ", ").append(author(drain.by));
+    out.drains.push_back({owner, *drain.value, std::string(core::reason_as_written(drain.reason)), author(drain.by),
+                          drain.until_ms, core::is_author_via(drain.by)});
   }
   return out;
 }

@@ -56,7 +56,7 @@ void EventLog::add(const core::Change& change) {
                                 " cause=" + std::string(api::v1::event_cause(event_cause_of(change)).name));
   if (log_->should_log(spdlog::level::debug))
     log_->debug("{} instance={} by={}{}", core::to_string(change.cause), text_of(*change.entry),
-                config::quoted(core::as_written(change.by)), statuses_of(change));
+                config::quoted(core::author_as_written(change.by)), statuses_of(change));
 }
 
 void EventLog::sum_up(std::string& example, std::string text) {

@@ -46,7 +46,7 @@ void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& a
   } else {
     out.text("service", event.name).text("id", event.id);
   }
-  out.text_or_null("by", core::as_written(event.by)).text_or_null("node_address", node);
+  out.text_or_null("by", core::author_as_written(event.by)).text_or_null("node_address", node);
   if (event.is_of_instance()) write_instance_details(out, event);
   if (event.is_of_node()) out.time_or_null("away_since", event.other_ms.value_or(0));
   if (const Finding finding = event.finding(); finding != Finding::none)

@@ -159,7 +159,7 @@ Override DrainLedger::summary() const {
     content.writes[owner] = {{}, write.value, write.reason, write.by, write.until_ms, /*ends_with_cancel=*/false, {}};
     if (write.value != Status::out_of_service) continue;
     if (!owner.empty()) owners.append(owners.empty() ? "" : ", ").append(owner);
-    if (!write.reason.empty()) out.reason.append(out.reason.empty() ? "" : "; ").append(as_written(write.reason));
+    if (!write.reason.empty()) out.reason.append(out.reason.empty() ? "" : "; ").append(without_escape(write.reason));
     out.until_ms = std::max(out.until_ms, write.until_ms);
     is_endless = is_endless || write.until_ms == 0;
   }

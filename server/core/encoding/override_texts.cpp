@@ -25,6 +25,20 @@ Purpose purpose_in(std::string_view reason) {
   return static_cast<Purpose>(purpose);
 }
 
+bool is_ambiguous_reason(std::string_view text) {
+  return purpose_in(text) != Purpose::other;
+}
+
+bool is_ambiguous_author(std::string_view text) {
+  return text.starts_with(author_of_summary({})) || is_author_via(text);
+}
+
+std::string_view as_written(std::string_view stored, bool (*is_ambiguous)(std::string_view)) {
+  if (!stored.starts_with(text_escape)) return stored;
+  const std::string_view rest = without_escape(stored);
+  return rest.starts_with(text_escape) || is_ambiguous(rest) ? rest : stored;
+}
+
 std::string escaped_if(bool is_ambiguous, std::string_view text) {
   constexpr std::size_t bytes_that_peers_read = 65'536;
   if (!is_ambiguous && !text.starts_with(text_escape)) return std::string(text);
@@ -64,11 +78,19 @@ std::string stored_reason(Purpose purpose) {
 
 /// Nothing reads the purpose of an owner's drain.
 std::string escaped_reason(std::string_view text, bool has_owner) {
-  return escaped_if(!has_owner && purpose_in(text) != Purpose::other, text);
+  return escaped_if(!has_owner && is_ambiguous_reason(text), text);
 }
 
 std::string escaped_author(std::string_view text) {
-  return escaped_if(text.starts_with(author_of_summary({})) || text.starts_with(author_via({})), text);
+  return escaped_if(is_ambiguous_author(text), text);
+}
+
+std::string_view reason_as_written(std::string_view stored) {
+  return as_written(stored, is_ambiguous_reason);
+}
+
+std::string_view author_as_written(std::string_view stored) {
+  return as_written(stored, is_ambiguous_author);
 }
 
 Override removal_of_drain(std::string by, bool of_all_owners) {
@@ -101,7 +123,7 @@ void keep_ends_of_drains(Record& record, const Record& before, const Version& ve
 
 bool is_ended_by_reason(const Record& record, const Override& override_) {
   return std::ranges::any_of(ended_reasons(record), [&](const EndedReason& ended) {
-    return ended.clock > first_set(override_).clock && ended.hash == decimal_hash(as_written(override_.reason));
+    return ended.clock > first_set(override_).clock && ended.hash == decimal_hash(reason_as_written(override_.reason));
   });
 }
 

@@ -32,8 +32,12 @@ inline constexpr std::string_view text_escape = "\xe2\x81\xa0";
 /// These return a caller's text for storing, so that it is not taken for one of this folder.
 std::string escaped_reason(std::string_view text, bool has_owner = false);
 std::string escaped_author(std::string_view text);
-/// Returns a stored reason or author for showing.
-inline std::string_view as_written(std::string_view stored) {
+/// These return a stored text for showing. Releases up to 0.5.0 stored a caller's text unchanged, so a leading U+2060
+/// counts as the escape only before a text that needs one.
+std::string_view reason_as_written(std::string_view stored);
+std::string_view author_as_written(std::string_view stored);
+/// Removes a leading U+2060 in any case. Use it for a text that is stored again, which all nodes must compute alike.
+inline std::string_view without_escape(std::string_view stored) {
   return stored.substr(stored.starts_with(text_escape) ? text_escape.size() : 0);
 }
 

@@ -430,9 +430,9 @@ Outcome Commands::execute(const ClearOverride& command) {
     return gone_or_unknown(slot);
   if (!command.owner.empty()) return end_drain_of_owner(*slot, command);
   const Record& record = slot->entry->record;
-  const auto has_reason = [&](const auto& item) { return as_written(item.second.reason) == command.reason; };
+  const auto has_reason = [&](const auto& item) { return reason_as_written(item.second.reason) == command.reason; };
   // The reason of a summary stands for all its drains, unless it is that of a single one.
-  const bool names_all = override_value(record) && as_written(record.override_->reason) == command.reason &&
+  const bool names_all = override_value(record) && reason_as_written(record.override_->reason) == command.reason &&
                          !(has_owned_drains(record) && std::ranges::any_of(overrides_by_owner(record), has_reason));
   if (!command.reason.empty() && !names_all) return end_drains_by_reason(*slot, command.reason);
   // The removal of a drain ends those of the owners too, but the removal of a status does not.
@@ -445,7 +445,7 @@ Outcome Commands::execute(const ClearOverride& command) {
 Outcome Commands::end_drain_of_owner(Slot& slot, const ClearOverride& command) {
   const OverridesByOwner all = overrides_by_owner(slot.entry->record);
   if (const auto own = all.find(command.owner);
-      own != all.end() && !command.reason.empty() && as_written(own->second.reason) != command.reason)
+      own != all.end() && !command.reason.empty() && reason_as_written(own->second.reason) != command.reason)
     return answer(Result::unchanged, slot);
   if (!all.contains(command.owner) && !budget_.has_room_for_ends(slot, 1, is_peer_missing()))
     return answer_without_remembering(slot);
@@ -455,7 +455,7 @@ Outcome Commands::end_drain_of_owner(Slot& slot, const ClearOverride& command) {
 }
 
 Outcome Commands::end_drains_by_reason(Slot& slot, const std::string& reason) {
-  const auto has_reason = [&](const auto& item) { return as_written(item.second.reason) == reason; };
+  const auto has_reason = [&](const auto& item) { return reason_as_written(item.second.reason) == reason; };
   if (!budget_.has_room_for_ends(slot, 1, is_peer_missing()) &&
       std::ranges::none_of(overrides_by_owner(slot.entry->record), has_reason))
     return answer_without_remembering(slot);
