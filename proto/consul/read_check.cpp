@@ -25,6 +25,7 @@ constexpr Span usual_timeout{10'000}, run_interval_min{1'000}, remove_after_min{
 constexpr Span span_max = std::chrono::seconds(Check::span_max_s);
 constexpr std::array<std::string_view, 9> other_kinds{
     "args", "scriptargs", "script", "dockercontainerid", "aliasnode", "aliasservice", "udp", "h2ping", "osservice"};
+constexpr const char* unsupported_kind = "is not supported: use a TTL, HTTP, TCP or gRPC check";
 constexpr std::array<std::string_view, 4> framing_headers{"connection", "content-length", "transfer-encoding",
                                                           "upgrade"};
 
@@ -179,14 +180,16 @@ bool CheckReader::field(const std::string& name, Element value) {
   if (name == "tlsskipverify" || name == "h2pingusetls" || name == "shell") return true;
   if ((name == "namespace" || name == "partition") && v1::trimmed_text(value) == "default") return true;
   if (std::ranges::count(other_kinds, name) == 0) return in_.ignore(name, value);
-  return in_.refuse_if_set(value, "is not supported: use a TTL, HTTP, TCP or gRPC check");
+  return in_.refuse_if_set(value, unsupported_kind);
 }
 
 bool CheckReader::finish() {
   const bool has_ttl = ttl_.count() > 0, has_interval = interval_.count() > 0;
   if (has_ttl && has_interval) return in_.fail("TTL", "cannot be combined with Interval");
   if (out_.kind != CheckKind::none && !has_interval) return in_.fail("Interval", "is missing");
-  if (out_.kind == CheckKind::none && has_interval) return in_.fail("Interval", "needs HTTP, TCP or GRPC");
+  // `consul services register` leaves out the Args of a script check, so only its Interval arrives.
+  if (out_.kind == CheckKind::none && has_interval)
+    return in_.fail("Interval", std::string("needs HTTP, TCP or GRPC. A script in Args ") + unsupported_kind);
   if (timeout_.count() == 0) timeout_ = usual_timeout;
   out_.timeout_s = whole_seconds(timeout_, Check::timeout_max_s);
   if (remove_after_.count() > 0)

@@ -133,6 +133,7 @@ class OneNode(musterd.DaemonTest):
                              ("ASCII", {"Check": {**http, "HTTP": "http://localhost/a\r\nb"}}),
                              ("Method", {"Check": {**http, "Method": "DELETE"}}),
                              ("Args", {"Check": {"Args": ["true"], "Interval": "1s"}}),
+                             ("Args", {"Check": {"Name": "as the command `consul` sends it", "Interval": "1s"}}),
                              ("instance.metadata_bytes", {"Tags": ["a" * 100] * 330}),
                              ("Chek", {"Chek": {"TTL": "5s"}}), ("TLL", {"Check": {"TLL": "5s"}}),
                              ("at most 8", {"Checks": [PASSING] * 9}),
