@@ -99,6 +99,8 @@ constexpr Route<HttpAction> nacos_routes[] = {
 
 /// Those that are not about naming: the health of the node, logins and configuration.
 constexpr Route<HttpAction> server_routes[] = {
+    {{"/nacos", Method::get, Role::open}, {&HttpCall::report_readiness}},
+    {{"/nacos/index.html", Method::get, Role::open}, {&HttpCall::report_readiness}},
     {{"/nacos/{version}/console/health/liveness", Method::get, Role::open}, {&HttpCall::report_liveness}},
     {{"/nacos/{version}/console/health/readiness", Method::get, Role::open}, {&HttpCall::report_readiness}},
     {{"/nacos/v3/admin/core/state/liveness", Method::get, Role::open}, {&HttpCall::report_liveness}},
@@ -131,7 +133,10 @@ std::optional<std::string_view> token_of(const Request& request, const Parameter
 
 /// None if the path is not that of an API of Nacos.
 std::optional<Edition> edition_of(const std::vector<std::string_view>& segments) {
-  if (segments.size() < 3 || segments[0] != "nacos") return std::nullopt;
+  if (segments.empty() || segments[0] != "nacos") return std::nullopt;
+  // Nacos has its console there, which the health checks of containers often fetch.
+  if (segments.size() == 1 || (segments.size() == 2 && segments[1] == "index.html")) return Edition::v1;
+  if (segments.size() < 3) return std::nullopt;
   if (segments[1] == "v1") return Edition::v1;
   if (segments[1] == "v2") return Edition::v2;
   if (segments[1] != "v3") return std::nullopt;
@@ -267,16 +272,18 @@ void HttpApi::handle(const Request& request, Responder& responder) {
         "muster serves the naming of Nacos under /nacos/v1, v2 and v3, and nothing at this path. " + advice_for(path)));
   auto found = find_route(nacos_routes, request.method, segments);
   if (found.route == nullptr && found.allowed.empty()) found = find_route(server_routes, request.method, segments);
-  const bool lacks_client_or_admin = segments[1] == "v3" && segments[2] == "ns";
+  const std::string_view area = segments.size() > 2 ? segments[2] : "";
+  const bool lacks_client_or_admin = area == "ns" && segments[1] == "v3";
   if (lacks_client_or_admin || (found.route == nullptr && found.allowed.empty()))
     return responder.respond(failure_response(naming_, *named, unserved_route(request)));
   if (found.route == nullptr)
     return responder.respond(wrong_method(request.method, found.allowed, naming_.registry.ready()));
   // Logins and refusals of configuration have no envelope.
-  const Edition edition = segments[2] == "auth" || segments[2] == "cs" ? Edition::v1 : *named;
+  const Edition edition = area == "auth" || area == "cs" ? Edition::v1 : *named;
   std::string storage;
   const auto form = body_of(request, naming_.settings.body_bytes_max, storage);
-  if (!std::holds_alternative<std::string_view>(form))
+  if (const auto* error = std::get_if<BodyError>(&form)) {
+    if (*error == BodyError::too_large) naming_.access.note_refused_head(request, inflated_body_refusal());
     return responder.respond(
         failure_response(naming_, edition,
                          {wire::Code::invalid, "the body must be plain or gzip, and within http.inflated_body_bytes"}));

@@ -274,6 +274,11 @@ TEST_CASE("the health checks of Nacos are served") {
   node.set_tokens({{"reader", "read"}});
   for (const std::string check : {"readiness", "liveness"})
     CHECK(node.http("GET", "/v1/console/health/" + check).body == "OK");
+  for (const char* console : {"", "/", "/index.html"}) {
+    CHECK(node.http("GET", console).body == "OK");
+    CHECK(node.http("HEAD", console).status == 200);
+  }
+  CHECK(node.http("GET", "/other.html").status == 404);
 }
 
 TEST_CASE("a long poll for configuration is held, so that it does not loop") {
