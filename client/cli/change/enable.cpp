@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "client/cli/change/batch.hpp"
 #include "client/cli/change/commands.hpp"
 #include "client/cli/sentences.hpp"
@@ -5,6 +7,22 @@
 
 namespace muster::cli {
 namespace {
+
+/// Whether the instance is out of service only because a preferred one works.
+bool is_only_idle(const Document& instance) {
+  return is_reserve(instance) && instance["status"].is("OUT_OF_SERVICE") && !instance["override"] &&
+         instance["reported_status"].is("UP");
+}
+
+/// Explains why an instance that the caller has named gets no calls, although nothing has disabled it.
+void note_unchanged(const Document& instance) {
+  if (is_only_idle(instance)) {
+    note(name_of(instance) + " is an idle reserve, and stays so while a preferred instance of its service works");
+  } else if (!instance["status"].is("UP")) {
+    note(name_of(instance) + " is not disabled, and stays " + instance["status"].text() +
+         (is_copy(instance) ? " until its original is UP" : "; `muster why` tells the cause"));
+  }
+}
 
 int run_enable(const Arguments& arguments) {
   Session session(arguments);
@@ -16,7 +34,9 @@ int run_enable(const Arguments& arguments) {
   const std::vector<Document> selected = select_for_write(session, arguments).instances;
   if (selected.empty()) nothing_selected(session, arguments);
   for (const Document& one : selected) {
-    if (!one["status"].is("OUT_OF_SERVICE")) {
+    if (!one["status"].is("OUT_OF_SERVICE") || is_only_idle(one)) {
+      if (arguments.has("ID")) note_unchanged(one);
+      if (is_only_idle(one)) batch.kept.push_back(one);
       const bool is_enabled =
           !one["override"] || (one["reported_status"].is("OUT_OF_SERVICE") && one["status"].is("UP"));
       if (arguments.has("ID") && is_enabled) batch.as_wanted.push_back(one);
@@ -25,10 +45,13 @@ int run_enable(const Arguments& arguments) {
     const bool is_meant = arguments.has("ID") || (is_disabled(one) && !one["override"]);
     if (is_meant && one["override"]["drains"])
       note("warning: " + name_of(one) + " stays out of service until its owners end their drains");
+    if (is_meant && is_reserve(one))
+      note(name_of(one) + " is a reserve, so it gets calls only while no preferred instance of its service works");
     (is_meant ? batch.instances : batch.kept).push_back(one);
   }
   run_batch(session, arguments, batch);
-  if (!batch.kept.empty()) note("`muster enable SERVICE ID` also ends a drain that has no owner");
+  if (!std::ranges::all_of(batch.kept, is_only_idle))
+    note("`muster enable SERVICE ID` also ends a drain that has no owner");
   return exit_done;
 }
 

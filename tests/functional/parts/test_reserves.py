@@ -76,6 +76,18 @@ class Reserves(CommandTest):
         self.register("shop", ABROAD, {}, f"muster-sync.west.{ABROAD}:80", status="DOWN")
         self.assertEqual([one.host for one in self.apis.read_nacos("shop")], [OWN])
 
+    def test_enable_says_that_it_changes_neither_an_idle_reserve_nor_a_copy_that_is_down(self):
+        self.register("db", OWN, {})
+        reserve = self.register("db", ABROAD, RESERVE)
+        self.register("db", OTHER, {}, "muster-sync.east.d1", status="DOWN")
+        done = self.muster("enable", "db", ABROAD)
+        self.assertRegex(done.stdout + done.stderr, r"(?s)0 instances enabled; 1 kept.*is an idle reserve")
+        done = self.muster("enable", "db", "muster-sync.east.d1")
+        self.assertRegex(done.stdout + done.stderr, r"(?s)0 instances enabled.*stays DOWN until its original is UP")
+        self.node.put(reserve + "/drain", {})
+        self.assertIn("1 instance enabled", self.muster("enable", "db", ABROAD).stdout)
+        self.assertIsNone(self.node.get(reserve).json()["override"])
+
     def test_a_deployment_waits_for_its_own_instances(self):
         self.register("shop", ABROAD, RESERVE)
         self.muster("wait", "shop", "--timeout", "0s")
