@@ -9,7 +9,7 @@ DnsApi::DnsApi(Registry& registry, Background& background, std::size_t slot, Set
     : settings_(std::move(settings)),
       cache_(registry, background),
       zone_("muster", registry, cache_, slot, settings_),
-      tagged_zone_("consul", registry, cache_, slot, settings_, /*has_tags=*/true) {}
+      tagged_zone_(settings_.consul_domain, registry, cache_, slot, settings_, /*has_tags=*/true) {}
 
 void DnsApi::reconfigure(Settings settings) {
   settings_ = std::move(settings);

@@ -21,7 +21,9 @@ struct Settings {
   /// The namespace and group whose services have their bare names in the registry, in lower case.
   std::string shared_namespace = "public";
   std::string shared_group = "default_group";
-  std::string datacenter = {};  ///< if it is not empty, the zone `consul` is served too
+  std::string datacenter = {};  ///< if it is not empty, Consul's zone is served too
+  /// The name of that zone, in lower case and without a final dot. It must not change.
+  std::string consul_domain = "consul";
   /// Where clients reach Consul's API at this node.
   std::optional<model::IpAddress> consul_address = {};
   std::uint16_t consul_port = 0;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "config/key_table.hpp"
+#include "proto/model/ascii.hpp"
 #include "proto/model/peer_address.hpp"
 #include "server/api/consul/consul_api.hpp"
 #include "server/net/checks/checker.hpp"
@@ -17,6 +18,7 @@ namespace {
 struct Settings {
   std::string listen;
   std::string datacenter = "dc1";
+  std::string domain = "consul";
   std::string advertise_address;
   bool shared_agent = false;
   bool alias_odd_names = true;
@@ -34,6 +36,22 @@ const char* refuse_datacenter(std::string_view text) {
   return fits && text != "service" && text != "addr" ? nullptr : "must be a name of small letters, digits, - and _";
 }
 
+/// Consul's files often have the final dot. The longest domain leaves room for the name of an IPv6 address before it.
+const char* refuse_domain(std::string_view text) {
+  constexpr std::size_t label_bytes_max = 63;
+  if (text.ends_with('.')) text.remove_suffix(1);
+  const std::string name = model::to_lower(text);
+  if (name == "muster" || name.ends_with(".muster")) return "must lie outside the zone muster, which has other names";
+  bool is_name = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos;
+  for (std::size_t begin = 0, end = 0; is_name && begin <= name.size(); begin = end + 1) {
+    end = std::min(name.find('.', begin), name.size());
+    is_name = end > begin && end - begin <= label_bytes_max;
+  }
+  return is_name ? nullptr
+                 : "must be a domain such as \"consul\" or \"sd.example.com\", with 1 to 63 letters, digits, - or _ "
+                   "in each part";
+}
+
 const char* refuse_advertise_address(std::string_view text) {
   const auto address = model::parse_ip_address(text);
   return text.empty() || (address && !model::is_unspecified(*address)) ? nullptr : "must be an IP address of this host";
@@ -44,6 +62,8 @@ using config::cluster_wide, config::key, config::Reload;
 constexpr config::Key keys[] = {
     key<&Settings::listen>(listen_key, Reload::no, {0, 300}, refuse_listen),
     cluster_wide(key<&Settings::datacenter>("consul.datacenter", Reload::no, {1, 63}, refuse_datacenter)),
+    cluster_wide(key<&Settings::domain>("consul.domain", Reload::no, {1, 128}, refuse_domain),
+                 config::InCluster::equal_and_known),
     key<&Settings::advertise_address>("consul.advertise_address", Reload::no, {0, 64}, refuse_advertise_address),
     cluster_wide(key<&Settings::shared_agent>("consul.shared_agent", Reload::yes, {})),
     cluster_wide(key<&Settings::alias_odd_names>("consul.alias_odd_names", Reload::no, {})),

@@ -51,6 +51,8 @@ api::dns::Settings api_settings(const config::Settings& settings, const Surround
       consul != surroundings.listen_addresses.end()) {
     const config::Endpoint& place = consul->second;
     read_lower_case_setting(settings, "consul.datacenter", out.datacenter);
+    read_lower_case_setting(settings, "consul.domain", out.consul_domain);
+    if (out.consul_domain.ends_with('.')) out.consul_domain.pop_back();
     out.consul_port = place.port;
     const auto bound = model::parse_ip_address(place.host);
     std::string host =
@@ -64,13 +66,12 @@ api::dns::Settings api_settings(const config::Settings& settings, const Surround
 class DnsPart final : public Part {
  public:
   explicit DnsPart(const Surroundings& surroundings)
-      : surroundings_(surroundings),
-        api_(surroundings.registry, surroundings.background, surroundings.apis.new_slot(), {}),
-        alarm_(surroundings.loop) {}
+      : surroundings_(surroundings), slot_(surroundings.apis.new_slot()), alarm_(surroundings.loop) {}
 
   void configure(const config::Settings& settings) override {
-    api_.reconfigure(api_settings(settings, surroundings_));
-    if (!port_) listen(settings.parts.get<Settings>());
+    if (api_) return api_->reconfigure(api_settings(settings, surroundings_));
+    api_.emplace(surroundings_.registry, surroundings_.background, slot_, api_settings(settings, surroundings_));
+    listen(settings.parts.get<Settings>());
   }
   std::vector<Metric> metrics() const override;
 
@@ -79,14 +80,15 @@ class DnsPart final : public Part {
   void start_when_ready(net::Alarm::Clock::time_point at_latest);
 
   const Surroundings& surroundings_;
-  api::dns::DnsApi api_;
+  const std::size_t slot_;
+  std::optional<api::dns::DnsApi> api_;  ///< made with the first settings, which name its zones
   std::optional<net::dns::Port> port_;
   net::Alarm alarm_;
 };
 
 void DnsPart::listen(const Settings& settings) {
   const config::Endpoint& place = surroundings_.listen_addresses.at(listen_key);
-  port_.emplace(surroundings_.loop, api_, place.host, place.port,
+  port_.emplace(surroundings_.loop, *api_, place.host, place.port,
                 open_files_granted(tcp_connections_max, surroundings_.open_files_max));
   start_when_ready(net::Alarm::Clock::now() + wait_for_ready_max);
   surroundings_.inform("dns address=" + place.host + " dns_port=" + std::to_string(port_->number()));
@@ -101,7 +103,7 @@ void DnsPart::start_when_ready(net::Alarm::Clock::time_point at_latest) {
 }
 
 std::vector<Metric> DnsPart::metrics() const {
-  const api::dns::Counts& counts = api_.counts();
+  const api::dns::Counts counts = api_ ? api_->counts() : api::dns::Counts();
   Metric responses{"muster_dns_responses_total", "Responses to DNS queries.", "code", {}};
   for (const auto& [code, name] : code_names)
     responses.series.emplace_back(name, static_cast<double>(counts.responses[static_cast<std::size_t>(code)]));

@@ -87,6 +87,12 @@ class Mistakes(unittest.TestCase):
         self.refused(["--config"], "--config", "/nonexistent/musterd.toml")
         self.refused(["--lisen"], "--lisen", "127.0.0.1:0")
 
+    def test_consuls_domain_must_be_a_name_outside_the_zone_muster(self):
+        for domain in ("", ".", ".consul", "a..b", "consul..", "my domain", "http://consul", "*.consul", "a" * 64):
+            self.refused(["consul.domain"], config=f'[consul]\ndomain = "{domain}"\n')
+        for domain in ("muster", "Service.Muster."):
+            self.refused(["consul.domain", "outside the zone muster"], config=f'[consul]\ndomain = "{domain}"\n')
+
     def test_an_address_other_than_loopback_needs_insecure(self):
         self.refused(["--insecure"], "--listen", "0.0.0.0:0")
         with musterd.Daemon("--insecure", listen="0.0.0.0:0") as daemon:

@@ -74,6 +74,18 @@ class Answers(DnsTest):
         self.assertEqual(dig(self.port, "consul.service.consul").answers, ["127.0.0.7"])
         self.assertEqual(dig(self.port, "consul.service.consul", "SRV").answers, [f"1 1 {port} 7f000007.addr.consul."])
 
+    def test_consuls_zone_can_have_another_name(self):
+        config = '[consul]\nlisten = "127.0.0.1:0"\ndomain = "SD.example."\n'
+        node = self.enterContext(musterd.Daemon(*DNS, config=config))
+        port = dns_port(node)
+        register(node, "127.1.0.1")
+        self.assertEqual(dig(port, "orders.service.dc1.sd.example", "SRV").answers,
+                         ["1 25600 80 7f010001.addr.sd.example."])
+        for name in ("7f010001.addr.sd.example", ORDERS):
+            self.assertEqual(dig(port, name).answers, ["127.1.0.1"])
+        self.assertRegex(dig(port, "other.service.sd.example").text, r"(?s)NXDOMAIN.*\nsd\.example\.\s.*SOA")
+        self.assertEqual(dig(port, "orders.service.consul").status, "REFUSED")
+
     def test_dig_gets_a_long_answer_by_asking_again_over_tcp(self):
         self.start()
         for number in range(100):
