@@ -304,7 +304,7 @@ std::vector<LimitUse> Server::limit_uses() const {
   const bool by_files = net_.limits().is_capped_by_open_files;
   return {
       {"memory", "its memory limit in bytes", memory_watch_.used_of_usable(), memory.usable},
-      {"registry_memory", "the instances' share of its memory limit in bytes", gauges.instance_bytes,
+      {"registry_memory", "the instances' share of its memory limit in bytes", gauges.counted_bytes,
        memory.registry_bytes(settings.memory)},
       {"instances", "limits.instances", gauges.instances, settings.limits.instances},
       {"services", "limits.services", gauges.services, settings.limits.services},

@@ -351,6 +351,8 @@ Gauges Node::Impl::gauges() const {
   Gauges out;
   out.instances = records.catalog().live();
   out.instance_bytes = records.catalog().live_bytes();
+  out.content_bytes = records.catalog().content_bytes();
+  out.counted_bytes = records.catalog().counted_bytes(settings.limits.memory);
   out.tombstone_bytes = tombstones.bytes();
   out.archive_bytes = tombstones.archive_bytes();
   out.orphan_bytes = records.catalog().orphan_bytes();

@@ -48,6 +48,8 @@ struct Counters {
 struct Gauges {
   std::size_t instances = 0;
   std::size_t instance_bytes = 0;  ///< an estimate of their memory: see MemoryLimits
+  std::size_t content_bytes = 0;   ///< see Catalog::content_bytes(); a list of all instances is about as large
+  std::size_t counted_bytes = 0;   ///< see Catalog::counted_bytes()
   std::size_t tombstone_bytes = 0, archive_bytes = 0, orphan_bytes = 0;
   std::size_t services = 0;
   std::size_t late = 0;

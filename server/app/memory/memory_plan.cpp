@@ -35,7 +35,8 @@ std::size_t MemoryMeasurement::margin() const {
 }
 
 core::MemoryLimits MemoryPlan::core_limits(const config::Memory& settings) const {
-  if (limit == 0 || !settings.refuse_growth) return {};
+  if (limit == 0) return {};
+  if (!settings.refuse_growth) return {.overhead_bytes = overhead_bytes()};  // the node still warns
   const std::size_t share = registry_bytes(settings);
   // A lack of room stops their growth. It makes the node forget no removal, since it may end in a moment.
   const auto of_ended = [this](std::size_t divisor, std::size_t present) {
@@ -48,7 +49,8 @@ core::MemoryLimits MemoryPlan::core_limits(const config::Memory& settings) const
           .whole_archive_bytes = usable / 128,
           .small_changes_bytes = usable / 64,
           .crash_reserve_bytes = usable / (is_exhausted ? 64 : 16),
-          .orphan_bytes = of_ended(16, ended.orphans)};
+          .orphan_bytes = of_ended(16, ended.orphans),
+          .overhead_bytes = overhead_bytes()};
 }
 
 api::MemoryShares MemoryPlan::api_shares(const config::Memory& settings) const {

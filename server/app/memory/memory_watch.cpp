@@ -136,12 +136,12 @@ void MemoryWatch::note_problem(const std::string& problem) {
   log_->warn("this node cannot read its memory limit: {}. {}", problem, outlook);
 }
 
-/// A full list takes about as much as the registry. Caches are dropped only if they can have grown, since a node that
-/// is short of memory for another reason must not encode each list anew.
+/// A full list takes about as much as the content of the registry. Caches are dropped only if they can have grown,
+/// since a node that is short of memory for another reason must not encode each list anew.
 bool MemoryWatch::must_make_room(const MemoryMeasurement& now) {
   const std::uint64_t refusals = refusals_;
   if (std::exchange(refusals_seen_, refusals) != refusals) return true;
-  if (now.limit == 0 || now.room >= registry_.gauges().instance_bytes + now.margin() + now.margin() / 2) return false;
+  if (now.limit == 0 || now.room >= registry_.gauges().content_bytes + now.margin() + now.margin() / 2) return false;
   return anonymous_bytes() > lowest_use_ + notable_part_of(now.usable());
 }
 
@@ -224,6 +224,9 @@ std::vector<parts::Metric> MemoryWatch::metrics() const {
           parts::single_metric("muster_memory_used_bytes", "The memory that counts towards the limit.", used_),
           parts::single_metric("muster_memory_registry_bytes", "An estimate of the memory of all instances.",
                                gauges.instance_bytes),
+          parts::single_metric("muster_memory_registry_counted_bytes",
+                               "The part of that estimate which counts towards memory.registry_percent.",
+                               gauges.counted_bytes),
           parts::single_metric("muster_memory_removed_bytes",
                                "An estimate of the memory of removed instances and their drains.",
                                gauges.tombstone_bytes + gauges.archive_bytes + gauges.orphan_bytes),
@@ -243,7 +246,7 @@ std::vector<parts::Metric> MemoryWatch::metrics() const {
 }
 
 std::vector<peer::Fault> MemoryWatch::faults() const {
-  if (registry_.gauges().instance_bytes < plan_.core_limits(settings_).registry_bytes) return {};
+  if (registry_.gauges().counted_bytes < plan_.core_limits(settings_).registry_bytes) return {};
   const std::string limit =
       (plan_.usable == plan_.limit ? "its memory limit of " : "what other processes leave of its memory limit of ") +
       std::to_string(plan_.limit >> 20) + " MiB";

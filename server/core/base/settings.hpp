@@ -56,6 +56,7 @@ struct MemoryLimits {
   std::size_t small_changes_bytes = 0;         ///< for weights and the like, beyond `rollout_bytes`
   std::size_t crash_reserve_bytes = 0;         ///< for the replacements of crashed instances, beyond `rollout_bytes`
   std::size_t orphan_bytes = SIZE_MAX;         ///< for drains that have outlived their instances
+  std::size_t overhead_bytes = 0;              ///< beside `registry_bytes`: see Catalog::counted_bytes()
 
   bool operator==(const MemoryLimits&) const = default;
 };

@@ -206,6 +206,7 @@ void Catalog::count_in(Slot& slot) {
   ++live_, ++counts_[status], hash_ += hash;
   const std::size_t bytes = memory_of_live_instance(entry);
   slot.service->bytes += bytes, live_bytes_ += bytes;
+  content_bytes_ += content_bytes_of(entry);
   if (slot.has_crashed) slot.service->crashed_bytes += bytes;
   if (entry.record.extensions) count_extensions(slot, true);
   if (entry.presumed_dead()) ++presumed_dead_, ++slot.service->presumed_dead;
@@ -225,6 +226,7 @@ void Catalog::count_out(Slot& slot) {
   --live_, --counts_[status], hash_ -= hash;
   const std::size_t bytes = memory_of_live_instance(entry);
   slot.service->bytes -= bytes, live_bytes_ -= bytes;
+  content_bytes_ -= content_bytes_of(entry);
   if (slot.has_crashed) slot.service->crashed_bytes -= bytes;
   if (entry.record.extensions) count_extensions(slot, false);
   if (entry.presumed_dead()) --presumed_dead_, --slot.service->presumed_dead;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
@@ -15,6 +16,7 @@
 
 #include "server/core/base/copy_on_write.hpp"
 #include "server/core/base/name_hash.hpp"
+#include "server/core/base/settings.hpp"
 #include "server/core/catalog/change_log.hpp"
 #include "server/core/catalog/content_tree.hpp"
 #include "server/core/catalog/entry_table.hpp"
@@ -68,6 +70,12 @@ class Catalog {
   std::size_t live() const { return live_; }
   /// The sum of memory_of() the live instances, and of the memory of their services, VIP addresses, zones and checks.
   std::size_t live_bytes() const { return live_bytes_; }
+  /// The sum of content_bytes_of() the live instances. The rest of live_bytes() is their *overhead*.
+  std::size_t content_bytes() const { return content_bytes_; }
+  /// What is compared with the shares of MemoryLimits: the content, and the overhead beyond its own share.
+  std::size_t counted_bytes(const MemoryLimits& limits) const {
+    return live_bytes_ - std::min(live_bytes_ - content_bytes_, limits.overhead_bytes);
+  }
   /// The sum of memory_of_orphan() the other records.
   std::size_t orphan_bytes() const { return orphan_bytes_; }
   /// The number of services, with or without a live instance. limits.services applies to it.
@@ -162,6 +170,7 @@ class Catalog {
   std::uint64_t revision_ = 0;
   std::size_t live_ = 0;
   std::size_t live_bytes_ = 0;
+  std::size_t content_bytes_ = 0;
   std::size_t orphan_bytes_ = 0;
   std::size_t live_services_ = 0;
   std::size_t noted_obstacles_ = 0;

@@ -35,7 +35,7 @@ bool MemoryBudget::admits(const Key& key, const Slot* slot, const Record& record
 bool MemoryBudget::has_room_for_ends(const Slot& slot, std::size_t count, bool is_peer_missing) const {
   if (!slot.live) return has_room_for_orphans();
   if (is_peer_missing) return count <= few_ends_max ? has_room_for_small_changes() : !is_full();
-  return count <= few_ends_max ? !is_full() : catalog_.live_bytes() < limits_.registry_bytes / 2;
+  return count <= few_ends_max ? !is_full() : counted_bytes() < limits_.registry_bytes / 2;
 }
 
 Outcome MemoryBudget::refuse() {
@@ -91,7 +91,7 @@ std::size_t MemoryBudget::held(const RecentPeak& peak, std::size_t bytes) const 
 void MemoryBudget::written(Slot& slot) {
   if (has_room_for_rollouts()) small_changes_bytes_ = crash_reserve_bytes_ = excess_bytes_ = 0;
   // A node that starts gets the records in an order that says nothing about when they came.
-  if (!is_full() || !startup_.ready() || catalog_.live_bytes() - memory_of(*slot.entry) < limits_.registry_bytes)
+  if (!is_full() || !startup_.ready() || counted_bytes() - content_bytes_of(*slot.entry) < limits_.registry_bytes)
     slot.service->bytes_with_room = slot.service->bytes;
 }
 

@@ -13,8 +13,9 @@
 
 namespace muster::core {
 
-/// Decides whether the write of a client may make the registry larger. Sizes are those of memory_of(). Below
-/// MemoryLimits::registry_bytes, every write may. Above it the registry is full, and only these may:
+/// Decides whether the write of a client may make the registry larger. Sizes are those of memory_of(). While
+/// Catalog::counted_bytes() is below MemoryLimits::registry_bytes, every write may. Above it the registry is full, and
+/// only these may:
 ///
 /// * A *replacement* takes the place of an instance of the same service that has left lately, or has crashed. So no
 ///   other service can take the room that a rollout frees.
@@ -31,12 +32,12 @@ class MemoryBudget {
   MemoryBudget(const Settings& settings, const RunningTime& time, const Catalog& catalog, const Startup& startup)
       : limits_(settings.limits.memory), time_(time), catalog_(catalog), startup_(startup) {}
 
-  bool is_full() const { return catalog_.live_bytes() >= limits_.registry_bytes; }
+  bool is_full() const { return counted_bytes() >= limits_.registry_bytes; }
   /// Whether the instance may have this record. `slot` may be null. Call it only if the registry is full.
   /// `is_new_process`: another process has taken over the id, so its growth counts as a surge.
   bool admits(const Key& key, const Slot* slot, const Record& record, bool is_new_process = false);
 
-  bool has_room_for_rollouts() const { return catalog_.live_bytes() < limits_.rollout_bytes; }
+  bool has_room_for_rollouts() const { return counted_bytes() < limits_.rollout_bytes; }
   bool has_room_for_small_changes() const {
     return has_room_for_rollouts() || small_changes_bytes_ < limits_.small_changes_bytes;
   }
@@ -59,6 +60,7 @@ class MemoryBudget {
   std::uint64_t refusals() const { return refusals_; }
 
  private:
+  std::size_t counted_bytes() const { return catalog_.counted_bytes(limits_); }
   bool admits_small_change(std::size_t bytes) const;
   bool admits_instance(const std::string& name, std::size_t bytes);
   bool takes_freed_room(std::size_t bytes);

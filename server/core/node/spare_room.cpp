@@ -27,7 +27,8 @@ const char* SpareRoom::limit_for(const Register& command, const Slot* slot) cons
   const auto exceeds = [&](std::size_t used, std::size_t of_service, std::size_t limit) {
     return replaces ? has_used_eighths(used, 7, limit) : has_used_eighths(used + of_service, usual_eighths, limit);
   };
-  if (exceeds(catalog_.live_bytes(), service.bytes, limits_.memory.registry_bytes)) return memory_limit_name;
+  const MemoryLimits& memory = limits_.memory;
+  if (exceeds(catalog_.counted_bytes(memory), service.bytes, memory.registry_bytes)) return memory_limit_name;
   if (!is_live && exceeds(catalog_.live(), service.size, limits_.instances)) return "limits.instances";
   return service.size == 0 && exceeds(catalog_.live_services(), 0, limits_.services) ? "limits.services" : nullptr;
 }

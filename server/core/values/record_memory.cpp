@@ -27,6 +27,18 @@ std::size_t memory_of(std::string_view id, const Record& record) {
   return bytes;
 }
 
+std::size_t content_bytes_of(const Entry& entry) {
+  constexpr std::size_t instance_bytes = 750, patched_key_bytes = 150, override_bytes = 200;
+  const Record& record = entry.record;
+  std::size_t bytes = instance_bytes + entry.id.size();
+  if (record.registration) bytes += record.registration->payload.size();
+  if (record.metadata_overrides)
+    for (const auto& [name, patch] : *record.metadata_overrides)
+      bytes += patched_key_bytes + name.size() + (patch.value ? patch.value->size() : 0);
+  if (record.override_) bytes += override_bytes + record.override_->reason.size() + record.override_->by.size();
+  return bytes;
+}
+
 std::size_t memory_of_orphan(const Entry& entry) {
   if (!override_value(entry.record)) return 0;
   Record rest;

@@ -17,6 +17,10 @@ inline std::size_t memory_of(const Entry& entry) {
   return memory_of(entry.id, entry.record);
 }
 
+/// The part of memory_of() that counts towards `memory.registry_percent`: what callers have written, and a fixed amount
+/// for each item. Operators have sized their nodes by these amounts, so they stay when an estimate is corrected.
+std::size_t content_bytes_of(const Entry& entry);
+
 /// What stays of an ended instance for the sake of its drains, after its tombstone has gone. 0 if it has no drain.
 std::size_t memory_of_orphan(const Entry& entry);
 

@@ -199,7 +199,7 @@ TEST_CASE("the watch follows the limit and the use, and keeps its plan while it 
   settings.refuse_growth = false;
   CHECK_FALSE(is_full_at(101));
   CHECK(watch.has_room(limit));
-  CHECK(watch.plan().core_limits(settings) == core::MemoryLimits{});
+  CHECK(watch.plan().core_limits(settings) == core::MemoryLimits{.overhead_bytes = watch.plan().overhead_bytes()});
 
   is_full_at(10);
   std::filesystem::remove(system.root / "cg/memory.stat");

@@ -100,6 +100,36 @@ std::vector<NamedWrite> writes_with_new_names() {
 
 }  // namespace
 
+TEST_CASE("services and indexes count towards the share of the instances only beyond a share of their own") {
+  const auto accepted_with = [](std::size_t overhead_bytes) {
+    Settings settings;
+    settings.limits.memory = {.registry_bytes = 100'000, .rollout_bytes = 150'000, .overhead_bytes = overhead_bytes};
+    World world(settings);
+    int number = 0;
+    while (world.send(sized("s" + std::to_string(number), 0, /*metadata_bytes=*/0)).result == Result::created) ++number;
+    return world.node.gauges();
+  };
+  const Gauges with_room = accepted_with(1'000'000);
+  CHECK(with_room.content_bytes / 1000 == 100);
+  CHECK(with_room.counted_bytes == with_room.content_bytes);
+  CHECK(with_room.instance_bytes > 250'000);
+  const Gauges without_room = accepted_with(50'000);
+  CHECK(without_room.instance_bytes / 10'000 == 15);
+  CHECK(without_room.counted_bytes == without_room.instance_bytes - 50'000);
+}
+
+TEST_CASE("the content of an instance counts as much as in 0.5.0, by which operators have sized their nodes") {
+  World world;
+  const Register command = sized("a", 0);
+  world.send(command);
+  const std::size_t registered = 750 + command.key.id.size() + command.payload.size();
+  CHECK(world.node.gauges().content_bytes == registered);
+  world.send(PatchMetadata{command.key, {{"key", "value"}}});
+  CHECK(world.node.gauges().content_bytes == registered + 150 + 8);
+  world.send(Cancel{command.key});
+  CHECK(world.node.gauges().content_bytes == 0);
+}
+
 TEST_CASE("a flood of copies leaves room for other copies and for the cluster's own instances") {
   Settings settings;
   if (GENERATE(true, false))
