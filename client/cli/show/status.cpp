@@ -120,6 +120,20 @@ void add_services_on_reserve(const Document& on_reserve, std::vector<Trouble>& o
                  "Calls return by themselves when one works. `muster why SERVICE` tells what has happened."});
 }
 
+/// A service whose instances work is not troubled, but people should still see that one of them is flapping.
+void add_flapping_services(Session& session, const Document& flapping, std::vector<Document>& services) {
+  for (const Document& one : flapping.items()) {
+    const std::string name = one["service"].text();
+    if (services.size() >= troubled_services_max) return;
+    if (std::ranges::any_of(services, [&](const Document& service) { return service["name"].is(name); })) continue;
+    const Document page = session.read(session.admin().instances({{"service", name}, {"limit", "1"}}));
+    const Document service = page["services"][name];
+    if (!is_one_of(service["health"].text(), {"ok", "reduced"})) continue;
+    const Document named = service.with("name", name);
+    services.push_back(named.with("why", flapping_of_service(flapping, named)));
+  }
+}
+
 void print_status(Session& session, const Document& status) {
   auto troubles = troubles_in(status);
   add_services_on_reserve(status["summary"]["on_reserve"], troubles);
@@ -133,7 +147,9 @@ void print_status(Session& session, const Document& status) {
   print_troubles(troubles);
   const Document summary = status["summary"];
   Table table({"SERVICE", "HEALTH", "UP", "WHY"});
-  const auto services = status["troubled"].items();
+  auto services = status["troubled"].items();
+  const auto troubled = std::ssize(services);
+  add_flapping_services(session, status["flapping"], services);
   for (const Document& service : services) {
     const std::string name = service["name"].text();
     const std::int64_t up = count_states(session, service, {{"service", name}}).up;
@@ -145,7 +161,7 @@ void print_status(Session& session, const Document& status) {
   for (const Document& service : services) print_affected_callers(session, service["name"].text());
   const Document health = summary["health"];
   const auto more = health["down"].number() + health["gone"].number() + health["degraded"].number() +
-                    health["ended"].number() - std::ssize(services);
+                    health["ended"].number() - troubled;
   if (more > 0) print_line("And " + std::to_string(more) + " more: see `muster services`.");
   if (summary["instances"].number() == 0 && services.empty()) {
     print_line(session.reads_only_some_services()
@@ -236,7 +252,7 @@ Command status_command() {
               "cannot use, hosts that may be "
               "dead, instances that were lost in the last hour, drained hosts, and "
               "the ten services that are worst off. A service is down if no instance is UP, or only preserved ones, "
-              "degraded if one fails or is flapping, and reduced if one starts or is out of service. One that lost its "
+              "degraded if one fails, and reduced if one starts or is out of service. One that lost its "
               "last instance "
               "in the past day is gone, or ended if that was deregistered.",
           .examples = {"muster status", "MUSTER_NODES=https://muster-1:8761,https://muster-2:8761 muster status"},

@@ -13,7 +13,7 @@ import { timeline } from '../parts/events.js';
 import { loadFlappingCard } from '../parts/flapping.js';
 import { instanceList, loadList } from '../parts/instance_list.js';
 import { badge, card, heading, items, link, note } from '../parts/layout.js';
-import { gauge, lookOfService, serviceSentence } from '../parts/states.js';
+import { gauge, LOOKS, lookOfService, serviceSentence, worksButFlaps } from '../parts/states.js';
 
 /** @type {Record<string, string>} */
 const WORDS = {
@@ -61,7 +61,7 @@ export async function service(place) {
     heading({
       above: [link(href(['services']), 'Services'), groupText(name) && ` / ${groupText(name)}`],
       title: partsOf(name).name,
-      beside: state && badge(lookOfService(state, list.states)),
+      beside: state && [badge(lookOfService(state, list.states)), worksButFlaps(state) && [' ', badge(LOOKS.flapping)]],
       below: state ? [serviceSentence(state, list.states), gauge(list.states)] : [
         'No instance of this service is registered. ',
         suggestion && ['Did you mean ', link(serviceHref(suggestion), serviceText(suggestion)), '?']],

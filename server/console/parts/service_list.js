@@ -5,7 +5,7 @@ import { serviceHref } from '../lib/place.js';
 import { ago, number } from '../lib/text.js';
 import { labels } from './labels.js';
 import { badge, link, table } from './layout.js';
-import { gauge, lookOfService, troubleText } from './states.js';
+import { gauge, LOOKS, lookOfService, troubleText, worksButFlaps } from './states.js';
 
 /** @param {Service} service @param {boolean} brief */
 function row(service, brief) {
@@ -15,7 +15,7 @@ function row(service, brief) {
   const trouble = service.gone_since ? ['emptied ', ago(service.gone_since)]
     : [troubleText(states), service.flapping && `${number(service.flapping)} flapping`].filter(Boolean).join(', ');
   return h(`tr.${look.tone}`, { key: service.name },
-    h('td.state', null, badge(look)),
+    h('td.state', null, badge(look), worksButFlaps(service) && h('div', null, badge(LOOKS.flapping))),
     h('td.subject', null,
       h('p.lead', null, link(serviceHref(service.name), name), ' ', labels(versions, tags, brief ? 2 : 8, more)),
       namespace && h('p.why', null, groupText(service.name))),

@@ -53,6 +53,9 @@ export function lookOfService({ health, flapping }, states) {
   return flapping ? LOOKS.flapping : LOOKS.degraded;
 }
 
+/** Whether no instance fails now, although one is flapping. @param {ServiceState} service */
+export const worksButFlaps = ({ health, flapping }) => Boolean(flapping) && ['ok', 'reduced'].includes(health);
+
 /** The counts of the API overlap: a crashed instance is DOWN, unreachable and late. Where they leave the states open,
  * this asks the node. @param {Counts} counts @param {import('../lib/place.js').Query} scope what they are about
  * @returns {Promise<States>} */

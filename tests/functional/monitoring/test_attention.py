@@ -47,14 +47,35 @@ class Flapping(OneNode):
         self.assertEqual(flapping(self.node), {})
         crash_loop(self.node, "payments", "p2", times=1, **NEW)
         self.assertRegex(self.muster("status").stdout,
-                         r"(?s)1 degraded.*payments p2 \(version 3.2.0\) has crashed 3 times.*MusterInstanceFlapping.*"
-                         r"payments +degraded +2/2 +p2 is flapping: version 3.2.0; crashing since \S+, 3 times")
+                         r"(?s)1: 1 ok.*payments p2 \(version 3.2.0\) has crashed 3 times.*MusterInstanceFlapping.*"
+                         r"payments +ok +2/2 +p2 is flapping: version 3.2.0; crashing since \S+, 3 times")
         self.assertRegex(self.muster("why", "Payments").stdout, r"\AInstance +Payments p2\nFlapping +version 3.2.0; ")
         self.assertNotIn("Flapping", self.muster("why", "payments", "p1").stdout)
         self.assertIn("2 up, 1 flapping", self.muster("services").stdout)
         self.assertIn('muster_flapping_instances{service="payments"} 1', self.node.get("/metrics").text)
         listed = self.node.get("/v1/services/payments").json()["instances"]
         self.assertEqual([one["status"] for one in listed], ["UP", "UP"])
+
+    def test_a_service_whose_instances_work_is_ok(self):
+        crash_loop(self.node, "payments", "p1")
+        (service,) = self.json("services", "--health", "ok")["services"]
+        self.assertEqual((service["health"], service["flapping"]), ("ok", 1))
+        self.assertEqual(self.json("services", "--health", "degraded")["services"], [])
+        self.assertEqual(self.node.get("/v1/instances").json()["services"]["payments"]["health"], "ok")
+        status = self.json("status")
+        self.assertEqual((status["summary"]["health"]["ok"], status["troubled"]), (1, []))
+
+    def test_why_prefers_it_only_to_instances_that_are_no_worse_off(self):
+        register(self.node, "payments", "p1")
+        crash_loop(self.node, "payments", "p2")
+        self.assertEqual(self.json("why", "payments")["instance"]["id"], "p2")
+        self.report("payments", "p1", "DOWN")
+        self.assertEqual(self.json("why", "payments")["instance"]["id"], "p1")
+        self.report("payments", "p1", "UP")
+        fail_to_run(self.node, "payments", "p2")
+        why = self.json("why", "payments")
+        self.assertEqual((why["instance"]["id"], [one["id"] for one in why["other_flapping"]]), ("p1", ["p2"]))
+        self.assertRegex(self.muster("why", "payments").stdout, "Flapping +another instance, p2: ")
 
     def test_it_outlasts_a_restart_and_ends_after_a_quiet_time(self):
         crash_loop(self.node, "payments", "p2", **NEW)

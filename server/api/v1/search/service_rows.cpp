@@ -55,7 +55,7 @@ void complete_rows(const RegistryMoment& moment, std::vector<ServiceRow>& servic
 ServiceHealth ServiceRow::health() const {
   if (counts.instances == 0) return cancelled ? ServiceHealth::ended : ServiceHealth::gone;
   if (counts.up() == 0 || only_preserved) return ServiceHealth::down;
-  if (counts.failing > 0 || flapping > 0) return ServiceHealth::degraded;
+  if (counts.failing > 0) return ServiceHealth::degraded;
   return counts.up() + counts.reserves_idle < counts.instances ? ServiceHealth::reduced : ServiceHealth::ok;
 }
 
