@@ -273,6 +273,15 @@ groups:
           description: "Its log names the clients; slow them down, or raise rate_limits."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-are-requests-refused'
 
+      # It does not wait, since some clients drop the error and never try again.
+      - alert: MusterRegistrationRefused
+        expr: muster_refused_registrations > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.instance }} has refused registrations because of a setting."
+          description: "`muster status` names the services, the callers and the cure."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-was-a-registration-refused'
+
       # Dubbo is left out, since it asks at each start even if it needs nothing. `muster status` still shows it.
       - alert: MusterConfigurationRequested
         expr: muster_configuration_callers{kind!="dubbo"} > 0

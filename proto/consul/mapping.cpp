@@ -54,8 +54,10 @@ std::optional<model::FieldError> check_names(const Service& service, const model
   const model::Key key = key_of(service);
   const std::string spelled = model::name_without_slashes(service.name);
   for (const std::string* name : {&spelled, &key.service})
-    if (const auto error = model::check_service_name(*name, limits)) return model::FieldError{"Name", error->message};
-  if (const auto error = model::check_instance_id(key.id, limits)) return model::FieldError{"ID", error->message};
+    if (const auto error = model::check_service_name(*name, limits))
+      return model::FieldError{"Name", error->message, error->too_large, error->setting};
+  if (const auto error = model::check_instance_id(key.id, limits))
+    return model::FieldError{"ID", error->message, error->too_large, error->setting};
   const auto address = model::parse_ip_address(service.address);
   if (address ? model::is_unspecified(*address)
               : !model::is_request_text(service.address) || service.address.find_first_of(":/@") != std::string::npos)
@@ -96,8 +98,10 @@ std::optional<model::FieldError> check_sizes(model::Instance instance, const mod
     if (entry.first == model::tags_key) entry.second.clear();
   }
   if (bytes <= limits.metadata_bytes) return model::check_instance(instance, limits);
-  return model::FieldError{"Tags", "and Meta may have " + std::to_string(limits.metadata_bytes) +
-                                       " bytes together; an operator can raise instance.metadata_bytes"};
+  return model::FieldError{"Tags",
+                           "and Meta may have " + std::to_string(limits.metadata_bytes) +
+                               " bytes together; an operator can raise instance.metadata_bytes",
+                           true, "instance.metadata_bytes"};
 }
 
 /// A check of localhost goes to another address, but servers choose their site and their redirects by this header. With

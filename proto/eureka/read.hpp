@@ -31,6 +31,7 @@ struct Registration {
 struct ReadError {
   std::string field;
   std::string message;
+  std::string_view setting = {};  ///< as in model::FieldError
 };
 
 using ReadResult = std::variant<Registration, ReadError>;

@@ -222,7 +222,8 @@ class JsonReader {
 };
 
 ReadError describe(simdjson::error_code error, int depth_max) {
-  if (error == simdjson::DEPTH_ERROR) return {"", "is nested deeper than " + std::to_string(depth_max) + " levels"};
+  if (error == simdjson::DEPTH_ERROR)
+    return {"", "is nested deeper than " + std::to_string(depth_max) + " levels", "http.body_depth"};
   if (error == simdjson::UTF8_ERROR) return {"", "is not valid UTF-8"};
   if (error == simdjson::EMPTY) return {"", "is empty; send one instance as JSON"};
   return {"", std::string("is not valid JSON: ").append(simdjson::error_message(error))};

@@ -38,9 +38,16 @@ bool has_path_separator(std::string_view name) {
   return name.find('/') != std::string_view::npos || name.find('\\') != std::string_view::npos;
 }
 
-FieldError too_long(std::string field, std::size_t size, std::size_t limit) {
+/// A limit of bytes, and the setting that has it.
+struct Limit {
+  std::size_t bytes = 0;
+  std::string_view setting = {};
+};
+
+FieldError too_long(std::string field, std::size_t size, const Limit& limit) {
   return {std::move(field),
-          "is " + std::to_string(size) + " bytes long; at most " + std::to_string(limit) + " are allowed", true};
+          "is " + std::to_string(size) + " bytes long; at most " + std::to_string(limit.bytes) + " are allowed", true,
+          limit.setting};
 }
 
 FieldError not_utf8(std::string field) {
@@ -57,8 +64,8 @@ std::optional<FieldError> check_characters(std::string_view field, std::string_v
   return std::nullopt;
 }
 
-std::optional<FieldError> check_text(std::string_view field, std::string_view text, std::size_t limit) {
-  if (text.size() > limit) return too_long(std::string(field), text.size(), limit);
+std::optional<FieldError> check_text(std::string_view field, std::string_view text, const Limit& limit) {
+  if (text.size() > limit.bytes) return too_long(std::string(field), text.size(), limit);
   if (printable_ascii(text)) return std::nullopt;
   if (auto error = check_characters(field, text)) return error;
   if (text.find("\xEF\xBF\xBE") != std::string_view::npos || text.find("\xEF\xBF\xBF") != std::string_view::npos)
@@ -70,9 +77,9 @@ FieldError empty_name(std::string_view field) {
   return {std::string(field), "is empty; send a name"};
 }
 
-std::optional<FieldError> check_name(std::string_view field, std::string_view name, std::size_t bytes_max) {
+std::optional<FieldError> check_name(std::string_view field, std::string_view name, const Limit& limit) {
   if (name.empty()) return empty_name(field);
-  return check_text(field, name, bytes_max);
+  return check_text(field, name, limit);
 }
 
 /// Clients and proxies remove "." and ".." from a path before they send it, encoded or not.
@@ -113,11 +120,12 @@ std::optional<FieldError> check_entry(std::string_view prefix, std::string_view 
     return FieldError{std::string(prefix),
                       "has a key of " + std::to_string(key.size()) + " bytes; at most " +
                           std::to_string(limits.metadata_key_bytes) + " are allowed",
-                      true};
+                      true, "instance.metadata_key_bytes"};
   }
   if (!valid_utf8(key)) return FieldError{std::string(prefix), "has a key that is not valid UTF-8; send text in UTF-8"};
   if (value.size() > limits.metadata_value_bytes)
-    return too_long(entry_path(prefix, key), value.size(), limits.metadata_value_bytes);
+    return too_long(entry_path(prefix, key), value.size(),
+                    {limits.metadata_value_bytes, "instance.metadata_value_bytes"});
   if (!valid_utf8(value)) return not_utf8(entry_path(prefix, key));
   return std::nullopt;
 }
@@ -129,7 +137,7 @@ std::optional<FieldError> check_map(std::string_view prefix, const Metadata& ent
     return FieldError{std::string(prefix),
                       "has " + std::to_string(entries.size()) + " entries; at most " +
                           std::to_string(limits.metadata_entries) + " are allowed",
-                      true};
+                      true, "instance.metadata_entries"};
   }
   for (const auto& [key, value] : entries) {
     if (auto error = check_entry(prefix, key, value, limits)) return error;
@@ -139,7 +147,7 @@ std::optional<FieldError> check_map(std::string_view prefix, const Metadata& ent
     return FieldError{std::string(prefix),
                       "has " + std::to_string(bytes) + " bytes in keys and values; at most " +
                           std::to_string(limits.metadata_bytes) + " are allowed",
-                      true};
+                      true, "instance.metadata_bytes"};
   }
   return std::nullopt;
 }
@@ -153,12 +161,13 @@ bool valid_utf8(std::string_view text) {
 
 std::optional<FieldError> check_stored_name(std::string_view field, std::string_view name, std::size_t bytes_max) {
   if (name.empty()) return empty_name(field);
-  if (name.size() > bytes_max) return too_long(std::string(field), name.size(), bytes_max);
+  if (name.size() > bytes_max) return too_long(std::string(field), name.size(), {bytes_max});
   return printable_ascii(name) ? std::nullopt : check_characters(field, name);
 }
 
 std::optional<FieldError> check_service_name(std::string_view name, const InstanceLimits& limits) {
-  if (auto error = check_name("service", name, limits.service_name_bytes)) return error;
+  if (auto error = check_name("service", name, {limits.service_name_bytes, "instance.service_name_bytes"}))
+    return error;
   if (has_path_separator(name))
     return FieldError{"service",
                       "contains a slash or a backslash, which separates the parts of a path; use '-' or '.'"};
@@ -166,7 +175,7 @@ std::optional<FieldError> check_service_name(std::string_view name, const Instan
 }
 
 std::optional<FieldError> check_instance_id(std::string_view id, const InstanceLimits& limits) {
-  if (auto error = check_name("id", id, limits.instance_id_bytes)) return error;
+  if (auto error = check_name("id", id, {limits.instance_id_bytes, "instance.instance_id_bytes"})) return error;
   // If a client does not encode the slash, the heartbeats of "a/status" would set the status of "a".
   const std::string_view last = last_segment(id);
   if (last == "status" || last == "metadata")
@@ -194,7 +203,7 @@ std::optional<FieldError> check_instance(const Instance& instance, const Instanc
   };
   for (const auto& [field, text] : texts) {
     if (text.empty()) continue;
-    if (auto error = check_text(field, text, limits.field_bytes)) return error;
+    if (auto error = check_text(field, text, {limits.field_bytes, "instance.field_bytes"})) return error;
   }
 
   std::size_t bytes = 0;

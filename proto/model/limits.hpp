@@ -28,6 +28,7 @@ struct FieldError {
   std::string field;
   std::string message;
   bool too_large = false;
+  std::string_view setting = {};  ///< the one whose limit was exceeded, or empty; of static lifetime
 };
 
 /// Checks a name that is stored or replicated: 1 to `bytes_max` bytes of valid UTF-8 without control characters. Every

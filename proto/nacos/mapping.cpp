@@ -109,7 +109,8 @@ std::optional<Failure> check_address_and_cluster(const Host& host) {
 
 Failure invalid_instance(const model::FieldError& error) {
   const std::string field = error.field == "host_name" ? "ip" : error.field == "zone" ? "clusterName" : error.field;
-  return {Code::invalid, field + ' ' + error.message + (error.too_large ? " (the settings instance.*)" : "")};
+  return {Code::invalid, field + ' ' + error.message + (error.too_large ? " (the settings instance.*)" : ""),
+          Detail::none, error.setting};
 }
 
 }  // namespace
@@ -138,8 +139,10 @@ OrFailure<ServiceName> service_name(const Names& names, const SharedScope& share
     if (out.key.size() > out.spelled.size()) error = model::check_service_name(out.key, limits);
   }
   if (!error) return out;
-  return Failure{Code::invalid, "serviceName, with its namespace and group, " + error->message +
-                                    (error->too_large ? " (instance.service_name_bytes)" : "")};
+  return Failure{Code::invalid,
+                 "serviceName, with its namespace and group, " + error->message +
+                     (error->too_large ? " (instance.service_name_bytes)" : ""),
+                 Detail::none, error->setting};
 }
 
 bool is_in_scope(std::string_view name, std::string_view prefix) {

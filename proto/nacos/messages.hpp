@@ -45,6 +45,7 @@ struct Failure {
   Code code = Code::invalid;
   std::string message;
   Detail detail = Detail::none;
+  std::string_view setting = {};  ///< the node's setting that has caused it, or empty; of static lifetime
 };
 
 template <class Value>

@@ -10,11 +10,12 @@
 namespace muster::peer {
 namespace {
 
-constexpr std::size_t notices_items = 4;  ///< without the instances that flap
+constexpr std::size_t notices_items = 4;  ///< without the instances that flap, and the refusals
 constexpr std::size_t fault_items = 3;
 constexpr std::size_t retirement_items = 4;
 constexpr std::size_t empty_service_items = 3;
 constexpr std::size_t flapping_items = 8;
+constexpr std::size_t refusal_items = 7;
 /// Small enough that sums cannot overflow.
 constexpr std::uint64_t notice_ms_max = std::uint64_t{1} << 53;
 
@@ -46,6 +47,25 @@ std::vector<FlappingNotice> read_flapping_notices(CborReader& in) {
   return out;
 }
 
+void write_refusal_notices(CborWriter& out, std::span<const RefusalNotice> refusals) {
+  out.array(refusals.size() * refusal_items);
+  for (const RefusalNotice& one : refusals) {
+    for (const std::string* text : {&one.service, &one.id, &one.address, &one.identity, &one.setting, &one.reason})
+      out.bytes(*text);
+    out.number(static_cast<std::uint64_t>(std::max<std::int64_t>(one.age_ms, 0)));
+  }
+}
+
+std::vector<RefusalNotice> read_refusal_notices(CborReader& in) {
+  std::vector<RefusalNotice> out(in.flat_array("refusals", refusal_items, refusals_max));
+  for (RefusalNotice& one : out) {
+    for (std::string* text : {&one.service, &one.id, &one.address, &one.identity, &one.setting, &one.reason})
+      *text = read_notice_text(in, "text");
+    one.age_ms = static_cast<std::int64_t>(in.number("age", notice_ms_max));
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string encode_notices(const Notices& notices) {
@@ -53,7 +73,7 @@ std::string encode_notices(const Notices& notices) {
   const auto retirements = std::span(notices.retirements).first(std::min(notices.retirements.size(), retirements_max));
   std::string bytes;
   CborWriter out(bytes);
-  out.array(notices_items + 1);
+  out.array(notices_items + 2);
   out.number(notices_kind);
   out.array(faults.size() * fault_items);
   for (const Fault& fault : faults)
@@ -75,6 +95,7 @@ std::string encode_notices(const Notices& notices) {
     out.number(service.cancelled ? 1U : 0U);
   }
   write_flapping_notices(out, std::span(notices.flapping).first(std::min(notices.flapping.size(), flapping_max)));
+  write_refusal_notices(out, std::span(notices.refusals).first(std::min(notices.refusals.size(), refusals_max)));
   return bytes;
 }
 
@@ -104,6 +125,7 @@ std::optional<Notices> decode_notices(std::string_view bytes) {
     service.cancelled = in.number("cancelled", 1) == 1;
   }
   if (items > notices_items) out.flapping = read_flapping_notices(in);
+  if (items > notices_items + 1) out.refusals = read_refusal_notices(in);
   return in.good() ? std::optional(std::move(out)) : std::nullopt;
 }
 

@@ -18,6 +18,7 @@ inline constexpr std::size_t faults_max = 64;
 inline constexpr std::size_t retirements_max = 1000;
 inline constexpr std::size_t empty_services_max = 1000;
 inline constexpr std::size_t flapping_max = 200;
+inline constexpr std::size_t refusals_max = 200;
 /// Longer texts are cut.
 inline constexpr std::size_t notice_text_bytes_max = 4096;
 
@@ -64,11 +65,26 @@ struct FlappingNotice {
   bool operator==(const FlappingNotice&) const = default;
 };
 
+/// A registration that the sender has refused because of one of its settings, and that has not succeeded since. Nodes
+/// of 0.6.0 neither send nor read this; they show the sender's Fault about it.
+struct RefusalNotice {
+  std::string service;  ///< empty if the sender could not tell, like the id
+  std::string id;
+  std::string address;  ///< of the caller
+  std::string identity;
+  std::string setting;
+  std::string reason;       ///< for people
+  std::int64_t age_ms = 0;  ///< of the first refusal
+
+  bool operator==(const RefusalNotice&) const = default;
+};
+
 struct Notices {
   std::vector<Fault> faults;
   std::vector<Retirement> retirements;
   std::vector<EmptyService> empty_services = {};
   std::vector<FlappingNotice> flapping = {};
+  std::vector<RefusalNotice> refusals = {};
 
   bool operator==(const Notices&) const = default;
 };

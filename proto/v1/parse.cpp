@@ -33,6 +33,7 @@ class Diagnosis final : public nlohmann::json_sax<nlohmann::json> {
  public:
   explicit Diagnosis(int depth_max) : depth_max_(static_cast<std::size_t>(depth_max)) {}
 
+  bool is_too_deep() const { return path_.size() > depth_max_; }
   FieldError error() {
     if (message_.empty()) message_ = "is not valid JSON";
     return {field(), message_, false};
@@ -80,8 +81,7 @@ class Diagnosis final : public nlohmann::json_sax<nlohmann::json> {
 
   bool enter(bool array) {
     path_.push_back({array, 0, {}});
-    if (path_.size() > depth_max_)
-      return stop("is nested too deeply: at most " + std::to_string(depth_max_) + " levels are read");
+    if (is_too_deep()) return stop("is nested too deeply: at most " + std::to_string(depth_max_) + " levels are read");
     return true;
   }
 
@@ -158,7 +158,9 @@ std::string with_readable_numbers(std::string_view body) {
 FieldError diagnose(std::string_view body, int depth_max) {
   Diagnosis diagnosis(depth_max);
   nlohmann::json::sax_parse(body.begin(), body.end(), &diagnosis);
-  return diagnosis.error();
+  FieldError error = diagnosis.error();
+  if (diagnosis.is_too_deep()) error.setting = "http.body_depth";
+  return error;
 }
 
 }  // namespace
@@ -187,8 +189,8 @@ std::optional<FieldError> Document::parse(std::string_view body, int depth_max) 
   return std::nullopt;
 }
 
-bool Faults::add(std::string field, std::string message, bool too_large) {
-  if (!error_) error_ = FieldError{std::move(field), std::move(message), too_large};
+bool Faults::add(std::string field, std::string message, bool too_large, std::string_view setting) {
+  if (!error_) error_ = FieldError{std::move(field), std::move(message), too_large, setting};
   return false;
 }
 

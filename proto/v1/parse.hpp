@@ -39,7 +39,7 @@ class Document {
 class Faults {
  public:
   /// Adds an error. Always returns false, so that readers can `return faults.add(...)`.
-  bool add(std::string field, std::string message, bool too_large = false);
+  bool add(std::string field, std::string message, bool too_large = false, std::string_view setting = {});
   /// Adds the error "must be WANTED, not GOT". Always returns false.
   bool wrong(std::string field, std::string_view wanted, Element got);
   bool none() const { return !error_; }

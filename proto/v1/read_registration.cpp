@@ -297,7 +297,7 @@ bool Reader::read_metadata(Element value, const std::string& path, model::Metada
   if (members.size() > context_.limits.metadata_entries)
     return faults_.add(name,
                        "has more than " + std::to_string(context_.limits.metadata_entries) + " entries; leave some out",
-                       /*too_large=*/true);
+                       /*too_large=*/true, "instance.metadata_entries");
   boost::unordered_flat_set<std::string_view> keys;
   out.reserve(members.size());
   for (const auto [key, item] : members) {

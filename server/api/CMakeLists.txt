@@ -6,6 +6,7 @@ target_sources(muster_api PRIVATE
   access/access.cpp
   access/pattern_index.cpp
   access/rate_limiter.cpp
+  access/registration_paths.cpp
   access/request_filter.cpp
   access/taken_names.cpp
   access/tokens.cpp

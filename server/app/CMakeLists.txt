@@ -60,6 +60,7 @@ target_sources(muster_app PRIVATE
   registry/checked_instances.cpp
   registry/durable_store.cpp
   registry/known_ports_file.cpp
+  registry/refused_registrations.cpp
   registry/registry_loop.cpp
   registry/retirements.cpp
   registry/saved_state.cpp
@@ -88,6 +89,7 @@ target_sources(muster_app PRIVATE
   status/only_preserved_services.cpp
   status/own_faults.cpp
   status/peers_document.cpp
+  status/refusal_report.cpp
   status/retire_requests.cpp
   status/snapshot_requests.cpp
   command_line.cpp

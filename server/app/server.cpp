@@ -223,10 +223,12 @@ void Server::start_reporting() {
   const Snapshots* snapshots = snapshots_ ? &*snapshots_ : nullptr;
   damaged_data_.emplace(loop_, log_, registry_, cluster_->notices(), configuration_.settings.data_dir);
   // Their warnings are shown in this order.
-  const NodeStatus::Reporters reporters{&credentials_,  &secrets_,     &cluster_->settings(),  &parts_,
-                                        &checked_,      &store_,       &*damaged_data_,        &audit_report_,
-                                        snapshots,      &*data_wait_,  &configuration_watch_,  &cluster_->list().file(),
-                                        &memory_watch_, &near_limits_, &configuration_report_, &attention_};
+  const NodeStatus::Reporters reporters{
+      &credentials_,   &secrets_,     &cluster_->settings(),  &parts_,
+      &checked_,       &store_,       &*damaged_data_,        &audit_report_,
+      snapshots,       &*data_wait_,  &configuration_watch_,  &cluster_->list().file(),
+      &memory_watch_,  &near_limits_, &configuration_report_, &attention_,
+      &refusal_report_};
   const ThisNode self{.origin = origin_,
                       .started_ms = started_ms_,
                       .started = started_,
@@ -333,6 +335,10 @@ api::Access::Sources Server::access_sources() {
                 if (audit_) audit_->drop_line();
               },
           .warn = [this](const std::string& line) { log_->warn("{}", line); },
+          .registration_refused =
+              [this](const core::Caller& caller, const core::Key& key, const api::SettingRefusal& refusal) {
+                registry_.refusals().note(caller, key, refusal, Clock::monotonic());
+              },
           .taken_names = taken_names_.get()};
 }
 
@@ -426,11 +432,22 @@ WatcherCensus::Sources Server::census_sources() {
               }};
 }
 
+/// The server refuses a request that is too large before any API sees it.
+void Server::note_refused_head(const api::Request& head, unsigned status) {
+  if (status == 413) access_.note_refused_head(head, {"http.body_bytes", "its body is too large"});
+  if (status != 431) return;
+  const bool has_too_many = head.headers.size() >= configured_limits_.headers;
+  access_.note_refused_head(head, {has_too_many ? "http.headers" : "http.header_bytes", "its headers are too large"});
+}
+
 net::Limits Server::connection_limits() {
   net::Limits limits = configured_limits_;
   memory_watch_.plan().fit_buffers(configuration_, limits);
   limits.may_be_large = [this](const api::Request& head) { return apis_.eureka().is_batch(head); };
-  limits.adapt_refusal = api::eureka::EurekaApi::adapt_refusal;
+  limits.adapt_refusal = [this](const api::Request& head, api::Response& refusal) {
+    note_refused_head(head, refusal.status);
+    api::eureka::EurekaApi::adapt_refusal(head, refusal);
+  };
   limits.too_large = [this](const core::Caller& caller) {
     access_.warn(caller, "batch refused", "it is too large; raise http.body_bytes above 16 MiB");
   };

@@ -35,6 +35,7 @@
 #include "server/app/status/metrics_page.hpp"
 #include "server/app/status/near_limits.hpp"
 #include "server/app/status/node_status.hpp"
+#include "server/app/status/refusal_report.hpp"
 #include "server/app/status/retire_requests.hpp"
 #include "server/app/status/snapshot_requests.hpp"
 #include "server/net/checks/prober.hpp"
@@ -84,6 +85,7 @@ class Server {
   void apply(const config::Settings& settings);
   void reconfigure_registry();
   void follow_completeness(core::Completeness before, core::Completeness now);
+  void note_refused_head(const api::Request& head, unsigned status);
   net::Limits connection_limits();
 
   const CommandLine command_line_;
@@ -119,6 +121,7 @@ class Server {
   api::Apis apis_;
   api::ConfigurationRequests configuration_requests_{registry_, access_};
   ConfigurationReport configuration_report_{configuration_requests_};
+  RefusalReport refusal_report_{registry_.refusals()};
   net::Server net_;
   Credentials credentials_;
   ConfigurationWatch configuration_watch_{loop_, log_, command_line_, inputs_.exposed_by};

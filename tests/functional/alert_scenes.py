@@ -179,6 +179,12 @@ def of_near_limits():
         yield Scene(node, ["MusterMemoryFull", "nearly all of its memory limit of 1 MiB"])
 
 
+def of_a_refused_registration():
+    with musterd.Daemon(config='[consul]\nlisten = "127.0.0.1:0"\n') as node:
+        Consul(consul_port(node), "127.0.0.2").register("<b>shop", 400, Check={"TCP": "127.0.0.2:1", "Interval": "9s"})
+        yield Scene(node, ["MusterRegistrationRefused", '"<b>shop"', "from 127.0.0.2", "to checks.allow on all nodes"])
+
+
 def of_a_request_for_keys():
     with musterd.Daemon(config='[consul]\nlisten = "127.0.0.1:0"\n') as node:
         Consul(consul_port(node)).get("kv/config/<b>shop")
@@ -246,4 +252,4 @@ def of_damaged_data():
 
 
 ALL = (of_one_node, of_services, of_failing_checks, of_lasting_problems, of_a_full_node, of_near_limits, of_a_cluster,
-       of_a_removed_node, of_damaged_data, of_a_request_for_keys)
+       of_a_removed_node, of_damaged_data, of_a_request_for_keys, of_a_refused_registration)

@@ -8,6 +8,7 @@
 #include "proto/model/escape.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/service_name.hpp"
+#include "server/api/access/registration_paths.hpp"
 #include "server/api/access/taken_names.hpp"
 #include "server/api/http/content.hpp"
 #include "server/core/encoding/author.hpp"
@@ -394,6 +395,22 @@ bool Access::note_refusal(const Request& request, RefusalReason reason, const Pr
   sources_.refused(request, reason, problem);
   warn(*request.caller, what, problem.detail);
   return true;
+}
+
+void Access::note_refused_registration(const Request& request, const core::Key& key, const SettingRefusal& refusal) {
+  if (!refusal.setting.empty() && has_role(request, Role::register_, key.service))
+    sources_.registration_refused(*request.caller, key, refusal);
+}
+
+void Access::note_refused_request(const Request& request, const SettingRefusal& refusal) {
+  if (refusal.setting.empty()) return;
+  if (const auto key = registration_in(request)) note_refused_registration(request, *key, refusal);
+}
+
+void Access::note_refused_head(Request head, const SettingRefusal& refusal) {
+  if (head.connection == nullptr || !head.caller) return;
+  if (tokens_) authenticate(head);
+  note_refused_request(head, refusal);
 }
 
 void Access::warn(const core::Caller& caller, std::string_view what, const std::string& detail) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "proto/model/instance.hpp"
+#include "proto/model/limits.hpp"
 #include "server/api/access/rate_limiter.hpp"
 #include "server/api/access/tokens.hpp"
 #include "server/api/http/client_address.hpp"
@@ -67,6 +68,25 @@ struct Standing {
   Matching matching = Matching::whole;
 };
 
+/// A setting of this node does not allow a request.
+struct SettingRefusal {
+  std::string_view setting;  ///< its key; empty if the request was refused for another reason
+  std::string reason;        ///< for people: a sentence without a capital and a full stop
+};
+
+inline SettingRefusal setting_refusal(const model::FieldError& error) {
+  return {error.setting, error.field + " " + error.message};
+}
+
+inline SettingRefusal inflated_body_refusal() {
+  return {"http.inflated_body_bytes", "its body is too large"};
+}
+
+/// For a caller behind a proxy that this node does not trust.
+inline SettingRefusal unknown_address_refusal() {
+  return {"http.trusted_proxies", "it has no address, and came through a proxy"};
+}
+
 /// Decides whether a request may use its route, and how often. Each API asks it when it has found the route. Without
 /// tokens, every client has all roles. Runs on the loop of the sessions.
 class Access {
@@ -79,6 +99,8 @@ class Access {
     std::function<void()> refused_again = [] {};
     /// For the log. Called once a minute for each client and reason, and 30 times a minute in all, at most.
     std::function<void(const std::string&)> warn = [](auto&&) {};
+    std::function<void(const core::Caller&, const core::Key&, const SettingRefusal&)> registration_refused =
+        [](auto&&...) {};
     const TakenNames* taken_names = nullptr;  ///< must outlive this object; only a node with tokens needs it
   };
 
@@ -130,6 +152,14 @@ class Access {
   bool may_still_read(Connection& connection);
   /// Counts and reports a refusal. Returns false if the address of the client has had too many.
   bool note_refusal(const Request& request, RefusalReason reason, const Problem& problem);
+  /// Tells operators of a registration that an API refuses because of a setting; the core's refusals need no call.
+  /// Call it after admit(), and before the response. `key` has the names that are known. It does nothing if the client
+  /// may not register that service anyway, so that nobody can put text before another team.
+  void note_refused_registration(const Request& request, const core::Key& key, const SettingRefusal& refusal);
+  /// The same for a request of any kind whose body is not read. It does nothing unless that is a registration.
+  void note_refused_request(const Request& request, const SettingRefusal& refusal);
+  /// The same before admit().
+  void note_refused_head(Request head, const SettingRefusal& refusal);
   /// Logs something about a client, within the limits of Sources::warn.
   void warn(const core::Caller& caller, std::string_view what, const std::string& detail);
 

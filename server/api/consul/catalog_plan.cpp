@@ -145,8 +145,10 @@ std::optional<CatalogPlan::Refusal> CatalogPlan::add_step(const std::string& id,
   if (service.address.empty()) return Refusal{400, "Invalid request: Address is missing"};
   model::Instance instance;
   if (const auto error = wire::to_instance(service, limits, instance))
-    return Refusal{400, "Invalid request for " + in_quotes(id) + ": " + error->field.substr(0, shown_bytes_max) + " " +
-                            error->message};
+    return Refusal{
+        400,
+        "Invalid request for " + in_quotes(id) + ": " + error->field.substr(0, shown_bytes_max) + " " + error->message,
+        wire::key_of(service), setting_refusal(*error)};
   const core::Key key = wire::key_of(service);
   for (const core::Key& other : agents_.keys(Agents::By::service_id, key.id)) {
     const core::EntryPtr entry = registry_.core().instance(other).entry;

@@ -27,6 +27,8 @@ class CatalogPlan {
   struct Refusal {
     unsigned status = 400;
     std::string text = {};
+    core::Key key = {};  ///< of the instance that a setting does not allow
+    SettingRefusal by_setting = {};
   };
 
   /// The references must outlive this object.

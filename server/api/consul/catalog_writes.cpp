@@ -11,7 +11,7 @@ namespace {
 
 /// Responds, and returns false, if the request is for another datacenter.
 bool accepts_datacenter(const Exchange& exchange, const std::string& named, const Settings& settings) {
-  if (named.empty() || model::equal_ignoring_case(named, settings.datacenter)) return true;
+  if (settings.is_own_datacenter(named)) return true;
   exchange.fail(400, "Invalid request: Datacenter must be " + settings.datacenter + ": see consul.datacenter");
   return false;
 }
@@ -28,9 +28,12 @@ core::Register removal_of_check(const core::Entry& entry, const std::string& id)
 
 void Writes::register_in_catalog(const ExchangePtr& exchange) {
   wire::CatalogUpdate update;
-  if (!read_body(*exchange, [&](auto body, int depth) { return wire::read_catalog_update(body, depth, update); }) ||
-      !accepts_datacenter(*exchange, update.datacenter, settings_))
+  if (!read_body(*exchange, [&](auto body, int depth) { return wire::read_catalog_update(body, depth, update); }))
     return;
+  if (update.service && !settings_.is_own_datacenter(update.datacenter))
+    access_.note_refused_registration(exchange->request, {wire::service_key_of(update.service->name), {}},
+                                      datacenter_refusal(update.datacenter));
+  if (!accepts_datacenter(*exchange, update.datacenter, settings_)) return;
   if (update.service) {
     const std::string service = wire::service_key_of(update.service->name);
     if (const auto problem = access_.check_service(exchange->request, Role::register_, service))
@@ -43,7 +46,10 @@ void Writes::register_in_catalog(const ExchangePtr& exchange) {
     return access_.has_role(request, Role::register_, key.service);
   };
   const auto plan = std::make_shared<CatalogPlan>(registry_, access_, agents_, std::move(update), is_allowed);
-  if (const auto refusal = plan->prepare(settings_.instance)) return exchange->fail(refusal->status, refusal->text);
+  if (const auto refusal = plan->prepare(settings_.instance)) {
+    access_.note_refused_registration(exchange->request, refusal->key, refusal->by_setting);
+    return exchange->fail(refusal->status, refusal->text);
+  }
   if (const std::string& warning = plan->warning(); !warning.empty()) {
     access_.warn(*exchange->request.caller, "Consul catalog request not fully honoured", warning);
     exchange->warnings.append(exchange->warnings.empty() ? "" : " ").append(warning);

@@ -142,8 +142,10 @@ bool ConsulApi::accepts_scope(const Exchange& exchange) {
   for (const auto& [name, value] : exchange.target.query) {
     std::string why;
     if (value.empty()) continue;
-    if (name == "dc" && !model::equal_ignoring_case(value, settings_.datacenter))
+    if (name == "dc" && !settings_.is_own_datacenter(value)) {
       why = "This is the datacenter " + settings_.datacenter + ", and it knows no other: see consul.datacenter";
+      access_.note_refused_request(exchange.request, datacenter_refusal(value));
+    }
     if (name == "node-meta") why = "muster does not support node-meta; select by tag, or with filter";
     if (name == "peer" || name == "sameness-group" || ((name == "ns" || name == "partition") && value != "default"))
       why = "muster does not support " + name;

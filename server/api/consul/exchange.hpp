@@ -8,8 +8,10 @@
 #include <utility>
 
 #include "proto/consul/service.hpp"
+#include "proto/model/ascii.hpp"
 #include "proto/model/limits.hpp"
 #include "proto/v1/json_writer.hpp"
+#include "server/api/access/access.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/exchange.hpp"
 #include "server/api/http/problem.hpp"
@@ -30,6 +32,11 @@ struct Settings {
   model::InstanceLimits instance;
   std::size_t body_bytes_max = 1 << 20;  ///< after decompression
   int depth_max = 32;
+
+  /// A request that names none is meant for this one.
+  bool is_own_datacenter(std::string_view named) const {
+    return named.empty() || model::equal_ignoring_case(named, datacenter);
+  }
 };
 
 /// Consul's errors are plain text. This is also its api::Refuse.
@@ -56,6 +63,10 @@ Response json_response(Write write, unsigned status = 200) {
 /// A client's text, for a message.
 inline std::string in_quotes(std::string_view text) {
   return '"' + std::string(text.substr(0, shown_bytes_max)) + '"';
+}
+
+inline SettingRefusal datacenter_refusal(std::string_view named) {
+  return {"consul.datacenter", "it names the datacenter " + in_quotes(named)};
 }
 
 struct Exchange : api::Exchange {

@@ -99,9 +99,12 @@ void Writes::register_service(const ExchangePtr& exchange) {
   if (service.address.empty() && is_localhost(exchange->host) && !is_localhost(settings_.host_address) &&
       !caller.behind_proxy)
     return exchange->fail(400, "Address is missing, and the proxy names only loopback as that of the client");
-  if (service.address.empty() && caller.behind_proxy)
+  if (service.address.empty() && caller.behind_proxy) {
+    access_.note_refused_registration(exchange->request, {wire::service_key_of(service.name), {}},
+                                      unknown_address_refusal());
     return exchange->fail(400,
                           "Address is missing, and that of the client is unknown. " + std::string(trust_the_proxy));
+  }
   service.agent = exchange->host;
   if (caller.address != exchange->host) service.loopback = caller.address;
   if (service.address.empty()) service.address = exchange->host;
@@ -200,8 +203,10 @@ void Writes::put_with_known_checks(const ExchangePtr& exchange, wire::Service se
 void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit,
                  const Replaced& replaced) {
   model::Instance instance;
-  if (const auto error = wire::to_instance(service, settings_.instance, instance))
+  if (const auto error = wire::to_instance(service, settings_.instance, instance)) {
+    access_.note_refused_registration(exchange->request, wire::key_of(service), setting_refusal(*error));
     return refuse_field(*exchange, *error);
+  }
   core::Register command{wire::key_of(service), model::pack(instance), model::reported_by(service.checks)};
   command.check_edit = std::move(edit);
   const core::EntryPtr known = registry_.core().instance(command.key).entry;

@@ -55,7 +55,11 @@ bool Writes::read_body(Exchange& exchange, const std::function<wire::Reading(std
   const auto [error, warnings] =
       text ? read(*text, settings_.depth_max)
            : wire::Reading{model::FieldError{"body", "is too large, or has a wrong Content-Encoding"}, {}};
-  if (error) refuse_field(exchange, *error);
+  if (error) {
+    const bool is_too_large = text == nullptr && std::get<BodyError>(body) == BodyError::too_large;
+    access_.note_refused_request(exchange.request, is_too_large ? inflated_body_refusal() : setting_refusal(*error));
+    refuse_field(exchange, *error);
+  }
   // The log shows each subject once a minute, and one host may have several definitions.
   if (!warnings.empty())
     access_.warn(*exchange.request.caller,

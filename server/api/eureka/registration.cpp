@@ -36,12 +36,14 @@ std::string what_is_missing(const Registration& registration, const std::vector<
   return {};
 }
 
-std::string what_is_wrong(const Registration& registration, std::string_view service,
-                          const model::InstanceLimits& limits) {
+/// The reason is empty if nothing is wrong.
+SettingRefusal what_is_wrong(const Registration& registration, std::string_view service,
+                             const model::InstanceLimits& limits) {
   auto error = model::check_service_name(service, limits);
   if (!error) error = model::check_instance_id(registration.instance_id, limits);
   if (!error) error = model::check_instance(registration.instance, limits);
-  return error ? "instance." + eureka_field(error->field) + " " + error->message : std::string();
+  if (!error) return {};
+  return {error->setting, "instance." + eureka_field(error->field) + " " + error->message};
 }
 
 core::Register command_of(Registration&& registration, std::string service) {
@@ -114,7 +116,7 @@ std::variant<core::Register, std::string> read_listed_instance(std::string_view 
   auto& registration = std::get<Registration>(read);
   std::string reason = what_is_missing(registration, {registration.app});
   std::string service = model::service_key(registration.app);
-  if (reason.empty()) reason = what_is_wrong(registration, service, settings.instance);
+  if (reason.empty()) reason = what_is_wrong(registration, service, settings.instance).reason;
   if (!reason.empty()) return reason;
   // A server sends the status that its readers see. Otherwise the instance would stay out of service after a drain.
   if (registration.status == model::Status::out_of_service && registration.overridden != model::Status::unknown)
@@ -127,7 +129,10 @@ void Writes::register_instance(Exchange& exchange) {
   auto body = body_of(exchange.request, settings_.body_bytes_max, inflated);
   if (const auto* error = std::get_if<BodyError>(&body); error && mislabelled(exchange.request, *error))
     body = exchange.request.body;
-  if (const auto* error = std::get_if<BodyError>(&body)) return refuse_body(exchange, *error);
+  if (const auto* error = std::get_if<BodyError>(&body)) {
+    if (*error == BodyError::too_large) access_.note_refused_request(exchange.request, inflated_body_refusal());
+    return refuse_body(exchange, *error);
+  }
   std::string_view text = std::get<std::string_view>(body);
   const Format format = sniff_format(text);
   std::string converted;
@@ -135,16 +140,22 @@ void Writes::register_instance(Exchange& exchange) {
 
   ReadResult read = format == Format::json ? muster::eureka::read_json(text, settings_.depth_max)
                                            : muster::eureka::read_xml(text, settings_.depth_max);
-  if (const auto* error = std::get_if<ReadError>(&read)) return respond_error(exchange, 400, reason_of(*error));
+  if (const auto* error = std::get_if<ReadError>(&read)) {
+    access_.note_refused_request(exchange.request, {error->setting, reason_of(*error)});
+    return respond_error(exchange, 400, reason_of(*error));
+  }
   Registration& registration = std::get<Registration>(read);
   // Names are trimmed, because Java keeps the trailing spaces of a value in a properties file.
   for (std::string* name :
        {&registration.app, &registration.instance.vip_address, &registration.instance.secure_vip_address})
     if (const std::string_view bare = trimmed(*name); bare.size() != name->size()) *name = std::string(bare);
-  std::string reason = what_is_missing(registration, exchange.names);
+  if (const std::string missing = what_is_missing(registration, exchange.names); !missing.empty())
+    return respond_error(exchange, 400, missing);
   std::string service = model::service_key(registration.app);
-  if (reason.empty()) reason = what_is_wrong(registration, service, settings_.instance);
-  if (!reason.empty()) return respond_error(exchange, 400, reason);
+  if (const SettingRefusal wrong = what_is_wrong(registration, service, settings_.instance); !wrong.reason.empty()) {
+    access_.note_refused_registration(exchange.request, {service, registration.instance_id}, wrong);
+    return respond_error(exchange, 400, wrong.reason);
+  }
   auto problem = access_.check_service(exchange.request, Role::register_, service);
   if (!problem) problem = access_.check_names(exchange.request, service, &registration.instance);
   if (problem) return respond_error(exchange, problem->status, problem->detail);

@@ -256,8 +256,13 @@ void GrpcSession::write_instance(Call& call) {
 }
 
 void GrpcSession::write_persistent(Call& call) {
-  if (!naming_.settings.allows_checks && call.body.type != deregistration)
-    return fail(call.reply, naming_.refuse_persistent(*caller_));
+  if (!naming_.settings.allows_checks && call.body.type != deregistration) {
+    const auto service = wire::service_name(call.body.names, naming_.settings.shared, naming_.settings.instance);
+    core::Key key;
+    if (const auto* name = std::get_if<wire::ServiceName>(&service)) key.service = name->key;
+    if (!call.body.hosts.empty()) key.id = wire::instance_id(call.body.hosts.front());
+    return fail(call.reply, naming_.refuse_persistent(call.request, key));
+  }
   if (call.body.hosts.size() != 1) return fail(call.reply, {wire::Code::invalid, "the request needs one instance"});
   call.body.hosts.front().ephemeral = false;
   write_instance(call);

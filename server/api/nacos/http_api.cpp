@@ -287,6 +287,7 @@ void HttpApi::handle(const Request& request, Responder& responder) {
     return responder.respond(
         failure_response(naming_, edition,
                          {wire::Code::invalid, "the body must be plain or gzip, and within http.inflated_body_bytes"}));
+  }
   const std::string_view query = request.target.substr(std::min(path.size() + 1, request.target.size()));
   HttpCall call{{request, &responder},
                 naming_,

@@ -64,6 +64,9 @@ wire::OrFailure<wire::ServiceName> Naming::service_to_write(const Request& reque
   auto service = wire::service_name(names, settings.shared, settings.instance);
   if (const auto* name = std::get_if<wire::ServiceName>(&service))
     if (const auto problem = access.check_service(request, role, name->key)) return forbidden_failure(*problem);
+  if (const auto* failure = std::get_if<wire::Failure>(&service); failure != nullptr && role == Role::register_)
+    return noted(request, {model::service_key(wire::scope_prefix(names, settings.shared) + names.service), {}},
+                 *failure);
   return service;
 }
 
@@ -83,10 +86,11 @@ wire::OrFailure<ListQuery> Naming::list_query(const Request& request, wire::Name
 wire::OrFailure<core::Register> Naming::registration(const Request& request, const wire::ServiceName& service,
                                                      wire::Host host) {
   const bool ephemeral = host.ephemeral;
-  if (!ephemeral && !settings.allows_checks) return refuse_persistent(*request.caller);
+  const core::Key key{service.key, wire::instance_id(host)};
+  if (!ephemeral && !settings.allows_checks) return refuse_persistent(request, key);
   const model::Check check = ephemeral ? model::Check() : instances.check_of_cluster(service, host.cluster);
   auto mapped = wire::to_instance(std::move(host), service, settings.instance, check);
-  if (auto* failure = std::get_if<wire::Failure>(&mapped)) return std::move(*failure);
+  if (auto* failure = std::get_if<wire::Failure>(&mapped)) return noted(request, key, std::move(*failure));
   auto& [id, instance, status] = std::get<wire::MappedHost>(mapped);
   // Eureka's clients split the VIP address at commas and trim it, so it may stand for other services.
   const bool has_other_vips = service.key.find_first_of(", ") != std::string::npos;
@@ -251,12 +255,19 @@ std::optional<wire::Failure> Naming::check_ready() {
   return not_ready_failure();
 }
 
-wire::Failure Naming::refuse_persistent(const core::Caller& caller) {
+wire::Failure Naming::noted(const Request& request, const core::Key& key, wire::Failure failure) {
+  access.note_refused_registration(request, key, {failure.setting, failure.message});
+  return failure;
+}
+
+wire::Failure Naming::refuse_persistent(const Request& request, const core::Key& key) {
+  access.note_refused_registration(request, key,
+                                   {"checks.allow", "it is persistent, and the nodes may check no address"});
   const std::string message =
       "The nodes check persistent instances, so an operator must first add their network to checks.allow. Or register "
       "the instance as ephemeral (in Go: Ephemeral: true; in Spring: spring.cloud.nacos.discovery.ephemeral=true).";
   if (!std::exchange(logged_persistent_, true))
-    warn_("nacos request refused address=" + caller.address + ": " + message +
+    warn_("nacos request refused address=" + request.caller->address + ": " + message +
           " This is logged once; muster_nacos_errors_total counts the refusals");
   return {wire::Code::not_implemented, message};
 }

@@ -87,7 +87,9 @@ class Naming {
   std::optional<wire::Failure> check_ready();
 
   /// The first call logs what the operator can do.
-  wire::Failure refuse_persistent(const core::Caller& caller);
+  wire::Failure refuse_persistent(const Request& request, const core::Key& key);
+  /// Returns the failure of a registration. If a setting has caused it, operators are told.
+  wire::Failure noted(const Request& request, const core::Key& key, wire::Failure failure);
 
   Registry& registry;
   Access& access;

@@ -8,9 +8,12 @@
 namespace muster::api::nacos {
 namespace {
 
+/// `setting` is of static lifetime.
 wire::Failure too_many_instances(std::string_view whose, std::size_t limit, std::string_view setting) {
-  return {wire::Code::over_limit, std::string(whose) + " may register at most " + std::to_string(limit) +
-                                      " instances. An operator can raise " + std::string(setting) + "."};
+  return {wire::Code::over_limit,
+          std::string(whose) + " may register at most " + std::to_string(limit) + " instances. An operator can raise " +
+              std::string(setting) + ".",
+          wire::Detail::none, setting};
 }
 
 }  // namespace
@@ -21,11 +24,14 @@ wire::OrFailure<std::vector<Registrations::Held>> Registrations::prepare(const R
                                                                          std::size_t replaced) {
   const Settings& settings = naming_.settings;
   const std::size_t added = hosts.size() - std::min(replaced, hosts.size());
+  const auto refuse = [&](wire::Failure failure) {
+    return naming_.noted(request, {service.key, wire::instance_id(hosts.back())}, std::move(failure));
+  };
   if (hosts.size() > settings.connection_instances_max ||
       (added > 0 && size_ + added > settings.connection_instances_max))
-    return too_many_instances("A connection", settings.connection_instances_max, "nacos.connection_instances");
+    return refuse(too_many_instances("A connection", settings.connection_instances_max, "nacos.connection_instances"));
   if (added > 0 && naming_.counts.instances + added > settings.instances_max)
-    return too_many_instances("The connections of a node", settings.instances_max, "limits.instances");
+    return refuse(too_many_instances("The connections of a node", settings.instances_max, "limits.instances"));
   wire::number_hosts(hosts);
   std::vector<Held> out;
   out.reserve(hosts.size());

@@ -84,8 +84,8 @@ std::string_view hint_for(const std::vector<std::string>& segments) {
 }
 
 /// Moves the service and the id from the path to `key`, as far as the route has them, and checks them.
-std::optional<Problem> read_key(const PathPattern& path, std::vector<std::string>& segments,
-                                const model::InstanceLimits& limits, core::Key& key) {
+std::optional<model::FieldError> read_key(const PathPattern& path, std::vector<std::string>& segments,
+                                          const model::InstanceLimits& limits, core::Key& key) {
   std::optional<model::FieldError> error;
   if (const auto service = path.find("{service}")) {
     key.service = model::service_key(segments[*service]);
@@ -95,9 +95,8 @@ std::optional<Problem> read_key(const PathPattern& path, std::vector<std::string
     key.id = std::move(segments[*id]);
     if (!error) error = model::check_instance_id(key.id, limits);
   }
-  if (!error) return std::nullopt;
-  error->too_large = false;  // a long name in the path gets 400, not 413
-  return field_problem(*error, "path");
+  if (error) error->too_large = false;  // a long name in the path gets 400, not 413
+  return error;
 }
 
 }  // namespace
@@ -165,12 +164,15 @@ void NativeApi::Impl::handle(const Request& request, Responder& responder) {
   const bool is_stream = std::holds_alternative<decltype(&Watches::open)>(route->handler);
   if (is_stream && problem && problem->limit.starts_with("rate_limits.")) return ask_to_return(exchange, *problem);
   if (!problem) {
-    if (const auto name_problem = read_key(route->path, segments, settings_.instance, exchange.key))
-      return run_if_stored(*route, exchange, *name_problem);
+    if (const auto error = read_key(route->path, segments, settings_.instance, exchange.key)) {
+      access_.note_refused_request(exchange.request, setting_refusal(*error));
+      return run_if_stored(*route, exchange, field_problem(*error, "path"));
+    }
     problem = access_.check_service(exchange.request, route->role, exchange.key.service);
   }
-  if (problem) return responder.respond(problem_response(*problem));
-  run(*route, exchange);
+  if (!problem) return run(*route, exchange);
+  access_.note_refused_request(exchange.request, {problem->limit, "its client writes too often"});
+  responder.respond(problem_response(*problem));
 }
 
 /// Refuses a read if the client may read none of the services in its query. Otherwise the others count as empty:

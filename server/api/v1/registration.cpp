@@ -28,6 +28,14 @@ std::optional<std::string> address_of_id(std::string_view id) {
 
 }  // namespace
 
+void note_refusal_by_setting(Access& access, const Request& request,
+                             const muster::v1::Read<muster::v1::Registration>& read) {
+  if (const auto* error = std::get_if<model::FieldError>(&read))
+    access.note_refused_request(request, setting_refusal(*error));
+  else if (request.caller->behind_proxy && !std::get<muster::v1::Registration>(read).address_given)
+    access.note_refused_request(request, unknown_address_refusal());
+}
+
 std::string pick_id(const model::Instance& instance) {
   if (instance.port.number == 0) return random_id();
   const bool is_ipv6 = instance.address.find(':') != std::string::npos;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "proto/v1/read.hpp"
+#include "server/api/access/access.hpp"
 #include "server/core/values/command.hpp"
 
 // What the server adds to a registration: a missing id, and warnings.
@@ -14,6 +15,10 @@ namespace muster::api::v1 {
 /// Picks the id for a POST: ADDRESS:PORT, so that a POST that is sent twice registers one instance. Without a port, the
 /// id is 32 random hexadecimal digits.
 std::string pick_id(const model::Instance& instance);
+
+/// Tells operators if the registration that was read is about to be refused because of a setting.
+void note_refusal_by_setting(Access& access, const Request& request,
+                             const muster::v1::Read<muster::v1::Registration>& read);
 
 /// What the client requested. warnings_of() compares it with what was registered.
 struct Requested {

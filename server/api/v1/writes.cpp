@@ -114,6 +114,7 @@ std::optional<std::string_view> Writes::body(const Exchange& exchange, std::stri
   // Content-Type does not matter: `curl -d` labels JSON as a form, and Node's fetch as plain text.
   const auto read = body_of(exchange.request, settings_.body_bytes_max, storage);
   if (const auto* error = std::get_if<BodyError>(&read)) {
+    if (*error == BodyError::too_large) access_.note_refused_request(exchange.request, inflated_body_refusal());
     refuse(exchange, body_problem(*error, settings_.body_bytes_max));
     return std::nullopt;
   }
@@ -135,6 +136,7 @@ void Writes::register_instance(const ExchangePtr& exchange) {
   context.limits = settings_.instance;
   context.depth_max = settings_.depth_max;
   auto read = muster::v1::read_registration(*text, context);
+  note_refusal_by_setting(access_, exchange->request, read);
   auto* registration = value_of(*exchange, read);
   if (registration == nullptr) return;
   if (const auto problem = access_.check_names(exchange->request, exchange->key.service, &registration->instance))

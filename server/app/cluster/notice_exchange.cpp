@@ -1,5 +1,6 @@
 #include "server/app/cluster/notice_exchange.hpp"
 
+#include <chrono>
 #include <cstddef>
 #include <memory>
 
@@ -21,6 +22,8 @@ void NoticeExchange::receive(const model::Origin& from, peer::Notices notices) {
   if (receive_notices_) receive_notices_(notices);
   if (const auto link = links_.find(from); link != links_.end()) {
     link->second.faults = std::move(notices.faults);
+    link->second.refusals = std::move(notices.refusals);
+    link->second.reported_at = registry_.monotonic();
     link->second.has_reported = true;
   }
 }
@@ -28,6 +31,15 @@ void NoticeExchange::receive(const model::Origin& from, peer::Notices notices) {
 std::map<model::Origin, std::vector<peer::Fault>> NoticeExchange::faults_of_peers() const {
   std::map<model::Origin, std::vector<peer::Fault>> out;
   for (const auto& [origin, link] : links_) out.emplace(origin, link.faults);
+  return out;
+}
+
+std::map<model::Origin, std::vector<peer::RefusalNotice>> NoticeExchange::refusals_of_peers() const {
+  std::map<model::Origin, std::vector<peer::RefusalNotice>> out;
+  for (const auto& [origin, link] : links_) {
+    const auto waited = std::chrono::floor<std::chrono::milliseconds>(registry_.monotonic() - link.reported_at);
+    for (peer::RefusalNotice& refusal : out[origin] = link.refusals) refusal.age_ms += waited.count();
+  }
   return out;
 }
 

@@ -28,6 +28,8 @@ class NoticeExchange {
   using NoticesReceiver = std::function<void(const peer::Notices&)>;
   void on_notices(NoticesReceiver receiver) { receive_notices_ = std::move(receiver); }
   std::map<model::Origin, std::vector<peer::Fault>> faults_of_peers() const;
+  /// With their present ages.
+  std::map<model::Origin, std::vector<peer::RefusalNotice>> refusals_of_peers() const;
   /// Whether the peer is linked, and has reported its faults if its release does that.
   bool has_heard_from(const model::Origin& peer) const {
     const auto link = links_.find(peer);
@@ -42,6 +44,8 @@ class NoticeExchange {
     bool notices_due = true;
     bool has_reported = false;
     std::vector<peer::Fault> faults = {};  ///< as the peer has reported them
+    std::vector<peer::RefusalNotice> refusals = {};
+    core::Monotonic reported_at{0};
   };
 
   net::Peers& peers_;

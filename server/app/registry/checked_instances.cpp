@@ -63,8 +63,11 @@ void CheckedInstances::execute(CheckedWrite write) {
     return after_earlier_writes(
         key, [this, write] { registry_.execute(write.caller, write.command, write.confirm, write.done); });
   const core::CheckTarget target = core::check_target_of(*std::get<core::Register>(write.command).payload);
-  if (target.check.resolve && allow_->empty() && !target.stands_in)
-    return write.done(core::refused_check(core::CheckRefusal::not_allowed, target.host_name));
+  if (target.check.resolve && allow_->empty() && !target.stands_in) {
+    core::Outcome refusal = core::refused_check(core::CheckRefusal::not_allowed, target.host_name);
+    if (write.caller) registry_.refusals().note(*write.caller, key, refusal, registry_.monotonic());
+    return write.done(std::move(refusal));
+  }
   if (checks_need_own_name(target) && can_never_resolve(target.host_name))
     return write.done(core::refused_check(core::CheckRefusal::unknown_name, target.host_name));
   held_.try_emplace(key);

@@ -118,7 +118,9 @@ void RegistryLoop::execute_now(core::CallerPtr&& caller, core::Command&& command
   Done report;
   if ((follows_commands_ || (audit_ && is_audited(command))) && caller) report = reporter(caller, command, now.wall_ms);
   const bool waits = transport_ != nullptr && waits_for_a_peer(command);
-  core::Effects effects = node_.handle(core::Request{id, std::move(caller), std::move(command), confirm}, now);
+  core::Effects effects = std::holds_alternative<core::Register>(command) && caller
+                              ? handle_registration({id, std::move(caller), std::move(command), confirm}, now)
+                              : node_.handle(core::Request{id, std::move(caller), std::move(command), confirm}, now);
   const bool wrote = waits && has_a_write(effects.messages);
   apply(effects, now.wall_ms);
   if (report && effects.durable_result)
@@ -138,6 +140,20 @@ void RegistryLoop::execute_now(core::CallerPtr&& caller, core::Command&& command
   } else {
     done(std::move(effects.replies.front().outcome));
   }
+}
+
+/// The core replies to a refusal at once. Only a success may wait, for a disk or a peer.
+core::Effects RegistryLoop::handle_registration(core::Request request, core::Now now) {
+  const core::RequestId id = request.id;
+  const core::CallerPtr caller = request.caller;
+  const core::Key key = std::get<core::Register>(request.command).key;
+  core::Effects effects = node_.handle(std::move(request), now);
+  const auto reply = std::ranges::find(effects.replies, id, &core::Reply::id);
+  if (reply != effects.replies.end() && !core::executed(reply->outcome.result))
+    refusals_.note(*caller, key, reply->outcome, now.monotonic);
+  else if (!refusals_.empty())
+    refusals_.accepted(key, caller->address);
+  return effects;
 }
 
 RegistryLoop::Done RegistryLoop::reporter(const core::CallerPtr& caller, const core::Command& command,
@@ -196,6 +212,8 @@ void RegistryLoop::pass_on(std::vector<core::Change>& changes) {
   for (const core::Change& change : changes) events_.add(change);
   std::erase_if(changes, [](const core::Change& change) { return change.is_unseen(); });
   if (changes.empty()) return;
+  if (!refusals_.empty())
+    for (const core::Change& change : changes) refusals_.follow(change);
   if (audit_)
     for (const core::Change& change : changes) audit_->add(change);
   for (const Subscriber* subscriber : subscribers_) subscriber->follower.on_changes(changes);

@@ -12,6 +12,7 @@
 #include "server/api/common/registry.hpp"
 #include "server/app/events/audit.hpp"
 #include "server/app/events/event_log.hpp"
+#include "server/app/registry/refused_registrations.hpp"
 #include "server/core/node.hpp"
 
 namespace muster::app {
@@ -117,6 +118,9 @@ class RegistryLoop final : public api::Registry {
   /// Call it when a connection was closed, by its client or by this node.
   void connection_closed(std::uint64_t connection, bool by_client);
 
+  /// It has the refusals of the core. Others add theirs.
+  RefusedRegistrations& refusals() { return refusals_; }
+
   /// For metrics and documents.
   core::NodeState state() const { return node_.state(); }
   core::Counters counters() const { return node_.counters(); }
@@ -135,6 +139,7 @@ class RegistryLoop final : public api::Registry {
 
   /// Returns a function that reports the outcome to the audit log and to followers.
   Done reporter(const core::CallerPtr& caller, const core::Command& command, core::WallMs at_ms);
+  core::Effects handle_registration(core::Request request, core::Now now);
   void on_subscribers_changed();
   /// Executes all effects except replies. The caller executes the replies afterwards, since their callbacks may call
   /// this object.
@@ -167,6 +172,7 @@ class RegistryLoop final : public api::Registry {
   /// Requests that the core did not reply to at once.
   std::unordered_map<core::RequestId, std::function<void(core::Outcome)>> open_;
   bool saw_unknown_check_ = false;
+  RefusedRegistrations refusals_;
 };
 
 }  // namespace muster::app

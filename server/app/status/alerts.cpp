@@ -9,7 +9,6 @@
 #include <boost/asio/post.hpp>
 
 #include "server/app/process/clock.hpp"
-#include "server/app/status/alerts_document.hpp"
 #include "server/app/status/only_preserved_services.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -137,12 +136,15 @@ OwnFacts Alerts::own_facts() const {
 void Alerts::review(bool retirements_changed) {
   const ClusterFacts facts = status_.cluster_facts(/*with_retired=*/true);
   retirements_.forget_old(facts.now_ms);
+  RefusedRegistrations& refusals = registry_.refusals();
+  refusals.forget_old(Clock::monotonic());
   for (const core::PeerView& peer : facts.peers)
     if (peer.reach == core::Reach::unreachable && is_retired(facts, peer, retirements_))
       registry_.notify(core::PeerDown{peer.origin, /*left=*/true});
   missing_nodes_.update(facts, retirements_, Clock::monotonic() - status_.self().started >= list_settled_after);
   std::vector<peer::Fault> faults = own_faults_.update(own_facts(), facts);
-  const bool changed = faults != faults_ || retirements_changed;
+  const bool changed = faults != faults_ || retirements_changed || refusals.revision() != refusals_revision_;
+  refusals_revision_ = refusals.revision();
   for (const peer::Fault& fault : faults)
     if (is_about_a_limit(fault) && std::ranges::find(faults_, fault) == faults_.end())
       log_->warn("this node {}: {}", fault.summary, fault.detail);
@@ -156,6 +158,7 @@ peer::Notices Alerts::own_notices() const {
   for (api::v1::GoneService& service : status_.gone_services())
     out.empty_services.push_back({std::move(service.name), now_ms - service.since_ms, service.cancelled});
   out.flapping = attention_.notices();
+  out.refusals = registry_.refusals().list(Clock::monotonic());
   return out;
 }
 
@@ -167,6 +170,22 @@ void Alerts::take_notices(const peer::Notices& notices) {
   attention_.adopt(notices.flapping);
   if (retirements_.merge(notices.retirements, now_ms))
     boost::asio::post(review_timer_.get_executor(), [this] { review(/*retirements_changed=*/true); });
+}
+
+/// A client that may read only some services gets alerts that are made from the refusals of those.
+void Alerts::add_refusals(AlertFacts& facts, const api::ServiceFilter& readable) const {
+  const auto add = [&](const std::string& node, std::vector<peer::RefusalNotice> refusals,
+                       std::vector<peer::Fault>& faults) {
+    if (!readable.shows_all()) {
+      std::erase_if(refusals, [&](const auto& one) { return one.service.empty() || !readable.shows(one.service); });
+      std::erase_if(faults, [](const peer::Fault& fault) { return fault.alert == refusal_alert; });
+      for (peer::Fault& fault : refusal_faults(refusals)) faults.push_back(std::move(fault));
+    }
+    for (peer::RefusalNotice& refusal : refusals) facts.refusals.push_back({node, std::move(refusal)});
+  };
+  add(facts.cluster.address, registry_.refusals().list(Clock::monotonic()), facts.own);
+  for (auto& [origin, refusals] : notices_.refusals_of_peers())
+    add(registry_.address_of(origin.node), std::move(refusals), facts.of_peers[origin]);
 }
 
 std::string Alerts::document(const api::ServiceFilter& readable) {
@@ -201,6 +220,7 @@ std::string Alerts::document(const api::ServiceFilter& readable) {
   facts.may_lack = registry_.core().completeness() != core::Completeness::complete;
   facts.warnings = status_.warnings();
   if (!readable.shows_all()) keep_readable(facts, registry_.core(), readable);
+  add_refusals(facts, readable);
   facts.services_only_suspected = only_suspected_services(registry_.core(), facts.troubled.suspected);
   return alerts_document(facts);
 }

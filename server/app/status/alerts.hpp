@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -7,6 +8,7 @@
 
 #include "server/app/attention/attention.hpp"
 #include "server/app/registry/snapshots.hpp"
+#include "server/app/status/alerts_document.hpp"
 #include "server/app/status/load.hpp"
 #include "server/app/status/missing_nodes.hpp"
 #include "server/app/status/node_status.hpp"
@@ -32,6 +34,7 @@ class Alerts {
  private:
   void schedule_review();
   OwnFacts own_facts() const;
+  void add_refusals(AlertFacts& facts, const api::ServiceFilter& readable) const;
   peer::Notices own_notices() const;
   void take_notices(const peer::Notices& notices);
 
@@ -46,7 +49,8 @@ class Alerts {
   Log& log_;
   MissingNodes missing_nodes_;
   OwnFaults own_faults_;
-  std::vector<peer::Fault> faults_;  ///< at the last review
+  std::vector<peer::Fault> faults_;      ///< at the last review
+  std::uint64_t refusals_revision_ = 0;  ///< at the last review
   boost::asio::steady_timer review_timer_;
 };
 

@@ -49,6 +49,8 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
      "Give all nodes more memory, or deregister what has grown: see `muster services`."},
     {"MusterNodeFull", false, "why-is-a-node-full", "Raise that limit, so that one node can take all clients."},
     {"MusterNodeNearLimit", false, "why-is-a-node-full", "Raise that limit before it is reached."},
+    {"MusterRegistrationRefused", false, "why-was-a-registration-refused",
+     "After the cure, restart the program, since some clients never register again."},
     {"MusterConfigurationRequested", false, "a-program-asks-for-configuration-or-keys",
      "Send such requests to Nacos or Consul, or turn them off if the program needs none. Then restart it."},
     {"MusterChecksTimeOut", true, "why-do-the-checks-of-a-service-time-out",
@@ -306,6 +308,7 @@ std::string alerts_document(const AlertFacts& facts) {
   write_notes(out.close_array().key("notes"), facts.notes, facts.cluster.now_ms);
   write_flapping(out, facts.flapping);
   write_drains(out, facts.drains, facts.cluster.now_ms);
+  write_refusals(out, facts.refusals, facts.cluster.now_ms);
   out.key("warnings").open_array();
   for (const std::string& each : facts.warnings)
     if (const std::string warning = config::without_passwords(each);

@@ -10,6 +10,7 @@
 #include "server/app/attention/flapping_instances.hpp"
 #include "server/app/events/notes.hpp"
 #include "server/app/status/peers_document.hpp"
+#include "server/app/status/refusal_report.hpp"
 #include "server/core/values/evidence.hpp"
 
 namespace muster::app {
@@ -31,6 +32,7 @@ struct AlertFacts {
   std::size_t preserved = 0;
   std::vector<FlappingInstance> flapping;
   std::vector<DrainedHost> drains;
+  std::vector<RefusalAtNode> refusals;
   NoteFacts notes;
   bool may_lack = false;              ///< see core::Completeness
   std::vector<std::string> warnings;  ///< those of GET /v1/node

@@ -170,6 +170,7 @@ class WithNodes(unittest.TestCase):
             (healthy().set("muster_tls_certificate_expiry_seconds", 13 * 86400), "CertificateExpires"),
             (healthy().set("muster_access_refused_total", lambda step: step * STEP_S * 2), "RequestsRefused"),
             (healthy().set("muster_access_throttled_total", lambda step: step), "ClientsThrottled"),
+            (healthy().set("muster_refused_registrations", 1), "RegistrationRefused"),
             (healthy().set("muster_configuration_callers.*nacos", 1), "ConfigurationRequested"),
             (healthy().set("muster_configuration_callers.*dubbo", 1),),
             (healthy().set("muster_eureka_peer_up", 0), "JavaPeerBehind"),

@@ -15,6 +15,7 @@ muster_test_program(app_test TEST app_test LABELS unit threads slow
     process/background_test.cpp
     process/recent_maximum_test.cpp
     process/signals_test.cpp
+    registry/refused_registrations_test.cpp
     registry/registry_loop_test.cpp
     registry/saved_state_test.cpp
     settings/peers_file_test.cpp
