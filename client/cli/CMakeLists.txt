@@ -58,6 +58,7 @@ add_executable(muster_cli
   show/lists.cpp
   show/nodes.cpp
   show/overdue_hosts.cpp
+  show/refusals.cpp
   show/run_with_input.cpp
   show/states.cpp
   show/status.cpp

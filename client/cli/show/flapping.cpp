@@ -5,14 +5,6 @@
 
 namespace muster::cli {
 
-std::vector<Document> read_flapping(Session& session, const std::string& service) {
-  const auto response = session.admin().request({.path = "/v1/alerts"});
-  if (!response) return {};
-  std::vector<Document> out = Document::parse(response->body)["flapping"].items();
-  std::erase_if(out, [&](const Document& one) { return !is_same_service(one["service"].text(), service); });
-  return out;
-}
-
 std::string flapping_text(const Document& flapping) {
   const std::string before = flapping["previous_version"] ? flapping["previous_version"].text() + " \u2192" : "version";
   const std::string version = flapping["version"] ? before + " " + flapping["version"].text() : "";

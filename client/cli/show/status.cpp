@@ -229,6 +229,7 @@ int show_status(const Arguments& arguments) {
                         {"alerts", alerts["alerts"]},
                         {"notes", alerts["notes"]},
                         {"flapping", alerts["flapping"]},
+                        {"refused_registrations", alerts["refused_registrations"]},
                         {"drains", alerts["drains"]},
                         {"drains_total", alerts["drains_total"]},
                         {"other_warnings", (alerts ? alerts : self)["warnings"]},

@@ -31,7 +31,8 @@ void add_alerts(const Document& alerts, std::vector<Trouble>& out) {
     const std::string since = alert["since"] ? "last heard " + time_since(alert["since"]) : "";
     const std::string advice = joined({alert["advice"].text(), "[" + joined(alert["names"]) + "]"}, " ");
     out.push_back({joined({joined({alert["summary"].text(), since}), alert["detail"].text()}, ": "), advice,
-                   alert["severity"].text("warning"), joined(alert["names"]) == "MusterConfigurationRequested"});
+                   alert["severity"].text("warning"),
+                   is_one_of(joined(alert["names"]), {"MusterConfigurationRequested", "MusterRegistrationRefused"})});
   }
 }
 

@@ -10,6 +10,7 @@
 #include "client/cli/show/callers.hpp"
 #include "client/cli/show/commands.hpp"
 #include "client/cli/show/flapping.hpp"
+#include "client/cli/show/refusals.hpp"
 #include "client/cli/show/states.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/times.hpp"
@@ -140,6 +141,10 @@ void print_why(Session& session, const Document& found, const std::string& servi
     state.add({"Flapping",
                flapping_text(flapping) + "; without a further failure, this ends " + time_until(flapping["until"])});
   }
+  if (const auto others = found["other_flapping"].items(); !others.empty() && !found["flapping"])
+    state.add({"Flapping", "another instance, " + others.front()["id"].text() + ": " + flapping_text(others.front())});
+  if (const auto refusals = found["refused_registrations"].items(); !refusals.empty())
+    state.add({"Refused", refusals_text(refusals)});
   if (const auto parts = nacos_parts(service); !parts.empty()) {
     state.add({"Namespace", parts[0]});
     state.add({"Group", parts[1]});
@@ -180,16 +185,40 @@ void note_recent_failure(Session& session, const std::string& service) {
     note("another instance, " + left["id"].text() + ", " + departure_text(events));
 }
 
-/// The instance that flaps most, or else the one that is worst off, or else the last that has left.
-std::string id_to_explain(Session& session, const std::string& service, const std::vector<Document>& flapping) {
-  if (!flapping.empty()) {
-    note(flapping.size() == 1 ? "this instance is flapping; `muster instances` lists all"
-                              : counted(std::ssize(flapping), "instance") + " are flapping, and this one most");
-    return flapping.front()["id"].text();
+/// Returns the items of a list in GET /v1/alerts that are about this service.
+std::vector<Document> items_about(const Document& list, const std::string& service) {
+  std::vector<Document> out = list.items();
+  std::erase_if(out, [&](const Document& one) { return !is_same_service(one["service"].text(), service); });
+  return out;
+}
+
+/// Returns the id of the instance that flaps most, among those that are no better off than `worst`, or an empty text.
+/// So one that has left is chosen only if the service has no instances, and `worst` is null.
+std::string flapping_id(Session& session, const std::string& service, const std::vector<Document>& flapping,
+                        const Document& worst) {
+  constexpr std::size_t asked_max = 10;
+  for (std::size_t at = 0; at < std::min(flapping.size(), asked_max); ++at) {
+    std::string id = flapping[at]["id"].text();
+    if (!worst) return id;
+    const auto rows = session.read(session.admin().instances({{"service", service}, {"id", id}}))["instances"].items();
+    if (!rows.empty() && rows.front()["health"].is(worst["health"].text())) return id;
   }
+  return "";
+}
+
+/// The instance that is worst off, or else the last that has left. Among equals, one that flaps comes first.
+std::string id_to_explain(Session& session, const std::string& service, const std::vector<Document>& flapping,
+                          const std::vector<Document>& refusals) {
   const Document page =
       session.read(session.admin().instances({{"service", service}, {"order", "health"}, {"limit", "1"}}));
-  if (const auto rows = page["instances"].items(); !rows.empty()) {
+  const auto rows = page["instances"].items();
+  if (std::string id = flapping_id(session, service, flapping, rows.empty() ? Document() : rows.front()); !id.empty()) {
+    note(flapping.size() == 1 ? "this instance is flapping; `muster instances` lists all"
+                              : counted(std::ssize(flapping), "instance") + " are flapping, and this one " +
+                                    (flapping.front()["id"].is(id) ? "most" : "too"));
+    return id;
+  }
+  if (!rows.empty()) {
     if (page["total"].number() > 1) {
       const std::string all = counted(page["total"].number(), "instance");
       const std::string state = page["counts"]["reserves"]["idle"].number() > 0 ? "up or idle reserves" : "up";
@@ -206,6 +235,7 @@ std::string id_to_explain(Session& session, const std::string& service, const st
     if (event["old_status"] && !event["new_status"]) id = event["id"].text();
   }
   if (!id.empty()) return id;
+  if (!refusals.empty()) throw Failure(exit_failed, "the service has no instances: " + refusals_text(refusals));
   if (last["partial"]) throw Failure(exit_failed, "the service has no instances, and " + gaps_text(last));
   const std::string doubt = doubt_in(page, service);
   const std::string why =
@@ -216,9 +246,17 @@ std::string id_to_explain(Session& session, const std::string& service, const st
 int show_why(const Arguments& arguments) {
   Session session(arguments);
   const std::string service = arguments.text("SERVICE");
-  const std::vector<Document> flapping = read_flapping(session, service);
-  const std::string id = arguments.has("ID") ? arguments.text("ID") : id_to_explain(session, service, flapping);
-  const auto flaps = std::ranges::find_if(flapping, [&](const Document& one) { return one["id"].is(id); });
+  const auto response = session.admin().request({.path = "/v1/alerts"});
+  const Document alerts = response ? Document::parse(response->body) : Document();
+  std::vector<Document> flapping = items_about(alerts["flapping"], service);
+  std::vector<Document> refusals = items_about(alerts["refused_registrations"], service);
+  const std::string id =
+      arguments.has("ID") ? arguments.text("ID") : id_to_explain(session, service, flapping, refusals);
+  const auto has_id = [&](const Document& one) { return one["id"].is(id); };
+  if (arguments.has("ID")) std::erase_if(refusals, [&](const Document& one) { return one["id"] && !has_id(one); });
+  const auto own = std::ranges::find_if(flapping, has_id);
+  const Document flaps = own == flapping.end() ? Document() : *own;
+  std::erase_if(flapping, [&](const Document& one) { return arguments.has("ID") || has_id(one); });
   const Document page = session.read(session.admin().instances({{"service", service}, {"id", id}}));
   const Document events =
       history::last_events(session, {{"service", service}, {"id", id}}, 20, /*with_absent=*/!session.json());
@@ -235,13 +273,16 @@ int show_why(const Arguments& arguments) {
       if (one["id"].is(id)) orphaned = one["override"];
     }
   }
-  if (!instance && !orphaned && flaps == flapping.end() && events["events"].items().empty()) {
+  if (!instance && !orphaned && !flaps && events["events"].items().empty()) {
+    if (!refusals.empty()) throw Failure(exit_failed, "it is not registered: " + refusals_text(refusals));
     if (events["partial"]) throw Failure(exit_failed, "it is not registered, and " + gaps_text(events));
     throw Failure(exit_failed, joined({session.doubt_about(service, id), "the node has no events of this id"}, "; "));
   }
   const Document found = Document::object({{"instance", instance},
                                            {"override", orphaned},
-                                           {"flapping", flaps == flapping.end() ? Document() : *flaps},
+                                           {"flapping", flaps},
+                                           {"other_flapping", flapping},
+                                           {"refused_registrations", refusals},
                                            {"events", events["events"]},
                                            {"previous", events["previous"]},
                                            {"calls", read_calls(session, service)},
@@ -266,7 +307,7 @@ Command why_command() {
               "events.",
           .parameters = {{.name = "SERVICE", .help = "The service", .required = true},
                          {.name = "ID",
-                          .help = "The id of the instance; without it, the one that flaps, is worst off or left last"}},
+                          .help = "The id of the instance; without it, the one that is worst off, flaps or left last"}},
           .examples = {"muster why orders", "muster why orders 10.0.0.7:8080"},
           .run = show_why};
 }
