@@ -148,7 +148,7 @@ class Reading(ConsoleTest):
         told = ("payments / payments-2 is flapping", "<b>3.2.0; crashing since", "3 times", "It runs 3.2.1 now")
         tab = self.open("", "payments is flapping", "Flapping payments", "MusterInstanceFlapping", *told)
         self.assertEqual(tab.barriers(), [])
-        tab.go("#/services/payments", "2 of 2 instances up", "this ends at", *told)
+        tab.go("#/services/payments", "OK Flapping", "2 of 2 instances up", "this ends at", *told)
         tab.go("#/services/payments/payments-2", "Registration", *told)
 
     def test_pages_work_with_the_alerts_of_an_earlier_release(self):
