@@ -171,7 +171,8 @@ class Operators(CommandTest):
         self.soon(lambda: self.assertEqual([refused(node) for node in nodes], [wanted, wanted]))
         for node in nodes:
             seen = ask(node, "shop", "GET", "/v1/alerts")
-            self.assertRegex(seen.json()["alerts"][0]["detail"], r'"shop-web".*\(token shop\).*instance_id_bytes')
+            (alert,) = (one for one in seen.json()["alerts"] if one["names"] == [ALERT])
+            self.assertRegex(alert["detail"], r'"shop-web".*\(token shop\).*instance_id_bytes')
             self.assertNotIn("bank", seen.text)
             self.assertNotIn(ALERT, ask(node, "idle", "GET", "/v1/alerts").text)
 
