@@ -34,9 +34,15 @@ std::size_t MemoryMeasurement::margin() const {
   return std::max({usable() / 10, std::min(limit / 10, margin_bytes_min), std::min(limit / 4, unmeasured_bytes)});
 }
 
+std::size_t MemoryPlan::overhead_bytes(const config::Memory& settings) const {
+  constexpr unsigned usual_percent = 40, with_content_percent_max = 70;
+  const unsigned left = with_content_percent_max - std::min(settings.registry_percent, with_content_percent_max);
+  return usable / 100 * std::min(usual_percent, left);
+}
+
 core::MemoryLimits MemoryPlan::core_limits(const config::Memory& settings) const {
   if (limit == 0) return {};
-  if (!settings.refuse_growth) return {.overhead_bytes = overhead_bytes()};  // the node still warns
+  if (!settings.refuse_growth) return {.overhead_bytes = overhead_bytes(settings)};  // it still warns
   const std::size_t share = registry_bytes(settings);
   // A lack of room stops their growth. It makes the node forget no removal, since it may end in a moment.
   const auto of_ended = [this](std::size_t divisor, std::size_t present) {
@@ -50,7 +56,7 @@ core::MemoryLimits MemoryPlan::core_limits(const config::Memory& settings) const
           .small_changes_bytes = usable / 64,
           .crash_reserve_bytes = usable / (is_exhausted ? 64 : 16),
           .orphan_bytes = of_ended(16, ended.orphans),
-          .overhead_bytes = overhead_bytes()};
+          .overhead_bytes = overhead_bytes(settings)};
 }
 
 api::MemoryShares MemoryPlan::api_shares(const config::Memory& settings) const {

@@ -43,8 +43,8 @@ struct MemoryPlan {
   bool caps_connections() const { return connections != SIZE_MAX; }
   /// What the instances may take while the memory is not exhausted.
   std::size_t registry_bytes(const config::Memory& settings) const { return usable / 100 * settings.registry_percent; }
-  /// What their services, checks and indexes may take beside that. README.md explains the figure.
-  std::size_t overhead_bytes() const { return usable / 100 * 40; }
+  /// What their services, checks and indexes may take beside that. README.md explains the figures.
+  std::size_t overhead_bytes(const config::Memory& settings) const;
   core::MemoryLimits core_limits(const config::Memory& settings) const;
   api::MemoryShares api_shares(const config::Memory& settings) const;
   std::size_t audit_bytes() const { return limit == 0 ? SIZE_MAX : usable / 32; }

@@ -2,9 +2,10 @@
 """Goal: no route lets a caller grow a node beyond its memory limit. Method: for each route that can write, a new node
 in a control group of 24 MiB gets requests with ever new names. So few rounds cannot fill it through every route, so the
 test also fails if the node grows by much more than it counts. ROUNDS=3000 makes a long run, and ROUTE=TEXT selects
-the paths with that text."""
+the paths with that text. Further nodes of 64 MiB get fleets of several shapes until they refuse, and then restart."""
 import collections
 import contextlib
+import itertools
 import os
 import re
 import sys
@@ -17,6 +18,7 @@ sys.path[:0] = [str(TESTS / folder) for folder in ("functional", "support")]
 import cluster
 import musterd
 from endless_writes import INSTANCES, WRITES, WRITES_OF_UNKNOWN, Request, Round, known_instances
+from fleet_shapes import SHAPES, Shape
 from http_exchange import Connection
 from java_server import JavaServer
 from memory_limit import MemoryLimit
@@ -24,6 +26,18 @@ from nacos_grpc import NacosConnection
 
 MIB = 1 << 20
 LIMIT = 24 * MIB
+FLEET_LIMIT = 64 * MIB
+# How many instances 0.5.0 accepts under that limit, by memory.registry_percent. With 25 %, it accepts more of the other
+# shapes than leave room for a list or a backup.
+FITTED_WITH_0_5_0 = {
+    "small instances": {10: 8326, 25: 20768},
+    "large metadata": {10: 778, 25: 1904},
+    "a service each": {10: 8279},
+    "VIP addresses": {10: 2540, 25: 6342},
+    "checked pairs": {10: 4498},
+    "a checked service each": {10: 4494},
+    "many checks": {10: 1879, 25: 4651},
+}
 ROUNDS = int(os.environ.get("ROUNDS", "200"))
 ROUTES = [line.split() for line in (TESTS / "functional/security/routes.txt").read_text("ascii").splitlines()[1:]]
 ONLY_READING = {"open", "read_any", "filtered", "read", "read_all", "backup"}
@@ -40,8 +54,8 @@ def name_of(method: str, path: str) -> str:
 
 
 class LimitedNode:
-    def __init__(self, stack: contextlib.ExitStack, config: str) -> None:
-        self.limit = stack.enter_context(MemoryLimit(LIMIT))
+    def __init__(self, stack: contextlib.ExitStack, config: str, limit: int = LIMIT) -> None:
+        self.limit = stack.enter_context(MemoryLimit(limit))
         self.node = stack.enter_context(cluster.Node(cluster.free_port(), config=config, wrapper=self.limit.wrapper))
         consul, nacos, grpc = (int(self.node.wait_for_log(rf"{word}=(\d+)")[1])
                                for word in ("consul .*port", "nacos .* http_port", "grpc_port"))
@@ -58,6 +72,13 @@ class LimitedNode:
     def used_bytes(self) -> int:
         status = Path(f"/proc/{self.node.process.pid}/status").read_text("ascii")
         return int(re.findall(r"RssAnon:\s+(\d+)", status)[0]) << 10
+
+    def metric(self, name: str) -> float:
+        return float(re.findall(rf"^{re.escape(name)} (\S+)", self.node.get("/metrics").text, re.MULTILINE)[0])
+
+    def fill(self, shape: Shape) -> int:
+        """Returns how many instances were accepted before the first refusal."""
+        return next(number for number in itertools.count() if self.send(shape(number)) >= 300)
 
     def counted_bytes(self) -> float:
         text = self.node.get("/metrics").text
@@ -97,6 +118,34 @@ class EndlessWrites(unittest.TestCase):
             with self.subTest(name_of(method, path)), contextlib.ExitStack() as stack:
                 peers = f'eureka.peers = ["{stack.enter_context(JavaServer()).url()}"]' if role == "replicate" else ""
                 self.flood(LimitedNode(stack, CONFIG + peers), port, method, path)
+
+
+class FullFleets(unittest.TestCase):
+    def fill(self, stack: contextlib.ExitStack, shape: Shape, percent: int) -> tuple[LimitedNode, int]:
+        """Fails if the full node is killed, or does not start again with all its instances."""
+        node = LimitedNode(stack, CONFIG + f"memory.registry_percent = {percent}\n", FLEET_LIMIT)
+        accepted = node.fill(shape)
+        print(f"{accepted} instances in {node.used_bytes() / MIB:.0f} MiB with a share of {percent} %", flush=True)
+        self.assertEqual(node.metric('muster_memory_refusals_total{kind="write"}'), 1)
+        node.node.stop()
+        node.node.restart()
+        self.assertEqual(node.node.get("/v1/summary").json()["instances"], accepted)
+        self.assertEqual(node.limit.kills(), 0)
+        return node, accepted
+
+    def test_a_node_takes_what_0_5_0_took_if_that_fits_and_still_serves_its_lists(self) -> None:
+        for name, shape in SHAPES.items():
+            for percent, least in FITTED_WITH_0_5_0[name].items():
+                with self.subTest(name, percent=percent), contextlib.ExitStack() as stack:
+                    node, accepted = self.fill(stack, shape, percent)
+                    self.assertGreaterEqual(accepted, least)
+                    self.assertEqual(node.node.get("/v1/services?limit=1000").status, 200)
+                    self.assertEqual(node.limit.kills(), 0)
+
+    def test_a_node_keeps_to_its_limit_when_both_shares_are_full(self) -> None:
+        for (name, shape), percent in itertools.product(SHAPES.items(), (25, 50)):
+            with self.subTest(name, percent=percent), contextlib.ExitStack() as stack:
+                self.fill(stack, shape, percent)
 
 
 if __name__ == "__main__":

@@ -125,6 +125,9 @@ TEST_CASE("a node divides what its neighbours leave, and forgets no removal beca
   const MemoryPlan shared = MemoryPlan{}.after({2048 * mib, 150 * mib, 50 * mib}, 0, ended);
   CHECK_FALSE(shared.is_exhausted);
   CHECK(shared.registry_bytes({}) == 50 * mib);
+  CHECK(shared.overhead_bytes({}) == 80 * mib);
+  CHECK(shared.overhead_bytes({.registry_percent = 60}) == 20 * mib);
+  CHECK(shared.overhead_bytes({.registry_percent = 80}) == 0);
   CHECK(shared.api_shares({}).cache_bytes == 50 * mib);
   CHECK(shared.after({2048 * mib, 140 * mib, 50 * mib}, 0, {}) == shared);
   const MemoryPlan crowded = shared.after({2048 * mib, 10 * mib, 50 * mib}, 0, ended);
@@ -199,7 +202,8 @@ TEST_CASE("the watch follows the limit and the use, and keeps its plan while it 
   settings.refuse_growth = false;
   CHECK_FALSE(is_full_at(101));
   CHECK(watch.has_room(limit));
-  CHECK(watch.plan().core_limits(settings) == core::MemoryLimits{.overhead_bytes = watch.plan().overhead_bytes()});
+  CHECK(watch.plan().core_limits(settings) ==
+        core::MemoryLimits{.overhead_bytes = watch.plan().overhead_bytes(settings)});
 
   is_full_at(10);
   std::filesystem::remove(system.root / "cg/memory.stat");
