@@ -52,7 +52,7 @@ def only_in(paths, findings):
 def clang_tidy(root, build, paths, included=()):
     """Also returns findings in the headers `included`. A file without a compile command gets a neighbour's.
 
-    The static analyzer runs in its shallow mode. The deep one also follows calls of longer functions, which takes hours.
+    The static analyzer runs in its shallow mode. The deep one follows more calls, which takes hours.
     """
     database = build / "compile_commands.json"
     try:

@@ -9,7 +9,7 @@ def files(root, suffix):
 
 
 def clang_tidy(root, build, new):
-    """Returns the findings in the files `new`. Those in old files are only shown, as no linter makes us rewrite them."""
+    """Returns the findings in the files `new`. Those in old files are only shown, since these are not rewritten."""
     new = set(new)
     findings = checks.clang_tidy(root, build, new | files(root, ".cpp"), included=files(root, ".hpp"))
     for finding in findings:
