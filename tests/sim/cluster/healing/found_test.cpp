@@ -29,6 +29,47 @@ TEST_CASE("a weight ends with its instance, also if that returns at a node that 
   }
 }
 
+TEST_CASE("what operators have set ends with a deregistration at a node that never knew the instance") {
+  const Instance instance{Api::consul, GENERATE(Proof::check, Proof::ttl)};
+  Scene scene;
+  scene.cut_off(2);
+  scene.add(0, instance);
+  scene.set(0, instance, GENERATE(Part::weight, Part::maintenance, Part::eureka_status), 0);
+  scene.run_for(1s);
+  scene.remove(2, instance);
+  scene.run_for(1s);
+  scene.add(0, instance);
+  if (instance.proof == Proof::ttl) REQUIRE(scene.send(0, heartbeat_of(instance, scene.started_ms)).ok());
+  SECTION("the registration counts") {
+    CHECK(scene.healed(instance) == "UP 100");
+  }
+  SECTION("a later weight stays") {
+    scene.set(0, instance, Part::weight, 50);
+    CHECK(scene.healed(instance) == "UP 50");
+  }
+}
+
+// This outcome is accepted. It is what Nacos's rule demands: an instance that returns within a minute stays offline.
+// The instance is UP in between only because these nodes forget a removal within that minute. musterd cannot, since
+// the least `retention.tombstone_s` is 60.
+TEST_CASE("an old snapshot makes a Nacos instance offline again if its removal was forgotten within a minute") {
+  const Instance instance{Api::nacos};
+  ClusterOptions options = quick_cluster(3);
+  options.snapshot_period = 1h;
+  options.settings.tombstone_retention = GENERATE(14s, 60s);
+  Scene scene(options);
+  scene.add(0, instance);
+  scene.set(0, instance, Part::nacos_offline);
+  scene.remove(0, instance);
+  scene.site.cluster().machine(0).save();
+  scene.run_for(30s);
+  scene.add(0, instance);
+  CHECK(scene.healed(instance) == (options.settings.tombstone_retention < 60s ? "UP 100" : "OUT_OF_SERVICE 100"));
+  scene.site.kill(0);
+  scene.site.start(0);
+  CHECK(scene.healed(instance) == "OUT_OF_SERVICE 100");
+}
+
 TEST_CASE("an offline state that the nodes had forgotten does not return from an old snapshot") {
   const Instance instance{Api::nacos};
   ClusterOptions options = quick_cluster(3);
