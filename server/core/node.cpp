@@ -60,7 +60,7 @@ class Node::Impl {
   MemoryBudget budget{settings, time, records.catalog(), startup};
   SpareRoom spare_room{settings, time, records.catalog(), refill};
   Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, crashes, checks, budget};
-  StatusWrites status_writes{settings, records, overrides, crashes, lifecycle};
+  StatusWrites status_writes{settings, records, overrides, crashes, time};
   Registrations registrations{settings, time,   membership, records,       leases, overrides,
                               crashes,  checks, lifecycle,  status_writes, budget, spare_room};
   Commands commands{settings,  time,          membership,    records,    leases,   overrides,
@@ -248,11 +248,11 @@ void Node::Impl::expire() {
 /// The timer of a slot is for its lease while the instance is live, and then for its tombstone.
 void Node::Impl::on_timer(Slot& slot) {
   if (slot.live) {
-    const bool was_ok = slot.lease == LeaseState::ok;
+    const bool was_ok = !slot.is_overdue();
     successors.judge_lease(slot);
     if (leases.has_expired(slot) && applies(Guess::lease_ends))
       lifecycle.evict(slot, Cause::expired);
-    else if (was_ok && slot.lease != LeaseState::ok && leases.is_home(slot))
+    else if (was_ok && slot.is_overdue() && leases.is_home(slot))
       crashes.suspect(slot);
   } else if (leases.forget(slot)) {  // it expired, and has now counted as failing for one more lease duration
     tombstones.schedule(slot, settings.tombstone_retention);
@@ -406,7 +406,7 @@ RegistryViewPtr Node::registry() {
 InstanceState Node::instance(const Key& key) const {
   const Slot* slot = impl_->records.find(key);
   if (slot == nullptr || !slot->live) return {};
-  return {slot->entry, slot->lease, slot->renewed_ms, 0, slot->dirty_ms};
+  return {slot->entry, slot->lease_state(), slot->lease.renewed_ms(), 0, slot->claims.dirty_ms()};
 }
 LastCheck Node::last_check(const Key& key) const {
   const Slot* slot = impl_->records.find(key);
@@ -477,7 +477,7 @@ std::vector<LeasedSegment> Node::leased_segments() const {
 std::vector<EntryPtr> Node::preserved_instances() const {
   std::vector<EntryPtr> out;
   for (const Slot* slot : impl_->records.catalog().overdue())
-    if (slot->lease == LeaseState::preserved) out.push_back(slot->entry);
+    if (slot->lease_state() == LeaseState::preserved) out.push_back(slot->entry);
   return out;
 }
 ServicesViewPtr Node::services() const {

@@ -44,7 +44,7 @@ bool lists_vip(std::string_view list, std::string_view wanted) {
 /// Only such instances have successors. This spares the many behind an ingress an examination at each write.
 bool may_have_own_address(const Slot& slot) {
   const Record& record = slot.entry->record;
-  return slot.port.own_address || slot.evidence.own_address || is_checked(record) || has_own_address(record);
+  return slot.port.is_at_own_address() || is_checked(record) || has_own_address(record);
 }
 
 /// A checked instance must have been UP before, since a new one may fail its checks while it starts.
@@ -329,7 +329,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
       ports_.remove(slot);
     }
     if (!live) {
-      set_lease_state(slot, LeaseState::ok);
+      set_lease_state(slot, LeaseState::ok, slot.lateness.since_s());
       leaves_.erase(slot);
       tree_.erase(slot);
     }
@@ -365,27 +365,28 @@ void Catalog::changed(Service& service, std::uint64_t revision) {
   summarise(service);
 }
 
-void Catalog::set_lease_state(Slot& slot, LeaseState state) {
-  if (slot.lease == state) return;
-  --by_lease_state_[static_cast<std::size_t>(slot.lease)];
+void Catalog::set_lease_state(Slot& slot, LeaseState state, std::uint32_t now_s) {
+  Lateness& lateness = slot.lateness;
+  if (lateness.state_ == state) return;
+  --by_lease_state_[static_cast<std::size_t>(lateness.state_)];
   ++by_lease_state_[static_cast<std::size_t>(state)];
   if (state == LeaseState::ok) {
     slot.service->lease_states.erase(slot.entry->id);
-    overdue_.back()->overdue_place = slot.overdue_place;
-    overdue_[slot.overdue_place] = overdue_.back();
+    overdue_.back()->lateness.place_ = lateness.place_;
+    overdue_[lateness.place_] = overdue_.back();
     overdue_.pop_back();
-    slot.is_overdue_here = false;
-    slot.doubt = Doubt::none;
-    slot.evidence.forget_results();
+    lateness = {};
+    slot.port.forget_results({});
   } else {
     slot.service->lease_states[slot.entry->id] = state;
-    if (slot.lease == LeaseState::ok) {
-      slot.overdue_place = static_cast<std::uint32_t>(overdue_.size());
+    if (lateness.state_ == LeaseState::ok) {
+      lateness.place_ = static_cast<std::uint32_t>(overdue_.size());
       overdue_.push_back(&slot);
     }
-    if (state == LeaseState::preserved) slot.evidence.expired = true;
+    if (state == LeaseState::preserved) lateness.was_preserved_ = true;
   }
-  slot.lease = state;
+  lateness.state_ = state;
+  lateness.since_s_ = now_s;
   if (slot.live) OrderedLeaves::touch_lease(slot);
   ++slot.service->lease_states_revision;
   slot.service->lease_states_of_views.reset();

@@ -50,7 +50,10 @@ class Catalog {
   void replace(Slot& slot, EntryPtr entry, bool live);
   /// Call it after replace() if content changed. Sets the revision of the service and of the registry.
   void changed(Service& service, std::uint64_t revision);
-  void set_lease_state(Slot& slot, LeaseState state);
+  void set_lease_state(Slot& slot, LeaseState state, std::uint32_t now_s);
+  /// These set the other facts of Lateness, which end with the lateness.
+  static void set_found_here(Slot& slot) { slot.lateness.is_found_here_ = true; }
+  static void set_doubt(Slot& slot, Doubt doubt) { slot.lateness.doubt_ = doubt; }
 
   ServiceViewPtr service_view(std::string_view name) const;
   RegistryViewPtr registry_view() const;

@@ -118,10 +118,10 @@ std::vector<LeasedSegment> OrderedLeaves::leased_segments() {
     const SegmentPtr& entries = segment(*leaf);
     if (!leaf->marks) {
       auto marks = std::make_shared<std::vector<LeaseMark>>();
-      const auto is_marked = [](const Slot* slot) { return slot->lease != LeaseState::ok; };
+      const auto is_marked = [](const Slot* slot) { return slot->is_overdue(); };
       if (std::any_of(leaf->slots.begin(), leaf->slots.end(), is_marked))
         for (const Slot* slot : leaf->slots)
-          marks->push_back({slot->lease, slot->lease_since_s, slot->scopes.home_silent});
+          marks->push_back({slot->lease_state(), slot->lateness.since_s(), slot->scopes.home_silent});
       leaf->marks = std::move(marks);
     }
     out.push_back({entries, leaf->marks});

@@ -6,8 +6,6 @@
 
 #include <xxhash.h>
 
-#include "server/core/catalog/slot.hpp"
-
 namespace muster::core {
 namespace {
 
@@ -23,14 +21,6 @@ bool same_place(std::string_view payload, std::string_view other) {
   return a.address == b.address && a.port.number == b.port.number;
 }
 
-void remember(Slot& slot, OtherHosts::Host host) {
-  if (!slot.other_hosts) slot.other_hosts = std::make_unique<OtherHosts>();
-  auto& hosts = slot.other_hosts->hosts;
-  std::erase_if(hosts, [&](const OtherHosts::Host& each) { return each.place == host.place; });
-  hosts.push_back(std::move(host));
-  if (hosts.size() > OtherHosts::max) hosts.erase(hosts.begin());
-}
-
 }  // namespace
 
 std::uint32_t hash_of_caller(const Caller* caller) {
@@ -38,35 +28,47 @@ std::uint32_t hash_of_caller(const Caller* caller) {
   return static_cast<std::uint32_t>(XXH3_64bits(caller->address.data(), caller->address.size())) | 1U;
 }
 
-std::string note_registration(Slot& slot, const Register& command, std::uint32_t caller, bool refused) {
-  const model::Payload& listed = slot.entry->record.registration->payload;
-  if (same_place(*listed, *command.payload)) return {};
-  const std::string ours = place_of(*listed), theirs = place_of(*command.payload);
+void OtherHosts::remember(Host host) {
+  if (!known_) known_ = std::make_unique<Known>();
+  auto& hosts = known_->hosts;
+  std::erase_if(hosts, [&](const Host& each) { return each.place == host.place; });
+  hosts.push_back(std::move(host));
+  if (hosts.size() > max) hosts.erase(hosts.begin());
+}
+
+std::string OtherHosts::note_registration(const Listed& listed, const Register& command, std::uint32_t caller,
+                                          bool refused) {
+  if (same_place(*listed.payload, *command.payload)) return {};
+  const std::string ours = place_of(*listed.payload), theirs = place_of(*command.payload);
   if (refused) {
-    remember(slot, {command.dirty_ms.value_or(0), caller, theirs});
+    remember({command.dirty_ms.value_or(0), caller, theirs});
     return {};
   }
-  const bool same_caller = slot.caller != 0 && slot.caller == caller;
-  const bool back = slot.other_hosts && std::erase_if(slot.other_hosts->hosts, [&](const OtherHosts::Host& each) {
-                                          return each.place == theirs;
-                                        }) > 0;
-  remember(slot, {slot.dirty_ms, slot.caller, ours});
+  const bool same_caller = listed_caller_ != 0 && listed_caller_ == caller;
+  const bool back = known_ && std::erase_if(known_->hosts, [&](const Host& each) { return each.place == theirs; }) > 0;
+  remember({listed.dirty_ms, listed_caller_, ours});
   return back && !same_caller ? ours : std::string{};
 }
 
-void note_registration_elsewhere(Slot& slot, const model::Payload& registered) {
-  const model::Payload& listed = slot.entry->record.registration->payload;
-  if (same_place(*listed, *registered)) return;
-  remember(slot, {slot.dirty_ms, slot.caller, place_of(*listed)});
-  slot.caller = 0;
+void OtherHosts::note_registration_elsewhere(const Listed& listed, const model::Payload& registered) {
+  if (same_place(*listed.payload, *registered)) return;
+  remember({listed.dirty_ms, listed_caller_, place_of(*listed.payload)});
+  listed_caller_ = 0;
 }
 
-const OtherHosts::Host* sender_of(const Slot& slot, const Renew& command, std::uint32_t caller) {
-  if (!slot.other_hosts || command.incarnation || command.dirty_ms == slot.dirty_ms) return nullptr;
-  const auto& hosts = slot.other_hosts->hosts;
-  const auto found = std::find_if(hosts.begin(), hosts.end(), [&](const OtherHosts::Host& each) {
-    if (command.dirty_ms && each.dirty_ms != slot.dirty_ms) return each.dirty_ms == *command.dirty_ms;
-    return each.caller != 0 && each.caller != slot.caller && each.caller == caller;
+bool OtherHosts::note_alive(const std::string& place) {
+  if (!known_->alive.empty()) return false;
+  known_->alive = place;
+  return true;
+}
+
+const OtherHosts::Host* OtherHosts::sender_of(const Renew& command, std::uint32_t caller,
+                                              std::int64_t listed_dirty_ms) const {
+  if (!known_ || command.incarnation || command.dirty_ms == listed_dirty_ms) return nullptr;
+  const auto& hosts = known_->hosts;
+  const auto found = std::find_if(hosts.begin(), hosts.end(), [&](const Host& each) {
+    if (command.dirty_ms && each.dirty_ms != listed_dirty_ms) return each.dirty_ms == *command.dirty_ms;
+    return each.caller != 0 && each.caller != listed_caller_ && each.caller == caller;
   });
   return found == hosts.end() ? nullptr : &*found;
 }

@@ -14,7 +14,7 @@ Standing standing_of(const Slot& slot, const Record& record, Rank rank) {
   const model::PayloadView payload = model::unpacked(*record.registration->payload);
   Standing standing;
   standing.rank = rank;
-  standing.doubt = std::max(slot.doubt, rank == Rank::last_resort ? Doubt::unknown : Doubt::none);
+  standing.doubt = std::max(slot.lateness.doubt(), rank == Rank::last_resort ? Doubt::unknown : Doubt::none);
   if (has_original_that_fails(payload)) standing.doubt = Doubt::failing;
   standing.is_weightless = current_weight(record, payload) == 0;
   return standing;

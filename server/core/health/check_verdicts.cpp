@@ -53,7 +53,7 @@ void Checks::conclude_rounds() {
     const Version status_before = state.status_version;
     conclude(state, round);
     const bool was_blind = state.silent_since && state.began_in_isolation && !is_isolated();
-    const bool confirms = was_blind || state.passes == 1 || (state.failures == 1 && !state.slot->evidence.closed());
+    const bool confirms = was_blind || state.passes == 1 || (state.failures == 1 && !state.slot->port.is_closed());
     schedule(key, state, confirms ? time_.awake() + confirming_pause : next_turn(state));
     if (std::exchange(state.is_hurried, false)) hurry(*state.slot);
     to_tell_[key] = verdict_of(state);
@@ -199,7 +199,7 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
     if (!state.silence_confirmed) return;
     report_silence(state);
     note_failure_began(state);
-    if (state.slot->evidence.hidden_earlier) found_dead(*state.slot);  // this node may not have owned the check then
+    if (state.slot->port.was_found_dead()) found_dead(*state.slot);  // this node may not have owned the check then
     if (rules.enabled && time_.running() - since < rules.preserve_max_infrastructure) return;
   }
   // A new instance gets a second try in any case, since many register just before they listen.
@@ -249,7 +249,7 @@ void Checks::set_last(State& state, LastCheck last) {
   if (last.result.passed() && state.slot->entry->suspicion == Suspicion::hides) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
-    state.slot->renewed_ms = last.at_ms;
+    Leases::note_sign_of_life(*state.slot, last.at_ms);
     state.responded_at = time_.running();
     note_pass(state);
   }
@@ -287,12 +287,11 @@ void Checks::watch(Slot& slot) const {
   const State& state = state_of(slot);
   const Monotonic wait = std::chrono::seconds(state.target.check.interval_s) + state.target.timeout() + silence_spread;
   const bool has_lasted = state.silent_since && time_.running() - *state.silent_since >= wait;
-  PortEvidence& evidence = slot.evidence;
-  evidence.contact = Contact::made;
   // The note is for a node that was away. One that has seen a pass lately knows better.
-  if (!evidence.hidden_earlier && state.silence_confirmed && time_.running() - state.responded_at >= wait)
-    evidence.hidden_earlier = field::silent_check.in(slot.entry->record).value == state.target_hash;
-  evidence.port = has_lasted || evidence.hidden_earlier ? Port::silent : Port::unknown;
+  const bool is_noted_as_dead = !slot.port.was_found_dead() && state.silence_confirmed &&
+                                time_.running() - state.responded_at >= wait &&
+                                field::silent_check.in(slot.entry->record).value == state.target_hash;
+  PortWatch::note_checks(slot, has_lasted, is_noted_as_dead);
 }
 
 Observations Checks::observe(const Slot& slot) const {
@@ -301,8 +300,8 @@ Observations Checks::observe(const Slot& slot) const {
   if (std::ranges::any_of(state.ttls, [](const Ttl& ttl) { return ttl.state >= model::CheckState::failing; }))
     return {Proof::check, Sign::failed};
   if (is_unreachable(record)) return {Proof::check, awaits_first_check(record) ? Sign::pending : Sign::failed};
-  if (slot.lease != LeaseState::ok)
-    return {Proof::check, slot.evidence.closed() && applies(Guess::silent_check) ? Sign::missing : Sign::late};
+  if (slot.is_overdue())
+    return {Proof::check, slot.port.is_closed() && applies(Guess::silent_check) ? Sign::missing : Sign::late};
   if (state.in_doubt && state.target.stands_in) return {Proof::check, Sign::late};
   if (state.target.check.kind == model::CheckKind::unknown) return {Proof::unknown_check, Sign::on_time};
   return {is_run(state) || !state.ttls.empty() ? Proof::check : Proof::none, Sign::on_time};
@@ -313,7 +312,7 @@ std::vector<const Slot*> Checks::timing_out() const {
   std::vector<const Slot*> out;
   for (const auto& [key, state] : last_silent_)
     if (has_confirmed_failure(*state) && state->last.result.is_silence() &&
-        (!state->silent_since || state->slot->evidence.closed() ||
+        (!state->silent_since || state->slot->port.is_closed() ||
          time_.running() - *state->silent_since >= long_enough))
       out.push_back(state->slot);
   return out;

@@ -80,7 +80,7 @@ void Checks::end(Slot& slot) {
   if (place == states_.end()) return;
   if (place->second.silent_since) records_.drop_lease_state(slot);
   schedule(place->first, place->second, std::nullopt);
-  slot.evidence = {};
+  PortWatch::clear(slot);
   by_slot_.erase(&slot);
   with_timers_.erase(place->first);
   last_silent_.erase(place->first);
@@ -195,7 +195,7 @@ void Checks::begin_round(const Key& key, State& state, std::vector<model::Origin
   schedule(key, state, std::nullopt);
   state.began_in_isolation = is_isolated();
   const Record& record = state.slot->entry->record;
-  const bool is_hidden = (is_unreachable(record) && !awaits_first_check(record)) || state.slot->evidence.closed();
+  const bool is_hidden = (is_unreachable(record) && !awaits_first_check(record)) || state.slot->port.is_closed();
   if (is_hidden && state.passes == 0 && witnesses.size() > 1)
     witnesses = {witnesses[state.rounds++ % witnesses.size()]};
   const std::uint8_t skipped =

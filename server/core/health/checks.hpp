@@ -13,6 +13,7 @@
 #include "server/core/cluster/node_names.hpp"
 #include "server/core/health/check_rounds.hpp"
 #include "server/core/health/check_tallies.hpp"
+#include "server/core/health/port_watch.hpp"
 #include "server/core/health/report_paths.hpp"
 #include "server/core/health/verdict.hpp"
 #include "server/core/records/overrides.hpp"
@@ -83,11 +84,11 @@ class Checks {
 
   // Precondition of the following: the instance is live and checked.
 
-  /// For Liveness: closes the port in Slot::evidence once the instance has been silent for long enough.
+  /// For Liveness: closes the port in Slot::port once the instance has been silent for long enough.
   void watch(Slot& slot) const;
   /// Runs the check now, if this node owns it.
   void hurry(const Slot& slot);
-  /// Call it after PortEvidence::hidden_earlier was set.
+  /// Call it after PortWatch::found_dead().
   void found_dead(Slot& slot);
   void set_suspicion(Slot& slot, Suspicion suspicion);
   Monotonic interval(const Slot& slot) const;

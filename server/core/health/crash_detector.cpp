@@ -51,59 +51,61 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
 // --- signals
 
 void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
-  PortState& port = slot.port;
+  CrashWatch& watch = slot.crash_watch;
   if (registered) {
-    PortState fresh;  // some clients register instead of renewing, which must not hide since when an obstacle lasts
-    fresh.obstacle = port.obstacle;
-    fresh.obstacle_since_s = port.obstacle_since_s;
-    fresh.postponements = port.postponements;
-    fresh.queued = port.queued;
-    fresh.short_connections = port.short_connections;
-    port = fresh;
+    CrashWatch fresh;  // some clients register instead of renewing, which must not hide since when an obstacle lasts
+    fresh.obstacle_ = watch.obstacle_;
+    fresh.obstacle_since_s_ = watch.obstacle_since_s_;
+    fresh.postponements_ = watch.postponements_;
+    fresh.queued_ = watch.queued_;
+    fresh.short_connections_ = watch.short_connections_;
+    watch = fresh;
+    PortWatch::note_caller(slot, /*is_at_own_address=*/false);
   }
   if (!caller || !settings_.crash_detection.enabled || is_checked(slot.entry->record)) return;
-  if (port.check != 0) end_waiting(slot);
-  const bool again = caller->connection != 0 && port.connection == caller->connection;
-  port.connection = caller->connection;
-  port.keeps_connections = port.keeps_connections || again || caller->keeps_connection;
-  port.followed = port.followed && again;
+  if (watch.check_ != 0) end_waiting(slot);
+  const bool again = caller->connection != 0 && watch.connection_ == caller->connection;
+  watch.connection_ = caller->connection;
+  watch.keeps_connections_ = watch.keeps_connections_ || again || caller->keeps_connection;
+  watch.followed_ = watch.followed_ && again;
   if (!leases_.is_home(slot)) {
     if (!again || !has_moved_here(slot, *caller)) return;
     leases_.become_home(slot);
   }
-  if (port.note_due) note_for_peers(slot);
-  if (port.open_in != round_) learn_port(slot, caller);
-  if (!port.followed) follow(slot, *caller);
+  if (watch.note_due_) note_for_peers(slot);
+  if (watch.open_in_ != round_) learn_port(slot, caller);
+  if (!watch.followed_) follow(slot, *caller);
 }
 
 void CrashDetector::follow(Slot& slot, const Caller& caller) {
-  const PortState& port = slot.port;
-  if (caller.connection == 0 || (!port.keeps_connections && port.short_connections == short_connections_max)) return;
-  if (port.open_in != round_ && port.check == 0 && !port.queued && !caller.keeps_connection &&
+  const CrashWatch& watch = slot.crash_watch;
+  if (caller.connection == 0 || (!watch.keeps_connections_ && watch.short_connections_ == short_connections_max))
+    return;
+  if (watch.open_in_ != round_ && watch.check_ == 0 && !watch.queued_ && !caller.keeps_connection &&
       should_listen(slot.entry->record))
     return;
   auto& keys = followed_[caller.connection];
-  slot.port.followed = keys.size() < (caller.keeps_connection ? keys_per_kept_connection : keys_per_connection);
-  if (slot.port.followed) keys.insert(slot.key_hash);
+  slot.crash_watch.followed_ = keys.size() < (caller.keeps_connection ? keys_per_kept_connection : keys_per_connection);
+  if (slot.crash_watch.followed_) keys.insert(slot.key_hash);
 }
 
 /// Drops the check of this instance if it is waiting for its next probe. An instance has only one check at a time, so
 /// the old one would hide a new crash for up to 30 seconds.
 void CrashDetector::end_waiting(const Slot& slot) {
-  const auto place = checks_.find(slot.port.check);
+  const auto place = checks_.find(slot.crash_watch.check_);
   if (place != checks_.end() && place->second.step == Step::waiting) drop(place);
 }
 
 void CrashDetector::became_home(Slot& slot, const Caller* caller) {
   if (!caller || !settings_.crash_detection.enabled) return;
-  if (slot.port.open_in != round_) learn_port(slot, caller);
-  if (!slot.port.followed && slot.port.connection == caller->connection) follow(slot, *caller);
+  if (slot.crash_watch.open_in_ != round_) learn_port(slot, caller);
+  if (!slot.crash_watch.followed_ && slot.crash_watch.connection_ == caller->connection) follow(slot, *caller);
 }
 
 void CrashDetector::status_set(Slot& slot, const Caller* caller) {
   // Only the address of the instance itself tells whether this node may connect to it.
-  if (!caller || !leases_.is_home(slot) || slot.caller != hash_of_caller(caller)) return;
-  if (!slot.port.followed) slot.port.connection = caller->connection;
+  if (!caller || !leases_.is_home(slot) || !slot.other_hosts.is_listed_caller(hash_of_caller(caller))) return;
+  if (!slot.crash_watch.followed_) slot.crash_watch.connection_ = caller->connection;
   became_home(slot, caller);
 }
 
@@ -112,7 +114,7 @@ void CrashDetector::status_set(Slot& slot, const Caller* caller) {
 bool CrashDetector::has_moved_here(const Slot& slot, const Caller& caller) const {
   const Registration& registration = *slot.entry->record.registration;
   const Monotonic interval = std::chrono::seconds(registration.lease.interval_s);
-  if (time_.monotonic() > slot.renewed_here + interval * 3 / 2) return false;
+  if (time_.monotonic() > slot.lease.renewed_here() + interval * 3 / 2) return false;
   const auto target = target_of(*registration.payload);
   return target && calls_from_host_of(caller, *target, settings_.crash_detection);
 }
@@ -133,36 +135,37 @@ void CrashDetector::connection_closed(std::uint64_t connection, bool by_client) 
   followed_.erase(place);
   if (!by_client) return;
   for (Slot* slot : live_slots(keys.sequence()))
-    if (slot->port.connection == connection) {
-      slot->port.connection = 0;
-      if (!slot->port.keeps_connections && slot->port.short_connections < short_connections_max)
-        ++slot->port.short_connections;
-      if (!slot->port.keeps_connections && time_.running() - slot->renewed < closes_after_response) continue;
+    if (slot->crash_watch.connection_ == connection) {
+      slot->crash_watch.connection_ = 0;
+      if (!slot->crash_watch.keeps_connections_ && slot->crash_watch.short_connections_ < short_connections_max)
+        ++slot->crash_watch.short_connections_;
+      if (!slot->crash_watch.keeps_connections_ && time_.running() - slot->lease.renewed() < closes_after_response)
+        continue;
       end ? departed(*slot, *end) : suspect(*slot);
     }
 }
 
 void CrashDetector::port_refuses(Slot& slot) {
-  slot.port.open_in = 0;
-  slot.port.short_connections = 0;
-  slot.port.failures = failures_max - 1;
+  slot.crash_watch.open_in_ = 0;
+  slot.crash_watch.short_connections_ = 0;
+  slot.crash_watch.failures_ = failures_max - 1;
 }
 
 void CrashDetector::suspect(Slot& slot) {
   end_waiting(slot);
-  if (const auto running = checks_.find(slot.port.check); running != checks_.end())
+  if (const auto running = checks_.find(slot.crash_watch.check_); running != checks_.end())
     running->second.has_missed_signal = true;
   if (const auto place = begin_check(slot); place != checks_.end()) probe(place, Step::suspected, 1, false);
 }
 
 /// Whether refusals mean anything: this node and the witness have connected to the port before.
 bool CrashDetector::can_accuse(const Slot& slot) const {
-  return can_decide() && (slot.port.open_in == round_ || !applies(Rule::refusal_after_success));
+  return can_decide() && (slot.crash_watch.open_in_ == round_ || !applies(Rule::refusal_after_success));
 }
 
 /// Whether the settings allow connections to this target of the instance. They may have changed since the first one.
 bool CrashDetector::may_connect(const Slot& slot, const ProbeTarget& target) const {
-  const Caller caller{slot.port.own_address ? target.address : std::string()};
+  const Caller caller{slot.port.is_at_own_address() ? target.address : std::string()};
   return settings_.crash_detection.enabled && may_probe(target, caller, settings_.crash_detection);
 }
 
@@ -171,32 +174,34 @@ bool CrashDetector::may_connect(const Slot& slot, const ProbeTarget& target) con
 /// Returns the end if the instance must not be suspected.
 CrashDetector::Checks::iterator CrashDetector::begin_check(Slot& slot) {
   const Record& record = slot.entry->record;
-  if (!slot.live || !leases_.is_home(slot) || !can_accuse(slot) || slot.port.check != 0 || is_unreachable(record) ||
-      !should_listen(record) || checks_.size() >= checks_max)
+  if (!slot.live || !leases_.is_home(slot) || !can_accuse(slot) || slot.crash_watch.check_ != 0 ||
+      is_unreachable(record) || !should_listen(record) || checks_.size() >= checks_max)
     return checks_.end();
-  const auto target = target_of(*record.registration->payload, slot.port.second_port);
+  const auto target = target_of(*record.registration->payload, slot.port.is_second());
   return target && may_connect(slot, *target) ? check_of(slot, *target) : checks_.end();
 }
 
 CrashDetector::Checks::iterator CrashDetector::check_of(Slot& slot, ProbeTarget target) {
-  slot.port.check = probes_.next_id();
+  slot.crash_watch.check_ = probes_.next_id();
   Check check;
   check.key = slot.key();
   check.since = time_.running();
   check.target = std::move(target);
-  return checks_.emplace(slot.port.check, std::move(check)).first;
+  check.second_port = slot.port.is_second();
+  return checks_.emplace(slot.crash_watch.check_, std::move(check)).first;
 }
 
 /// Returns null if the check is obsolete, because the instance has ended, moved or registered again, or because the
 /// settings have changed.
 Slot* CrashDetector::slot_of(const Checks::value_type& item) const {
   Slot* slot = records_.find(item.second.key);
-  const bool current = slot && slot->live && slot->port.check == item.first && leases_.is_home(*slot);
+  const bool current = slot && slot->live && slot->crash_watch.check_ == item.first && leases_.is_home(*slot);
   return current && may_connect(*slot, item.second.target) ? slot : nullptr;
 }
 
 void CrashDetector::drop(Checks::iterator place) {
-  if (Slot* slot = records_.find(place->second.key); slot && slot->port.check == place->first) slot->port.check = 0;
+  if (Slot* slot = records_.find(place->second.key); slot && slot->crash_watch.check_ == place->first)
+    slot->crash_watch.check_ = 0;
   checks_.erase(place);
 }
 
@@ -204,7 +209,7 @@ void CrashDetector::drop(Checks::iterator place) {
 void CrashDetector::probe(Checks::iterator place, Step step, unsigned attempts, bool ask_witness) {
   Slot& slot = *records_.find(place->second.key);
   auto node = checks_.extract(place);
-  const std::uint64_t id = node.key() = slot.port.check = probes_.next_id();
+  const std::uint64_t id = node.key() = slot.crash_watch.check_ = probes_.next_id();
   Check& check = node.mapped();
   check.here.reset();
   check.there.reset();
@@ -220,7 +225,7 @@ void CrashDetector::probe(Checks::iterator place, Step step, unsigned attempts, 
       check.there = ProbeResult::refused;  // nobody else is asked, so this node decides
     else
       outbox_.send(*witness_,
-                   peer::ProbeRequest{id, check.key, static_cast<std::uint8_t>(attempts), slot.port.second_port});
+                   peer::ProbeRequest{id, check.key, static_cast<std::uint8_t>(attempts), check.second_port});
   }
   checks_.insert(std::move(node));
 }
@@ -228,7 +233,7 @@ void CrashDetector::probe(Checks::iterator place, Step step, unsigned attempts, 
 /// After a departure, the port may be open for the first time.
 void CrashDetector::note_result(const Check& check, Slot& slot, ProbeResult result) {
   if (check.departure && result == ProbeResult::connected)
-    ports_.connected(slot, {.second_port = slot.port.second_port, .own_address = slot.port.own_address});
+    ports_.connected(slot, {.second_port = check.second_port, .own_address = slot.port.is_at_own_address()});
   ports_.note(slot, result);
 }
 
@@ -239,7 +244,8 @@ void CrashDetector::receive(const Probed& probed) {
     Slot* slot = probed.result == ProbeResult::connected ? records_.find(request.key) : nullptr;
     if (slot && slot->live && target_of(*slot->entry->record.registration->payload, request.second_port) == target) {
       // Outside the allowed networks, the home node asks only about instances that call from their own address.
-      const bool own_address = slot->evidence.own_address || !may_probe(target, Caller{}, settings_.crash_detection);
+      const bool own_address =
+          slot->port.is_at_own_address() || !may_probe(target, Caller{}, settings_.crash_detection);
       ports_.connected(*slot, {.second_port = request.second_port, .own_address = own_address});
     }
     for_peers_.erase(asked);
@@ -324,16 +330,16 @@ bool CrashDetector::do_many_fail_with(const Slot& slot, bool has_vanished) const
   std::size_t together = 0;
   return std::ranges::any_of(records_.catalog().overdue(), [&](const Slot* other) {
     const Record& record = other->entry->record;
-    const bool is_certain =
-        has_vanished || time_.wall_ms() / 1000 > WallMs{other->lease_since_s} + record.registration->lease.interval_s;
-    if (other->evidence.hidden_earlier || (is_unreachable(record) && is_certain)) return false;
+    const bool is_certain = has_vanished || time_.wall_ms() / 1000 > WallMs{other->lateness.since_s()} +
+                                                                         record.registration->lease.interval_s;
+    if (other->port.was_found_dead() || (is_unreachable(record) && is_certain)) return false;
     return ++together >= settings_.self_preservation.failing_min;
   });
 }
 
 void CrashDetector::decide(Checks::iterator place, Slot& slot) {
-  if (slot.renewed > place->second.since) return drop(place);  // it runs, whatever its port does
-  if (!can_accuse(place->second, slot)) return drop(place);    // the witness has changed meanwhile
+  if (slot.lease.renewed() > place->second.since) return drop(place);  // it runs, whatever its port does
+  if (!can_accuse(place->second, slot)) return drop(place);            // the witness has changed meanwhile
   if (!applies(Guess::refusal)) return drop(place);
   const bool has_vanished = place->second.here != ProbeResult::refused;
   if (time_.running() < leases_.late_at(slot) && do_many_fail_with(slot, has_vanished) && applies(Guess::many_refusals))
@@ -347,15 +353,15 @@ void CrashDetector::decide(Checks::iterator place, Slot& slot) {
 /// a connection has closed.
 void CrashDetector::probe_again_later(Checks::iterator place, Slot& slot) {
   Check& check = place->second;
-  const bool may_be_closing = check.here == ProbeResult::connected && slot.renewed <= check.since &&
+  const bool may_be_closing = check.here == ProbeResult::connected && slot.lease.renewed() <= check.since &&
                               check.pause < pause_after_close_max && checks_.size() <= checks_after_close_max &&
                               applies(Guess::late_refusal);
-  if (slot.lease == LeaseState::ok && !may_be_closing) return drop(place);
+  if (!slot.is_overdue() && !may_be_closing) return drop(place);
   check.step = Step::waiting;
   const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
-  const Monotonic pause_min = slot.lease == LeaseState::ok ? pause_after_close_min : probe_pause_min;
+  const Monotonic pause_min = !slot.is_overdue() ? pause_after_close_min : probe_pause_min;
   check.pause = std::max(pause_min, std::min({check.pause * 2, interval, probe_pause_max}));
-  if (slot.evidence.failed && !slot.evidence.closed()) check.pause = probe_pause_min;  // one failure proves nothing
+  if (slot.port.has_unconfirmed_failure()) check.pause = probe_pause_min;  // one failure proves nothing
   check.due = time_.running() + check.pause;
   if (!check.departure && !may_be_closing) check.due = std::max(check.due, leases_.late_at(slot));
 }
@@ -369,7 +375,7 @@ void CrashDetector::report_unreachable(Slot& slot, std::string reason) {
   leases_.suspect(slot);
   ++found_unreachable_;
   port_refuses(slot);
-  if (const auto place = checks_.find(slot.port.check); place != checks_.end()) drop(place);
+  if (const auto place = checks_.find(slot.crash_watch.check_); place != checks_.end()) drop(place);
 }
 
 // --- time
@@ -401,7 +407,7 @@ void CrashDetector::resume(Checks::iterator place) {
   const Check& check = place->second;
   if (check.step == Step::queued) return probe(place, Step::suspected, 1, false);
   if (check.step == Step::waiting) {
-    if ((slot->lease == LeaseState::ok && slot->renewed > check.since) || !can_accuse(check, *slot)) return drop(place);
+    if ((!slot->is_overdue() && slot->lease.renewed() > check.since) || !can_accuse(check, *slot)) return drop(place);
     return probe(place, Step::suspected, 1, false);
   }
   if (!check.there) choose_witness();

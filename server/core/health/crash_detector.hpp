@@ -63,9 +63,14 @@ class CrashDetector {
   void written(Slot& slot, const Record* before) {
     ports_.written(slot, before);
     // A client that has just discovered the other nodes may report UP to one of them.
-    if (before && !should_listen(*before) && slot.port.followed && leases_.is_home(slot) &&
-        slot.port.open_in != round_ && slot.entry->record.registration->version.origin != settings_.origin)
+    if (before && !should_listen(*before) && slot.crash_watch.followed_ && leases_.is_home(slot) &&
+        slot.crash_watch.open_in_ != round_ && slot.entry->record.registration->version.origin != settings_.origin)
       learn_port(slot, nullptr);
+  }
+  /// Call it when another node has accepted a new process or address, or when the instance has got a check.
+  static void release(Slot& slot) {
+    slot.crash_watch = {};
+    PortWatch::note_caller(slot, /*is_at_own_address=*/false);
   }
   /// Call it when an instance has ended.
   void ended(const Slot& slot) { ports_.forget(slot); }
@@ -78,7 +83,7 @@ class CrashDetector {
   static void port_refuses(Slot& slot);
   /// Call it when an instance no longer renews through a gateway. Its own address may allow probes now.
   static void calls_directly(Slot& slot) {
-    if (!slot.port.own_address) slot.port.failures = 0;
+    if (!slot.port.is_at_own_address()) slot.crash_watch.failures_ = 0;
   }
   /// Probes the instance. Call it when its lease has become late at its home node.
   void suspect(Slot& slot);
@@ -117,6 +122,7 @@ class CrashDetector {
   struct Check {
     Key key;
     ProbeTarget target;
+    bool second_port = false;  ///< the target is the second of the instance's two ports
     Monotonic since{0};
     Step step = Step::opening;
     std::optional<ProbeResult> here, there;  ///< the results of this node and of the witness

@@ -14,8 +14,7 @@ static_assert(time_to_return < KeptConnections::memory);
 
 /// Whether the port is open, or was so at the last probe that had a result.
 bool may_be_open(const Slot& slot) {
-  const PortEvidence& evidence = slot.evidence;
-  return evidence.port == Port::open || (evidence.contact == Contact::made && !evidence.closed());
+  return slot.port.state() == Port::open || (slot.port.was_reached() && !slot.port.is_closed());
 }
 
 }  // namespace
@@ -29,9 +28,9 @@ void CrashDetector::departed(Slot& slot, const KeptConnections::End& end) {
   const Record& record = slot.entry->record;
   if (!leases_.is_home(slot) || is_unreachable(record)) return;
   if (departures_.size() < settings_.limits.instances) departures_.push_back({slot.key(), record.home.version, end});
-  if (const auto earlier = checks_.find(slot.port.check); earlier != checks_.end()) drop(earlier);
-  const auto target = target_of(*record.registration->payload, slot.port.second_port);
-  if (target) slot.port.own_address = calls_from_host_of(Caller{end.address}, *target, settings_.crash_detection);
+  if (const auto earlier = checks_.find(slot.crash_watch.check_); earlier != checks_.end()) drop(earlier);
+  const auto target = target_of(*record.registration->payload, slot.port.is_second());
+  if (target) PortWatch::note_caller(slot, calls_from_host_of(Caller{end.address}, *target, settings_.crash_detection));
   if (target && may_connect(slot, *target) && checks_.size() < checks_max) {
     const auto place = check_of(slot, *target);
     place->second.departure = end;
@@ -50,8 +49,8 @@ bool CrashDetector::hears_of_returns() const {
 bool CrashDetector::can_accuse(const Check& check, const Slot& slot) const {
   if (can_accuse(slot)) return true;
   if (!check.departure) return false;
-  if (slot.evidence.contact == Contact::made) return true;
-  return hears_of_returns() && (slot.port.own_address || !kept_.ended_with_others(*check.departure));
+  if (slot.port.was_reached()) return true;
+  return hears_of_returns() && (slot.port.is_at_own_address() || !kept_.ended_with_others(*check.departure));
 }
 
 void CrashDetector::judge_departures() {
@@ -62,7 +61,7 @@ void CrashDetector::judge_departures() {
     const KeptConnections::End& end = departure.end;
     Slot* slot = records_.find(departure.key);
     if (!slot || !slot->live || slot->entry->record.home.version != departure.home) continue;
-    if (slot->port.connection != 0 || slot->renewed > end.at) continue;  // it has returned
+    if (slot->crash_watch.connection_ != 0 || slot->lease.renewed() > end.at) continue;  // it has returned
     if (!settings_.crash_detection.enabled || !hears_of_returns()) continue;
     if (is_unreachable(slot->entry->record) || may_be_open(*slot)) continue;
     if (kept_.ended_with_others(end) || leases_.self_preservation().would_preserve(*slot)) continue;

@@ -34,36 +34,38 @@ bool CrashDetector::may_open() const {
 /// Connects to the port of an instance that is UP, to learn whether refusals will mean anything. `caller` is null if
 /// no request of the instance caused this; an earlier one has then shown whether it calls from its own address.
 void CrashDetector::learn_port(Slot& slot, const Caller* caller) {
-  PortState& port = slot.port;
-  if (port.failures >= failures_max || port.check != 0) return;
-  const auto target = target_of(*slot.entry->record.registration->payload, port.second_port);
-  if (target && caller) port.own_address = calls_from_host_of(*caller, *target, settings_.crash_detection);
+  CrashWatch& watch = slot.crash_watch;
+  if (watch.failures_ >= failures_max || watch.check_ != 0) return;
+  const auto target = target_of(*slot.entry->record.registration->payload, slot.port.is_second());
+  if (target && caller) PortWatch::note_caller(slot, calls_from_host_of(*caller, *target, settings_.crash_detection));
   if (!should_listen(slot.entry->record)) return;
   const bool allowed = target && may_connect(slot, *target);
   if (!can_decide()) {
-    if (allowed) ports_.permit(slot, {.second_port = port.second_port, .own_address = port.own_address});
+    if (allowed)
+      ports_.permit(slot, {.second_port = slot.port.is_second(), .own_address = slot.port.is_at_own_address()});
     return;
   }
   if (allowed && !may_open()) return queue_opening(slot);
-  port.queued = false;
+  watch.queued_ = false;
   if (allowed) return probe(check_of(slot, *target), Step::opening, 1, true);
-  port.failures = failures_max;
-  if (target) set_obstacle(slot, port.own_address ? ProbeObstacle::loopback : ProbeObstacle::other_address);
+  watch.failures_ = failures_max;
+  if (target)
+    set_obstacle(slot, slot.port.is_at_own_address() ? ProbeObstacle::loopback : ProbeObstacle::other_address);
 }
 
 /// The queue also has instances that have ended. If it is full, the next renewal tries again.
 void CrashDetector::queue_opening(Slot& slot) {
-  if (slot.port.queued || queued_.size() >= settings_.limits.instances) return;
-  slot.port.queued = true;
+  if (slot.crash_watch.queued_ || queued_.size() >= settings_.limits.instances) return;
+  slot.crash_watch.queued_ = true;
   queued_.push_back(slot.key_hash);
 }
 
 void CrashDetector::open_queued() {
   for (; !queued_.empty() && can_decide() && may_open(); queued_.pop_front())
     for (Slot* slot : live_slots({&queued_.front(), 1})) {
-      const bool waited = slot->port.queued;
-      slot->port.queued = false;
-      if (waited && leases_.is_home(*slot) && slot->port.open_in != round_) learn_port(*slot, nullptr);
+      const bool waited = slot->crash_watch.queued_;
+      slot->crash_watch.queued_ = false;
+      if (waited && leases_.is_home(*slot) && slot->crash_watch.open_in_ != round_) learn_port(*slot, nullptr);
     }
 }
 
@@ -73,7 +75,7 @@ void CrashDetector::learn_ports_again() {
     const auto place = followed_.find(to_learn_.back());
     if (place != followed_.end())
       for (Slot* slot : live_slots(place->second.sequence()))
-        if (leases_.is_home(*slot) && slot->port.open_in != 0 && slot->port.open_in != round_)
+        if (leases_.is_home(*slot) && slot->crash_watch.open_in_ != 0 && slot->crash_watch.open_in_ != round_)
           learn_port(*slot, nullptr);
     to_learn_.pop_back();
   }
@@ -82,8 +84,8 @@ void CrashDetector::learn_ports_again() {
 /// The port is open to this node, and the witness has no result. It may have had no allowance left, since several nodes
 /// can have the same witness. So this node pauses its first connections, and tries the port again later.
 void CrashDetector::postpone_opening(Checks::iterator place, Slot& slot) {
-  PortState& port = slot.port;
-  ++port.postponements;
+  CrashWatch& watch = slot.crash_watch;
+  ++watch.postponements_;
   if (time_.running() >= open_from_) {
     opening_pause_ = std::clamp(opening_pause_ * 2, opening_pause_min, opening_pause_max);
     open_from_ = time_.running() + opening_pause_;
@@ -94,28 +96,28 @@ void CrashDetector::postpone_opening(Checks::iterator place, Slot& slot) {
 
 void CrashDetector::evaluate_opening(Checks::iterator place, Slot& slot) {
   Check& check = place->second;
-  PortState& port = slot.port;
+  CrashWatch& watch = slot.crash_watch;
   const bool here = check.here == ProbeResult::connected;
   const bool there = check.there == ProbeResult::connected || !witness_ || !applies(Rule::refused_twice);
-  if (here && !there && check.there == ProbeResult::unknown && port.postponements < postponements_max)
+  if (here && !there && check.there == ProbeResult::unknown && watch.postponements_ < postponements_max)
     return postpone_opening(place, slot);
   check.connected_here = check.connected_here || here;
   if (here) {
-    ports_.connected(slot, {.second_port = port.second_port, .own_address = port.own_address});
+    ports_.connected(slot, {.second_port = check.second_port, .own_address = slot.port.is_at_own_address()});
     ports_.tell_peers(slot);
   }
   ProbeObstacle obstacle = ProbeObstacle::none;
   if (here && there) {
-    port.open_in = round_;
-    port.postponements = 0;
+    watch.open_in_ = round_;
+    watch.postponements_ = 0;
     opening_pause_ = {};
   } else {
-    if (auto other = target_of(*slot.entry->record.registration->payload, !port.second_port)) {
-      port.second_port = !port.second_port;
+    if (auto other = target_of(*slot.entry->record.registration->payload, !check.second_port)) {
+      check.second_port = !check.second_port;
       check.target = std::move(*other);
       if (!std::exchange(check.tried_other_port, true)) return probe(place, Step::opening, 1, true);
     }
-    ++port.failures;
+    ++watch.failures_;
     obstacle = check.connected_here ? ProbeObstacle::closed_to_witness : ProbeObstacle::closed_port;
   }
   const bool has_missed_signal = check.has_missed_signal;
@@ -125,22 +127,22 @@ void CrashDetector::evaluate_opening(Checks::iterator place, Slot& slot) {
 }
 
 void CrashDetector::set_obstacle(Slot& slot, ProbeObstacle obstacle) {
-  if (std::exchange(slot.port.obstacle, obstacle) != obstacle)
-    slot.port.obstacle_since_s = static_cast<std::uint32_t>(time_.wall_ms() / 1000);
+  if (std::exchange(slot.crash_watch.obstacle_, obstacle) != obstacle)
+    slot.crash_watch.obstacle_since_s_ = static_cast<std::uint32_t>(time_.wall_ms() / 1000);
   note_for_peers(slot);
 }
 
 /// Writes the obstacle into the record. If too many were written lately, the next renewal does so.
 void CrashDetector::note_for_peers(Slot& slot) {
-  slot.port.note_due = false;
+  slot.crash_watch.note_due_ = false;
   const auto stored = field::probe_obstacle.in(slot.entry->record);
-  if (stored.value.value_or(ProbeObstacle::none) == slot.port.obstacle) return;
+  if (stored.value.value_or(ProbeObstacle::none) == slot.crash_watch.obstacle_) return;
   if (!stored.version && (settings_.peers == 0 || records_.catalog().noted_obstacles() >= noted_obstacles_max)) return;
   if (time_.running() - notes_since_ >= std::chrono::seconds(1)) notes_since_ = time_.running(), notes_ = 0;
-  slot.port.note_due = notes_ >= notes_per_second;
-  if (slot.port.note_due) return;
+  slot.crash_watch.note_due_ = notes_ >= notes_per_second;
+  if (slot.crash_watch.note_due_) return;
   ++notes_;
-  records_.set_field(slot, field::probe_obstacle, slot.port.obstacle);
+  records_.set_field(slot, field::probe_obstacle, slot.crash_watch.obstacle_);
 }
 
 NotProbed CrashDetector::not_probed(const Slot& slot) const {
@@ -153,9 +155,9 @@ NotProbed CrashDetector::not_probed(const Slot& slot) const {
   const NotProbed noted = stored ? NotProbed{*stored, time_of_write(record, version)} : NotProbed{};
   if (!leases_.is_home(slot)) return noted;
   if (!can_decide()) return {ProbeObstacle::no_witness, 0};
-  if (slot.port.queued && slot.port.obstacle == ProbeObstacle::none) return {ProbeObstacle::queued, 0};
-  if (slot.port.obstacle == noted.obstacle) return noted;
-  return {slot.port.obstacle, std::max(WallMs{slot.port.obstacle_since_s} * 1000, registered_ms)};
+  if (slot.crash_watch.queued_ && slot.crash_watch.obstacle_ == ProbeObstacle::none) return {ProbeObstacle::queued, 0};
+  if (slot.crash_watch.obstacle_ == noted.obstacle) return noted;
+  return {slot.crash_watch.obstacle_, std::max(WallMs{slot.crash_watch.obstacle_since_s_} * 1000, registered_ms)};
 }
 
 }  // namespace muster::core

@@ -30,43 +30,37 @@ Doubt doubt_after(const Verdict& verdict) {
   return verdict.evidence == Evidence::not_probed ? Doubt::unknown : Doubt::none;
 }
 
-bool awaits_probe(const Slot& slot) {
-  const PortEvidence& evidence = slot.evidence;
-  return slot.lease == LeaseState::late && evidence.contact == Contact::made && evidence.port == Port::unknown &&
-         !evidence.failed;
-}
-
 }  // namespace
 
 Observations Liveness::observe(const Slot& slot) const {
   Observations out = is_checked(slot.entry->record) ? checks_.observe(slot) : observe_lease(slot);
-  out.port = slot.evidence.port;
+  out.port = slot.port.state();
   out.suspicion = slot.lease_is_succeeded ? Suspicion::hides : slot.entry->suspicion;
-  out.hidden_earlier = slot.evidence.hidden_earlier;
+  out.hidden_earlier = slot.port.was_found_dead();
   if (out.sign == Sign::missing && !settings_.self_preservation.enabled) out.sign = Sign::late;
   return out;
 }
 
 Observations Liveness::observe_lease(const Slot& slot) const {
   if (is_unreachable(slot.entry->record)) return {.sign = Sign::failed};
-  if (slot.lease == LeaseState::ok) return {.sign = Sign::on_time};
+  if (!slot.is_overdue()) return {.sign = Sign::on_time};
   if (is_missing(slot) && applies(Guess::closed_port)) return {.sign = Sign::missing};
-  if (slot.lease == LeaseState::preserved && slot.evidence.port == Port::unknown && !applies(Guess::unprobed))
+  if (slot.lease_state() == LeaseState::preserved && slot.port.state() == Port::unknown && !applies(Guess::unprobed))
     return {.sign = Sign::missing};
-  const bool is_in_grace = slot.had_grace && slot.evidence.port == Port::open;
-  return {.sign = slot.lease == LeaseState::late && !is_in_grace ? Sign::late : Sign::expired};
+  const bool is_in_grace = slot.lease.had_grace() && slot.port.state() == Port::open;
+  return {.sign = slot.lease_state() == LeaseState::late && !is_in_grace ? Sign::late : Sign::expired};
 }
 
 Monotonic Liveness::unheard_for(const Slot& slot) const {
-  return time_.running() - std::max(slot.renewed, membership_.confirmed(slot.entry->record.home.node));
+  return time_.running() - std::max(slot.lease.renewed(), membership_.confirmed(slot.entry->record.home.node));
 }
 
 /// Whether the port is closed, and the lease has run out. If the port refuses and no home node can find the crash, a
 /// late renewal is enough.
 bool Liveness::is_missing(const Slot& slot) const {
-  if (!slot.evidence.closed() || !settings_.crash_detection.enabled) return false;
-  if (slot.evidence.expired || slot.evidence.hidden_earlier || slot.entry->presumed_dead()) return true;
-  const bool refused = slot.evidence.port == Port::refused;
+  if (!slot.port.is_closed() || !settings_.crash_detection.enabled) return false;
+  if (slot.lease_has_run_out() || slot.port.was_found_dead() || slot.entry->presumed_dead()) return true;
+  const bool refused = slot.port.state() == Port::refused;
   if (leases_.is_home(slot)) {
     const bool has_no_witness = settings_.peers > 0 && !membership_.any_linked();
     return refused && has_no_witness && time_.running() >= leases_.late_at(slot);
@@ -80,7 +74,7 @@ bool Liveness::is_missing(const Slot& slot) const {
 /// Whether the port refuses, and the lease is late at a home node that no longer exists, as after a restart or a
 /// restore. That node would have reported a crash, which hides an instance even if its service fails open.
 bool Liveness::has_crashed_without_home(const Slot& slot) const {
-  if (slot.evidence.port != Port::refused || leases_.is_home(slot) || slot.scopes.home == nullptr) return false;
+  if (slot.port.state() != Port::refused || leases_.is_home(slot) || slot.scopes.home == nullptr) return false;
   const bool would_hear_heartbeats = settings_.peers == 0 || (membership_.any_linked() && !slot.scopes.home->silent);
   const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
   return would_hear_heartbeats && unheard_for(slot) >= interval * 3 / 2 && applies(Guess::refusal_without_home);
@@ -89,11 +83,10 @@ bool Liveness::has_crashed_without_home(const Slot& slot) const {
 Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t all) {
   Census out{.all = all};
   for (const Slot* slot : overdue) {
-    const PortEvidence& evidence = slot->evidence;
     if (!would_be_up(*slot) || slot->port_speaks_for_it() || is_doubted_reserve_in_use(*slot->entry)) continue;
-    if (evidence.hidden_earlier || slot->lease_is_succeeded)
+    if (slot->port.was_found_dead() || slot->lease_is_succeeded)
       --out.all;
-    else if (awaits_probe(*slot))
+    else if (PortWatch::awaits_first_result(*slot))
       ++out.undecided;
     else
       ++out.failing;
@@ -158,7 +151,7 @@ void Liveness::review_service(std::span<Slot* const> overdue, const Census& regi
   }
 }
 
-/// Keeps Slot::evidence up to date. Returns the interval at which the instance should give a sign of life.
+/// Keeps Slot::port up to date. Returns the interval at which the instance should give a sign of life.
 Monotonic Liveness::watch(Slot& slot, bool at_once) {
   if (is_checked(slot.entry->record)) {
     at_once ? checks_.hurry(slot) : checks_.watch(slot);
@@ -173,7 +166,8 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   const Observations seen = observe(slot);
   const Verdict verdict = verdict_on(seen, fail_open);
   const bool hidden = would_be_up(slot) && verdict.hidden;
-  const bool is_doubt_new = std::exchange(slot.doubt, doubt_after(verdict)) != doubt_after(verdict);
+  const bool is_doubt_new = slot.lateness.doubt() != doubt_after(verdict);
+  Catalog::set_doubt(slot, doubt_after(verdict));
   Circumstance circumstance = Circumstance::none;
   if (!hidden && seen.sign != Sign::on_time && seen.port != Port::open)
     circumstance = seen.sign == Sign::missing ? Circumstance::fails_open : Circumstance::judged_anew;
@@ -181,11 +175,11 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   if (is_doubt_new) records_.show_doubt(slot);
   if (!hidden || seen.hidden_earlier || seen.sign != Sign::missing) return;
   // Leases that fail together become late within one interval. Until then it is open whether this one failed alone.
-  if (seen.proof == Proof::lease && !slot.evidence.expired && unheard_for(slot) < interval * 5 / 2 + second_look)
+  if (seen.proof == Proof::lease && !slot.lease_has_run_out() && unheard_for(slot) < interval * 5 / 2 + second_look)
     return;
   if (!applies(Guess::hidden_earlier)) return;
-  slot.evidence.hidden_earlier = true;
-  seen.proof == Proof::lease ? ports_.found_dead(slot) : checks_.found_dead(slot);
+  ports_.found_dead(slot);
+  if (seen.proof != Proof::lease) checks_.found_dead(slot);
 }
 
 Evidence Liveness::evidence_for(const Slot& slot) const {
@@ -205,7 +199,7 @@ TroubledServices Liveness::troubled_services() const {
     if (is_unreachable(slot->entry->record)) ++counts.silent;
   }
   for (const Slot* slot : catalog.overdue())
-    if (slot->entry->presumed_dead() && slot->evidence.port == Port::silent) ++services[*slot->service->name].silent;
+    if (slot->entry->presumed_dead() && slot->port.state() == Port::silent) ++services[*slot->service->name].silent;
   TroubledServices out;
   for (const auto& [name, counts] : services) {
     const std::size_t up = catalog.find_service(name)->up();

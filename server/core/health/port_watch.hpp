@@ -17,7 +17,7 @@
 
 namespace muster::core {
 
-/// Finds out whether the ports of instances with overdue leases are open, as seen from this node: Slot::evidence.
+/// Finds out whether the ports of instances with overdue leases are open, as seen from this node: Slot::port.
 ///
 /// * A closed port means something only if it has been open to this node. So when the home node has connected to a new
 ///   instance, it tells all peers, and each connects once.
@@ -53,8 +53,17 @@ class PortWatch {
   void watch(Slot& slot);
   /// Does so even if it is not due.
   void hurry(Slot& slot);
-  /// Call it after PortEvidence::hidden_earlier was set.
-  void found_dead(const Slot& slot);
+  /// Call it when an instance was found dead while others served.
+  void found_dead(Slot& slot);
+  /// Call it with whether the instance calls from the host that it registered. If it has done so, and its port was
+  /// reached, a later call through a proxy changes nothing.
+  static void note_caller(Slot& slot, bool is_at_own_address);
+  /// For a checked instance that times out, the checks take the place of probes.
+  static void note_checks(Slot& slot, bool are_silent, bool was_found_dead);
+  /// Call it when an instance gets or loses its checks.
+  static void clear(Slot& slot) { slot.port = {}; }
+  /// Whether the lease is late, and a probe of its port will soon have the first result.
+  static bool awaits_first_result(const Slot& slot);
   /// Call it when an instance has ended.
   void forget(const Slot& slot) { fingerprints_[shard_of(slot)].write().erase(slot.key_hash); }
 
@@ -69,8 +78,10 @@ class PortWatch {
   void pass_time();
 
  private:
+  using Contact = PortRecord::Contact;
   static constexpr std::size_t shards = 128;  ///< so that a write during a snapshot copies only a small table
 
+  static peer::OpenPort open_port_of(const Slot& slot);
   static std::size_t shard_of(const Slot& slot) { return slot.key_hash % shards; }
   std::optional<ProbeTarget> allowed_target(const Slot& slot) const;
   void note_open_to_peer(Slot& slot);

@@ -54,7 +54,7 @@ Failure new_failure_of(const PortIndex& ports, const Slot& slot) {
   if (const auto earlier = last_failure(record); earlier && find_successor(ports, slot) != nullptr)
     return {.began_ms = earlier->began_ms};
   // The failure began at some time after the last pass. A neighbour that has been UP since then was there before it.
-  WallMs worked_ms = std::max(slot.renewed_ms, last_heard_ms(record));
+  WallMs worked_ms = std::max(slot.lease.renewed_ms(), last_heard_ms(record));
   for (const Slot* other : ports.neighbours_of(slot))
     if (other->entry->times.up_since_ms != 0) worked_ms = std::max(worked_ms, appeared_ms(other->entry->record));
   return {.began_ms = worked_ms + 1};

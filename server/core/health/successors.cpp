@@ -66,7 +66,7 @@ void Successors::examine(const std::vector<Slot*>& at_one_port) {
 /// The home node has seen where the instance calls from, and has told the others with the permission to probe it.
 void Successors::write_own_address(Slot& slot) {
   const Record& before = slot.entry->record;
-  if (is_checked(before) || !(slot.port.own_address || slot.evidence.own_address) || has_own_address(before)) return;
+  if (is_checked(before) || !slot.port.is_at_own_address() || has_own_address(before)) return;
   records_.write_quietly(slot,
                          [&](Record& changed, const Version& version) { set_own_address(changed, true, version); });
 }
@@ -96,22 +96,22 @@ bool Successors::review_lease(Slot& slot, Unheard& unheard) {
 bool Successors::has_renewed(const Slot& slot, Unheard& unheard) const {
   const Record& record = slot.entry->record;
   if (leases_.is_home(slot)) {
-    const WallMs renewed_ms = time_.wall_ms() - (time_.monotonic() - slot.renewed_here).count() / 1000;
+    const WallMs renewed_ms = time_.wall_ms() - (time_.monotonic() - slot.lease.renewed_here()).count() / 1000;
     // The last comparison holds even if the newcomer's node has a clock that is ahead.
     return leases_.has_renewed_since_start(slot) &&
-           (renewed_ms >= unheard.since_ms || slot.renewed_here > unheard.known_at);
+           (renewed_ms >= unheard.since_ms || slot.lease.renewed_here() > unheard.known_at);
   }
   // A home node of 0.4.0 notes no heartbeats. But without one, it would report the lease as late within this time.
   const Monotonic time_to_be_late =
       2 * std::chrono::seconds(record.registration->lease.interval_s) + Membership::silence_max;
-  if (slot.lease != LeaseState::ok || !membership_.linked(record.home.node) ||
+  if (slot.is_overdue() || !membership_.linked(record.home.node) ||
       time_.running() - membership_.confirmed(record.home.node) > Membership::silence_max)
     unheard.last_doubt = time_.running();
   return time_.running() - unheard.last_doubt > time_to_be_late;
 }
 
 void Successors::judge_lease(Slot& slot) {
-  if (slot.lease == LeaseState::ok || slot.lease_is_succeeded) return;
+  if (!slot.is_overdue() || slot.lease_is_succeeded) return;
   const auto note = [&](Failure failure) {
     records_.write_quietly(slot, [&](Record& changed, const Version& version) {
       if (!has_own_address(changed)) set_own_address(changed, true, version);
@@ -119,7 +119,7 @@ void Successors::judge_lease(Slot& slot) {
     });
   };
   if (!slot.lease_has_failed && !would_hear_heartbeats(slot)) {
-    if (slot.evidence.own_address && (slot.evidence.closed() || slot.evidence.hidden_earlier))
+    if (slot.port.is_at_own_address() && (slot.port.is_closed() || slot.port.was_found_dead()))
       note({.began_ms = std::max(time_.wall_ms(), last_heard_ms(slot.entry->record) + 1)});
     return;
   }
@@ -164,9 +164,7 @@ void Successors::review_suspected(SuccessorsByInstance& of_one_service) {
     }
   }
   if (suspects.empty()) return;
-  const auto serves = [](const Slot* slot) {
-    return slot->entry->visible == Status::up && slot->lease == LeaseState::ok;
-  };
+  const auto serves = [](const Slot* slot) { return slot->entry->visible == Status::up && !slot->is_overdue(); };
   const bool hides = settings_.checks.hide_succeeded && applies(Guess::checked_successor) &&
                      std::cmp_greater(catalog.serving(*suspects[0]->service), std::ranges::count_if(suspects, serves));
   for (Slot* slot : suspects) checks_.set_suspicion(*slot, hides ? Suspicion::hides : Suspicion::warns);

@@ -29,13 +29,6 @@ bool is_copy(const model::PayloadView& view) {
                      [](const auto& entry) { return entry.first == std::string_view("muster-origin"); });
 }
 
-/// Whether a renewal was forwarded, or the lease has moved, or has returned after an eviction.
-bool has_used_other_nodes(const Slot& slot) {
-  const Record& record = slot.entry->record;
-  return slot.forwards > 0 || record.home.version > record.registration->version ||
-         (record.tombstone && record.tombstone->evicted);
-}
-
 }  // namespace
 
 Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wheel, const Membership& membership,
@@ -51,6 +44,13 @@ Leases::Leases(const Settings& settings, const RunningTime& time, TimerWheel& wh
 
 // --- leases of which this node is the home
 
+/// Whether a renewal was forwarded, or the lease has moved, or has returned after an eviction.
+bool Leases::has_used_other_nodes(const Slot& slot) {
+  const Record& record = slot.entry->record;
+  return slot.lease.forwards_ > 0 || record.home.version > record.registration->version ||
+         (record.tombstone && record.tombstone->evicted);
+}
+
 /// Whether this node is isolated, and the client may have failed over to the other side of the partition.
 bool Leases::may_renew_elsewhere(const Slot& slot) const {
   if (!self_preservation_.isolated() || is_unreachable(slot.entry->record)) return false;
@@ -61,8 +61,8 @@ bool Leases::may_renew_elsewhere(const Slot& slot) const {
 
 void Leases::renew(Slot& slot) {
   if (is_checked(slot.entry->record)) return;
-  slot.renewed_here = time_.monotonic();
-  slot.forwarded_by = 0;
+  slot.lease.renewed_here_ = time_.monotonic();
+  slot.lease.forwarded_by_ = 0;
   if (!is_home(slot)) {
     if (!is_unreachable(slot.entry->record) && forward(slot)) return;  // do not wait for the home to end the finding
     // The client goes on to the other nodes. If it dies there, a new home would void their eviction when the links are
@@ -71,7 +71,7 @@ void Leases::renew(Slot& slot) {
     set_home(slot, settings_.origin);
   } else if (is_unreachable(slot.entry->record)) {
     set_home(slot, settings_.origin);  // this ends the finding
-  } else if (slot.lease != LeaseState::ok && membership_.linked() < settings_.peers) {
+  } else if (slot.is_overdue() && membership_.linked() < settings_.peers) {
     // Meanwhile the client may have renewed at a node that is cut off. When that node is back, its eviction of this
     // instance must be older than the return of the client.
     set_home(slot, settings_.origin);
@@ -83,39 +83,39 @@ void Leases::renew(Slot& slot) {
 /// Restarts the lease at its home node, as if it had been renewed now.
 void Leases::begin_term(Slot& slot) {
   self_preservation_.set_home(slot, home_name(slot));
-  slot.renewed = time_.running();
-  slot.renewed_ms = time_.wall_ms();
-  slot.extended = Monotonic{0};
-  slot.had_grace = false;
-  if (slot.lease == LeaseState::ok) return;
+  slot.lease.renewed_ = time_.running();
+  slot.lease.renewed_ms_ = time_.wall_ms();
+  slot.lease.extended_ = Monotonic{0};
+  slot.lease.had_grace_ = false;
+  if (!slot.is_overdue()) return;
   self_preservation_.set_failing(slot, false);
   states_.set(slot, LeaseState::ok);
 }
 
 Monotonic Leases::end_of(const Slot& slot) const {
   const Monotonic duration = seconds(slot.entry->record.registration->lease.duration_s);
-  const bool twice = settings_.lease.doubled && slot.renewed_once;
-  return slot.renewed + (twice ? duration * 2 : duration) + slot.extended;
+  const bool twice = settings_.lease.doubled && slot.lease.renewed_once_;
+  return slot.lease.renewed_ + (twice ? duration * 2 : duration) + slot.lease.extended_;
 }
 
 Monotonic Leases::late_at(const Slot& slot) const {
-  return slot.renewed + seconds(slot.entry->record.registration->lease.interval_s) * 3 / 2;
+  return slot.lease.renewed_ + seconds(slot.entry->record.registration->lease.interval_s) * 3 / 2;
 }
 
 void Leases::schedule(Slot& slot) {
   const Monotonic end = end_of(slot);
-  wheel_.set(slot, slot.lease == LeaseState::ok ? std::min(late_at(slot), end) : end);
+  wheel_.set(slot, !slot.is_overdue() ? std::min(late_at(slot), end) : end);
 }
 
 void Leases::suspect(Slot& slot) {
-  if (slot.lease != LeaseState::ok) return;
+  if (slot.is_overdue()) return;
   self_preservation_.set_failing(slot, true);
   states_.set(slot, LeaseState::late);
   schedule(slot);
 }
 
 void Leases::recall_failure(Slot& slot) {
-  if (slot.lease != LeaseState::ok || is_home(slot)) return;
+  if (slot.is_overdue() || is_home(slot)) return;
   const bool has_heard_home = membership_.confirmed(slot.entry->record.home.node) != Monotonic{0};
   if (states_.reported(slot) || (!has_heard_home && !has_renewed_since_start(slot)))
     states_.set_of_other_home(slot, LeaseState::late, /*home_silent=*/true);
@@ -134,10 +134,9 @@ bool Leases::has_expired(Slot& slot) {
       self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
     if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) {
       states_.set(slot, LeaseState::preserved);
-    } else if (may_wait_for_home(slot) && !settings_.lease.doubled && !std::exchange(slot.had_grace, true) &&
+    } else if (may_wait_for_home(slot) && !settings_.lease.doubled && !std::exchange(slot.lease.had_grace_, true) &&
                applies(Guess::two_more_intervals)) {
-      slot.evidence.expired = true;
-      slot.extended += 2 * seconds(slot.entry->record.registration->lease.interval_s);
+      slot.lease.extended_ += 2 * seconds(slot.entry->record.registration->lease.interval_s);
       schedule(slot);
     } else {
       return true;
@@ -151,13 +150,13 @@ bool Leases::has_expired(Slot& slot) {
 bool Leases::may_back_off_after_pause(const Slot& slot) const {
   const RunningTime::Pause pause = time_.last_long_pause();
   const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
-  return pause.length >= interval && slot.renewed < pause.end + interval && may_wait_for_home(slot) &&
+  return pause.length >= interval && slot.lease.renewed_ < pause.end + interval && may_wait_for_home(slot) &&
          applies(Guess::backs_off);
 }
 
 bool Leases::renewed_in_time(const Slot& slot) const {
   const Monotonic duration = seconds(slot.entry->record.registration->lease.duration_s);
-  return time_.monotonic() < slot.renewed_here + duration - doubt;
+  return time_.monotonic() < slot.lease.renewed_here_ + duration - doubt;
 }
 
 // --- leases of other home nodes
@@ -168,7 +167,7 @@ std::string Leases::home_name(const Slot& slot) const {
 
 bool Leases::is_renewed_at_peer(const Slot& slot) const {
   const Record& record = slot.entry->record;
-  const bool is_valid = slot.lease == LeaseState::ok || (states_.reported(slot) && !slot.evidence.expired);
+  const bool is_valid = !slot.is_overdue() || (states_.reported(slot) && !slot.lease_has_run_out());
   const Membership::Member* home = membership_.find(record.home.node);
   // A relayed beacon shows only that the home node runs, and not that it still has this lease. The two nodes do not
   // agree on their leases while a merge is under way, so the last agreement may be some seconds old.
@@ -188,21 +187,22 @@ void Leases::follow_home(Slot& slot) {
 bool Leases::has_expired_at_other_home(Slot& slot) {
   const model::LeaseTerms& lease = slot.entry->record.registration->lease;
   const Monotonic now = time_.running();
-  if (const Monotonic confirmed = membership_.confirmed(slot.entry->record.home.node); confirmed > slot.renewed) {
-    slot.renewed = confirmed;
-    slot.extended = Monotonic{0};
+  if (const Monotonic confirmed = membership_.confirmed(slot.entry->record.home.node);
+      confirmed > slot.lease.renewed_) {
+    slot.lease.renewed_ = confirmed;
+    slot.lease.extended_ = Monotonic{0};
   }
-  const Monotonic late = slot.renewed + seconds(lease.interval_s) * 3 / 2;
+  const Monotonic late = slot.lease.renewed_ + seconds(lease.interval_s) * 3 / 2;
   // One beacon renews all leases of a node. Without a spread, a million leases would be checked at the same moment.
   const Monotonic spread = seconds(lease.interval_s) * static_cast<int>(slot.key_hash % 1024) / 4096;
-  const Monotonic end =
-      slot.renewed + slot.extended + seconds(lease.duration_s + std::uint64_t{2} * lease.interval_s) + spread;
+  const Monotonic end = slot.lease.renewed_ + slot.lease.extended_ +
+                        seconds(lease.duration_s + std::uint64_t{2} * lease.interval_s) + spread;
   if (now <= late) {
     if (!states_.reported(slot)) states_.set_of_other_home(slot, LeaseState::ok);
     wheel_.set(slot, late + spread);
     return false;
   }
-  if (slot.lease == LeaseState::ok) states_.set_of_other_home(slot, LeaseState::late, /*home_silent=*/true);
+  if (!slot.is_overdue()) states_.set_of_other_home(slot, LeaseState::late, /*home_silent=*/true);
   if (now < end) {
     wheel_.set(slot, std::min(end, now + seconds(lease.interval_s) / 4));
   } else if (self_preservation_.preserve(slot, now, time_.wall_ms())) {
@@ -222,7 +222,7 @@ bool Leases::has_outlasted_preservations(const Slot& slot) const {
   const SelfPreservationSettings& rules = settings_.self_preservation;
   const model::LeaseTerms& lease = slot.entry->record.registration->lease;
   const Monotonic longest_term = 2 * seconds(std::uint64_t{lease.duration_s} + lease.interval_s);
-  return time_.running() - slot.renewed >
+  return time_.running() - slot.lease.renewed_ >
          longest_term + 2 * std::max(rules.preserve_max_infrastructure, rules.preserve_max_service);
 }
 
@@ -233,7 +233,7 @@ void Leases::review_overdue(std::vector<SelfPreservation::Eviction>& expired) {
   next_review_ = time_.running() + std::max(lease_review_period, lease_review_period_per_lease * std::ssize(overdue));
   for (Slot* slot : overdue) {
     if (is_checked(slot->entry->record)) continue;
-    if (!is_home(*slot) && membership_.confirmed(slot->entry->record.home.node) > slot->renewed) {
+    if (!is_home(*slot) && membership_.confirmed(slot->entry->record.home.node) > slot->lease.renewed_) {
       self_preservation_.stop_preserving(*slot);
       if (has_expired_at_other_home(*slot)) expired.push_back({slot, Cause::expired, {}});
     } else if (has_outlasted_preservations(*slot)) {
@@ -249,15 +249,15 @@ bool Leases::forward(Slot& slot) {
   const Monotonic now = time_.running();
   if (!membership_.linked(home) || now - membership_.confirmed(home) > Membership::silence_max) return false;
   to_forward_[home].emplace_back(slot.key(), now);
-  slot.renewed = now;
-  slot.renewed_ms = time_.wall_ms();
+  slot.lease.renewed_ = now;
+  slot.lease.renewed_ms_ = time_.wall_ms();
   return true;
 }
 
 void Leases::notify_home(const Slot& slot) {
   const model::Origin& home = slot.entry->record.home.node;
   if (!is_home(slot) && renewed_in_time(slot) && membership_.linked(home))
-    to_forward_[home].emplace_back(slot.key(), time_.running_at(slot.renewed_here));
+    to_forward_[home].emplace_back(slot.key(), time_.running_at(slot.lease.renewed_here_));
 }
 
 void Leases::send() {
@@ -274,14 +274,14 @@ void Leases::receive(const model::Origin& peer, const Renewals& message) {
     Slot* slot = records_.find(key);
     if (!slot || !slot->live || !is_home(*slot) || is_checked(slot->entry->record)) continue;
     const Monotonic at = time_.running() - age;
-    if (at <= slot->renewed) continue;
-    const unsigned forwards = slot->forwarded_by == peer.node ? slot->forwards + 1U : 1U;
-    slot->renewed_once = true;
+    if (at <= slot->lease.renewed_) continue;
+    const unsigned forwards = slot->lease.forwarded_by_ == peer.node ? slot->lease.forwards_ + 1U : 1U;
+    slot->lease.renewed_once_ = true;
     renew(*slot);
-    slot->renewed = at;
-    slot->renewed_here = time_.monotonic() - age;
-    slot->forwarded_by = peer.node;
-    slot->forwards = static_cast<std::uint8_t>(std::min<unsigned>(forwards, forwards_max));
+    slot->lease.renewed_ = at;
+    slot->lease.renewed_here_ = time_.monotonic() - age;
+    slot->lease.forwarded_by_ = peer.node;
+    slot->lease.forwards_ = static_cast<std::uint8_t>(std::min<unsigned>(forwards, forwards_max));
     if (forwards < forwards_max || !membership_.linked(peer)) {
       schedule(*slot);
     } else {
@@ -327,7 +327,7 @@ void Leases::update_scopes(Slot& slot, const Record* before) {
   else
     self_preservation_.join(slot, view.address, zone, view.node_choice);
   self_preservation_.set_home(slot, home_name(slot));
-  if (slot.lease != LeaseState::ok) self_preservation_.set_failing(slot, true, home_silent);
+  if (slot.is_overdue()) self_preservation_.set_failing(slot, true, home_silent);
 }
 
 SelfPreservation::Progress Leases::pass_time(bool is_merging) {
@@ -340,7 +340,7 @@ SelfPreservation::Progress Leases::pass_time(bool is_merging) {
   auto progress = self_preservation_.advance(time_.running(), time_.wall_ms());
   for (Slot* slot : std::exchange(progress.recovered, {})) {
     // The other leases of a recovering scope may be about to renew as well, so each gets one more lease.
-    if (applies(Guess::term_after_recovery)) slot->extended = time_.running() - slot->renewed;
+    if (applies(Guess::term_after_recovery)) slot->lease.extended_ = time_.running() - slot->lease.renewed_;
     if (is_home(*slot)) {
       self_preservation_.set_home(*slot, {});
       states_.set(*slot, LeaseState::late);
@@ -359,11 +359,10 @@ void Leases::release(Slot& slot) {
   forget(slot);
   slot.unlink();
   records_.set_lease_state(slot, LeaseState::ok, Circumstance::judged_anew);
-  slot.renewed = time_.running();
-  slot.renewed_ms = time_.wall_ms();
-  slot.renewed_here = never;
-  slot.port = {};
-  slot.evidence = {};
+  slot.lease.renewed_ = time_.running();
+  slot.lease.renewed_ms_ = time_.wall_ms();
+  slot.lease.renewed_here_ = never;
+  slot.lease.had_grace_ = false;
 }
 
 Monotonic Leases::end(Slot& slot, Cause cause) {

@@ -45,6 +45,12 @@ class Leases {
 
   /// Call it when the client has renewed the lease at this node.
   void renew(Slot& slot);
+  /// Call it before renew(), with whether a heartbeat renews the lease, or a registration.
+  static void set_renewed_by_heartbeat(Slot& slot, bool is_heartbeat) { slot.lease.renewed_once_ = is_heartbeat; }
+  /// Call it at the start for a lease of this node, with the time for which the node was down.
+  void restore(Slot& slot, Monotonic away) const { slot.lease.renewed_here_ = time_.monotonic() - away; }
+  /// Call it when a checked instance has passed its check, or has reported.
+  static void note_sign_of_life(Slot& slot, WallMs at_ms) { slot.lease.renewed_ms_ = at_ms; }
   /// Makes the lease late before its time, because the instance may have crashed. Precondition: this node is the home.
   void suspect(Slot& slot);
   /// Makes a lease of another home node late, because the instance is known to have failed. That matters after a start,
@@ -79,7 +85,7 @@ class Leases {
   /// Whether the home node is a peer whose beacons arrive, and at which the lease has not run out.
   bool is_renewed_at_peer(const Slot& slot) const;
   /// A restored lease counts as renewed when the node stopped, which is only a guess. This tells a real renewal.
-  bool has_renewed_since_start(const Slot& slot) const { return slot.renewed_here > began_; }
+  bool has_renewed_since_start(const Slot& slot) const { return slot.lease.renewed_here() > began_; }
 
   /// Ends preservations whose time is up. In the result, `recovered` is empty, because these leases were extended.
   /// `evict` has all leases that ended. An isolation lasts while the node `is_merging` the writes that it has missed.
@@ -99,6 +105,7 @@ class Leases {
  private:
   void begin_term(Slot& slot);
   void schedule(Slot& slot);
+  static bool has_used_other_nodes(const Slot& slot);
   bool may_renew_elsewhere(const Slot& slot) const;
   bool may_back_off_after_pause(const Slot& slot) const;
   bool has_expired_at_other_home(Slot& slot);

@@ -121,7 +121,7 @@ void ChangeFeed::add_list(const std::string& service, Update& update) const {
 void ChangeFeed::add_changes(const std::vector<ContentChange>& changes, Update& update) const {
   for (const ContentChange& change : changes) {
     const Slot* slot = records_.catalog().find(*change.entry->service, change.entry->id);
-    update.changes.push_back({change.revision, change.cause, change.entry, slot ? slot->lease : LeaseState::ok,
+    update.changes.push_back({change.revision, change.cause, change.entry, slot ? slot->lease_state() : LeaseState::ok,
                               change.entry->action == Action::deleted});
   }
 }
@@ -133,7 +133,8 @@ void ChangeFeed::add_unknown(const std::string& service, const VersionVector& kn
   const auto add_live = [&](const EntryPtr& entry) {
     if (!is_news(entry->record, known) && !entry->presumed_dead() && entry->standing.rank == Rank::own) return;
     const Cause cause = entry->action == Action::added ? Cause::registered : Cause::changed;
-    update.changes.push_back({0, cause, entry, catalog.find(*entry->service, entry->id)->lease, /*removed=*/false});
+    update.changes.push_back(
+        {0, cause, entry, catalog.find(*entry->service, entry->id)->lease_state(), /*removed=*/false});
   };
   if (service.empty()) {
     for (const SegmentPtr& segment : catalog.registry_view()->segments)

@@ -70,12 +70,13 @@ Version version_of_override(const Slot* slot) {
 bool is_late_copy(const Register& command, const Slot& slot) {
   const Record& record = slot.entry->record;
   if (slot.live && is_checked(record)) return true;  // the server has only a copy of it, with a lease
-  if (slot.live) return command.only_if_unknown || (command.dirty_ms && *command.dirty_ms < slot.dirty_ms);
+  if (slot.live) return command.only_if_unknown || (command.dirty_ms && *command.dirty_ms < slot.claims.dirty_ms());
   if (!record.tombstone || slot.archived) return false;
   if (command.only_if_unknown) return true;
-  if (!is_cancelled(record) || slot.answered_unknown) return false;
-  const std::int64_t cancelled_ms = record.registration ? std::max(slot.dirty_ms, record.registration->dirty_ms)
-                                                        : static_cast<std::int64_t>(fenced(record));
+  if (!is_cancelled(record) || slot.claims.was_told_to_register()) return false;
+  const std::int64_t cancelled_ms = record.registration
+                                        ? std::max(slot.claims.dirty_ms(), record.registration->dirty_ms)
+                                        : static_cast<std::int64_t>(fenced(record));
   return command.dirty_ms.value_or(0) <= cancelled_ms;
 }
 
@@ -106,8 +107,10 @@ bool would_reach_stand_in(const Slot& slot, std::optional<Incarnation> incarnati
 /// the outcome has its entry, so that an API can tell where it runs. `slot` may be null.
 Outcome refused_renewal(Result result, Slot* slot, Incarnation incarnation) {
   Outcome out = with_replacement({.result = result}, slot, incarnation);
-  if (is_free(out.replacement))
-    out.next_incarnation = slot->offered = incarnation_for_return(slot->entry->record, incarnation);
+  if (is_free(out.replacement)) {
+    out.next_incarnation = incarnation_for_return(slot->entry->record, incarnation);
+    slot->claims.note_offer(out.next_incarnation);
+  }
   if (out.replacement != Replacement::registered && out.replacement != Replacement::left) return out;
   if (const auto& latest = slot->entry->record.registration; latest && latest->incarnation > incarnation)
     out.state.entry = slot->entry;
@@ -156,7 +159,8 @@ Outcome Commands::execute_from_gateway(Command command, const Key& key) {
   if (auto* const registration = std::get_if<Register>(&command)) {
     if (slot != nullptr && is_late_copy(*registration, *slot)) return answer(Result::ignored_as_late, *slot);
     // A repeated registration must not bring back an override that has ended since.
-    if (slot != nullptr && slot->live && slot->entry->record.override_ && registration->dirty_ms == slot->dirty_ms)
+    if (slot != nullptr && slot->live && slot->entry->record.override_ &&
+        registration->dirty_ms == slot->claims.dirty_ms())
       registration->override_.reset();
   } else if (auto* const renewal = std::get_if<Renew>(&command)) {
     renewal->from_server = true;
@@ -209,38 +213,39 @@ Result Commands::renew(const Renew& command) {
   Slot* slot = records_.find(key);
   if (report) [[unlikely]]
     return slot && slot->live ? take_report(*slot, *report) : unknown();
-  const bool later_incarnation = slot && incarnation && *incarnation > slot->incarnation &&
+  const bool later_incarnation = slot && incarnation && *incarnation > slot->claims.incarnation() &&
                                  (slot->live || *incarnation > cancelled_incarnation(slot->entry->record));
   if (!slot || !slot->live || later_incarnation) {
     ++counts_.renewals_unknown;
-    if (slot) slot->answered_unknown = true;
+    if (slot) slot->claims.note_told_to_register();
     return later_incarnation ? unknown() : gone_or_unknown(slot).result;
   }
   if (slot->via_gateway && incarnation) return unknown();
-  if (incarnation && *incarnation < slot->incarnation) return Result::ignored_as_late;
+  if (slot->claims.is_replaced(incarnation)) return Result::ignored_as_late;
   if (slot->entry->visible == Status::unknown) {
     if (rules.needs_known_status) return Result::unknown_status;
     if (replaced_status(slot->entry->record)) return unknown();  // a registration tells its own status
   }
-  if (const OtherHosts::Host* other = slot->other_hosts && applies(Guess::other_host)
-                                          ? sender_of(*slot, command, hash_of_caller(caller_))
-                                          : nullptr) {
+  if (const OtherHosts::Host* other =
+          slot->other_hosts.any() && applies(Guess::other_host)
+              ? slot->other_hosts.sender_of(command, hash_of_caller(caller_), slot->claims.dirty_ms())
+              : nullptr) {
     registrations_.report_conflict(*slot, other->place);
-    return slot->lease == LeaseState::ok ? Result::replaced : unknown();
+    return !slot->is_overdue() ? Result::replaced : unknown();
   }
   // The client may have moved. If its next registration is refused, it must not keep its old address alive.
-  if (dirty_ms && *dirty_ms > slot->dirty_ms && budget_.is_full()) return Result::client_is_newer;
+  if (dirty_ms && *dirty_ms > slot->claims.dirty_ms() && budget_.is_full()) return Result::client_is_newer;
   ++counts_.renewals;
-  slot->renewed_once = true;
+  Leases::set_renewed_by_heartbeat(*slot, true);
   if (is_gateway(caller_) || slot->via_gateway) registrations_.note_gateway(*slot, caller_);
   if (slot->may_share_port && is_checked(slot->entry->record) && !is_gateway(caller_)) successors_.heard_from(*slot);
   crashes_.renewed(*slot, caller_, /*registered=*/false);
   const bool was_home = leases_.is_home(*slot);
   leases_.renew(*slot);
   if (!was_home && leases_.is_home(*slot)) crashes_.became_home(*slot, caller_);
-  if (!dirty_ms || *dirty_ms == slot->dirty_ms) return Result::unchanged;
-  if (*dirty_ms > slot->dirty_ms) return Result::client_is_newer;
-  const bool stepped_back = !from_server && time_.running() - slot->dirty_received >= retransmission;
+  if (!dirty_ms || *dirty_ms == slot->claims.dirty_ms()) return Result::unchanged;
+  if (*dirty_ms > slot->claims.dirty_ms()) return Result::client_is_newer;
+  const bool stepped_back = !from_server && !slot->claims.expects_retransmissions(time_.running());
   return stepped_back ? unknown() : Result::client_is_older;
 }
 
@@ -250,9 +255,9 @@ Outcome Commands::execute(const Register& command) {
     const Slot* slot = records_.find(command.key);
     out = with_replacement(std::move(out), slot, command.incarnation);
     // Without an incarnation, a new process would share the registered one, and its leaving would end both for good.
-    if (command.incarnation && slot != nullptr && slot->live && slot->incarnation < model::incarnation_max)
+    if (command.incarnation && slot != nullptr && slot->live && slot->claims.incarnation() < model::incarnation_max)
       out.next_incarnation =
-          std::max(slot->incarnation + 1, incarnation_for_start(slot->entry->record, *command.incarnation));
+          std::max(slot->claims.incarnation() + 1, incarnation_for_start(slot->entry->record, *command.incarnation));
   }
   return out;
 }
@@ -280,21 +285,20 @@ Outcome Commands::execute(const Cancel& command) {
   Slot* slot = records_.find(command.key);
   Outcome out;
   if (!slot || !slot->live) return cancel_unknown(command, slot);
-  if (command.incarnation && *command.incarnation < slot->incarnation) return answer(Result::ignored_as_late, *slot);
+  if (slot->claims.is_replaced(command.incarnation)) return answer(Result::ignored_as_late, *slot);
   if (would_reach_stand_in(*slot, command.incarnation)) return {.result = unknown()};
   ++counts_.cancels;
   Tombstone tombstone;
-  tombstone.fenced = std::max(
-      {slot->incarnation, slot->entry->record.registration->incarnation, fenced(slot->entry->record), Incarnation{1}});
+  tombstone.fenced = std::max({slot->claims.incarnation(), slot->entry->record.registration->incarnation,
+                               fenced(slot->entry->record), Incarnation{1}});
   out.state.entry = slot->entry;
-  slot->fenced_at = time_.running();
-  slot->answered_unknown = false;
+  slot->claims.note_cancel(time_.running());
   if (!command.incarnation && !is_gateway(caller_) && is_ordered_by_time(slot->entry->record)) {
     lifecycle_.cancel_by_time(*slot, command);
     return out;
   }
   tombstone.cancelled = records_.next_version(slot->entry->record);
-  lifecycle_.remove(*slot, tombstone, is_gateway(caller_), /*bars=*/command.incarnation != slot->incarnation);
+  lifecycle_.remove(*slot, tombstone, is_gateway(caller_), /*bars=*/command.incarnation != slot->claims.incarnation());
   return out;
 }
 
@@ -307,7 +311,7 @@ Outcome Commands::cancel_unknown(const Cancel& command, Slot* slot) {
 Outcome Commands::execute(const SetStatus& command) {
   Slot* slot = records_.find(command.key);
   if (!slot || !slot->live) return with_replacement(gone_or_unknown(slot), slot, command.incarnation);
-  if (command.incarnation && *command.incarnation < slot->incarnation)
+  if (slot->claims.is_replaced(command.incarnation))
     return with_replacement(answer(Result::ignored_as_late, *slot), slot, command.incarnation);
   if (would_reach_stand_in(*slot, command.incarnation))
     return with_replacement({.result = unknown()}, slot, command.incarnation);
@@ -472,7 +476,7 @@ Outcome Commands::end_drains_by_reason(Slot& slot, const std::string& reason) {
 
 Outcome Commands::remove_override(Slot& slot, const ClearOverride& command) {
   const Record& record = slot.entry->record;
-  if (unowned_value(record)) lifecycle_.raise_dirty(slot, command.dirty_ms);
+  if (unowned_value(record)) slot.claims.raise_dirty(command.dirty_ms, time_.running());
   if (slot.live && has_status_override(record)) {
     status_writes_.clear_status_override(slot, command);
     return answer(Result::ok, slot);

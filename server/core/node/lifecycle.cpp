@@ -10,28 +10,21 @@
 namespace muster::core {
 
 void Lifecycle::revive(Slot& slot) {
-  slot.other_hosts.reset();
+  slot.other_hosts.forget();
   tombstones_.drop(slot);
 }
 
 void Lifecycle::follow_write(Slot& slot, const Record* before) {
   const bool checked = is_checked(slot.entry->record), was_checked = before != nullptr && is_checked(*before);
-  if (checked && !was_checked) leases_.release(slot);
+  if (checked && !was_checked) {
+    leases_.release(slot);
+    CrashDetector::release(slot);
+    PortWatch::clear(slot);
+  }
   if (checked || was_checked) checks_.written(slot);
   leases_.update_scopes(slot, before);
   crashes_.written(slot, before);
   budget_.written(slot);
-}
-
-void Lifecycle::note_incarnation(Slot& slot, Incarnation incarnation, std::int64_t dirty_ms) {
-  slot.incarnation = incarnation;
-  slot.dirty_ms = dirty_ms;
-  slot.dirty_received = time_.running();
-}
-
-void Lifecycle::raise_dirty(Slot& slot, std::optional<std::int64_t> dirty_ms) {
-  if (dirty_ms && *dirty_ms > slot.dirty_ms)
-    note_incarnation(slot, std::max(slot.incarnation, incarnation_of(*dirty_ms)), *dirty_ms);
 }
 
 void Lifecycle::evict(Slot& slot, Cause cause) {

@@ -1,8 +1,6 @@
 #pragma once
 
-#include <algorithm>
-#include <cstdint>
-#include <optional>
+#include <cstddef>
 
 #include "server/core/base/running_time.hpp"
 #include "server/core/base/settings.hpp"
@@ -15,12 +13,6 @@
 #include "server/core/records/tombstones.hpp"
 
 namespace muster::core {
-
-/// Returns the incarnation that a dirty timestamp stands for. Clients can send any timestamp, but peers refuse records
-/// with an incarnation above the maximum.
-inline Incarnation incarnation_of(std::int64_t dirty_ms) {
-  return std::min(static_cast<Incarnation>(std::max<std::int64_t>(dirty_ms, 1)), model::incarnation_max);
-}
 
 /// Tells the parts of a node, in the right order, that an instance has begun, changed or ended. Both the commands of
 /// clients and the records of peers go through it.
@@ -43,8 +35,6 @@ class Lifecycle {
   void revive(Slot& slot);
   /// Call it after the content of a live instance has changed. `before` is null if it was not live.
   void follow_write(Slot& slot, const Record* before);
-  void note_incarnation(Slot& slot, Incarnation incarnation, std::int64_t dirty_ms);
-  void raise_dirty(Slot& slot, std::optional<std::int64_t> dirty_ms);
   void evict(Slot& slot, Cause cause);
   /// Unless it `bars` them, processes that the instance had replaced may return: see replacement.hpp.
   void remove(Slot& slot, const Tombstone& tombstone, bool via_gateway, bool bars);

@@ -28,7 +28,7 @@ constexpr Monotonic shutdown_max{3'000'000};
 bool is_part_of_shutdown(const Register& command, const Slot& slot, Monotonic running) {
   const auto& before = slot.entry->record.registration;
   return command.rules.registers_after_cancel && command.reported == Status::down && is_cancelled(slot.entry->record) &&
-         !slot.answered_unknown && running - slot.fenced_at < shutdown_max && before &&
+         !slot.claims.was_told_to_register() && running - slot.claims.cancelled_at() < shutdown_max && before &&
          *before->payload == *command.payload && applies(Guess::shutdown);
 }
 
@@ -39,7 +39,8 @@ bool is_ended_by_cancel(const Register& command, const Slot& slot) {
   if (!command.incarnation || slot.archived) return false;
   const Incarnation incarnation = *command.incarnation;
   if (incarnation > cancelled_incarnation(record) || is_cancelled_by_gateway(record)) return false;
-  const bool returns = (command.may_be_return || incarnation == slot.offered) && may_return_as(record, incarnation);
+  const bool returns =
+      (command.may_be_return || slot.claims.is_last_offer(incarnation)) && may_return_as(record, incarnation);
   return !returns && !has_returned_as(record, incarnation);
 }
 
@@ -75,7 +76,10 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
   if (only_sets_status(command, known)) return set_status_and_override(command, *known);
   const auto refused = refusal(command, known);
   const std::uint32_t sender = hash_of_caller(caller);
-  if (known && known->live) report_conflict(*known, note_registration(*known, command, sender, refused.has_value()));
+  if (known && known->live) {
+    const OtherHosts::Listed listed{known->entry->record.registration->payload, known->claims.dirty_ms()};
+    report_conflict(*known, known->other_hosts.note_registration(listed, command, sender, refused.has_value()));
+  }
   if (refused == Result::ignored_as_late) return answer(*refused, *known);
   if (refused) return {.result = *refused};
   if (auto limit = limit_for(command.key, known)) return {.result = Result::limit_reached, .limit = std::move(*limit)};
@@ -97,19 +101,19 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
     const bool is_restart = !has_check && may_be_restart(command, slot, caller);
     if (command.rules.always_dated) {
       const std::int64_t dirty = command.dirty_ms.value_or(time_.wall_ms());
-      lifecycle_.note_incarnation(slot, std::max(slot.incarnation, incarnation_of(dirty)), dirty);
+      slot.claims.note_registration(std::max(slot.claims.incarnation(), incarnation_of(dirty)), dirty, time_.running());
     }
     if (has_check) repeat_checked(command, slot, caller);
     if (slot.entry->record.override_) status_writes_.confirm_reported_status(slot);
     if (is_restart) repeat_lease(command, slot);
     if (is_gateway(caller) || slot.via_gateway) note_gateway(slot, caller);
-    slot.caller = sender;
-    slot.renewed_once = false;
+    slot.other_hosts.set_listed_caller(sender);
+    Leases::set_renewed_by_heartbeat(slot, false);
     leases_.renew(slot);
     crashes_.renewed(slot, caller, /*registered=*/true);
     out = answer(Result::unchanged, slot);
   } else {
-    slot.caller = sender;
+    slot.other_hosts.set_listed_caller(sender);
     out = accept(command, slot, lease.terms, caller);
   }
   out.lease_raised = lease.raised;
@@ -159,7 +163,7 @@ bool Registrations::returns_to_port(const Register& command, const Slot& slot, c
     if (!may_be_new_process) return false;
     const bool is_heard =
         leases_.is_home(slot) ? leases_.has_renewed_since_start(slot) : membership_.linked(before.home.node);
-    if (!is_heard || slot.lease != LeaseState::ok) return true;
+    if (!is_heard || slot.is_overdue()) return true;
   }
   return std::ranges::any_of(
       records_.catalog().ports().at(endpoints[0], PortIndex::neighbours_max),
@@ -210,20 +214,19 @@ void Registrations::note_gateway(Slot& slot, const Caller* caller) {
 }
 
 void Registrations::report_conflict(Slot& slot, const std::string& place) {
-  if (place.empty() || !slot.other_hosts->alive.empty()) return;
-  slot.other_hosts->alive = place;
-  records_.report_conflict(slot, place);
+  if (!place.empty() && slot.other_hosts.note_alive(place)) records_.report_conflict(slot, place);
 }
 
 std::optional<Result> Registrations::refusal(const Register& command, Slot* slot) const {
   if (!slot) return std::nullopt;
   if (slot->live) {
     if (slot->via_gateway && command.incarnation) return std::nullopt;
-    if (command.incarnation && *command.incarnation < slot->incarnation) return Result::ignored_as_late;
-    if (command.dirty_ms && *command.dirty_ms < slot->dirty_ms &&
-        time_.running() - slot->dirty_received < retransmission && applies(Guess::older_timestamp))
+    if (slot->claims.is_replaced(command.incarnation)) return Result::ignored_as_late;
+    if (command.dirty_ms && *command.dirty_ms < slot->claims.dirty_ms() &&
+        slot->claims.expects_retransmissions(time_.running()) && applies(Guess::older_timestamp))
       return Result::ignored_as_late;
-    if (command.incarnation > slot->incarnation && is_ended_by_cancel(command, *slot)) return Result::cancelled;
+    if (command.incarnation > slot->claims.incarnation() && is_ended_by_cancel(command, *slot))
+      return Result::cancelled;
     return std::nullopt;
   }
   if (is_ended_by_cancel(command, *slot)) return Result::cancelled;
@@ -281,7 +284,7 @@ bool Registrations::may_be_restart(const Register& command, const Slot& slot, co
   if (command.dirty_ms) return *command.dirty_ms > slot.entry->record.registration->dirty_ms;
   // Some clients register instead of renewing. A proxy keeps its connection when its client restarts.
   const bool has_same_connection = caller != nullptr && !caller->through_proxy && caller->connection != 0 &&
-                                   caller->connection == slot.port.connection;
+                                   caller->connection == slot.crash_watch.connection();
   return !has_same_connection || membership_.linked() < settings_.peers;
 }
 
@@ -299,7 +302,7 @@ void Registrations::repeat_lease(const Register& command, Slot& slot) {
     // Spring registers as DOWN when it stops. If the old process did that behind a partition, the new process must
     // outrank that registration.
     if (field::restart.in(record).version)
-      record.registration->rank = std::max(before.registration->rank, slot.incarnation);
+      record.registration->rank = std::max(before.registration->rank, slot.claims.incarnation());
   } else {
     field::repetition_of.set(record, record.registration->version, shown_version(before));
   }
@@ -310,12 +313,13 @@ void Registrations::repeat_lease(const Register& command, Slot& slot) {
 /// here. So a new registration is new, whatever the clock of the client shows.
 Incarnation Registrations::incarnation_for(const Register& command, const Slot& slot, const Version& version) const {
   if (command.incarnation) return *command.incarnation;
-  const bool same = command.dirty_ms ? *command.dirty_ms == slot.dirty_ms : !command.rules.always_dated;
+  const bool same = command.dirty_ms ? *command.dirty_ms == slot.claims.dirty_ms() : !command.rules.always_dated;
   if (slot.live && same && !command.new_incarnation && !changes_one_that_follows_a_name(command, slot.entry->record))
     return slot.entry->record.registration->incarnation;
   // Versions never go back, so this incarnation stays new even after the cancel is forgotten.
   const Incarnation given = command.dirty_ms ? incarnation_of(*command.dirty_ms) : time_of(version);
-  return std::min(std::max({given, fenced(slot.entry->record) + 1, slot.incarnation + 1}), model::incarnation_max);
+  return std::min(std::max({given, fenced(slot.entry->record) + 1, slot.claims.incarnation() + 1}),
+                  model::incarnation_max);
 }
 
 Registration Registrations::registration_for(const Register& command, const Slot& slot,
@@ -345,9 +349,9 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   const Record& before = slot.entry->record;
   Registration registration = registration_for(command, slot, terms);
   const bool same_incarnation = was_live && registration.incarnation == before.registration->incarnation;
-  lifecycle_.note_incarnation(
-      slot, same_incarnation ? std::max(slot.incarnation, registration.incarnation) : registration.incarnation,
-      registration.dirty_ms);
+  slot.claims.note_registration(
+      same_incarnation ? std::max(slot.claims.incarnation(), registration.incarnation) : registration.incarnation,
+      registration.dirty_ms, time_.running());
 
   Record record = records_.edited(before, [&](Draft& draft) {
     // Every step reads the new registration. A new home ends a crash, and begin_check() may put a failed check back.
@@ -378,7 +382,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   records_.commit(slot, std::move(record), times, was_live ? Cause::changed : Cause::registered, Action::added);
   lifecycle_.follow_write(slot, was_live ? &replaced->record : nullptr);
   overrides_.update(slot);
-  slot.renewed_once = false;
+  Leases::set_renewed_by_heartbeat(slot, false);
   leases_.renew(slot);
   crashes_.renewed(slot, caller, /*registered=*/true);
   return answer(was_live ? Result::ok : Result::created, slot);

@@ -19,10 +19,6 @@
 
 namespace muster::core {
 
-/// An older dirty timestamp that arrives within this time after a newer one is a late retransmission. If it arrives
-/// later, the clock of the client was set back.
-inline constexpr Monotonic retransmission{60'000'000};
-
 /// Executes registrations, and notes from where an instance renews. A caller may be null.
 class Registrations {
  public:

@@ -65,7 +65,7 @@ class Replica::KnowledgeOfSlot final : public LocalKnowledge {
 
   /// Renewals before the start of this node do not count: the instance may have been cancelled since.
   bool has_renewed_since_forgotten() const override {
-    Monotonic age = node_.time_.monotonic() - slot_.renewed_here;
+    Monotonic age = node_.time_.monotonic() - slot_.lease.renewed_here();
     if (node_.leases_.is_renewed_at_peer(slot_))
       age = std::min<Monotonic>(age, std::chrono::seconds(slot_.entry->record.registration->lease.duration_s));
     else if (!node_.leases_.has_renewed_since_start(slot_))
@@ -103,8 +103,7 @@ void Replica::restore(const KeyedRecord& item) {
     overrides_.write(slot, [&](Draft& record) { record.end_owned_drains_before(end); });
   // The instance renewed at an earlier boot of this node. If others evicted it meanwhile, this node may take the lease
   // back for as long as it would have lasted.
-  if (slot.live && slot.entry->record.home.node.node == settings_.origin.node)
-    slot.renewed_here = time_.monotonic() - settings_.away;
+  if (slot.live && slot.entry->record.home.node.node == settings_.origin.node) leases_.restore(slot, settings_.away);
 }
 
 void Replica::restored(const VersionVector& known, const VersionVector& floors) {
@@ -242,10 +241,7 @@ Record Replica::keep_unreadable(const Slot& slot, Record kept) const {
 void Replica::install(Slot& slot, const Record& own, const Record& news) {
   Record record = Draft::merge_with_drains(own, news, records_.versions());
   if (same_writes(record, slot.entry->record)) return;
-  if (fenced(record) > fenced(slot.entry->record)) {
-    slot.fenced_at = time_.running();
-    slot.answered_unknown = false;
-  }
+  if (fenced(record) > fenced(slot.entry->record)) slot.claims.note_cancel(time_.running());
   KnowledgeOfSlot local(*this, slot);
   record = corrected(std::move(record), slot.entry->record, local, records_.versions());
   if (!newest(record)) {
@@ -267,17 +263,19 @@ void Replica::apply_live(Slot& slot, Record record) {
   if (slot.via_gateway && gateway_of(record).empty()) CrashDetector::calls_directly(slot);
   const Registration& registration = *record.registration;
   if (!was_live || registration.version != before.registration->version) {
-    if (was_live) note_registration_elsewhere(slot, registration.payload);
+    if (was_live)
+      slot.other_hosts.note_registration_elsewhere({before.registration->payload, slot.claims.dirty_ms()},
+                                                   registration.payload);
     const bool same_incarnation = was_live && registration.incarnation == before.registration->incarnation;
     const Incarnation dirty = incarnation_of(registration.dirty_ms);
-    lifecycle_.note_incarnation(
-        slot,
-        same_incarnation ? std::max({slot.incarnation, registration.incarnation, dirty}) : registration.incarnation,
-        registration.dirty_ms);
+    slot.claims.note_registration(same_incarnation
+                                      ? std::max({slot.claims.incarnation(), registration.incarnation, dirty})
+                                      : registration.incarnation,
+                                  registration.dirty_ms, time_.running());
     // A write that only sets the status keeps what is known about the port. Otherwise it would hide a crash.
     const bool same_port = same_incarnation && record.home.version == before.home.version &&
                            *registration.payload == *before.registration->payload;
-    if (!same_port) slot.port = PortState{};
+    if (!same_port) CrashDetector::release(slot);
   }
   if (is_unreachable(record)) CrashDetector::port_refuses(slot);
   if (!was_live) lifecycle_.revive(slot);

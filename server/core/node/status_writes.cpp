@@ -16,7 +16,7 @@ Result StatusWrites::override_status(Slot& slot, const SetOverride& command, Ove
   // A drain with this value is only hidden by the reported status. It must last longer than this override would.
   if (unowned_value(record) == command.value && !has_status_override(record)) return Result::unchanged;
   const bool replaces = !can_be_overridden(record.registration->reported) || replaced_status(record);
-  lifecycle_.raise_dirty(slot, command.dirty_ms);
+  slot.claims.raise_dirty(command.dirty_ms, time_.running());
   write_status(slot, std::move(override_), replaces ? std::optional(command.value) : std::nullopt);
   crashes_.status_set(slot, caller);
   return Result::ok;
@@ -44,7 +44,7 @@ void StatusWrites::prepare_drain(Slot& slot) {
   Record record = slot.entry->record;
   record.registration->version = records_.next_version(record);
   record.registration->reported = Status::up;
-  record.registration->dirty_ms = slot.dirty_ms;
+  record.registration->dirty_ms = slot.claims.dirty_ms();
   records_.modify(slot, std::move(record), Cause::changed);
 }
 
@@ -58,7 +58,7 @@ void StatusWrites::write_status(Slot& slot, Override override_, std::optional<St
   const Record& before = slot.entry->record;
   Record record = records_.edited(before, [&](Draft& draft) {
     draft.set_status(std::move(override_), reported);
-    if (reported) draft.registration->dirty_ms = slot.dirty_ms;  // peers take it from each new registration
+    if (reported) draft.registration->dirty_ms = slot.claims.dirty_ms();  // peers take it from each new registration
     draft.uncover_crash();
   });
   Cause cause = Cause::changed;

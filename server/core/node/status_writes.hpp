@@ -2,9 +2,9 @@
 
 #include <optional>
 
+#include "server/core/base/running_time.hpp"
 #include "server/core/base/settings.hpp"
 #include "server/core/health/crash_detector.hpp"
-#include "server/core/node/lifecycle.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 
@@ -15,8 +15,8 @@ class StatusWrites {
  public:
   /// The references must outlive this object.
   StatusWrites(const Settings& settings, Records& records, Overrides& overrides, CrashDetector& crashes,
-               Lifecycle& lifecycle)
-      : settings_(settings), records_(records), overrides_(overrides), crashes_(crashes), lifecycle_(lifecycle) {}
+               const RunningTime& time)
+      : settings_(settings), records_(records), overrides_(overrides), crashes_(crashes), time_(time) {}
 
   Result override_status(Slot& slot, const SetOverride& command, Override override_, const Caller* caller);
   /// Without a status in the command, the reported one shows again. If that is lost, the status is UNKNOWN: the next
@@ -36,7 +36,7 @@ class StatusWrites {
   Records& records_;
   Overrides& overrides_;
   CrashDetector& crashes_;
-  Lifecycle& lifecycle_;
+  const RunningTime& time_;
 };
 
 }  // namespace muster::core

@@ -33,7 +33,7 @@ void Records::end(Slot& slot, Record record, Cause cause) {
   date_own_writes(slot, record);
   Times times = slot.entry->times;
   times.evicted_ms = times.updated_ms = time_.wall_ms();
-  times.renewed_ms = slot.renewed_ms;
+  times.renewed_ms = slot.lease.renewed_ms();
   // Readers are shown the last content, even if the record does not keep it.
   const Record& before = slot.entry->record;
   const bool override_ends = override_value(before) && !override_value(record);
@@ -61,8 +61,7 @@ void Records::replace_quietly(Slot& slot, Record record) {
 }
 
 void Records::set_lease_state(Slot& slot, LeaseState state, Circumstance circumstance) {
-  if (slot.lease != state) slot.lease_since_s = static_cast<std::uint32_t>(time_.wall_ms() / 1000);
-  catalog_.set_lease_state(slot, state);
+  catalog_.set_lease_state(slot, state, static_cast<std::uint32_t>(time_.wall_ms() / 1000));
   if (state != LeaseState::ok) return;
   presume_dead(slot, false, circumstance);
   if (slot.entry->standing.doubt != Doubt::none) show_doubt(slot);

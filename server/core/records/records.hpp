@@ -96,10 +96,10 @@ class Records {
   /// A lease that is ok again ends the presumption that its instance is dead.
   void set_lease_state(Slot& slot, LeaseState state, Circumstance circumstance = Circumstance::none);
   /// For an instance that is about to end. It stays presumed dead until then.
-  void drop_lease_state(Slot& slot) { catalog_.set_lease_state(slot, LeaseState::ok); }
+  void drop_lease_state(Slot& slot) { catalog_.set_lease_state(slot, LeaseState::ok, slot.lateness.since_s()); }
   /// Shows an instance that is UP as DOWN, or ends that. The record stays as it is. Precondition: its lease is overdue.
   void presume_dead(Slot& slot, bool dead, Circumstance circumstance = Circumstance::none);
-  /// Call it after Slot::doubt has changed. Readers are told only if the service has a reserve.
+  /// Call it after Lateness::doubt() has changed. Readers are told only if the service has a reserve.
   void show_doubt(Slot& slot);
   /// Lets each reserve begin or cease to be idle, if changes of other instances call for that.
   void settle_reserves();

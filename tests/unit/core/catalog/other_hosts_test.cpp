@@ -1,14 +1,15 @@
-// Goal: two hosts with the same id are told apart from one host with a new address. Method: the test uses a single slot
-// without a node.
+// Goal: two hosts with the same id are told apart from one host with a new address. Method: the test needs
+// no node.
 #include <catch2/catch.hpp>
 
-#include "server/core/catalog/slot.hpp"
+#include "server/core/catalog/other_hosts.hpp"
 #include "tests/unit/core/node_world.hpp"
 
 namespace muster::core::test {
 
 struct Listed {
-  Slot slot;
+  OtherHosts hosts;
+  model::Payload payload;
 
   static Register from(const std::string& address) {
     Register command = registration("a");
@@ -20,11 +21,9 @@ struct Listed {
   /// Registers the host. Returns the other host with the same id, if one was detected.
   std::string add(const std::string& address, std::uint32_t caller) {
     const Register command = from(address);
-    std::string other = slot.entry ? note_registration(slot, command, caller, false) : std::string{};
-    auto entry = std::make_shared<Entry>();
-    entry->record.registration.emplace().payload = command.payload;
-    slot.entry = std::move(entry);
-    slot.caller = caller;
+    std::string other = payload ? hosts.note_registration({payload}, command, caller, false) : std::string{};
+    payload = command.payload;
+    hosts.set_listed_caller(caller);
     return other;
   }
 };
@@ -46,18 +45,19 @@ TEST_CASE("a heartbeat of a replaced host is recognised by its caller") {
   listed.add("10.0.0.1", 1);
   listed.add("10.0.0.2", 2);
   const Renew heartbeat{{"orders", "a"}};
-  const OtherHosts::Host* other = sender_of(listed.slot, heartbeat, 1);
+  const OtherHosts::Host* other = listed.hosts.sender_of(heartbeat, 1, 0);
   REQUIRE(other);
   CHECK(other->place == "10.0.0.1:7001");
-  CHECK_FALSE(sender_of(listed.slot, heartbeat, 2));
-  CHECK_FALSE(sender_of(listed.slot, heartbeat, 3));
+  CHECK_FALSE(listed.hosts.sender_of(heartbeat, 2, 0));
+  CHECK_FALSE(listed.hosts.sender_of(heartbeat, 3, 0));
 }
 
 TEST_CASE("only the latest hosts are remembered") {
   Listed listed;
   for (std::uint32_t i = 1; i <= 10; ++i) listed.add("10.0.0." + std::to_string(i), i);
-  CHECK(listed.slot.other_hosts->hosts.size() == OtherHosts::max);
-  CHECK(listed.slot.other_hosts->hosts.back().place == "10.0.0.9:7001");
+  const Renew heartbeat{{"orders", "a"}};
+  for (std::uint32_t i = 1; i <= 9; ++i)
+    CHECK((listed.hosts.sender_of(heartbeat, i, 0) != nullptr) == (i + OtherHosts::max >= 10));
 }
 
 }  // namespace muster::core::test

@@ -61,14 +61,14 @@ TEST_CASE("the states that a home node reports apply to its own leases, and leas
   world.states.receive(
       there,
       {true, {{a.key(), LeaseState::late}, {b.key(), LeaseState::preserved}, {own.key(), LeaseState::preserved}}});
-  CHECK(a.lease == LeaseState::late);
-  CHECK(b.lease == LeaseState::preserved);
-  CHECK(own.lease == LeaseState::ok);
+  CHECK(a.lease_state() == LeaseState::late);
+  CHECK(b.lease_state() == LeaseState::preserved);
+  CHECK(own.lease_state() == LeaseState::ok);
   CHECK(world.states.reported(a));
   world.states.receive(there, {true, {{b.key(), LeaseState::preserved}}});
-  CHECK(a.lease == LeaseState::ok);
+  CHECK(a.lease_state() == LeaseState::ok);
   CHECK_FALSE(world.states.reported(a));
-  CHECK(b.lease == LeaseState::preserved);
+  CHECK(b.lease_state() == LeaseState::preserved);
   CHECK(world.records.catalog().service_view("orders")->hash == hash);
   CHECK(world.records.catalog().service_view("orders")->revision == revision);
 }
@@ -83,7 +83,7 @@ TEST_CASE("the full list of lease states has neither those of other homes nor th
   world.cancel(moved);
   world.add("moved", "10.0.0.1", there);
   world.states.receive(there, {true, {{moved.key(), LeaseState::late}}});
-  REQUIRE(moved.lease == LeaseState::late);
+  REQUIRE(moved.lease_state() == LeaseState::late);
   world.sent();
   world.pass(10s);
   CHECK(world.sent() == std::vector{std::pair(std::string("own"), LeaseState::preserved)});

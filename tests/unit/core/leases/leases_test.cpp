@@ -56,11 +56,11 @@ TEST_CASE("a lease is late after one and a half intervals, and expires after its
   LeasesWorld world;
   Slot& slot = world.live("a");
   CHECK(world.expire(44s).empty());
-  CHECK(slot.lease == LeaseState::ok);
+  CHECK(slot.lease_state() == LeaseState::ok);
   CHECK(world.expire(2s).empty());
-  CHECK(slot.lease == LeaseState::late);
+  CHECK(slot.lease_state() == LeaseState::late);
   world.leases.renew(slot);
-  CHECK(slot.lease == LeaseState::ok);
+  CHECK(slot.lease_state() == LeaseState::ok);
   CHECK(world.expire(89s).empty());
   CHECK(world.expire(2s) == std::vector<Slot*>{&slot});
 }
@@ -128,7 +128,7 @@ struct PreservedWorld : LeasesWorld {
     Slot& out = live("a", there);
     home_is_silent(true);
     REQUIRE(expire(160s).empty());
-    REQUIRE(out.lease == LeaseState::preserved);
+    REQUIRE(out.lease_state() == LeaseState::preserved);
     return out;
   }
   void home_is_silent(bool silent) {
@@ -141,7 +141,7 @@ struct PreservedWorld : LeasesWorld {
 TEST_CASE("a preserved lease that its home node reports as ok still expires later") {
   PreservedWorld world;
   world.leases.states().receive(there, peer::LeaseStates{false, {{world.slot.key(), LeaseState::ok}}});
-  CHECK(world.slot.lease == LeaseState::ok);
+  CHECK(world.slot.lease_state() == LeaseState::ok);
   CHECK(world.expire(1s).empty());
   CHECK(world.waiting() == std::vector<Slot*>{&world.slot});  // no beacon has renewed it
   world.home_is_silent(false);
@@ -239,7 +239,7 @@ TEST_CASE("the copies of a silent home node end, unless this node is isolated") 
   const bool isolated = GENERATE(false, true);
   world.leases.self_preservation().set_isolated(isolated);
   CHECK(world.expire(160s).size() == (isolated ? 0 : 20));
-  for (const Slot* original : world.originals) CHECK(original->lease == LeaseState::preserved);
+  for (const Slot* original : world.originals) CHECK(original->lease_state() == LeaseState::preserved);
 }
 
 TEST_CASE("a lease of no duration, which only a faulty node grants, expires at once") {
