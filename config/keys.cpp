@@ -146,6 +146,7 @@ constexpr Key table[] = {
     cluster_wide(
         key<&S::crash_detection, &CrashDetection::allow>("crash_detection.allow", yes, {0, 64}, refuse_network)),
     key<&S::crash_detection, &CrashDetection::probes_per_second>("crash_detection.probes_per_second", yes, {1, 10'000}),
+    cluster_wide(key<&S::crash_detection, &CrashDetection::silence>("crash_detection.silence_ms", yes, {0, 600'000})),
 
     cluster_wide(key<&S::checks, &Checks::allow>("checks.allow", yes, {0, 64}, refuse_network)),
     cluster_wide(key<&S::checks, &Checks::hide_succeeded>("checks.hide_succeeded", yes, {})),

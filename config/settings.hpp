@@ -85,6 +85,7 @@ struct CrashDetection {
   bool enabled = true;
   std::vector<std::string> allow;
   unsigned probes_per_second = 2'000;
+  std::chrono::milliseconds silence{3'500};
 };
 
 struct Checks {

@@ -220,6 +220,17 @@ void read(RecordReader& in, OpenPorts& message) {
   });
 }
 
+void read(RecordReader& in, PortNotes& message) {
+  message.notes = keyed<PortNote>(in, "notes", [&in] {
+    CborReader& cbor = in.cbor();
+    cbor.array_of("note", 3);
+    const PortStep step = cbor.choice("step", PortStep::found_dead);
+    const std::uint64_t port = cbor.number("port");
+    const std::uint64_t flags = cbor.number("flags");
+    return PortNote{step, port, (flags & 1) != 0, (flags & 2) != 0};
+  });
+}
+
 void read(RecordReader& in, CheckNotes& message) {
   message.notes = keyed<CheckNote>(in, "notes", [&in] {
     CborReader& cbor = in.cbor();
@@ -346,6 +357,8 @@ Decoded read_kind(RecordReader& in, Kind kind, std::size_t items) {
       return read_message<ProbeResponse>(in, items, 2);
     case Kind::open_ports:
       return read_message<OpenPorts>(in, items, 1);
+    case Kind::port_notes:
+      return read_message<PortNotes>(in, items, 1);
     case Kind::check_notes:
       return read_message<CheckNotes>(in, items, 1);
   }
@@ -384,7 +397,7 @@ Decoded decode(std::string_view bytes, const model::InstanceLimits& limits, std:
   const std::uint64_t kind = cbor.number("kind");
   if (!cbor.good()) return Refused{cbor.problem()};
   if (items == 0) return Refused{"kind is missing: the message is empty"};
-  constexpr auto last = static_cast<std::uint64_t>(Kind::store_response);
+  constexpr auto last = static_cast<std::uint64_t>(Kind::port_notes);
   if (kind == 0 || kind > last) return finish(cbor, items - 1, UnknownKind{kind});
   Decoded decoded = read_kind(in, static_cast<Kind>(kind), items - 1);
   if (auto* refused = std::get_if<Refused>(&decoded)) refused->clock = in.refused_clock();

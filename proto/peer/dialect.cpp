@@ -40,6 +40,7 @@ class DialectFilter {
   bool operator()(Release& /*message*/) const { return knows_later_kinds(); }
   bool operator()(ProbeRequest& message) const { return knows_later_kinds() && reads(message.key); }
   bool operator()(OpenPorts& /*message*/) const { return dialect_ == Dialect::extensible; }
+  bool operator()(PortNotes& /*message*/) const { return dialect_ == Dialect::extensible; }
   bool operator()(CheckNotes& /*message*/) const { return dialect_ == Dialect::extensible; }
   bool operator()(StoreRequest& /*message*/) const { return dialect_ == Dialect::extensible; }
   bool operator()(StoreResponse& /*message*/) const { return dialect_ == Dialect::extensible; }

@@ -222,6 +222,18 @@ void write(RecordWriter& out, const OpenPorts& message) {
   }
 }
 
+void write(RecordWriter& out, const PortNotes& message) {
+  CborWriter& cbor = begin(out, Kind::port_notes, 1);
+  cbor.array(3 * message.notes.size());
+  for (const auto& [key, note] : message.notes) {
+    out.key(key);
+    cbor.array(3);
+    cbor.number(static_cast<std::uint64_t>(note.step));
+    cbor.number(note.port);
+    cbor.number((note.second_port ? 1U : 0U) | (note.own_address ? 2U : 0U));
+  }
+}
+
 void write(RecordWriter& out, const CheckNotes& message) {
   CborWriter& cbor = begin(out, Kind::check_notes, 1);
   cbor.array(3 * message.notes.size());

@@ -26,10 +26,11 @@ enum class Kind : std::uint8_t {
   check_notes = 21,
   store_request,
   store_response,
+  port_notes = 25,
 };
 
 /// Kinds that are no Message, so decode() reports them as unknown: see watchers.hpp and notices.hpp.
-/// The next kind is 25.
+/// The next kind is 26.
 inline constexpr std::uint8_t watchers_request_kind = 17;
 inline constexpr std::uint8_t watchers_response_kind = 18;
 inline constexpr std::uint8_t notices_kind = 20;

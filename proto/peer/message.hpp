@@ -221,6 +221,30 @@ struct OpenPorts {
   std::vector<std::pair<Key, OpenPort>> ports;
 };
 
+enum class PortStep : std::uint8_t {
+  ask,         ///< the sender cannot connect to the port, and requests that the receiver try
+  confirm,     ///< the sender cannot connect either, or may not try
+  answered,    ///< the instance has shown that its host runs
+  hidden,      ///< the sender hides the instance because its host is silent
+  found_dead,  ///< to its home node, which was away: the sender has hidden it because its lease has run out
+};
+
+struct PortNote {
+  PortStep step = PortStep::ask;
+  std::uint64_t port = 0;    ///< a hash of the address and port, which a node has reached before
+  bool second_port = false;  ///< as in OpenPort
+  bool own_address = false;  ///< as in OpenPort
+
+  bool operator==(const PortNote&) const = default;
+};
+
+/// About instances whose host may be silent.
+struct PortNotes {
+  std::vector<std::pair<Key, PortNote>> notes;
+};
+/// The capability of a node that reads this message, and replies to it.
+inline constexpr std::string_view port_notes_capability = "port-notes";
+
 enum class CheckStep : std::uint8_t {
   ask,  ///< requests that the receiver run the check, and answer
   answer,
@@ -272,6 +296,6 @@ inline constexpr std::string_view stores_capability = "stores";
 
 using Message = std::variant<Changes, Applied, Pull, StateChunk, ChunkApplied, Beacon, Renewals, LeaseStates, DigestAsk,
                              Digests, LeafDigests, Repair, Report, Release, ProbeRequest, ProbeResponse, OpenPorts,
-                             CheckNotes, StoreRequest, StoreResponse>;
+                             CheckNotes, StoreRequest, StoreResponse, PortNotes>;
 
 }  // namespace muster::peer

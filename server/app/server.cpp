@@ -261,6 +261,13 @@ void Server::start_reporting() {
 void Server::detect_crashes() {
   net_.on_closed(
       [this](std::uint64_t connection, bool by_client) { registry_.connection_closed(connection, by_client); });
+  net_.watch_hosts({.is_wanted = [this](const std::string& address) { return registry_.core().watches(address); },
+                    .changed =
+                        [this](const std::string& address, bool is_silent) {
+                          boost::asio::post(loop_, [this, event = core::HostSilence{address, is_silent}] {
+                            registry_.notify(event);
+                          });
+                        }});
   registry_.on_probe([this](const core::Probe& probe) {
     prober_.probe(probe.target.address, probe.target.port, probe.attempts,
                   [this, id = probe.id](std::optional<core::ProbeResult> result) {

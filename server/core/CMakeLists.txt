@@ -4,6 +4,7 @@ add_library(muster_core STATIC
   base/running_time.cpp
   base/timer_wheel.cpp
   base/trusted_clock.cpp
+  catalog/address_index.cpp
   catalog/catalog.cpp
   catalog/change_log.cpp
   catalog/content_tree.cpp
@@ -42,8 +43,12 @@ add_library(muster_core STATIC
   health/crash_detector_ports.cpp
   health/kept_connections.cpp
   health/liveness.cpp
+  health/looks.cpp
   health/port_watch.cpp
   health/probes.cpp
+  health/reached_ports.cpp
+  health/roll_calls.cpp
+  health/silent_hosts.cpp
   health/successor_rules.cpp
   health/successors.cpp
   health/verdict.cpp

@@ -10,6 +10,7 @@
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/cluster/confirmations.hpp"
 #include "server/core/encoding/dated_writes.hpp"
+#include "server/core/health/silent_hosts.hpp"
 #include "server/core/node/beacons.hpp"
 #include "server/core/node/change_feed.hpp"
 #include "server/core/node/commands.hpp"
@@ -55,6 +56,7 @@ class Node::Impl {
   Successors successors{settings, time, membership, records, leases, checks};
   CrashDetector crashes;
   Liveness liveness;
+  SilentHosts silent_hosts{settings, time, membership, outbox, records.catalog(), leases, probes, ports, checks};
   Effects effects;  ///< the effects of the event that is being handled
   ClusterPreservation cluster_preservation;
   MemoryBudget budget{settings, time, records.catalog(), startup};
@@ -85,6 +87,7 @@ class Node::Impl {
   void on(Backlog backlog) { time.set_behind(backlog.behind, settings.self_preservation.preserve_max_infrastructure); }
   void on(const Probed& probed);
   void on(Checked checked) { checks.receive(std::move(checked)); }
+  void on(const HostSilence& silence) { silent_hosts.receive(silence); }
   void on(Reader reader) { readiness.notice(reader); }
   void on(DiskReport report) { durable_writes.receive(report); }
 
@@ -111,7 +114,7 @@ Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
       startup(settings.served_before, now.monotonic),
       probes(settings.crash_detection, time),
       ports(settings, time, membership, outbox, records, leases, probes),
-      checks(settings, time, membership, names, outbox, records, overrides),
+      checks(settings, time, membership, names, outbox, records, overrides, ports),
       crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports),
       liveness(settings, time, membership, records, leases, ports, checks, successors),
       cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects) {
@@ -133,6 +136,8 @@ Effects Node::Impl::handle(Event&& event, Now now) {
   records.clock().own(HybridClock::clock_at(time.trusted().ms()));
   records.clock().pass_time(time.trusted().ms(), time.monotonic());
   std::visit([this](auto& each) { on(std::move(each)); }, event);
+  if (ports.has_answers()) [[unlikely]]
+    liveness.judge(silent_hosts.take_answers());
   if (!records.changes().empty()) keep_services_available();
   // This is done at the end, because commands still use their slots.
   lifecycle.trim_tombstones();
@@ -208,8 +213,10 @@ void Node::Impl::on(Timer) {
   crashes.pass_time();
   successors.pass_time();
   checks.pass_time(startup.ready());
+  liveness.judge(silent_hosts.pass_time());
   liveness.pass_time();
   ports.pass_time();
+  silent_hosts.begin_roll_calls();
   leases.states().pass_time();
   anti_entropy.pass_time(time.running());
   membership.pass_time(beacons.own_state(), settings.peers, time.running(), time.awake());
@@ -267,7 +274,7 @@ void Node::Impl::reply(std::vector<Reply> replies) {
 
 void Node::Impl::on(PeerUp up) {
   records.track(up.dialect);
-  membership.up(up.peer, up.lasting, time.running(), up.dialect);
+  membership.up(up.peer, up.lasting, time.running(), up.dialect, up.reads_port_notes);
   names.set_address(up.peer.node, up.address);
   membership.send_first_beacon(up.peer, beacons.own_state(), time.running());
   replication.up(up.peer, time.running());
@@ -295,6 +302,7 @@ void Node::Impl::on(const Probed& probed) {
   probes.ended();
   crashes.receive(probed);
   ports.receive(probed);
+  silent_hosts.receive(probed);
 }
 
 void Node::Impl::on(PeerMessage received) {
@@ -311,6 +319,8 @@ void Node::Impl::on(PeerMessage received) {
       crashes.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::OpenPorts>)
       ports.receive(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::PortNotes>)
+      silent_hosts.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::CheckNotes>)
       checks.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::StoreRequest>)
@@ -571,6 +581,10 @@ bool Node::hears_all_peers() const {
     return item.second.linked && membership.is_reachable(item.first, impl_->time.running());
   });
   return static_cast<std::size_t>(heard) >= impl_->settings.peers;
+}
+
+bool Node::watches(std::string_view address) const {
+  return impl_->silent_hosts.watches(address);
 }
 
 bool Node::follows(std::uint64_t connection) const {

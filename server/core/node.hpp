@@ -214,6 +214,8 @@ class Node {
   bool may_import() const;
   /// Whether the node needs to know when this connection is closed.
   bool follows(std::uint64_t connection) const;
+  /// Whether the node needs HostSilence for this address.
+  bool watches(std::string_view address) const;
   std::vector<PeerView> peers(Now now) const;
   /// Whether all expected peers are linked, and none is silent.
   bool hears_all_peers() const;

@@ -13,6 +13,7 @@ add_library(muster_net STATIC
   io/byte_stream.cpp
   io/coarse_clock.cpp
   io/endpoint.cpp
+  io/host_watch.cpp
   io/poller.cpp
   io/precedence.cpp
   io/upgrade.cpp

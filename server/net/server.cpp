@@ -69,7 +69,10 @@ void Server::Impl::accepted(const Port& port, std::unique_ptr<ByteStream> stream
   if (!has_ticked_) pauses.note_first_connection(stream->descriptor(), std::chrono::steady_clock::now());
   auto caller = std::make_shared<core::Caller>();
   caller->address = plain(peer.address()).to_string();
-  if (!full) caller->connection = stats.accepted;
+  if (!full) {
+    caller->connection = stats.accepted;
+    hosts.add(caller->address, caller->connection, stream->descriptor(), std::chrono::steady_clock::now());
+  }
   const SessionPtr session(
       new Session(*this, port, std::move(stream), std::move(caller), network_of(peer.address()), !full));
   sessions_.push_back(*session);
@@ -95,6 +98,7 @@ void Server::Impl::accept_failed(const std::string& reason, unsigned turned_away
 
 void Server::Impl::session_closed(Session& session) {
   sessions_.erase(sessions_.iterator_to(session));
+  hosts.remove(session.caller().connection);
   if (closed_ && session.counted()) closed_(session.caller().connection, session.client_closed());
   --(session.counted() ? stats.open : refused_open_);
   intrusive_ptr_release(&session);
@@ -155,6 +159,7 @@ void Server::Impl::tick() {
     self->has_ticked_ = true;
     self->pauses.note_running(std::chrono::steady_clock::now());
     self->check_sessions_and_queues();
+    self->hosts.pass_time(std::chrono::steady_clock::now());
     self->body_files.drop_unread();
     const bool accepted = std::exchange(self->accepted_at_tick_, self->stats.accepted) != self->stats.accepted;
     if (self->sessions_.empty() && (self->draining || !(accepted || self->precedence->behind()))) {
@@ -258,6 +263,10 @@ void Server::set_upgrades(Upgrades* upgrades) {
 
 void Server::on_closed(Closed closed) {
   impl_->on_closed(std::move(closed));
+}
+
+void Server::watch_hosts(HostWatch::Listener listener) {
+  impl_->hosts.set_listener(std::move(listener));
 }
 
 void Server::on_accepted(std::function<void()> accepted) {

@@ -10,6 +10,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "server/api/http/http.hpp"
+#include "server/net/io/host_watch.hpp"
 #include "server/net/io/limits.hpp"
 #include "server/net/io/ports.hpp"
 #include "server/net/io/upgrade.hpp"
@@ -34,6 +35,8 @@ class Server {
   /// it. Do not call this object from there.
   using Closed = std::function<void(std::uint64_t connection, bool by_client)>;
   void on_closed(Closed closed);
+  /// Tells the listener when the host of a connection falls silent. Call it before listen().
+  void watch_hosts(HostWatch::Listener listener);
   /// Calls `accepted` for each new connection. Do not call this object from there.
   void on_accepted(std::function<void()> accepted);
 

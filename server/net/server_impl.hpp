@@ -28,6 +28,8 @@ class Server::Impl final : public ServerContext, public OpenPort::Owner, public 
         tick_(io),
         drain_deadline_(io) {}
 
+  HostWatch hosts;
+
   OpenPort& main_port() { return main_; }
 
   std::shared_ptr<Precedence> shared_precedence() const override { return precedence; }

@@ -91,7 +91,7 @@ muster::v1::InstanceOut InstanceDocument::content(core::LeaseState state) const 
     if (entry_->suspicion == core::Suspicion::hides)
       out.unreachable->reason = core::reason_of(core::Evidence::check_succeeded);
   } else if (entry_->presumed_dead()) {
-    out.unreachable = {core::WallMs{entry_->presumed_dead_s} * 1000, core::reason_of_presumption(entry_->record)};
+    out.unreachable = {core::WallMs{entry_->presumed_dead_s} * 1000, core::reason_of_presumption(*entry_)};
   }
   out.fails_open = entry_->visible == core::Status::up && entry_->standing.doubt == core::Doubt::failing;
   out.lease = registration.lease;

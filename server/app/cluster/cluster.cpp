@@ -27,6 +27,7 @@ net::PeerIdentity with_capabilities(net::PeerIdentity identity, bool lasting) {
   identity.capabilities.emplace_back(peer::watchers_capability);
   identity.capabilities.emplace_back(peer::checks_capability);
   identity.capabilities.emplace_back(peer::notices_capability);
+  identity.capabilities.emplace_back(peer::port_notes_capability);
   for (const std::string& format : model::payload_capabilities()) identity.capabilities.push_back(format);
   return identity;
 }
@@ -143,7 +144,7 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
   send_settings();
   registry_.notify(core::PeerUp{peer.origin, has(lasting_capability), peer.address, peer.dialect,
                                 has(peer::checks_capability), has(peer::stores_capability),
-                                has(peer::owners_capability)});
+                                has(peer::owners_capability), has(peer::port_notes_capability)});
 }
 
 void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) {

@@ -39,6 +39,7 @@ core::Settings core_settings(const config::Settings& settings, model::Origin ori
   out.self_preservation.preserve_max_infrastructure = settings.self_preservation.preserve_max_infrastructure;
   out.crash_detection.enabled = settings.crash_detection.enabled;
   out.crash_detection.allow = networks(settings.crash_detection.allow);
+  out.crash_detection.silence = settings.crash_detection.silence;
   out.crash_detection.probes_per_second = settings.crash_detection.probes_per_second;
   out.checks.allow = networks(settings.checks.allow);
   out.checks.hide_succeeded = settings.checks.hide_succeeded;

@@ -30,6 +30,10 @@ struct SelfPreservationSettings {
   std::chrono::seconds preserve_max_service{120};
   std::chrono::seconds preserve_max_infrastructure{900};
   unsigned floor_percent = 50;  ///< if less of a service is left, none of it is presumed dead: see liveness.hpp
+
+  bool is_below_floor(std::size_t failing, std::size_t all) const {
+    return (all - failing) * 100 < all * floor_percent && failing >= failing_min;
+  }
 };
 
 /// Whether and where a node connects to instances, to find those whose process has ended. See crash_detector.hpp.
@@ -39,6 +43,7 @@ struct CrashDetectionSettings {
   bool loopback = false;                     ///< also connect to instances on this host
   unsigned probes_per_second = 2'000;
   std::set<std::string> host_addresses = {};  ///< of the node's own host, as model::to_string() writes them
+  std::chrono::milliseconds silence{3'500};   ///< see silent_hosts.hpp; zero turns that rule off
 };
 
 struct CheckSettings {

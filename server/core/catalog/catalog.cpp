@@ -326,6 +326,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
     count_out(slot);
     if (!same_addresses) {
       index_vips(*slot.service, *slot.entry, false);
+      addresses_.remove(slot);
       ports_.remove(slot);
     }
     if (!live) {
@@ -348,6 +349,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   count_in(slot);
   if (!same_addresses) {
     index_vips(*slot.service, *slot.entry, true);
+    addresses_.add(slot);
     ports_.add(slot);
   }
   if (slot.lease_has_failed || (slot.may_share_port && (!same_addresses || may_have_own_address(slot))))

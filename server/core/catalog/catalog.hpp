@@ -17,6 +17,7 @@
 #include "server/core/base/copy_on_write.hpp"
 #include "server/core/base/name_hash.hpp"
 #include "server/core/base/settings.hpp"
+#include "server/core/catalog/address_index.hpp"
 #include "server/core/catalog/change_log.hpp"
 #include "server/core/catalog/content_tree.hpp"
 #include "server/core/catalog/entry_table.hpp"
@@ -42,6 +43,7 @@ class Catalog {
   Slot& slot(const Key& key);
   /// Returns all slots that `wanted` accepts, live or not, ordered by key.
   std::vector<Slot*> slots_where(const std::function<bool(const Slot&)>& wanted) const;
+  std::vector<Slot*> live_slots_of(const Service& service) const { return leaves_.slots_of(*service.name); }
   /// Removes a slot that is not live. Also removes its service if that has no other slot and no recent change.
   void forget(Slot& slot);
   void drop_if_unused(Service& service);
@@ -53,6 +55,7 @@ class Catalog {
   void set_lease_state(Slot& slot, LeaseState state, std::uint32_t now_s);
   /// These set the other facts of Lateness, which end with the lateness.
   static void set_found_here(Slot& slot) { slot.lateness.is_found_here_ = true; }
+  static void set_hides(Slot& slot, bool hides) { slot.lateness.hides_ = hides; }
   static void set_doubt(Slot& slot, Doubt doubt) { slot.lateness.doubt_ = doubt; }
 
   ServiceViewPtr service_view(std::string_view name) const;
@@ -99,6 +102,7 @@ class Catalog {
   std::vector<Slot*> overdue_by_service() const;
   /// The number of instances that are UP, and renew, pass their checks or have an open port.
   std::size_t serving(const Service& service) const;
+  const AddressIndex& addresses() const { return addresses_; }
   const PortIndex& ports() const { return ports_; }
   /// A write to an instance that may have or be a successor marks its endpoints, for Successors to examine.
   std::optional<std::uint64_t> take_changed_endpoint() { return ports_.take_changed(); }
@@ -181,6 +185,7 @@ class Catalog {
   std::size_t reserves_ = 0;
   std::set<std::string> changed_standings_;
   std::vector<Slot*> overdue_;
+  AddressIndex addresses_;
   PortIndex ports_;
   std::map<std::string, std::set<Key>, std::less<>> by_gateway_;
   /// Number of instances by lease state; those that are ok are not counted.

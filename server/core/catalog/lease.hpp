@@ -46,7 +46,8 @@ class Lateness {
   /// Whether this node has found the lease overdue as its home, and tells its peers so.
   bool is_found_here() const { return is_found_here_; }
   bool was_preserved() const { return was_preserved_; }
-  /// The result of the last review by Liveness.
+  /// The results of the last review by Liveness: whether the lateness alone hides the instance, and the doubt.
+  bool hides() const { return hides_; }
   Doubt doubt() const { return doubt_; }
 
  private:
@@ -56,8 +57,9 @@ class Lateness {
   std::uint32_t place_ = 0;  ///< in Catalog::overdue()
   LeaseState state_ = LeaseState::ok;
   Doubt doubt_ = Doubt::none;
-  bool is_found_here_ = false;
-  bool was_preserved_ = false;
+  bool is_found_here_ : 1 = false;
+  bool was_preserved_ : 1 = false;
+  bool hides_ : 1 = false;
 };
 
 }  // namespace muster::core

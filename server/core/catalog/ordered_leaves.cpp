@@ -129,6 +129,17 @@ std::vector<LeasedSegment> OrderedLeaves::leased_segments() {
   return out;
 }
 
+std::vector<Slot*> OrderedLeaves::slots_of(std::string_view service) {
+  std::vector<Slot*> out;
+  if (leaves_.empty()) return out;
+  const auto name_of = [](const Slot* slot) { return std::string_view(*slot->service->name); };
+  for (auto leaf = leaf_for(service, {}); leaf != leaves_.end() && name_of((*leaf)->slots.front()) <= service; ++leaf) {
+    const auto found = std::ranges::equal_range((*leaf)->slots, service, {}, name_of);
+    out.insert(out.end(), found.begin(), found.end());
+  }
+  return out;
+}
+
 std::vector<SegmentPtr> OrderedLeaves::segments_of(std::string_view service) {
   std::vector<SegmentPtr> out;
   if (leaves_.empty()) return out;

@@ -38,6 +38,7 @@ class OrderedLeaves {
   /// The instances of one service. Where it shares a leaf, it gets a segment of its own. Otherwise its view would keep
   /// an old copy of its neighbours in memory, with all that was encoded of them.
   std::vector<SegmentPtr> segments_of(std::string_view service);
+  std::vector<Slot*> slots_of(std::string_view service);
 
   std::size_t leaves() const { return leaves_.size(); }
 

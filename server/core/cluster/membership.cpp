@@ -50,7 +50,8 @@ Membership::Member& Membership::member(const model::Origin& origin, Monotonic no
   return member;
 }
 
-void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect) {
+void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect,
+                    bool reads_port_notes) {
   // An older link to the same node is from an earlier boot, which has ended.
   std::erase_if(links_, [&peer](const auto& item) { return item.first.node == peer.node; });
   const bool is_first = !members_.contains(peer.node);
@@ -59,6 +60,7 @@ void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer
   up.lasting = lasting;
   if (!(up.origin == peer)) return;  // a newer boot of this node is already known
   up.dialect = dialect;
+  up.reads_port_notes = reads_port_notes;
   up.linked = true;
   up.linked_at = now;
   up.left = up.closed_link = false;
@@ -229,6 +231,11 @@ Monotonic Membership::confirmed(const model::Origin& home) const {
 bool Membership::is_reachable(std::uint64_t node, Monotonic now) const {
   const auto place = members_.find(node);
   return place != members_.end() && (now - place->second.last_message <= silence_max);
+}
+
+bool Membership::all_read_port_notes(std::size_t expected) const {
+  return std::ranges::all_of(
+      members_, [&](const auto& item) { return item.second.reads_port_notes || retired(item.second, expected); });
 }
 
 bool Membership::all_have_ended() const {

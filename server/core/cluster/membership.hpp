@@ -56,6 +56,7 @@ class Membership {
     model::Origin origin;  ///< its latest boot
     bool lasting = true;   ///< it has a data directory, so it keeps its id when it restarts
     peer::Dialect dialect = peer::Dialect::extensible;  ///< what it can read, if it has been linked
+    bool reads_port_notes = true;                       ///< by its last link; see peer::port_notes_capability
     bool linked = false;
     bool left = false;         ///< it announced that it shuts down
     bool closed_link = false;  ///< its link ended while it was sending, as when its process ends
@@ -85,7 +86,8 @@ class Membership {
 
   Membership(model::Origin self, Outbox& outbox) : self_(self), outbox_(outbox) {}
 
-  void up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect = peer::Dialect::extensible);
+  void up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect = peer::Dialect::extensible,
+          bool reads_port_notes = true);
   void down(const model::Origin& peer, bool left = false, Monotonic now = Monotonic::max());
   /// Applies what a beacon reports about its sender, and the ticks that it relays. Returns the sender, or null if it
   /// has no link or the beacon is old.
@@ -122,6 +124,8 @@ class Membership {
   bool retired(const Member& member, std::size_t expected) const {
     return member.left && !member.linked && links_.size() >= expected;
   }
+  /// False if a member lacks that capability, even while it is away. Retired members do not count.
+  bool all_read_port_notes(std::size_t expected) const;
   /// A node with a data directory counts as a member for this long after its last message, even if the list does not
   /// name it.
   static constexpr Monotonic presence_memory{std::chrono::minutes(15)};

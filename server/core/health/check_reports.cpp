@@ -95,7 +95,7 @@ Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id,
   ttl->reported_anywhere_ms = records_.clock().now_ms(time_.trusted().ms());
   ttl->paths.add(node, is_direct);
   note_pass(state);
-  Leases::note_sign_of_life(*state.slot, time_.wall_ms());
+  note_sign_of_life(state, is_direct);
   set_in_doubt(key, state, false);
   if (state.target.stands_in) end_silence_by_pass(state, node);
   return &*ttl;

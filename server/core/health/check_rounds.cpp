@@ -34,14 +34,27 @@ void CheckRounds::run(Run run, const CheckTarget& target) {
     return finish(run, {model::CheckOutcome::not_allowed});
   begun_.push_back({++total_, target});
   begun_.back().target.skipped = run.skipped;
+  run.began = time_.running();
   running_[total_] = std::move(run);
 }
 
 void CheckRounds::receive(Checked checked) {
   const auto run = running_.extract(checked.id);
   if (!run) return;
+  if (checked.id >= next_slow_ && checked.result.is_silence() && run.mapped().asked_by == settings_.origin)
+    slow_.push_back({run.mapped().key, run.mapped().began});
   finish(run.mapped(),
          checked.result.is_silence() && time_.behind() ? model::CheckResult{} : std::move(checked.result));
+}
+
+std::vector<SlowCheck> CheckRounds::take_slow(Monotonic after) {
+  for (auto next = running_.lower_bound(next_slow_); next != running_.end(); ++next) {
+    const auto& [id, run] = *next;
+    if (time_.running() < run.began + after) break;
+    if (run.asked_by == settings_.origin) slow_.push_back({run.key, run.began});
+    next_slow_ = id + 1;
+  }
+  return std::exchange(slow_, {});
 }
 
 void CheckRounds::finish(const Run& run, model::CheckResult result) {

@@ -21,6 +21,12 @@ struct RoundResults {
   std::vector<std::pair<std::uint64_t, model::CheckResult>> by_node;  ///< this node first; `untried` for a silent one
 };
 
+/// A run of this node that has had no response.
+struct SlowCheck {
+  model::Key key;
+  Monotonic began{0};  ///< running time
+};
+
 /// Runs checks at this node, for itself and for its peers. In a *round*, this node runs the check. Unless that passes,
 /// it asks the witnesses to run it too. The round ends with the first pass, or when all have answered.
 class CheckRounds {
@@ -47,6 +53,8 @@ class CheckRounds {
   /// Return what has begun and ended since the last call.
   std::vector<CheckRun> take_runs() { return std::exchange(begun_, {}); }
   std::vector<RoundResults> take_ended() { return std::exchange(ended_, {}); }
+  /// Returns each run of a round once: when it has lasted for this time, or has timed out earlier.
+  std::vector<SlowCheck> take_slow(Monotonic after);
   std::uint64_t total() const { return total_; }
 
  private:
@@ -56,6 +64,7 @@ class CheckRounds {
     model::Key key;
     std::uint64_t round = 0;  ///< of that node
     std::uint8_t skipped = 0;
+    Monotonic began{0};
   };
   struct Round {
     RoundResults results;
@@ -78,6 +87,8 @@ class CheckRounds {
   std::map<model::Origin, std::vector<std::pair<model::Key, peer::CheckNote>>> to_send_;
   std::vector<CheckRun> begun_;
   std::vector<RoundResults> ended_;
+  std::vector<SlowCheck> slow_;
+  std::uint64_t next_slow_ = 0;  ///< the runs with lower ids are too old to become slow
   std::uint64_t last_round_ = 0;
   std::uint64_t total_ = 0;
 };

@@ -249,7 +249,8 @@ void Checks::set_last(State& state, LastCheck last) {
   if (last.result.passed() && state.slot->entry->suspicion == Suspicion::hides) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
-    Leases::note_sign_of_life(*state.slot, last.at_ms);
+    if (state.target.connects_to_instance()) PortWatch::reached_by_check(*state.slot);
+    note_sign_of_life(state, has_own_address(state.slot->entry->record));
     state.responded_at = time_.running();
     note_pass(state);
   }
@@ -258,6 +259,19 @@ void Checks::set_last(State& state, LastCheck last) {
   else if (!last_silent_.empty())
     last_silent_.erase(state.slot->key());
   state.last = std::move(last);
+}
+
+/// A TTL, or a check of another host, does not show that the instance's port is open. So this node tries it, since only
+/// then can its silence mean anything.
+void Checks::note_sign_of_life(State& state, bool is_from_own_address) {
+  constexpr unsigned first_contacts_max = 3;
+  Slot& slot = *state.slot;
+  Leases::note_sign_of_life(slot, time_.wall_ms());
+  if (!state.target.check.is_run()) return;  // it has no port, or only its name was resolved
+  if (slot.port.is_suspected()) ports_.note_answer(slot);
+  if (slot.port.was_reached() || state.target.connects_to_instance() || settings_.crash_detection.silence.count() == 0)
+    return;
+  if (state.first_contacts++ < first_contacts_max) ports_.permit(slot, {.own_address = is_from_own_address});
 }
 
 void Checks::set_silent(State& state, std::optional<Monotonic> since) {

@@ -56,7 +56,11 @@ void Checks::written(Slot& slot) {
   const Version status_version = status_version_of(record);
   if (!is_new && target == state.target && status_version == state.status_version) return;
   const bool in_round = was_run && !state.due;
-  if (target != state.target) state.last = {};
+  if (target != state.target) {
+    state.last = {};
+    state.first_contacts = 0;
+    ports_.forget(slot);
+  }
   state.target = std::move(target);
   state.target_hash = hash_of(state.target);
   state.status_version = status_version;
@@ -80,7 +84,7 @@ void Checks::end(Slot& slot) {
   if (place == states_.end()) return;
   if (place->second.silent_since) records_.drop_lease_state(slot);
   schedule(place->first, place->second, std::nullopt);
-  PortWatch::clear(slot);
+  ports_.forget(slot);
   by_slot_.erase(&slot);
   with_timers_.erase(place->first);
   last_silent_.erase(place->first);
@@ -255,6 +259,13 @@ void Checks::hurry(const Slot& slot) {
   State& state = *by_slot_.at(&slot);
   state.is_hurried = !state.due;
   if (state.due) schedule(slot.key(), state, time_.awake());
+}
+
+std::uint32_t Checks::ttl_s(const Slot& slot) const {
+  const State& state = state_of(slot);
+  if (!state.target.stands_in || state.ttls.empty()) return 0;
+  const Monotonic shortest = std::ranges::min(state.ttls, {}, &Ttl::span).span;
+  return static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::seconds>(shortest).count());
 }
 
 Monotonic Checks::interval(const Slot& slot) const {

@@ -52,7 +52,7 @@ class Checks {
  public:
   /// The references must outlive this object. `settings` may change.
   Checks(const Settings& settings, const RunningTime& time, const Membership& membership, const NodeNames& names,
-         Outbox& outbox, Records& records, Overrides& overrides)
+         Outbox& outbox, Records& records, Overrides& overrides, PortWatch& ports)
       : settings_(settings),
         time_(time),
         membership_(membership),
@@ -60,6 +60,7 @@ class Checks {
         outbox_(outbox),
         records_(records),
         overrides_(overrides),
+        ports_(ports),
         rounds_(settings, time, membership, outbox) {}
 
   /// Returns why a registration with a check is refused, if it is. `slot` may be null.
@@ -81,6 +82,7 @@ class Checks {
   /// `ready` is false while the node starts.
   void pass_time(bool ready);
   std::vector<CheckRun> take_runs() { return rounds_.take_runs(); }
+  std::vector<SlowCheck> take_slow(Monotonic after) { return rounds_.take_slow(after); }
 
   // Precondition of the following: the instance is live and checked.
 
@@ -92,6 +94,8 @@ class Checks {
   void found_dead(Slot& slot);
   void set_suspicion(Slot& slot, Suspicion suspicion);
   Monotonic interval(const Slot& slot) const;
+  /// The shortest TTL of an instance that has no other kind of check; otherwise 0.
+  std::uint32_t ttl_s(const Slot& slot) const;
   /// Whether this node knows of a pass in the time for which the node that made this removal saw only failures, or
   /// since.
   bool passed_before_removal(const Slot& slot, const Version& removal) const;
@@ -143,6 +147,7 @@ class Checks {
     unsigned failures = 0;    ///< rounds in a row, at this node
     unsigned passes = 0;
     unsigned rounds = 0;
+    unsigned first_contacts = 0;  ///< how often a port that no check connects to was tried
     CheckTallies tallies;
     std::vector<model::CheckState> run_states;  ///< what the last round says of each check that is run
     bool began_in_isolation = false;            ///< the last round did
@@ -188,6 +193,7 @@ class Checks {
   void on_failure(State& state, Confirmation confirmation, bool silence);
   bool store_run_states(const State& state, Record& record);
   void set_last(State& state, LastCheck last);
+  void note_sign_of_life(State& state, bool is_from_own_address);
   void set_silent(State& state, std::optional<Monotonic> since);
   void report_silence(State& state);
   void end_silence_by_pass(State& state, std::uint64_t node);
@@ -211,6 +217,7 @@ class Checks {
   Outbox& outbox_;
   Records& records_;
   Overrides& overrides_;
+  PortWatch& ports_;
   CheckRounds rounds_;
   std::map<Key, State> states_;
   std::unordered_map<const Slot*, State*> by_slot_;

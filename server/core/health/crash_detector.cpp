@@ -52,6 +52,8 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
 
 void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   CrashWatch& watch = slot.crash_watch;
+  if (slot.port.is_suspected()) [[unlikely]]
+    note_heartbeat(slot, caller, registered);
   if (registered) {
     CrashWatch fresh;  // some clients register instead of renewing, which must not hide since when an obstacle lasts
     fresh.obstacle_ = watch.obstacle_;
@@ -75,6 +77,16 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   if (watch.note_due_) note_for_peers(slot);
   if (watch.open_in_ != round_) learn_port(slot, caller);
   if (!watch.followed_) follow(slot, *caller);
+}
+
+/// This node itself renews for a client that keeps its connection. That shows that the client runs only after the time
+/// in which a silent connection would have been closed.
+void CrashDetector::note_heartbeat(Slot& slot, const Caller* caller, bool registered) {
+  constexpr Monotonic kept_silence_max{30'000'000};
+  const Look& look = *ports_.look_at(slot);
+  const bool is_from_client = registered || caller == nullptr || !caller->keeps_connection;
+  const bool has_outlasted_silence = look.failures > 0 && time_.running() - look.first_failure > kept_silence_max;
+  if (!is_checked(slot.entry->record) && (is_from_client || has_outlasted_silence)) ports_.note_answer(slot);
 }
 
 void CrashDetector::follow(Slot& slot, const Caller& caller) {
@@ -361,7 +373,6 @@ void CrashDetector::probe_again_later(Checks::iterator place, Slot& slot) {
   const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
   const Monotonic pause_min = !slot.is_overdue() ? pause_after_close_min : probe_pause_min;
   check.pause = std::max(pause_min, std::min({check.pause * 2, interval, probe_pause_max}));
-  if (slot.port.has_unconfirmed_failure()) check.pause = probe_pause_min;  // one failure proves nothing
   check.due = time_.running() + check.pause;
   if (!check.departure && !may_be_closing) check.due = std::max(check.due, leases_.late_at(slot));
 }

@@ -73,7 +73,7 @@ class CrashDetector {
     PortWatch::note_caller(slot, /*is_at_own_address=*/false);
   }
   /// Call it when an instance has ended.
-  void ended(const Slot& slot) { ports_.forget(slot); }
+  void ended(Slot& slot) { ports_.forget(slot); }
   /// Call it after a renewal has made this node the home node, for example because the previous one has stopped.
   void became_home(Slot& slot, const Caller* caller);
   /// Call it when a caller has set the status. An instance that says UP may crash before its next renewal.
@@ -164,6 +164,7 @@ class CrashDetector {
   void judge_departures();
 
   // crash_detector.cpp
+  void note_heartbeat(Slot& slot, const Caller* caller, bool registered);
   void follow(Slot& slot, const Caller& caller);
   Slot* slot_of(const Checks::value_type& item) const;
   bool has_moved_here(const Slot& slot, const Caller& caller) const;

@@ -24,6 +24,11 @@ bool would_be_up(const Slot& slot) {
   return slot.entry->visible == Status::up || slot.entry->presumed_dead();
 }
 
+/// An instance that only SilentHosts hides must be judged as if it were still UP.
+bool is_hidden_for_lateness(const Slot& slot) {
+  return slot.entry->presumed_dead() && slot.lateness.hides();
+}
+
 Doubt doubt_after(const Verdict& verdict) {
   if (verdict.hidden || verdict.evidence == Evidence::service_short || verdict.evidence == Evidence::check_short)
     return Doubt::failing;
@@ -36,6 +41,7 @@ Observations Liveness::observe(const Slot& slot) const {
   Observations out = is_checked(slot.entry->record) ? checks_.observe(slot) : observe_lease(slot);
   out.port = slot.port.state();
   out.suspicion = slot.lease_is_succeeded ? Suspicion::hides : slot.entry->suspicion;
+  out.is_on_silent_host = slot.port.is_on_silent_host();
   out.hidden_earlier = slot.port.was_found_dead();
   if (out.sign == Sign::missing && !settings_.self_preservation.enabled) out.sign = Sign::late;
   return out;
@@ -59,7 +65,7 @@ Monotonic Liveness::unheard_for(const Slot& slot) const {
 /// late renewal is enough.
 bool Liveness::is_missing(const Slot& slot) const {
   if (!slot.port.is_closed() || !settings_.crash_detection.enabled) return false;
-  if (slot.lease_has_run_out() || slot.port.was_found_dead() || slot.entry->presumed_dead()) return true;
+  if (slot.lease_has_run_out() || slot.port.was_found_dead() || is_hidden_for_lateness(slot)) return true;
   const bool refused = slot.port.state() == Port::refused;
   if (leases_.is_home(slot)) {
     const bool has_no_witness = settings_.peers > 0 && !membership_.any_linked();
@@ -80,23 +86,18 @@ bool Liveness::has_crashed_without_home(const Slot& slot) const {
   return would_hear_heartbeats && unheard_for(slot) >= interval * 3 / 2 && applies(Guess::refusal_without_home);
 }
 
-Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t all) {
+Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t all) const {
   Census out{.all = all};
   for (const Slot* slot : overdue) {
     if (!would_be_up(*slot) || slot->port_speaks_for_it() || is_doubted_reserve_in_use(*slot->entry)) continue;
     if (slot->port.was_found_dead() || slot->lease_is_succeeded)
       --out.all;
-    else if (PortWatch::awaits_first_result(*slot))
+    else if (ports_.awaits_first_result(*slot))
       ++out.undecided;
     else
       ++out.failing;
   }
   return out;
-}
-
-bool Liveness::is_below_floor(std::size_t failing, std::size_t all) const {
-  const SelfPreservationSettings& rules = settings_.self_preservation;
-  return (all - failing) * 100 < all * rules.floor_percent && failing >= rules.failing_min;
 }
 
 /// How a present or recent shortage makes a service fail open.
@@ -107,13 +108,14 @@ FailOpen Liveness::fail_open_after(const Shortage& shortage, const Census& now, 
 }
 
 void Liveness::review() {
+  const SelfPreservationSettings& rules = settings_.self_preservation;
   const Catalog& catalog = records_.catalog();
   const std::vector<Slot*> overdue = catalog.overdue_by_service();
   const Monotonic now = time_.running();
   next_review_ = now + std::max(review_pause_min, review_pause_per_lease * static_cast<int>(overdue.size()));
   for (Slot* slot : overdue) watch(*slot, /*at_once=*/false);
   const Census registry = census_of(overdue, catalog.up() + catalog.presumed_dead());
-  if (is_below_floor(registry.failing, registry.all))
+  if (rules.is_below_floor(registry.failing, registry.all))
     registry_shortage_ = {now, static_cast<std::uint32_t>(registry.failing)};
   for (auto first = overdue.begin(); first != overdue.end();) {
     const auto end = first + static_cast<std::ptrdiff_t>((*first)->service->lease_states.size());
@@ -124,6 +126,7 @@ void Liveness::review() {
 }
 
 void Liveness::review_service(std::span<Slot* const> overdue, const Census& registry) {
+  const SelfPreservationSettings& rules = settings_.self_preservation;
   Service& service = *overdue.front()->service;
   // A reserve that may not work is no reason to hide the others. One that works makes it needless to fail open.
   const std::size_t doubted_reserves = service.standings ? service.standings->doubted_reserves_in_use() : 0;
@@ -131,24 +134,30 @@ void Liveness::review_service(std::span<Slot* const> overdue, const Census& regi
   const Census census = census_of(overdue, service.up() + service.presumed_dead - doubted_reserves);
   const Shortage before = service.shortage;
   const bool none_serves = census.failing == census.all;
-  const bool is_short = none_serves || is_below_floor(census.failing, census.all);
+  const bool is_short = none_serves || rules.is_below_floor(census.failing, census.all);
   const bool has_improved = before.at == last_review_ && (!is_short || (before.none_served && !none_serves));
   const bool awaits_second_look = before.none_served && time_.running() - before.at <= second_look;
   if (none_serves || (is_short && !awaits_second_look))
     service.shortage = {time_.running(), static_cast<std::uint32_t>(census.failing), none_serves};
   // One late renewal must not bring back the dead. But until its probe has a result, nobody else is presumed dead.
   const std::size_t at_most = census.failing + census.undecided;
-  const bool may_be_short = at_most == census.all || is_below_floor(at_most, census.all) ||
-                            is_below_floor(registry.failing + registry.undecided, registry.all);
+  const bool may_be_short = at_most == census.all || rules.is_below_floor(at_most, census.all) ||
+                            rules.is_below_floor(registry.failing + registry.undecided, registry.all);
   for (Slot* slot : overdue) {
     const Monotonic interval = watch(*slot, has_improved);
     FailOpen fail_open = std::max(fail_open_after(service.shortage, census, interval),
                                   fail_open_after(registry_shortage_, registry, interval));
-    if (may_be_short && !slot->entry->presumed_dead()) fail_open = std::max(fail_open, FailOpen::too_many_fail);
+    if (may_be_short && !is_hidden_for_lateness(*slot)) fail_open = std::max(fail_open, FailOpen::too_many_fail);
     if (has_sound_reserve && slot->entry->standing.rank == Rank::own) fail_open = FailOpen::no;
     if (fail_open != FailOpen::no && has_crashed_without_home(*slot)) fail_open = FailOpen::no;
-    apply(*slot, settings_.self_preservation.floor_percent == 100 ? FailOpen::always : fail_open, interval);
+    apply(*slot, rules.floor_percent == 100 ? FailOpen::always : fail_open, interval);
   }
+}
+
+/// The next review() judges those that are overdue, since that depends on their neighbours.
+void Liveness::judge(std::span<Slot* const> slots) {
+  for (Slot* slot : slots)
+    if (!slot->is_overdue()) apply(*slot, FailOpen::no, Monotonic{0});
 }
 
 /// Keeps Slot::port up to date. Returns the interval at which the instance should give a sign of life.
@@ -157,7 +166,8 @@ Monotonic Liveness::watch(Slot& slot, bool at_once) {
     at_once ? checks_.hurry(slot) : checks_.watch(slot);
     return checks_.interval(slot);
   }
-  if (settings_.self_preservation.enabled) at_once ? ports_.hurry(slot) : ports_.watch(slot);
+  if (settings_.self_preservation.enabled) ports_.watch(slot);
+  if (at_once) ports_.probe_by(slot, time_.running());
   return std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
 }
 
@@ -166,14 +176,17 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   const Observations seen = observe(slot);
   const Verdict verdict = verdict_on(seen, fail_open);
   const bool hidden = would_be_up(slot) && verdict.hidden;
-  const bool is_doubt_new = slot.lateness.doubt() != doubt_after(verdict);
-  Catalog::set_doubt(slot, doubt_after(verdict));
+  const Doubt doubt = slot.is_overdue() ? doubt_after(verdict) : Doubt::none;
+  const bool is_doubt_new = slot.lateness.doubt() != doubt;
+  Catalog::set_doubt(slot, doubt);
+  Catalog::set_hides(slot, hidden && verdict.evidence != Evidence::host_silent);
   Circumstance circumstance = Circumstance::none;
   if (!hidden && seen.sign != Sign::on_time && seen.port != Port::open)
     circumstance = seen.sign == Sign::missing ? Circumstance::fails_open : Circumstance::judged_anew;
+  if (!hidden && slot.port.is_suspected() && slot.entry->had_silent_host) circumstance = Circumstance::fails_open;
   records_.presume_dead(slot, hidden, circumstance);
   if (is_doubt_new) records_.show_doubt(slot);
-  if (!hidden || seen.hidden_earlier || seen.sign != Sign::missing) return;
+  if (!slot.lateness.hides() || seen.hidden_earlier || seen.sign != Sign::missing) return;
   // Leases that fail together become late within one interval. Until then it is open whether this one failed alone.
   if (seen.proof == Proof::lease && !slot.lease_has_run_out() && unheard_for(slot) < interval * 5 / 2 + second_look)
     return;
@@ -184,7 +197,8 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
 
 Evidence Liveness::evidence_for(const Slot& slot) const {
   // The last review has decided whether the instance is spared.
-  return verdict_on(observe(slot), slot.entry->is_up_or_idle() ? FailOpen::always : FailOpen::no).evidence;
+  const bool is_spared = slot.entry->is_up_or_idle() || (slot.port.is_on_silent_host() && !slot.lateness.hides());
+  return verdict_on(observe(slot), is_spared ? FailOpen::always : FailOpen::no).evidence;
 }
 
 TroubledServices Liveness::troubled_services() const {

@@ -12,8 +12,8 @@
 
 namespace muster::core {
 
-/// Applies verdict_on() to the instances whose lease is overdue, or whose check gets no response. Leases and
-/// SelfPreservation decide the other question: whether a record is kept.
+/// Applies verdict_on() to the instances whose lease is overdue, or whose check gets no response, or whose
+/// host is silent. Leases and SelfPreservation decide the other question: whether a record is kept.
 ///
 /// A service fails open if none of its instances serves. It also does so if at least `failing_min` fail together, and
 /// less than `floor_percent` serve, of the service or of the whole registry. When that ends, all are probed again
@@ -41,6 +41,8 @@ class Liveness {
   }
   /// Applies the rule to all overdue leases, and has their ports probed.
   void review();
+  /// Applies it to instances that SilentHosts has hidden or shown.
+  void judge(std::span<Slot* const> slots);
 
   /// The row of the rule that applies to a live instance.
   Evidence evidence_for(const Slot& slot) const;
@@ -60,8 +62,7 @@ class Liveness {
   Monotonic unheard_for(const Slot& slot) const;
   bool is_missing(const Slot& slot) const;
   bool has_crashed_without_home(const Slot& slot) const;
-  static Census census_of(std::span<Slot* const> overdue, std::size_t all);
-  bool is_below_floor(std::size_t failing, std::size_t all) const;
+  Census census_of(std::span<Slot* const> overdue, std::size_t all) const;
   FailOpen fail_open_after(const Shortage& shortage, const Census& now, Monotonic interval) const;
   void review_service(std::span<Slot* const> overdue, const Census& registry);
   Monotonic watch(Slot& slot, bool at_once);

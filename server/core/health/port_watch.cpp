@@ -4,8 +4,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
-#include <vector>
 
 #include "server/core/base/guesses.hpp"
 #include "server/core/values/checked_record.hpp"
@@ -14,48 +12,41 @@ namespace muster::core {
 namespace {
 
 constexpr std::uint32_t probe_period_max_s = 30;
+constexpr unsigned failures_to_close = 2;
+/// A peer that has found a port open probes it again after one period. Its result has arrived this much later.
+constexpr Monotonic peer_delay_max{2'000'000};
 
-std::uint32_t whole_seconds(Monotonic time) {
-  return static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::seconds>(time).count());
+Monotonic probe_period(const Slot& slot) {
+  return std::chrono::seconds(std::min(slot.entry->record.registration->lease.interval_s, probe_period_max_s));
 }
 
-std::uint32_t probe_period_s(const Slot& slot) {
-  return std::min(slot.entry->record.registration->lease.interval_s, probe_period_max_s);
+bool has_overdue_lease(const Slot& slot) {
+  return slot.is_overdue() && !is_checked(slot.entry->record);
 }
 
-// The flags of a fingerprint. They are stored, so they never change.
-constexpr std::uint64_t second_port_flag = 1, own_address_flag = 2, found_dead_flag = 4, all_port_flags = 7;
+/// The port that the instance's check connects to, or else a port that it has registered.
+std::optional<ProbeTarget> port_of(const Record& record, bool is_second) {
+  const std::string_view payload = *record.registration->payload;
+  if (is_checked(record)) {
+    const CheckTarget check = check_target_of(payload);
+    const auto address = model::parse_ip_address(check.address);
+    if (check.connects_to_instance() && address) return ProbeTarget{model::to_string(*address), check.port};
+  }
+  return target_of(payload, is_second);
+}
 
-std::uint64_t fingerprint_of(const Slot& slot, std::uint64_t flags) {
-  const model::Addresses at = model::addresses_in(*slot.entry->record.registration->payload);
-  const std::uint64_t seed = std::uint64_t{at.port.number} << 32U | std::uint64_t{at.secure_port.number} << 16U | flags;
-  return (XXH3_64bits_withSeed(at.address.data(), at.address.size(), seed) & ~all_port_flags) | flags;
+/// Zero if the instance has no such port.
+std::uint64_t hash_of_port(const Record& record, bool is_second) {
+  const auto port = port_of(record, is_second);
+  return port ? XXH3_64bits_withSeed(port->address.data(), port->address.size(), port->port) | 1U : 0;
 }
 
 }  // namespace
 
-peer::OpenPort PortWatch::open_port_of(const Slot& slot) {
-  const PortRecord& known = slot.port;
-  return {.second_port = known.is_second_,
-          .own_address = known.is_at_own_address_,
-          .closed_now = known.is_closed() || known.contact_ == Contact::made_by_peer,
-          .found_dead = known.was_found_dead_};
-}
+// --- which ports were reached
 
 void PortWatch::note_caller(Slot& slot, bool is_at_own_address) {
   if (is_at_own_address || slot.port.contact_ == Contact::none) slot.port.is_at_own_address_ = is_at_own_address;
-}
-
-void PortWatch::note_checks(Slot& slot, bool are_silent, bool was_found_dead) {
-  PortRecord& known = slot.port;
-  known.contact_ = Contact::made;
-  known.was_found_dead_ = known.was_found_dead_ || was_found_dead;
-  known.state_ = are_silent || known.was_found_dead_ ? Port::silent : Port::unknown;
-}
-
-bool PortWatch::awaits_first_result(const Slot& slot) {
-  return slot.lease_state() == LeaseState::late && slot.port.contact_ == Contact::made &&
-         slot.port.state_ == Port::unknown && !slot.port.last_probe_failed_;
 }
 
 void PortWatch::connected(Slot& slot, peer::OpenPort port) {
@@ -66,47 +57,16 @@ void PortWatch::connected(Slot& slot, peer::OpenPort port) {
 }
 
 void PortWatch::remember(const Slot& slot) {
-  const PortRecord& known = slot.port;
-  fingerprints_[shard_of(slot)].write()[slot.key_hash] = fingerprint_of(
-      slot, (known.is_second_ ? second_port_flag : 0) | (known.is_at_own_address_ ? own_address_flag : 0));
-}
-
-KnownPorts PortWatch::known() const {
-  KnownPorts out;
-  for (const auto& shard : fingerprints_) out.shards.push_back(shard.share());
-  for (const Slot* slot : records_.catalog().overdue()) {
-    if (!slot->port.was_found_dead_) continue;
-    const KnownPorts::Fingerprints& shard = fingerprints_[shard_of(*slot)].read();
-    if (const auto place = shard.find(slot->key_hash); place != shard.end())
-      out.found_dead.push_back(
-          {slot->key_hash, fingerprint_of(*slot, (place->second & all_port_flags) | found_dead_flag)});
-  }
-  return out;
+  if (!is_checked(slot.entry->record)) reached_.remember(slot);
 }
 
 void PortWatch::restore(const KnownPort& port) {
   Slot* slot = records_.catalog().find_live(port.key_hash);
-  const std::uint64_t flags = port.fingerprint & all_port_flags;
-  if (slot == nullptr || is_checked(slot->entry->record) || fingerprint_of(*slot, flags) != port.fingerprint) return;
-  connected(*slot, {.second_port = (flags & second_port_flag) != 0, .own_address = (flags & own_address_flag) != 0});
-  if ((flags & found_dead_flag) != 0) adopt_death(*slot);
-}
-
-void PortWatch::found_dead(Slot& slot) {
-  slot.port.was_found_dead_ = true;
-  if (is_checked(slot.entry->record)) return;
-  remember(slot);
-  tell_peers(slot);
-}
-
-/// A peer or an earlier boot has found the instance dead. One failed probe of this node confirms that.
-void PortWatch::adopt_death(Slot& slot) {
-  PortRecord& known = slot.port;
-  if (known.state_ == Port::open || known.was_found_dead_) return;
-  leases_.recall_failure(slot);
-  if (!slot.is_overdue()) return;
-  known.was_found_dead_ = known.last_probe_failed_ = true;
-  remember(slot);
+  const auto stored =
+      slot != nullptr && !is_checked(slot->entry->record) ? ReachedPorts::read(*slot, port) : std::nullopt;
+  if (!stored) return;
+  connected(*slot, *stored);
+  if (stored->found_dead) adopt_death(*slot);
 }
 
 void PortWatch::tell_peers(const Slot& slot) {
@@ -119,7 +79,43 @@ void PortWatch::permit(Slot& slot, peer::OpenPort port) {
   if (known.contact_ == Contact::made && known.is_second_ == port.second_port) return;
   known.is_second_ = port.second_port;
   known.contact_ = port.closed_now ? Contact::made_by_peer : Contact::permitted;
-  if (!port.closed_now) enqueue(slot, first_contacts_);
+  if (!port.closed_now) queue_first_contact(slot);
+}
+
+peer::OpenPort PortWatch::open_port_of(const Slot& slot) {
+  const PortRecord& known = slot.port;
+  return {.second_port = known.is_second_,
+          .own_address = known.is_at_own_address_,
+          .closed_now = known.is_closed() || known.is_on_silent_host_ || known.contact_ == Contact::made_by_peer,
+          .found_dead = known.was_found_dead_};
+}
+
+peer::PortNote PortWatch::note_for_peer(const Slot& slot, peer::PortStep step) const {
+  const PortRecord& known = slot.port;
+  return {step, hash_of_port(slot.entry->record, known.is_second_), known.is_second_, known.is_at_own_address_};
+}
+
+bool PortWatch::take_word(Slot& slot, const peer::PortNote& note) {
+  if (note.port == 0 || note.port != hash_of_port(slot.entry->record, note.second_port)) return false;
+  if (slot.port.contact_ < Contact::made_by_peer)
+    permit(slot, {.second_port = note.second_port, .own_address = note.own_address, .closed_now = true});
+  return true;
+}
+
+std::optional<ProbeTarget> PortWatch::target(const Slot& slot) const {
+  return slot.port.contact_ >= Contact::made_by_peer ? allowed_target(slot) : std::nullopt;
+}
+
+/// The home node has checked whether the instance calls from this address.
+std::optional<ProbeTarget> PortWatch::allowed_target(const Slot& slot) const {
+  const CrashDetectionSettings& rules = settings_.crash_detection;
+  if (!rules.enabled) return std::nullopt;
+  const Record& record = slot.entry->record;
+  auto port = port_of(record, slot.port.is_second_);
+  if (!port || may_probe(*port, Caller{slot.port.is_at_own_address_ ? port->address : std::string()}, rules))
+    return port;
+  const auto address = is_checked(record) ? model::parse_ip_address(port->address) : std::nullopt;
+  return address && model::may_check(*address, settings_.checks.allow) ? port : std::nullopt;
 }
 
 void PortWatch::written(Slot& slot, const Record* before) {
@@ -129,111 +125,195 @@ void PortWatch::written(Slot& slot, const Record* before) {
   if (before && (before->registration->payload == payload ||
                  target_of(*before->registration->payload, second) == target_of(*payload, second)))
     return;
-  clear(slot);
   forget(slot);
 }
 
-void PortWatch::note(Slot& slot, ProbeResult result) {
-  PortRecord& known = slot.port;
-  const bool open = result == ProbeResult::connected;
-  if (known.contact_ == Contact::none || (result == ProbeResult::unknown && time_.behind())) return;
-  if (open && known.contact_ != Contact::made) remember(slot);
-  if (open)
-    known.contact_ = Contact::made;
-  else if (known.contact_ == Contact::permitted)
-    known.contact_ = Contact::none;
-  if (!slot.is_overdue() || known.contact_ == Contact::none) return;
-  const std::uint32_t now_s = whole_seconds(time_.running());
-  if (!open && known.is_open_to_peer_ && now_s < known.next_probe_s_) return;
-  known.is_open_to_peer_ = false;
-  const bool confirmed = open || known.last_probe_failed_;
-  known.last_probe_failed_ = !open;
-  // Silence says nothing new about a port that has refused.
-  const bool refused = result == ProbeResult::refused || known.state_ == Port::refused;
-  if (confirmed) known.state_ = open ? Port::open : refused ? Port::refused : Port::silent;
-  if (slot.port_speaks_for_it()) known.was_found_dead_ = false;
-  known.next_probe_s_ = now_s + (confirmed ? probe_period_s(slot) : 1);
-  if (open && membership_.any_linked()) to_tell_[slot.key()] = true;
+void PortWatch::forget(Slot& slot) {
+  reached_.forget(slot);
+  looks_.end(slot.key_hash);
+  slot.port = {};
 }
 
-/// The peer probes again after one period, so this node need not.
-void PortWatch::note_open_to_peer(Slot& slot) {
-  if (!slot.is_overdue() || !applies(Guess::open_to_peer)) return;
-  PortRecord& known = slot.port;
-  known.state_ = Port::open;
-  known.last_probe_failed_ = false;
-  known.is_open_to_peer_ = true;
-  if (slot.port_speaks_for_it()) known.was_found_dead_ = false;
-  known.next_probe_s_ = whole_seconds(time_.running()) + probe_period_s(slot) + 2;
+/// The queue also has instances that have ended since, so it needs a limit.
+void PortWatch::queue_first_contact(Slot& slot) {
+  if (slot.port.awaits_first_contact_ || first_contacts_.size() >= settings_.limits.instances) return;
+  slot.port.awaits_first_contact_ = true;
+  first_contacts_.push_back(slot.key_hash);
+}
+
+void PortWatch::begin_first_contacts() {
+  for (; !first_contacts_.empty() && probes_.may_begin(Probes::Urgency::first_contact); first_contacts_.pop_front()) {
+    Slot* slot = records_.catalog().find_live(first_contacts_.front());
+    if (slot == nullptr || !slot->port.awaits_first_contact_) continue;
+    const bool is_wanted = slot->port.contact_ == Contact::permitted;
+    auto port = is_wanted ? allowed_target(*slot) : std::nullopt;
+    slot->port.awaits_first_contact_ = port.has_value();
+    if (port)
+      begin_probe(*slot, std::move(*port), /*is_first_contact=*/true);
+    else if (is_wanted)
+      slot->port.contact_ = Contact::none;
+  }
+}
+
+// --- looks
+
+const Look* PortWatch::look_at(const Slot& slot) const {
+  static constexpr Look without_probes;  // another instance with the same hash may have ended the look
+  if (!slot.port.is_watched_ && !slot.port.is_suspected_) return nullptr;
+  const Look* look = looks_.find(slot.key_hash);
+  return look != nullptr ? look : &without_probes;
+}
+
+/// The look of a lease that has recovered stays in `looks_` until its next probe is due. Its results must not count.
+void PortWatch::begin_look(const Slot& slot) {
+  if (look_at(slot) != nullptr) return;
+  looks_.end(slot.key_hash);
+  looks_.at(slot.key_hash);
 }
 
 void PortWatch::watch(Slot& slot) {
+  if (slot.port.is_watched_ || slot.port.contact_ == Contact::none) return;
+  begin_look(slot);
+  slot.port.is_watched_ = true;
+  // The result of crash detection's probe is on its way.
+  probe_by(slot, time_.running() + (slot.crash_watch.has_check() ? 2 * retry_period : Monotonic{0}));
+}
+
+void PortWatch::set_suspected(Slot& slot, bool is_suspected) {
   PortRecord& known = slot.port;
-  if (whole_seconds(time_.running()) < known.next_probe_s_) return;
-  if (known.contact_ == Contact::none)
-    known.state_ = Port::unknown;  // the result of a peer is too old
-  else if (!slot.crash_watch.has_check() && !is_unreachable(slot.entry->record))
-    enqueue(slot, overdue_);
+  if (is_suspected) begin_look(slot);
+  known.is_suspected_ = is_suspected;
+  if (is_suspected) return;
+  known.is_on_silent_host_ = false;
+  if (!known.is_watched_) looks_.end(slot.key_hash);
+  if (known.contact_ == Contact::made_by_peer && !slot.is_overdue()) known.contact_ = Contact::none;
 }
 
-void PortWatch::hurry(Slot& slot) {
-  if (slot.port.contact_ != Contact::none && !is_unreachable(slot.entry->record)) enqueue(slot, overdue_);
+void PortWatch::probe_by(const Slot& slot, Monotonic due, Looks::Priority priority) {
+  if (slot.port.is_watched_ || slot.port.is_suspected_) looks_.probe_by(slot.key_hash, due, priority);
 }
 
-/// The home node has checked whether the instance calls from this address.
-std::optional<ProbeTarget> PortWatch::allowed_target(const Slot& slot) const {
-  auto target = target_of(*slot.entry->record.registration->payload, slot.port.is_second_);
-  const CrashDetectionSettings& rules = settings_.crash_detection;
-  const bool allowed =
-      target && rules.enabled &&
-      may_probe(*target, Caller{slot.port.is_at_own_address_ ? target->address : std::string()}, rules);
-  return allowed ? target : std::nullopt;
+bool PortWatch::awaits_first_result(const Slot& slot) const {
+  if (slot.lease_state() != LeaseState::late || slot.port.state_ != Port::unknown) return false;
+  if (is_checked(slot.entry->record)) return true;
+  const Look* look = look_at(slot);
+  return slot.port.contact_ == Contact::made && !slot.port.was_found_dead_ && (look == nullptr || look->failures == 0);
 }
 
-/// A queue also has instances that have ended since, so it needs a limit.
-void PortWatch::enqueue(Slot& slot, std::deque<std::uint64_t>& queue) {
-  if (slot.port.is_probing_ || queue.size() >= settings_.limits.instances) return;
-  slot.port.is_probing_ = true;
-  queue.push_back(slot.key_hash);
-}
-
-void PortWatch::begin_probes(std::deque<std::uint64_t>& queue, Probes::Urgency urgency) {
-  for (; !queue.empty() && probes_.may_begin(urgency); queue.pop_front()) {
-    for (Slot* slot : records_.catalog().tree().leaf(ContentTree::leaf_of(queue.front()))) {
-      PortRecord& known = slot->port;
-      if (slot->key_hash != queue.front() || !known.is_probing_) continue;
-      known.is_probing_ = false;
-      if (known.contact_ != Contact::permitted && !slot->is_overdue()) continue;
-      auto target = known.contact_ != Contact::none ? allowed_target(*slot) : std::nullopt;
-      if (!target) {
-        const bool is_at_own_address = known.is_at_own_address_;
-        clear(*slot);
-        known.is_at_own_address_ = is_at_own_address;
-        continue;
-      }
-      known.is_probing_ = true;
-      const std::uint64_t id = probes_.next_id();
-      running_[id] = {slot->key(), *target};
-      probes_.begin({id, std::move(*target), 1});
+void PortWatch::begin_probes(Looks::Priority priority, Probes::Urgency urgency) {
+  while (probes_.may_begin(urgency)) {
+    const auto due = looks_.take_due(priority, time_.running());
+    if (!due) return;
+    Slot* slot = records_.catalog().find_live(*due);
+    if (slot == nullptr || look_at(*slot) == nullptr) {
+      looks_.end(*due);
+      continue;
+    }
+    looks_.at(*due).last_probe = time_.running();
+    if (slot->port.is_watched_) probe_by(*slot, time_.running() + probe_period(*slot));
+    if (is_unreachable(slot->entry->record) || !settings_.self_preservation.enabled) continue;
+    auto port = slot->port.contact_ != Contact::none ? allowed_target(*slot) : std::nullopt;
+    if (port) {
+      begin_probe(*slot, std::move(*port), /*is_first_contact=*/false);
+    } else if (!is_checked(slot->entry->record)) {
+      slot->port.state_ = Port::unknown;  // the result of a peer is too old, or the settings have changed
+      slot->port.contact_ = Contact::none;
+      slot->port.is_watched_ = slot->port.was_found_dead_ = false;
     }
   }
 }
 
-void PortWatch::receive(const Probed& probed) {
-  const auto running = running_.extract(probed.id);
-  if (!running) return;
-  const auto& [key, target] = running.mapped();
-  Slot* slot = records_.find(key);
-  if (!slot || !slot->live || is_checked(slot->entry->record)) return;
-  slot->port.is_probing_ = false;
-  const bool current = allowed_target(*slot) == target;
-  if (current && probed.tried) note(*slot, probed.result);
-  if (current && !probed.tried) {  // the lack may last, as that of IPv6 does
-    slot->port.next_probe_s_ = whole_seconds(time_.running()) + probe_period_s(*slot);
-    return;
-  }
-  if (slot->port.contact_ == Contact::permitted) enqueue(*slot, first_contacts_);
+void PortWatch::begin_probe(const Slot& slot, ProbeTarget target, bool is_first_contact) {
+  const std::uint64_t id = probes_.next_id();
+  running_[id] = {slot.key_hash, target, time_.running(), is_first_contact};
+  probes_.begin({id, std::move(target), 1});
 }
+
+void PortWatch::receive(const Probed& probed) {
+  const auto node = running_.extract(probed.id);
+  Slot* slot = node ? records_.catalog().find_live(node.mapped().key_hash) : nullptr;
+  if (slot == nullptr) return;
+  const Running& probe = node.mapped();
+  if (probe.is_first_contact) slot->port.awaits_first_contact_ = false;
+  const bool is_current = allowed_target(*slot) == probe.target;
+  if (is_current && !probed.tried) return;  // the lack may last, as that of IPv6 does
+  if (is_current) note(*slot, probed.result, probe.began);
+  if (slot->port.contact_ == Contact::permitted) queue_first_contact(*slot);
+}
+
+void PortWatch::note(Slot& slot, ProbeResult result, Monotonic began) {
+  PortRecord& known = slot.port;
+  if (known.contact_ == Contact::none) return;
+  if (result == ProbeResult::unknown && time_.behind()) return probe_by(slot, time_.running());
+  if (result == ProbeResult::connected) {
+    if (std::exchange(known.contact_, Contact::made) != Contact::made) remember(slot);
+    note_open(slot, Monotonic{0});
+    if (has_overdue_lease(slot) && membership_.any_linked()) to_tell_[slot.key()] = true;
+  } else if (known.contact_ == Contact::permitted) {
+    known.contact_ = Contact::none;
+  } else {
+    note_failure(slot, result, began);
+  }
+}
+
+/// For the time `trusted_for`, failures at this node change nothing.
+void PortWatch::note_open(Slot& slot, Monotonic trusted_for) {
+  if (slot.port.is_suspected_) note_answer(slot);
+  if (!has_overdue_lease(slot)) return;
+  begin_look(slot);
+  slot.port.is_watched_ = true;
+  slot.port.state_ = Port::open;
+  if (slot.port_speaks_for_it()) slot.port.was_found_dead_ = false;
+  looks_.at(slot.key_hash) = {.answered_until = time_.running() + trusted_for};
+  looks_.cancel_probes(slot.key_hash);
+  probe_by(slot, time_.running() + std::max(probe_period(slot), trusted_for));
+}
+
+void PortWatch::note_failure(Slot& slot, ProbeResult result, Monotonic began) {
+  PortRecord& known = slot.port;
+  if (has_overdue_lease(slot)) watch(slot);
+  if (look_at(slot) == nullptr) return;
+  Look& look = looks_.at(slot.key_hash);
+  if (began < look.answered_until) return;
+  if (look.failures++ == 0) look.first_failure = began;
+  look.last_failure = began;
+  look.was_refused = result == ProbeResult::refused;
+  if (!has_overdue_lease(slot)) return;
+  if (!known.is_suspected_ && !look.was_refused) failing_.push_back(slot.key_hash);
+  if (look.failures < failures_to_close && !known.was_found_dead_) return probe_by(slot, began + retry_period);
+  // Silence says nothing new about a port that has refused.
+  known.state_ = look.was_refused || known.state_ == Port::refused ? Port::refused : Port::silent;
+}
+
+void PortWatch::note_answer(Slot& slot) {
+  answered_.push_back(slot.key_hash);
+  looks_.at(slot.key_hash) = {.answered_until = time_.running()};
+  set_suspected(slot, false);
+}
+
+void PortWatch::note_checks(Slot& slot, bool are_silent, bool was_found_dead) {
+  PortRecord& known = slot.port;
+  known.was_found_dead_ = known.was_found_dead_ || was_found_dead;
+  known.state_ = are_silent || known.was_found_dead_ ? Port::silent : Port::unknown;
+}
+
+void PortWatch::found_dead(Slot& slot) {
+  slot.port.was_found_dead_ = true;
+  if (is_checked(slot.entry->record)) return;
+  remember(slot);
+  tell_peers(slot);
+}
+
+void PortWatch::adopt_death(Slot& slot) {
+  PortRecord& known = slot.port;
+  if (known.state_ == Port::open || known.was_found_dead_) return;
+  leases_.recall_failure(slot);
+  if (!slot.is_overdue()) return;
+  known.was_found_dead_ = true;
+  remember(slot);
+}
+
+// --- peers
 
 /// If this node or a third one has become the home, the instance may have an address that the sender does not know.
 void PortWatch::receive(const model::Origin& peer, const peer::OpenPorts& message) {
@@ -242,7 +322,7 @@ void PortWatch::receive(const model::Origin& peer, const peer::OpenPorts& messag
     if (!slot || !slot->live || is_checked(slot->entry->record)) continue;
     const model::Origin& home = slot->entry->record.home.node;
     if (port.open_now) {
-      note_open_to_peer(*slot);
+      if (applies(Guess::open_to_peer)) note_open(*slot, probe_period(*slot) + peer_delay_max);
     } else if (home == peer || (home != settings_.origin && !membership_.linked(home))) {
       permit(*slot, port);
       if (port.found_dead) adopt_death(*slot);
@@ -251,8 +331,9 @@ void PortWatch::receive(const model::Origin& peer, const peer::OpenPorts& messag
 }
 
 void PortWatch::pass_time() {
-  begin_probes(overdue_, Probes::Urgency::overdue_lease);
-  begin_probes(first_contacts_, Probes::Urgency::first_contact);
+  begin_probes(Looks::Priority::normal, Probes::Urgency::overdue_lease);
+  begin_first_contacts();
+  begin_probes(Looks::Priority::spare, Probes::Urgency::first_contact);
   tell_linked_peers();
   tell_new_peers();
 }

@@ -10,9 +10,7 @@ bool is_spared(const Observations& seen, FailOpen service) {
   return service == FailOpen::always || (service == FailOpen::none_serves && seen.port == Port::silent);
 }
 
-}  // namespace
-
-Verdict verdict_on(const Observations& seen, FailOpen service) {
+Verdict verdict_on_proof(const Observations& seen, FailOpen service) {
   using enum Evidence;
   const bool leased = seen.proof == Proof::lease;
   if (seen.sign == Sign::failed && leased) return {crashed, true};
@@ -37,6 +35,13 @@ Verdict verdict_on(const Observations& seen, FailOpen service) {
   if (seen.proof == Proof::unknown_check) return {check_unknown, false};
   if (leased) return {renewed, false};
   return {seen.suspicion == Suspicion::none ? check_passed : check_suspected, false};
+}
+
+}  // namespace
+
+Verdict verdict_on(const Observations& seen, FailOpen service) {
+  const Verdict verdict = verdict_on_proof(seen, service);
+  return seen.is_on_silent_host && !verdict.hidden ? Verdict{Evidence::host_silent, true} : verdict;
 }
 
 }  // namespace muster::core

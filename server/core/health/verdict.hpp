@@ -26,7 +26,8 @@ struct Observations {
   Sign sign = Sign::on_time;
   Port port = Port::unknown;
   Suspicion suspicion = Suspicion::none;
-  bool hidden_earlier = false;  ///< it was found dead while others served, and has given no sign of life since
+  bool hidden_earlier = false;     ///< it was found dead while others served, and has given no sign of life since
+  bool is_on_silent_host = false;  ///< see silent_hosts.hpp
 };
 
 /// Whether a service fails open: then the fault may lie between the nodes and the instances.

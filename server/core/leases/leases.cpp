@@ -118,7 +118,7 @@ void Leases::recall_failure(Slot& slot) {
   if (slot.is_overdue() || is_home(slot)) return;
   const bool has_heard_home = membership_.confirmed(slot.entry->record.home.node) != Monotonic{0};
   if (states_.reported(slot) || (!has_heard_home && !has_renewed_since_start(slot)))
-    states_.set_of_other_home(slot, LeaseState::late, /*home_silent=*/true);
+    states_.set_of_other_home(slot, LeaseState::late, is_home_silent(slot));
 }
 
 bool Leases::has_expired(Slot& slot) {
@@ -159,7 +159,32 @@ bool Leases::renewed_in_time(const Slot& slot) const {
   return time_.monotonic() < slot.lease.renewed_here_ + duration - doubt;
 }
 
+bool Leases::has_renewed_lately(const Slot& slot) const {
+  return time_.monotonic() <
+         slot.lease.renewed_here_ + seconds(slot.entry->record.registration->lease.interval_s) * 3 / 2;
+}
+
 // --- leases of other home nodes
+
+/// The silence of a home node explains why its leases are late. But if it has restarted or was replaced, the clients
+/// would have renewed at another node, so their leases fail like any other.
+bool Leases::is_home_silent(const Slot& slot) const {
+  const model::Origin& home = slot.entry->record.home.node;
+  const Membership::Member* member = membership_.find(home);
+  const bool may_still_run = member != nullptr && !membership_.retired(*member, settings_.peers);
+  return may_still_run || slot.scopes.home == nullptr || slot.scopes.home->silent;
+}
+
+bool Leases::awaits_word_of_home(const Slot& slot) const {
+  if (!slot.lateness.hides() || !slot.port.is_closed() || is_checked(slot.entry->record)) return false;
+  const Membership::Member* home = membership_.find(slot.entry->record.home.node);
+  return home != nullptr && home->linked && home->reads_port_notes &&
+         time_.running() - home->confirmed <= Membership::silence_max && !states_.reported(slot);
+}
+
+void Leases::trust_home(Slot& slot) {
+  if (awaits_word_of_home(slot) && !is_home(slot)) states_.set_of_other_home(slot, LeaseState::ok);
+}
 
 std::string Leases::home_name(const Slot& slot) const {
   return is_home(slot) ? std::string{} : model::node_name(slot.entry->record.home.node.node);
@@ -187,6 +212,8 @@ void Leases::follow_home(Slot& slot) {
 bool Leases::has_expired_at_other_home(Slot& slot) {
   const model::LeaseTerms& lease = slot.entry->record.registration->lease;
   const Monotonic now = time_.running();
+  // Within one and a half intervals after its return, the home node finds a dead lease late by itself.
+  const bool is_held = now <= last_return_ + seconds(lease.interval_s) * 3 / 2 && awaits_word_of_home(slot);
   if (const Monotonic confirmed = membership_.confirmed(slot.entry->record.home.node);
       confirmed > slot.lease.renewed_) {
     slot.lease.renewed_ = confirmed;
@@ -198,11 +225,11 @@ bool Leases::has_expired_at_other_home(Slot& slot) {
   const Monotonic end = slot.lease.renewed_ + slot.lease.extended_ +
                         seconds(lease.duration_s + std::uint64_t{2} * lease.interval_s) + spread;
   if (now <= late) {
-    if (!states_.reported(slot)) states_.set_of_other_home(slot, LeaseState::ok);
+    if (!states_.reported(slot)) states_.set_of_other_home(slot, is_held ? LeaseState::late : LeaseState::ok);
     wheel_.set(slot, late + spread);
     return false;
   }
-  if (!slot.is_overdue()) states_.set_of_other_home(slot, LeaseState::late, /*home_silent=*/true);
+  if (!slot.is_overdue()) states_.set_of_other_home(slot, LeaseState::late, is_home_silent(slot));
   if (now < end) {
     wheel_.set(slot, std::min(end, now + seconds(lease.interval_s) / 4));
   } else if (self_preservation_.preserve(slot, now, time_.wall_ms())) {
@@ -233,6 +260,7 @@ void Leases::review_overdue(std::vector<SelfPreservation::Eviction>& expired) {
   next_review_ = time_.running() + std::max(lease_review_period, lease_review_period_per_lease * std::ssize(overdue));
   for (Slot* slot : overdue) {
     if (is_checked(slot->entry->record)) continue;
+    if (slot->scopes.home_silent && !is_home(*slot) && !is_home_silent(*slot)) SelfPreservation::end_excuse(*slot);
     if (!is_home(*slot) && membership_.confirmed(slot->entry->record.home.node) > slot->lease.renewed_) {
       self_preservation_.stop_preserving(*slot);
       if (has_expired_at_other_home(*slot)) expired.push_back({slot, Cause::expired, {}});

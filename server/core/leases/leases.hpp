@@ -56,6 +56,11 @@ class Leases {
   /// Makes a lease of another home node late, because the instance is known to have failed. That matters after a start,
   /// which gives each lease a new term. Does nothing if the instance or its home node has said otherwise.
   void recall_failure(Slot& slot);
+  /// Whether the instance was found dead while its home node was silent, and that node has returned without reporting
+  /// the lease as overdue. It may have been paused, so its beacons alone do not make the lease ok again.
+  bool awaits_word_of_home(const Slot& slot) const;
+  /// Call it when the home node says that such an instance has renewed.
+  void trust_home(Slot& slot);
   /// Writes that this node is the home. This also ends the finding that the instance is unreachable. If another node
   /// was the home, call renew() afterwards.
   void become_home(Slot& slot) { set_home(slot, settings_.origin); }
@@ -82,6 +87,13 @@ class Leases {
   bool is_home(const Slot& slot) const { return slot.entry->record.home.node == settings_.origin; }
   /// Whether the client has renewed at this node, so that an eviction by another node was wrong.
   bool renewed_in_time(const Slot& slot) const;
+  /// Whether this node knows that a heartbeat is missing. A lease is also late after a mere suspicion of a crash, and
+  /// only its home node can tell which it is. Precondition: the lease is overdue.
+  bool misses_heartbeat(const Slot& slot) const {
+    return is_home(slot) ? time_.running() >= late_at(slot) : !states_.reported(slot);
+  }
+  /// Whether the last renewal here is not late yet, even if the pauses of this node count as time.
+  bool has_renewed_lately(const Slot& slot) const;
   /// Whether the home node is a peer whose beacons arrive, and at which the lease has not run out.
   bool is_renewed_at_peer(const Slot& slot) const;
   /// A restored lease counts as renewed when the node stopped, which is only a guess. This tells a real renewal.
@@ -91,7 +103,9 @@ class Leases {
   /// `evict` has all leases that ended. An isolation lasts while the node `is_merging` the writes that it has missed.
   SelfPreservation::Progress pass_time(bool is_merging);
   /// Call it when a node that was silent renews its leases again.
-  void home_is_back() { next_review_ = Monotonic{0}; }
+  void home_is_back() { next_review_ = Monotonic{0}, last_return_ = time_.running(); }
+  /// When that last happened.
+  Monotonic last_return() const { return last_return_; }
   /// Sends what has changed to the other nodes.
   void send();
   /// Call it when another node forwards renewals.
@@ -108,6 +122,7 @@ class Leases {
   static bool has_used_other_nodes(const Slot& slot);
   bool may_renew_elsewhere(const Slot& slot) const;
   bool may_back_off_after_pause(const Slot& slot) const;
+  bool is_home_silent(const Slot& slot) const;
   bool has_expired_at_other_home(Slot& slot);
   bool has_outlasted_preservations(const Slot& slot) const;
   void review_overdue(std::vector<SelfPreservation::Eviction>& expired);
@@ -125,6 +140,7 @@ class Leases {
   LeaseStates states_;
   const Monotonic began_ = time_.monotonic();
   Monotonic next_review_{0};
+  Monotonic last_return_ = never;
   /// Renewals to forward, by home node, with the running time of each.
   std::map<model::Origin, std::vector<std::pair<Key, Monotonic>>> to_forward_;
 };

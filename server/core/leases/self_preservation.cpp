@@ -124,6 +124,13 @@ void SelfPreservation::set_failing(Slot& slot, bool failing, bool home_silent) {
   count_failing(slot, failing);
 }
 
+void SelfPreservation::end_excuse(Slot& slot) {
+  if (!slot.scopes.failing) return;
+  count_failing(slot, false);
+  slot.scopes.home_silent = false;
+  count_failing(slot, true);
+}
+
 void SelfPreservation::count_failing(Slot& slot, bool failing) {
   slot.scopes.failing = failing;
   const Scopes& scopes = slot.scopes;

@@ -143,6 +143,8 @@ class SelfPreservation {
   /// Call it with true when the lease becomes late, and with false when it is renewed. A renewal also ends its
   /// preservation. `home_silent`: the lease is late only because its home node is silent.
   void set_failing(Slot& slot, bool failing, bool home_silent = false);
+  /// Call it when the silence of its home node no longer explains why a lease fails.
+  static void end_excuse(Slot& slot);
 
   /// Call it when a lease expires. True: the lease is preserved. False: evict it.
   bool preserve(Slot& slot, Monotonic now, WallMs wall_ms);
@@ -178,7 +180,7 @@ class SelfPreservation {
   Scope& scope(ScopeKind kind, std::string_view name);
   void count_out(Scope*& scope, std::uint32_t address);
   void drop_if_unused(Scope* scope);
-  void count_failing(Slot& slot, bool failing);
+  static void count_failing(Slot& slot, bool failing);
   static void count_failing(Scope& scope, const Slot& slot, bool failing);
   bool too_many_fail(const Scope& scope) const;
   bool several_services_fail(const Scope& scope) const;

@@ -19,7 +19,6 @@ void Lifecycle::follow_write(Slot& slot, const Record* before) {
   if (checked && !was_checked) {
     leases_.release(slot);
     CrashDetector::release(slot);
-    PortWatch::clear(slot);
   }
   if (checked || was_checked) checks_.written(slot);
   leases_.update_scopes(slot, before);

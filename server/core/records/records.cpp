@@ -62,7 +62,7 @@ void Records::replace_quietly(Slot& slot, Record record) {
 
 void Records::set_lease_state(Slot& slot, LeaseState state, Circumstance circumstance) {
   catalog_.set_lease_state(slot, state, static_cast<std::uint32_t>(time_.wall_ms() / 1000));
-  if (state != LeaseState::ok) return;
+  if (state != LeaseState::ok || slot.port.is_on_silent_host()) return;
   presume_dead(slot, false, circumstance);
   if (slot.entry->standing.doubt != Doubt::none) show_doubt(slot);
 }
@@ -119,6 +119,8 @@ void Records::publish(Slot& slot, Record record, Times times, Cause cause, Actio
   entry->times = times;
   entry->action = action;
   entry->presumed_dead_s = presumed_dead_s;
+  if (entry->presumed_dead())
+    entry->had_silent_host = slot.entry->presumed_dead() ? slot.entry->had_silent_host : slot.port.is_on_silent_host();
   entry->visible = entry->presumed_dead() ? Status::down : visible_status(entry->record);
   const bool live = action != Action::deleted;
   if (live && is_checked(entry->record)) entry->suspicion = slot.entry->suspicion;

@@ -80,7 +80,7 @@ Cause cause_of_override(const Record& before, const Record& after) {
 
 std::string_view why_unreachable(const Change& change) {
   if (change.cause != Cause::unreachable) return {};
-  if (change.entry->presumed_dead()) return reason_of_presumption(change.entry->record);
+  if (change.entry->presumed_dead()) return reason_of_presumption(*change.entry);
   const auto& unreachable = change.entry->record.unreachable;
   return unreachable ? std::string_view(unreachable->reason) : std::string_view();
 }

@@ -28,6 +28,8 @@ struct CheckTarget {
 
   /// False if all checks name another host to connect to.
   bool needs_address() const { return check.host.empty() || std::ranges::any_of(further, &CheckTarget::needs_address); }
+  /// Whether the first check connects to a port of the instance, so that a pass shows this port to be open.
+  bool connects_to_instance() const { return check.is_run() && !stands_in && check.host.empty() && port != 0; }
   /// Whether the host name has never been resolved for this instance. It then stands in the place of the address.
   bool awaits_address() const { return check.resolve && !model::parse_ip_address(address); }
   /// How long a run takes at most.

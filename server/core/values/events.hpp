@@ -43,9 +43,10 @@ struct PeerUp {
   std::string address = {};  ///< the address at which the peer serves
   /// What the peer can read. Pass each message for it through peer::readable_part().
   peer::Dialect dialect = peer::Dialect::extensible;
-  bool runs_checks = true;   ///< false for 0.2.0 and earlier
-  bool stores = false;       ///< see peer::stores_capability
-  bool knows_owners = true;  ///< see peer::owners_capability
+  bool runs_checks = true;       ///< false for 0.2.0 and earlier
+  bool stores = false;           ///< see peer::stores_capability
+  bool knows_owners = true;      ///< see peer::owners_capability
+  bool reads_port_notes = true;  ///< see peer::port_notes_capability
 };
 /// The link to a peer is down. Messages that were on their way are lost.
 struct PeerDown {
@@ -61,6 +62,13 @@ struct PeerMessage {
 struct ConnectionClosed {
   std::uint64_t connection = 0;
   bool by_client = true;  ///< false if this node closed it
+};
+
+/// A connection from this address has not answered TCP's keep-alive for SilentHosts::silence_at_signal, or the same
+/// connection answers again. Not needed if Node::watches() is false.
+struct HostSilence {
+  std::string address;
+  bool is_silent = true;
 };
 
 /// The node has fallen behind, or has caught up. It is behind if requests or messages have waited too long while it
@@ -85,7 +93,7 @@ enum class DiskReport : std::uint8_t {
 };
 
 using Event = std::variant<Request, Timer, PeerUp, PeerDown, PeerMessage, ConnectionClosed, Probed, Checked, Backlog,
-                           Reader, DiskReport>;
+                           Reader, DiskReport, HostSilence>;
 
 struct Reply {
   RequestId id = 0;

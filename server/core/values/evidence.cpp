@@ -5,6 +5,7 @@
 
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/failure_facts.hpp"
+#include "server/core/values/view.hpp"
 
 namespace muster::core {
 namespace {
@@ -13,7 +14,7 @@ struct EvidenceWords {
   std::string_view name, reason;
 };
 
-constexpr std::array<EvidenceWords, 18> evidence_words{{
+constexpr std::array<EvidenceWords, 19> evidence_words{{
     {"crashed", "crash detection found that its process has ended"},
     {"renewed", "it renews its lease"},
     {"late", "its renewal is late, but its lease still runs"},
@@ -28,6 +29,8 @@ constexpr std::array<EvidenceWords, 18> evidence_words{{
     {"succeeded",
      "it does not renew its lease, and another instance has registered at its address and port since its last "
      "heartbeat"},
+    {"host_silent",
+     "its host does not respond: no node can connect to its port, although they reach others of its service"},
     {"check_pending", "its check has had no result yet"},
     {"check_passed", "its check has passed, and no failure has been confirmed since"},
     {"check_failed", "its check has failed"},
@@ -81,7 +84,9 @@ std::string_view reason_of(ProbeObstacle obstacle) {
   return {};
 }
 
-std::string_view reason_of_presumption(const Record& record) {
+std::string_view reason_of_presumption(const Entry& entry) {
+  const Record& record = entry.record;
+  if (entry.had_silent_host) return reason_of(Evidence::host_silent);
   if (is_checked(record)) return reason_of(Evidence::check_silent);
   const auto failure = last_failure(record);
   return reason_of(failure && failure->ended_ms != 0 ? Evidence::succeeded : Evidence::port_closed);

@@ -9,6 +9,8 @@
 
 namespace muster::core {
 
+struct Entry;
+
 /// What a node knows about the life of an instance: the rows of the table in docs/reference/evidence.md. See
 /// verdict.hpp.
 enum class Evidence : std::uint8_t {
@@ -20,6 +22,7 @@ enum class Evidence : std::uint8_t {
   service_short,
   not_probed,
   succeeded,
+  host_silent,  ///< also of checked instances
   // Of checked instances:
   check_pending,
   check_passed,
@@ -42,7 +45,7 @@ std::string_view to_string(Evidence evidence);
 std::string_view reason_of(Evidence evidence);
 std::string_view reason_of(ProbeObstacle obstacle);
 /// Why an instance is presumed dead.
-std::string_view reason_of_presumption(const model::Record& record);
+std::string_view reason_of_presumption(const Entry& entry);
 
 struct NotProbed {
   ProbeObstacle obstacle = ProbeObstacle::none;

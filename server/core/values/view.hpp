@@ -62,7 +62,8 @@ struct Entry {
   Times times;
   Status visible = Status::up;
   Action action = Action::added;
-  Suspicion suspicion = Suspicion::none;  ///< of a checked instance; it is no content, and changes no revision
+  Suspicion suspicion : 2 = Suspicion::none;  ///< of a checked instance; it is no content, and changes no revision
+  bool had_silent_host : 1 = false;           ///< that is why it was presumed dead
   Standing standing = {};
   /// Since when this node shows it as DOWN although the record says UP, by the wall clock; or 0. See liveness.hpp.
   std::uint32_t presumed_dead_s = 0;
@@ -227,7 +228,7 @@ struct SelfPreservationView {
   bool enabled = true;
   std::vector<Preservation> preservations;  ///< the preservations of all nodes, those of this node first
   std::vector<std::string> missing;         ///< addresses of nodes whose preservations are unknown here
-  std::size_t presumed_dead = 0;            ///< instances with overdue leases that this node shows as DOWN
+  std::size_t presumed_dead = 0;            ///< instances that this node shows as DOWN: see liveness.hpp
 };
 
 /// An override without a live instance, for operators.

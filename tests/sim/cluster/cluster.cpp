@@ -159,9 +159,11 @@ void Cluster::watch(std::size_t a, std::size_t b) {
       return options_.addresses ? "10.9.0." + std::to_string(index + 1) + ":8761" : std::string();
     };
     left.deliver(core::PeerUp{right.origin(), options_.lasting, address(b), dialect(b),
-                              dialect(b) == peer::Dialect::extensible, options_.settings.has_disk});
+                              dialect(b) == peer::Dialect::extensible, options_.settings.has_disk, true,
+                              reads_port_notes(b)});
     right.deliver(core::PeerUp{left.origin(), options_.lasting, address(a), dialect(a),
-                               dialect(a) == peer::Dialect::extensible, options_.settings.has_disk});
+                               dialect(a) == peer::Dialect::extensible, options_.settings.has_disk, true,
+                               reads_port_notes(a)});
   }
 }
 

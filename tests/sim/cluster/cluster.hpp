@@ -30,9 +30,10 @@ struct ClusterOptions {
   core::Settings settings;
   WireOptions wire;
   std::int64_t drift_ppm_max = 0;
-  Time snapshot_period{0};  ///< zero if machines save no snapshots
-  bool lasting = true;      ///< machines report that they have a data directory
-  bool addresses = false;   ///< machines report the address at which they serve
+  Time snapshot_period{0};                        ///< zero if machines save no snapshots
+  bool lasting = true;                            ///< machines report that they have a data directory
+  bool addresses = false;                         ///< machines report the address at which they serve
+  std::set<std::size_t> without_port_notes = {};  ///< machines that the others take for 0.6.0 in this respect
 };
 
 /// The number of messages sent, by kind (the index in peer::Message).
@@ -131,6 +132,9 @@ class Cluster {
   using Direction = std::pair<std::size_t, std::size_t>;
   using Bytes = std::shared_ptr<const std::string>;
 
+  bool reads_port_notes(std::size_t index) const {
+    return dialect(index) == peer::Dialect::extensible && !options_.without_port_notes.contains(index);
+  }
   Machine& create();
   void count_peers();
   void watch_links();

@@ -13,6 +13,12 @@ namespace {
 
 using core::Evidence;
 
+ClusterOptions without_early_hiding() {
+  ClusterOptions options;
+  options.settings.crash_detection.silence = {};
+  return options;
+}
+
 /// Program `i` renews at node `i % 3`.
 struct Zones : Programs {
   explicit Zones(std::size_t count, ClusterOptions options = {}) : Programs(count, std::move(options)) {
@@ -38,8 +44,8 @@ struct Zones : Programs {
 
 }  // namespace
 
-TEST_CASE("the dead of a lost zone are DOWN after one lease at both other nodes, and their records stay") {
-  Zones zones(GENERATE(2u, 3u, 12u));
+TEST_CASE("without early hiding, the dead of a lost zone are DOWN after one lease, and their records stay") {
+  Zones zones(GENERATE(2u, 3u, 12u), without_early_hiding());
   zones.start();
   const std::size_t dead = (zones.programs.size() + 2) / 3;
   zones.lose_zone(0);
@@ -95,7 +101,7 @@ TEST_CASE("a presumption ends with the split, and no peer or moving reader keeps
 }
 
 TEST_CASE("a presumption is no part of what the nodes compare") {
-  Zones zones(3);
+  Zones zones(3, without_early_hiding());
   zones.start();
   zones.lose_zone(0);
   zones.cluster.run_for(13s);  // the record has the note of its closed port

@@ -151,6 +151,7 @@ inline std::vector<peer::Message> a_message_of_every_kind() {
             {peer::CheckStep::verdict, 1, 2, {model::CheckOutcome::http_status, 503, "10.0.0.5"}, 3, 4, 5}}}},
       peer::StoreRequest{7, records},
       peer::StoreResponse{7, true},
+      peer::PortNotes{{{{"orders", "w1"}, {peer::PortStep::hidden, 0xffffffffffffffff, true, false}}}},
   };
 }
 
@@ -250,6 +251,9 @@ inline bool same(const peer::ProbeResponse& a, const peer::ProbeResponse& b) {
 }
 inline bool same(const peer::OpenPorts& a, const peer::OpenPorts& b) {
   return a.ports == b.ports;
+}
+inline bool same(const peer::PortNotes& a, const peer::PortNotes& b) {
+  return a.notes == b.notes;
 }
 inline bool same(const peer::CheckNotes& a, const peer::CheckNotes& b) {
   return a.notes == b.notes;

@@ -33,7 +33,9 @@ Instance::Instance(Nodes& nodes, InstanceOptions options, Random random)
       options_(std::move(options)),
       key_{options_.service, std::to_string(options_.host.number)},
       random_(random),
-      route_(nodes, options_.host, options_.manner, options_.order, random_.fork()) {}
+      route_(nodes, options_.host, options_.manner, options_.order, random_.fork()) {
+  route_.is_direct = !options_.behind_nat && options_.manner != Manner::proxied;
+}
 
 void Instance::start() {
   if (--kills_ > 0) return;

@@ -22,7 +22,12 @@ struct ComparedTrial {
 
 Limits limits_of(const std::string& kind) {
   const Scene* scene = find_scene(kind);
-  return scene ? scene->limits : Limits{};
+  if (scene) return scene->limits;
+  // These kinds cut live instances off from all nodes, or from all that a caller reaches. They then look like the
+  // instances of a dead host, which are hidden within seconds.
+  if (kind.starts_with("minority-firewalled")) return {.missing = 1.5};
+  if (kind.starts_with("firewall-drops") || kind == "zone-cut-off") return {.missing = 1.2};
+  return {};
 }
 
 Harm counted(const Harms& harms, const Limits& limits) {

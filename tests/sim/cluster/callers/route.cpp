@@ -43,8 +43,25 @@ void Route::close_all() {
 }
 
 std::uint64_t Route::connection(std::size_t node) {
-  if (known_[node].connection == 0) known_[node].connection = nodes_.new_connection();
+  if (known_[node].connection != 0) return known_[node].connection;
+  known_[node].connection = nodes_.new_connection();
+  if (is_direct) keep_alive({node, nodes_.machine(node).origin().boot, known_[node].connection, nodes_.now()});
   return known_[node].connection;
+}
+
+/// The node does not learn that a client has closed the connection behind a cut.
+void Route::keep_alive(KeptAlive kept) {
+  nodes_.schedule().after(500ms, [this, kept]() mutable {
+    Machine& machine = nodes_.machine(kept.node);
+    const bool is_open = nodes_.path(host_, Nodes::host(kept.node)) == Path::open;
+    if (!machine.alive() || machine.origin().boot != kept.boot || nodes_.now() - kept.answered > 60s) return;
+    if (is_open && known_[kept.node].connection != kept.connection) return;
+    if (is_open && nodes_.now() - kept.answered >= 2s) kept.answered = nodes_.now();
+    const bool is_silent = nodes_.now() - kept.answered >= 3400ms;
+    if (machine.answers() && std::exchange(kept.is_silent, is_silent) != is_silent)
+      machine.deliver(core::HostSilence{host_.address(), is_silent});
+    keep_alive(kept);
+  });
 }
 
 std::vector<std::size_t> Route::candidates() {

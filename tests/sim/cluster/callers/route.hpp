@@ -47,7 +47,18 @@ class Route {
   std::uint64_t connection(std::size_t node);
   std::optional<std::size_t> current() const { return current_; }
 
+  /// Whether the nodes see the host's own address. They then watch its connections with TCP's keep-alive.
+  bool is_direct = false;
+
  private:
+  struct KeptAlive {
+    std::size_t node = 0;
+    std::uint64_t boot = 0, connection = 0;
+    Time answered{0};
+    bool is_silent = false;
+  };
+  void keep_alive(KeptAlive kept);
+
   struct Known {
     std::uint64_t connection = 0;
     unsigned failures = 0;  ///< in a row

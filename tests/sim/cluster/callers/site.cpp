@@ -20,6 +20,9 @@ ClusterOptions cluster_options(const SiteOptions& site) {
   if (const auto all = model::parse_ip_network("10.0.0.0/8")) options.settings.checks.allow = {*all};
   if (site.probes_any_address) options.settings.crash_detection.allow = options.settings.checks.allow;
   options.settings.checks.hide_succeeded = site.hides_succeeded;
+  if (site.silence)
+    options.settings.crash_detection.silence = std::chrono::duration_cast<std::chrono::milliseconds>(*site.silence);
+  if (site.has_earlier_release) options.without_port_notes = {site.nodes - 1};
   options.snapshot_period = std::chrono::seconds(site.lease.interval_s) * 2;
   return options;
 }

@@ -22,6 +22,7 @@ TEST_CASE("the core's defaults are those of the configuration") {
   CHECK(mapped.self_preservation.preserve_max_infrastructure == own.self_preservation.preserve_max_infrastructure);
   CHECK(mapped.crash_detection.enabled == own.crash_detection.enabled);
   CHECK(mapped.crash_detection.allow.empty());
+  CHECK(mapped.crash_detection.silence == own.crash_detection.silence);
   CHECK(mapped.crash_detection.probes_per_second == own.crash_detection.probes_per_second);
   CHECK(mapped.limits.instances == own.limits.instances);
   CHECK(mapped.limits.services == own.limits.services);
@@ -129,6 +130,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     add(core.self_preservation.preserve_max_service.count());
     add(core.self_preservation.preserve_max_infrastructure.count());
     add(core.crash_detection.enabled), add(core.crash_detection.allow.size());
+    add(core.crash_detection.silence.count());
     add(core.crash_detection.probes_per_second), add(core.self_preservation.floor_percent);
     add(core.checks.allow.size()), add(core.checks.hide_succeeded), add(core.limits.checked_instances);
     add(core.limits.instances), add(core.limits.services), add(core.limits.orphaned_overrides);

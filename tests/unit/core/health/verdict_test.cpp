@@ -37,6 +37,7 @@ std::vector<VerdictRow> verdict_rows() {
       {check, {followed({.sign = failed})}},
       {check, {{.sign = failed}, followed({.sign = failed}, Suspicion::warns)}},
       {check, {{.sign = pending}}},
+      {both, {{.sign = on_time, .is_on_silent_host = true}, {.sign = late, .is_on_silent_host = true}}},
       {both, {{.sign = on_time}, followed({.sign = on_time}), followed({.sign = on_time}, Suspicion::warns)}},
       {{Proof::none}, {{.sign = on_time}}},
       {{Proof::unknown_check}, {{.sign = on_time}}},

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <optional>
+#include <span>
+
+#include "proto/peer/message.hpp"
+#include "server/core/base/copy_on_write.hpp"
+#include "server/core/catalog/slot.hpp"
+#include "server/core/values/known_port.hpp"
+
+namespace muster::core {
+
+/// The ports of leases to which this node has connected, in the form in which they outlast its restart.
+class ReachedPorts {
+ public:
+  /// Adds the port as Slot::port has it now.
+  void remember(const Slot& slot);
+  void forget(const Slot& slot);
+
+  /// Returns what to store. The instances that were found dead are among `overdue`.
+  KnownPorts to_store(std::span<Slot* const> overdue) const;
+  /// Returns what was stored, or nothing if the instance has another address or port now.
+  static std::optional<peer::OpenPort> read(const Slot& slot, const KnownPort& stored);
+
+ private:
+  static constexpr std::size_t shards = 128;  ///< so that a write during a snapshot copies only a small table
+
+  static std::size_t shard_of(const Slot& slot) { return slot.key_hash % shards; }
+
+  std::array<CopyOnWrite<KnownPorts::Fingerprints>, shards> fingerprints_;
+};
+
+}  // namespace muster::core

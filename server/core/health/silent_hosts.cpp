@@ -1,0 +1,376 @@
+#include "server/core/health/silent_hosts.hpp"
+
+#include <algorithm>
+#include <chrono>
+
+#include "server/core/base/guesses.hpp"
+#include "server/core/values/checked_record.hpp"
+
+namespace muster::core {
+namespace {
+
+using peer::PortStep;
+
+constexpr unsigned failures_to_hide = 3, failures_to_confirm = 2;
+/// The probe that decides begins at least this long after the roll call has passed. If this node has been blind, the
+/// hosts do not all become reachable in the same moment.
+constexpr Monotonic after_roll_call{1'000'000};
+/// Roll calls, and probes twice a second, begin this long before the instance can be hidden.
+constexpr Monotonic deciding_time{3'500'000};
+/// The time between the probes of a hidden instance, and between two questions to the peers.
+constexpr Monotonic follow_up_period{2'000'000};
+/// A node tells its peers this often what it hides. For this time after a peer has returned, it does so twice a second.
+constexpr Monotonic repeat_period{10'000'000};
+/// A lease or TTL that is longer than this gets proportionally more patience.
+constexpr std::uint32_t usual_lease_s = 90;
+/// For how long a signal of this node counts, beyond the patience. After that, a lease or check is overdue anyway.
+constexpr Monotonic signal_memory{120'000'000};
+/// For how long a node counts as just started. It then knows nothing that could speak against its peers' findings.
+constexpr Monotonic starting_time{10'000'000};
+/// What one tick of a sweep does at most.
+constexpr std::size_t sweep_signals_max = 200, sweep_visits_max = 20'000;
+/// The pause between reviews grows with the number of suspects, so that they take a small share of a core.
+constexpr Monotonic review_pause_per_suspect{20};
+
+bool would_get_calls(const Slot& slot) {
+  return slot.entry->visible == Status::up || slot.entry->presumed_dead();
+}
+
+}  // namespace
+
+bool SilentHosts::is_enabled() const {
+  const SelfPreservationSettings& preservation = settings_.self_preservation;
+  return settings_.crash_detection.enabled && settings_.crash_detection.silence.count() > 0 && preservation.enabled &&
+         preservation.floor_percent < 100 && membership_.all_read_port_notes(settings_.peers);
+}
+
+// --- signals
+
+Monotonic SilentHosts::patience_for(const Slot& slot) const {
+  const Record& record = slot.entry->record;
+  const std::uint32_t lease_s = is_checked(record) ? checks_.ttl_s(slot) : record.registration->lease.duration_s;
+  return Monotonic(settings_.crash_detection.silence) * std::max(lease_s, usual_lease_s) / usual_lease_s;
+}
+
+/// Returns null if the instance needs no watching.
+SilentHosts::Suspect* SilentHosts::suspect(Slot& slot, Monotonic silent_since) {
+  if (!would_get_calls(slot)) return nullptr;
+  Suspect& out = suspects_[slot.key_hash];
+  if (!slot.port.is_suspected()) {
+    out = {.silent_since = silent_since,
+           .patience = patience_for(slot),
+           .home_clock = slot.entry->record.home.version.clock};
+    ports_.set_suspected(slot, true);
+  }
+  return &out;
+}
+
+void SilentHosts::signal(Slot& slot, Monotonic silent_since) {
+  Suspect* const suspected = ports_.target(slot) ? suspect(slot, silent_since) : nullptr;
+  if (suspected == nullptr) return;
+  suspected->has_own_signal = true;
+  suspected->until = time_.running() + suspected->patience + signal_memory;
+  if (ports_.look_at(slot)->failures == 0) ports_.probe_by(slot, time_.running());
+}
+
+void SilentHosts::receive(const HostSilence& event) {
+  if (event.is_silent && (!is_enabled() || !applies(Guess::silent_connection))) return;
+  for (Slot* slot : catalog_.addresses().at(event.address)) {
+    if (event.is_silent)
+      signal(*slot, time_.running() - silence_at_signal);
+    else if (slot->port.is_suspected())
+      ports_.note_answer(*slot);
+  }
+}
+
+void SilentHosts::take_signals() {
+  const auto slow_checks = checks_.take_slow(silence_at_signal);
+  const auto failing = ports_.take_failing();
+  if (!is_enabled()) return;
+  for (const auto& [key, began] : slow_checks)
+    if (Slot* slot = catalog_.find(key.service, key.id); slot != nullptr && slot->live) signal(*slot, began);
+  for (const std::uint64_t key_hash : failing) {
+    Slot* slot = catalog_.find_live(key_hash);
+    const Look* look = slot != nullptr ? ports_.look_at(*slot) : nullptr;
+    if (look != nullptr && look->failures > 0 && leases_.misses_heartbeat(*slot)) signal(*slot, look->last_failure);
+  }
+  sweep_silent_peers();
+}
+
+/// A peer that has closed its link still has power, and its clients move to other nodes.
+void SilentHosts::sweep_silent_peers() {
+  const auto is_lost = [this](const Membership::Member* member) {
+    return member != nullptr && !member->left && !member->closed_link &&
+           !membership_.is_reachable(member->origin.node, time_.running());
+  };
+  std::erase_if(sweeps_, [&](const auto& item) { return !is_lost(membership_.find(item.first)); });
+  for (const auto& [node, member] : membership_.members())
+    if (is_lost(&member) && applies(Guess::silent_peer))
+      sweep(member.origin, sweeps_.try_emplace(member.origin, Sweep{time_.running()}).first->second);
+}
+
+void SilentHosts::sweep(const model::Origin& peer, Sweep& sweep) {
+  if (ports_.has_backlog()) return;
+  const Monotonic now = time_.running();
+  // An instance that is reached later need not have been silent since the peer has.
+  const Monotonic silent_since = now - sweep.began < PortWatch::retry_period ? now - silence_at_signal : now;
+  std::size_t signals = 0, visits = 0;
+  for (; sweep.next_leaf < ContentTree::leaves && signals < sweep_signals_max && visits < sweep_visits_max;
+       ++sweep.next_leaf) {
+    for (Slot* slot : catalog_.tree().leaf(sweep.next_leaf)) {
+      ++visits;
+      if (!is_checked(slot->entry->record) && slot->entry->record.home.node != peer) continue;
+      ++signals;
+      signal(*slot, silent_since);
+    }
+  }
+}
+
+// --- answers
+
+std::vector<Slot*> SilentHosts::take_answers() {
+  std::vector<Slot*> shown;
+  for (const std::uint64_t key_hash : ports_.take_answered()) {
+    Slot* slot = catalog_.find_live(key_hash);
+    if (slot == nullptr) continue;
+    if (slot->entry->presumed_dead()) shown.push_back(slot);
+    const auto node = slot->port.is_suspected() ? decltype(suspects_)::node_type() : suspects_.extract(key_hash);
+    if (node && node.mapped().has_told_peers) tell(*slot, PortStep::answered);
+    // A check that has timed out counts against the instance until it passes.
+    if (node && node.mapped().has_failed && slot->is_overdue() && is_checked(slot->entry->record)) checks_.hurry(*slot);
+  }
+  return shown;
+}
+
+// --- peers
+
+void SilentHosts::receive(const model::Origin& peer, const peer::PortNotes& message) {
+  for (const auto& [key, note] : message.notes) {
+    Slot* slot = catalog_.find(key.service, key.id);
+    if (slot != nullptr && slot->live)
+      receive(peer, *slot, note);
+    else if (note.step == PortStep::ask)
+      to_send_.emplace_back(key, peer::PortNote{PortStep::confirm});
+  }
+}
+
+void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::PortNote& note) {
+  const auto place = slot.port.is_suspected() ? suspects_.find(slot.key_hash) : suspects_.end();
+  if (note.step == PortStep::found_dead) return receive_death(slot, note);
+  if (note.step == PortStep::answered) {
+    if (peer == slot.entry->record.home.node) leases_.trust_home(slot);
+    if (place == suspects_.end()) return;
+    place->second.has_told_peers = place->second.is_hidden;  // the news that it is hidden may have crossed the answer
+    return ports_.note_answer(slot);
+  }
+  if (note.step == PortStep::confirm) {
+    if (place != suspects_.end() && std::ranges::count(place->second.confirmed_by, peer.node) == 0)
+      place->second.confirmed_by.push_back(peer.node);
+    return;
+  }
+  const bool is_new = !slot.port.is_suspected();
+  Suspect* const suspected =
+      would_get_calls(slot) && ports_.take_word(slot, note) ? suspect(slot, time_.running()) : nullptr;
+  if (suspected == nullptr) {
+    if (note.step == PortStep::ask) tell(slot, PortStep::confirm);  // this node has no objection
+    return;
+  }
+  suspected->has_told_peers = true;
+  suspected->until = std::max(suspected->until, time_.running() + 2 * repeat_period);
+  if (note.step == PortStep::ask) suspected->owes_reply = true;
+  if (note.step == PortStep::hidden) suspected->is_hidden_at_peer = true;
+  if (is_new || note.step == PortStep::ask) ports_.probe_by(slot, time_.running());
+}
+
+/// This node has been paused, so its leases have not aged, while a peer has found one of them dead.
+void SilentHosts::receive_death(Slot& slot, const peer::PortNote& note) {
+  if (is_checked(slot.entry->record) || !leases_.is_home(slot)) return;
+  if (leases_.has_renewed_lately(slot) || !ports_.take_word(slot, note)) return tell(slot, PortStep::answered);
+  leases_.suspect(slot);
+  ports_.adopt_death(slot);
+}
+
+bool SilentHosts::has_peer_just_returned() const {
+  return time_.running() < leases_.last_return() + repeat_period;
+}
+
+void SilentHosts::tell_homes_of_deaths() {
+  if (time_.running() < next_deaths_ || !has_peer_just_returned()) return;
+  next_deaths_ = time_.running() + PortWatch::retry_period;
+  for (const Slot* slot : catalog_.overdue())
+    if (leases_.awaits_word_of_home(*slot)) tell(*slot, PortStep::found_dead);
+}
+
+void SilentHosts::tell(const Slot& slot, PortStep step) {
+  if (membership_.any_linked()) to_send_.emplace_back(slot.key(), ports_.note_for_peer(slot, step));
+}
+
+void SilentHosts::send() {
+  if (to_send_.empty()) return;
+  for (const auto& [node, member] : membership_.members())
+    if (member.linked && member.reads_port_notes)
+      for (auto& part : in_parts(to_send_)) outbox_.send(member.origin, peer::PortNotes{std::move(part)});
+  to_send_.clear();
+}
+
+// --- decisions
+
+std::vector<Slot*> SilentHosts::pass_time() {
+  std::vector<Slot*> changed = take_answers();
+  take_signals();
+  if (time_.running() >= next_review_) review(changed);
+  tell_homes_of_deaths();
+  send();
+  return changed;
+}
+
+bool SilentHosts::goes_on(const Slot& slot, const Suspect& suspect) const {
+  return slot.port.is_suspected() && would_get_calls(slot) &&
+         (suspect.is_hidden || slot.is_overdue() || time_.running() < suspect.until);
+}
+
+bool SilentHosts::is_silent(const Slot& slot, const Suspect& suspect) const {
+  return suspect.is_hidden || ports_.look_at(slot)->failures > 0;
+}
+
+void SilentHosts::review(std::vector<Slot*>& changed) {
+  const Monotonic now = time_.running();
+  next_review_ = now + review_pause_per_suspect * std::ssize(suspects_);
+  std::vector<Reviewed> all;
+  std::size_t silent = 0, found_dead = 0;
+  for (auto next = suspects_.begin(); next != suspects_.end();) {
+    const auto place = next++;
+    Suspect& suspect = place->second;
+    Slot* slot = catalog_.find_live(place->first);
+    if (slot == nullptr || !goes_on(*slot, suspect)) {
+      if (slot != nullptr && slot->port.is_suspected()) ports_.set_suspected(*slot, false);
+      if (slot != nullptr && slot->entry->presumed_dead()) changed.push_back(slot);
+      suspects_.erase(place);
+    } else if (slot->entry->record.home.version.clock != suspect.home_clock) {
+      ports_.note_answer(*slot);
+    } else {
+      all.push_back({slot, &suspect});
+      if (slot->port.was_found_dead())
+        ++found_dead;
+      else if (is_silent(*slot, suspect))
+        ++silent;
+    }
+  }
+  const bool is_registry_well = !all.empty() && is_enabled() &&
+                                roll_calls_.are_few(silent, catalog_.up() + catalog_.presumed_dead() - found_dead);
+  std::ranges::sort(all, has_earlier_key, &Reviewed::slot);
+  for (auto first = all.begin(); first != all.end();) {
+    const Service* service = first->slot->service;
+    const auto end =
+        std::find_if(first, all.end(), [&](const Reviewed& each) { return each.slot->service != service; });
+    review_service({first, end}, is_registry_well);
+    first = end;
+  }
+  for (const auto& [slot, suspect] : all)
+    if (suspect->is_hidden != slot->entry->presumed_dead()) changed.push_back(slot);
+  roll_calls_.forget_unused(now);
+}
+
+void SilentHosts::review_service(std::span<const Reviewed> suspects, bool is_registry_well) {
+  std::size_t silent = 0;
+  bool needs_roll_call = false;
+  Monotonic last_first_failure = never;
+  for (const auto& [slot, suspect] : suspects) {
+    if (slot->port.was_found_dead() || !(is_silent(*slot, *suspect) || suspect->is_hidden_at_peer)) continue;
+    silent += is_silent(*slot, *suspect) && counts_in_roll_call(*slot) ? 1U : 0U;
+    const bool decides =
+        suspect->has_own_signal && time_.running() >= suspect->silent_since + suspect->patience - deciding_time;
+    needs_roll_call = needs_roll_call || decides || suspect->is_hidden || suspect->is_hidden_at_peer;
+    if (decides && !suspect->is_hidden)
+      last_first_failure = std::max(last_first_failure, ports_.look_at(*slot)->first_failure);
+  }
+  RollCalls::Status roll{is_registry_well ? RollCalls::Result::pending : RollCalls::Result::failed};
+  if (is_registry_well && needs_roll_call)
+    roll = roll_calls_.review(*suspects.front().slot->service, silent, last_first_failure);
+  for (const auto& [slot, suspect] : suspects) review_suspect(*slot, *suspect, roll);
+}
+
+void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status roll) {
+  const Monotonic now = time_.running();
+  const Look look = *ports_.look_at(slot);
+  suspect.has_failed = look.failures > 0;
+  if (suspect.owes_reply) reply_to_peers(slot, suspect);
+  if (slot.entry->presumed_dead()) ports_.probe_by(slot, look.last_probe + follow_up_period, Looks::Priority::spare);
+  // The peers need to know how much of the registry is silent. They remember that for as long as a lease is overdue.
+  const bool has_timed_out = suspect.has_own_signal && look.failures > 0 && !look.was_refused;
+  const bool is_due = !suspect.has_told_peers || (!slot.is_overdue() && now >= suspect.last_note + repeat_period);
+  if (has_timed_out && !suspect.is_hidden && is_due) ask_peers(slot, suspect);
+  const bool trusts_peer = suspect.is_hidden_at_peer && now - began_ < starting_time && is_enabled();
+  // Liveness has the last word once it has found the instance dead, or spares it because the service fails open.
+  const bool is_judged = slot.port.was_found_dead() || (!suspect.is_hidden && slot.lateness.doubt() == Doubt::failing);
+  if ((roll.result == RollCalls::Result::failed && !trusts_peer) || is_judged) {
+    suspect.silent_since = now;  // no probes show that the silence lasts
+    suspect.roll_passed = never;
+    suspect.is_hidden = suspect.is_hidden_at_peer = false;
+    return PortWatch::set_on_silent_host(slot, false);
+  }
+  const bool agrees = roll.result == RollCalls::Result::passed && (look.failures > 0 || !ports_.target(slot));
+  if (!suspect.is_hidden && suspect.is_hidden_at_peer && (agrees || trusts_peer)) hide(slot, suspect);
+  if (suspect.is_hidden) {
+    if (now < suspect.last_note + (has_peer_just_returned() ? PortWatch::retry_period : repeat_period)) return;
+    suspect.last_note = now;
+    return tell(slot, PortStep::hidden);
+  }
+  if (!suspect.has_own_signal || look.failures == 0) return;
+  if (suspect.roll_passed == never && roll.result == RollCalls::Result::passed && roll.began >= look.first_failure) {
+    suspect.roll_passed = now;
+    suspect.last_note = never;
+    suspect.confirmed_by.clear();
+  }
+  decide(slot, suspect);
+}
+
+void SilentHosts::ask_peers(const Slot& slot, Suspect& suspect) {
+  suspect.last_note = time_.running();
+  suspect.has_told_peers = true;
+  tell(slot, PortStep::ask);
+}
+
+void SilentHosts::reply_to_peers(const Slot& slot, Suspect& suspect) {
+  const Look& look = *ports_.look_at(slot);
+  const bool is_recent = look.last_failure >= time_.running() - follow_up_period;
+  if ((look.failures < failures_to_confirm || !is_recent) && ports_.target(slot))
+    return ports_.probe_by(slot, look.last_probe + PortWatch::retry_period);
+  suspect.owes_reply = false;
+  tell(slot, PortStep::confirm);
+}
+
+/// Hides a suspect of this node whose probes fail, or plans the next step.
+void SilentHosts::decide(Slot& slot, Suspect& suspect) {
+  const Monotonic now = time_.running();
+  const Look look = *ports_.look_at(slot);
+  const bool has_roll_call = suspect.roll_passed != never;
+  const Monotonic decisive = std::max(suspect.silent_since + suspect.patience, suspect.roll_passed + after_roll_call);
+  const bool is_proven = has_roll_call && look.failures >= failures_to_hide && look.last_failure >= decisive;
+  if (is_proven && !look.was_refused && is_confirmed(suspect) && applies(Guess::silent_host))
+    return hide(slot, suspect);
+  if (has_roll_call && !look.was_refused && now >= suspect.last_note + follow_up_period && !is_confirmed(suspect))
+    ask_peers(slot, suspect);
+  const bool needs_failure = has_roll_call ? !is_proven : look.failures < failures_to_hide;
+  const bool is_pressing = needs_failure && !look.was_refused && now >= decisive - deciding_time;
+  Monotonic next = look.last_probe + (is_pressing ? PortWatch::retry_period : follow_up_period);
+  if (next < decisive && decisive - next < PortWatch::retry_period) next = decisive;
+  ports_.probe_by(slot, next, is_pressing ? Looks::Priority::normal : Looks::Priority::spare);
+}
+
+/// A peer that runs but has no link to this node cannot be asked, and may reach the instance.
+bool SilentHosts::is_confirmed(const Suspect& suspect) const {
+  return std::ranges::all_of(membership_.members(), [&](const auto& item) {
+    return item.second.left || !membership_.is_reachable(item.first, time_.running()) ||
+           std::ranges::count(suspect.confirmed_by, item.first) > 0;
+  });
+}
+
+void SilentHosts::hide(Slot& slot, Suspect& suspect) {
+  PortWatch::set_on_silent_host(slot, true);
+  suspect.is_hidden = suspect.has_own_signal = suspect.has_told_peers = true;
+  suspect.last_note = time_.running();
+  if (!suspect.is_hidden_at_peer) tell(slot, PortStep::hidden);
+}
+
+}  // namespace muster::core

@@ -1,0 +1,137 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <boost/container/small_vector.hpp>
+
+#include "server/core/health/checks.hpp"
+#include "server/core/health/port_watch.hpp"
+#include "server/core/health/roll_calls.hpp"
+#include "server/core/values/events.hpp"
+
+namespace muster::core {
+
+/// Finds the instances of a host that has lost its power or its network, long before their leases or checks do. Such a
+/// host closes no connection and refuses none, so CrashDetector cannot see it.
+///
+/// 1. A *signal* makes this node suspect an instance, and probe its port twice a second. It proves nothing, and changes
+///    no state. It is one of these: a connection from the instance's address no longer answers TCP's keep-alive; its
+///    check has had no result for a while; its heartbeat is late, and a probe has timed out; or a peer has fallen
+///    silent, which concerns the leases of that peer and all checks.
+/// 2. After the first failure, a roll call must show that this node reaches at least half of the service. And at most
+///    half of the registry may be silent.
+/// 3. Then each peer that is not silent itself must confirm that it cannot connect either.
+/// 4. The instance is hidden if a probe still times out after `crash_detection.silence` of silence. The peers follow
+///    after one failed probe of their own.
+///
+/// Any *answer* at any node ends all this: an open port, a heartbeat, a check that passes, or the same connection. The
+/// instance is also shown again when the second condition no longer holds. Leases go on as if nothing had happened, so
+/// the rules of Liveness and the eviction keep their times.
+///
+/// Nothing is hidden while a member runs a release that does not take part. Times are running time.
+class SilentHosts {
+ public:
+  /// A connection or a check has been silent for this long at least when it gives a signal.
+  static constexpr Monotonic silence_at_signal{1'400'000};
+
+  /// The references must outlive this object. `settings` may change.
+  SilentHosts(const Settings& settings, const RunningTime& time, const Membership& membership, Outbox& outbox,
+              const Catalog& catalog, Leases& leases, Probes& probes, PortWatch& ports, Checks& checks)
+      : settings_(settings),
+        time_(time),
+        membership_(membership),
+        outbox_(outbox),
+        catalog_(catalog),
+        leases_(leases),
+        ports_(ports),
+        checks_(checks),
+        roll_calls_(settings, time, catalog, ports, probes) {}
+
+  /// Whether the silence of a connection from this address would be a signal.
+  bool watches(std::string_view address) const { return is_enabled() && catalog_.addresses().has(address); }
+  void receive(const HostSilence& event);
+  void receive(const model::Origin& peer, const peer::PortNotes& message);
+  void receive(const Probed& probed) { roll_calls_.receive(probed); }
+
+  /// These return instances whose status may have to change. Call the second whenever PortWatch has answers.
+  std::vector<Slot*> pass_time();
+  std::vector<Slot*> take_answers();
+  /// Call it after PortWatch::pass_time(), whose probes come first.
+  void begin_roll_calls() { roll_calls_.begin_probes(); }
+
+ private:
+  struct Suspect {
+    Monotonic silent_since{0};
+    Monotonic patience{0};          ///< for how long it must be silent
+    Monotonic until{0};             ///< then it is dropped, unless it is hidden or its lease is overdue
+    Monotonic roll_passed = never;  ///< since then the roll calls have passed
+    Monotonic last_note = never;    ///< when the peers were last asked, or told that it is hidden
+    std::uint64_t home_clock = 0;   ///< of the record's home node, which changes only after a sign of life
+    bool has_own_signal = false;    ///< otherwise this node only probes for a peer
+    bool has_failed = false;        ///< a probe has
+    bool is_hidden = false;
+    bool is_hidden_at_peer = false;
+    bool owes_reply = false;
+    bool has_told_peers = false;                                         ///< so they need to hear of an answer
+    boost::container::small_vector<std::uint64_t, 2> confirmed_by = {};  ///< nodes, since `roll_passed`
+  };
+  struct Reviewed {
+    Slot* slot = nullptr;
+    Suspect* suspect = nullptr;
+  };
+  /// Goes through the catalog after a peer has fallen silent, no faster than the probes can follow.
+  struct Sweep {
+    Monotonic began{0};
+    std::uint32_t next_leaf = 0;
+  };
+
+  bool is_enabled() const;
+  Monotonic patience_for(const Slot& slot) const;
+  Suspect* suspect(Slot& slot, Monotonic silent_since);
+  void signal(Slot& slot, Monotonic silent_since);
+  void take_signals();
+  void sweep_silent_peers();
+  void sweep(const model::Origin& peer, Sweep& sweep);
+
+  void receive(const model::Origin& peer, Slot& slot, const peer::PortNote& note);
+  void receive_death(Slot& slot, const peer::PortNote& note);
+  bool has_peer_just_returned() const;
+  void tell(const Slot& slot, peer::PortStep step);
+  void tell_homes_of_deaths();
+  void send();
+
+  void review(std::vector<Slot*>& changed);
+  bool goes_on(const Slot& slot, const Suspect& suspect) const;
+  bool is_silent(const Slot& slot, const Suspect& suspect) const;
+  void review_service(std::span<const Reviewed> suspects, bool is_registry_well);
+  void review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status roll);
+  void ask_peers(const Slot& slot, Suspect& suspect);
+  void reply_to_peers(const Slot& slot, Suspect& suspect);
+  void decide(Slot& slot, Suspect& suspect);
+  bool is_confirmed(const Suspect& suspect) const;
+  void hide(Slot& slot, Suspect& suspect);
+
+  const Settings& settings_;
+  const RunningTime& time_;
+  const Membership& membership_;
+  Outbox& outbox_;
+  const Catalog& catalog_;
+  Leases& leases_;
+  PortWatch& ports_;
+  Checks& checks_;
+  RollCalls roll_calls_;
+  std::map<std::uint64_t, Suspect> suspects_;  ///< by Slot::key_hash
+  std::map<model::Origin, Sweep> sweeps_;      ///< one for each silent peer
+  std::vector<std::pair<Key, peer::PortNote>> to_send_;
+  const Monotonic began_ = time_.running();
+  Monotonic next_review_{0};
+  Monotonic next_deaths_{0};
+};
+
+}  // namespace muster::core

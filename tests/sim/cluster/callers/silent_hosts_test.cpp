@@ -1,0 +1,305 @@
+#include <catch2/catch.hpp>
+
+#include <initializer_list>
+#include <optional>
+#include <vector>
+
+#include "tests/sim/cluster/callers/faults.hpp"
+
+// Goal: the instances of a dead host are hidden within seconds, and nothing that works is hidden for a fault that is
+// short, or that is the nodes' own. Method: named faults with the default lease, while the test reads each node's list.
+namespace muster::sim::callers {
+namespace {
+
+constexpr model::LeaseTerms default_lease{30, 90};
+constexpr model::LeaseTerms default_check{10, 30};
+
+Instances numbers(std::initializer_list<std::size_t> list) {
+  Instances out;
+  for (const std::size_t number : list) out.set(number);
+  return out;
+}
+
+struct WatchedSite : Site {
+  explicit WatchedSite(SiteOptions options) : Site(with_default_times(std::move(options))) {}
+
+  static SiteOptions with_default_times(SiteOptions options) {
+    if (options.lease == SiteOptions().lease)
+      options.lease = options.health == Health::lease ? default_lease : default_check;
+    options.poll_period = 10s;  // the callers do not matter here
+    return options;
+  }
+
+  core::Key key(std::size_t number) { return {instances()[number].options().service, std::to_string(number)}; }
+  Instances hidden_at(std::size_t node) {
+    Instances out;
+    for (std::size_t number = 0; number < instances().size(); ++number) {
+      const core::EntryPtr entry = nodes().machine(node).node().instance(key(number)).entry;
+      out[number] = !entry || entry->visible != model::Status::up;
+    }
+    return out;
+  }
+  /// Whether each node that runs hides exactly these.
+  bool all_hide(const Instances& instances) {
+    for (std::size_t node = 0; node < nodes().size(); ++node)
+      if (nodes().machine(node).answers() && hidden_at(node) != instances) return false;
+    return true;
+  }
+  bool hides_within(Time span, const Instances& instances) {
+    for (const Time end = nodes().now() + span; nodes().now() < end; run_for(100ms))
+      if (all_hide(instances)) return true;
+    return all_hide(instances);
+  }
+  bool hides_throughout(Time span, const Instances& instances) {
+    for (const Time end = nodes().now() + span; nodes().now() < end; run_for(100ms))
+      if (!all_hide(instances)) return false;
+    return true;
+  }
+  /// The processes go on running.
+  void unplug(const Instances& instances, Time length, Time from = 0s) {
+    Faults(*this, from, length).separate("unplugged", [instances](const Host& host) {
+      return host.role == Role::instance && instances[host.number];
+    });
+  }
+  std::optional<core::Evidence> evidence(std::size_t node, std::size_t number) {
+    return nodes().machine(node).ask(core::ReadInstance{key(number)})->state.evidence;
+  }
+};
+
+Manner each_direct_manner() {
+  return GENERATE(Manner::muster, Manner::eureka, Manner::nacos_http, Manner::nacos_grpc);
+}
+
+}  // namespace
+
+TEST_CASE("an unplugged host that keeps a connection is hidden within 7 s, and shown within 3 s of its return") {
+  WatchedSite site(
+      {.seed = GENERATE(1u, 2u), .nodes = GENERATE(1u, 3u), .services = {2, 20}, .manner = each_direct_manner()});
+  INFO(site.options().describe());
+  const Instances dead = numbers({0, 2, 3, 4});
+  site.unplug(dead, 20s);
+  const Time back = site.nodes().now() + 20s;
+  CHECK(site.hides_throughout(3500ms, {}));
+  REQUIRE(site.hides_within(3500ms, dead));
+  CHECK(site.evidence(0, 0) == core::Evidence::host_silent);
+  CHECK(site.hides_throughout(back - site.nodes().now(), dead));
+  CHECK(site.hides_within(3s, {}));
+  CHECK(site.hides_throughout(100s, {}));
+}
+
+TEST_CASE("a dead host with only checks is hidden within their interval and 7 s") {
+  WatchedSite site({.seed = GENERATE(1u, 2u, 3u), .services = {2, 10}, .health = Health::check});
+  for (Instance& instance : site.instances()) instance.close_connections();
+  const Instances dead = numbers({0, 2, 3, 4});
+  site.unplug(dead, 300s);
+  const Time back = site.nodes().now() + 300s;
+  REQUIRE(site.hides_within(17s, dead));
+  CHECK(site.hides_throughout(back - site.nodes().now(), dead));
+  CHECK(site.hides_within(3s, {}));
+}
+
+TEST_CASE("a dead host with a TTL and a connection is hidden within 7 s") {
+  WatchedSite site({.services = {2}, .manner = Manner::eureka, .health = Health::ttl});
+  site.unplug(numbers({0}), 1h);
+  CHECK(site.hides_within(7s, numbers({0})));
+}
+
+TEST_CASE("a dead host without a connection is hidden within one and a half intervals and 10 s") {
+  WatchedSite site({.services = {2, 10}, .manner = Manner::eureka});
+  for (Instance& instance : site.instances()) instance.close_idle_connections();
+  site.run_for(65s);
+  site.unplug(numbers({0, 2}), 1h);
+  CHECK(site.hides_within(55s, numbers({0, 2})));
+}
+
+TEST_CASE("a zone that loses its power with its node is hidden within 8 s") {
+  WatchedSite site(
+      {.services = {3, 30}, .manner = each_direct_manner(), .health = GENERATE(Health::lease, Health::check)});
+  Instances dead;
+  for (const Instance& instance : site.instances()) dead[instance.host().number] = instance.host().zone == 0;
+  Faults(site, 0s, 1h).cut_power(0);
+  REQUIRE(site.hides_within(8s, dead));
+  CHECK(site.hides_throughout(300s, dead));
+}
+
+TEST_CASE("an instance that was hidden early is evicted when its lease ends, and no sooner") {
+  WatchedSite site({.services = {2}, .manner = Manner::eureka});
+  site.unplug(numbers({0}), 1h);
+  const auto state = [&] { return site.nodes().machine(0).node().instance(site.key(0)); };
+  site.run_for(10s);
+  CHECK(state().lease == core::LeaseState::ok);
+  CHECK(site.hides_throughout(48s, numbers({0})));
+  CHECK(state().entry);
+  CHECK(site.hides_throughout(33s, numbers({0})));
+  CHECK_FALSE(state().entry);
+}
+
+TEST_CASE("silence hides nothing early if most of the service or of the registry is silent") {
+  WatchedSite site({.services = {3, 3, 2, 1, 1, 1}, .manner = each_direct_manner()});
+  const Instances dead = GENERATE(numbers({0, 1}), numbers({8}), numbers({0, 3, 6, 8, 9, 10}));
+  site.unplug(dead, 1h);
+  CHECK(site.hides_throughout(55s, {}));
+}
+
+TEST_CASE("an instance that was hidden early returns when the rest of its service falls silent or leaves") {
+  WatchedSite site({.services = {2, 10}, .manner = Manner::eureka});
+  site.unplug(numbers({0}), 1h);
+  REQUIRE(site.hides_within(7s, numbers({0})));
+  SECTION("silent") {
+    site.unplug(numbers({1}), 1h);
+    CHECK(site.hides_within(7s, {}));
+    CHECK(site.hides_throughout(30s, {}));
+  }
+  SECTION("left") {
+    site.instances()[1].leave();
+    CHECK(site.hides_within(500ms, numbers({1})));
+  }
+}
+
+TEST_CASE("instances that the nodes cannot probe do not count as reachable") {
+  WatchedSite site({.services = {3, 10}, .manner = Manner::eureka});
+  Faults(site, 0s, 1h).block_probes(numbers({1}), Path::silent);
+  site.unplug(numbers({0}), 1h);
+  CHECK(site.hides_throughout(55s, {}));
+}
+
+TEST_CASE("a cut of 3 s hides nothing, whenever it begins") {
+  WatchedSite site(
+      {.nodes = GENERATE(1u, 3u), .services = {4}, .health = GENERATE(Health::lease, Health::check, Health::ttl)});
+  for (int turn = 0; turn < 40; ++turn) {
+    INFO(site.options().describe() << "; turn " << turn);
+    site.unplug(numbers({0, 1}), 3s);
+    REQUIRE(site.hides_throughout(7300ms, {}));
+  }
+}
+
+TEST_CASE("a frozen process, a forgotten connection and a new firewall rule for probes hide nothing") {
+  WatchedSite site({.services = {4}, .manner = Manner::eureka});
+  Faults(site, 0s, 50s).freeze(numbers({0}));
+  Faults(site, 0s, 50s).block_renewals(numbers({1}), Path::silent);
+  Faults(site, 0s, 50s).block_probes(numbers({2}), Path::silent);
+  CHECK(site.hides_throughout(120s, {}));
+}
+
+TEST_CASE("a host that any node reaches is hidden at no node") {
+  WatchedSite site({.services = {4}, .manner = each_direct_manner(), .health = GENERATE(Health::lease, Health::check)});
+  const std::size_t seeing = GENERATE(0u, 1u, 2u);
+  Faults(site, 0s, 1h).block("two nodes are cut from a host", [seeing](const Host& from, const Host& to) {
+    const auto is_cut = [seeing](const Host& node, const Host& other) {
+      return node.role == Role::node && node.number != seeing && other.role == Role::instance && other.number == 0;
+    };
+    return is_cut(from, to) || is_cut(to, from) ? Path::silent : Path::open;
+  });
+  CHECK(site.hides_throughout(55s, {}));
+}
+
+TEST_CASE("a peer that is overloaded cannot confirm the silence, and one that hangs need not") {
+  WatchedSite site({.services = {9}, .manner = Manner::eureka});
+  const std::size_t other = (site.instances()[0].options().order.front() + 1) % 3;
+  site.unplug(numbers({0}), 1h);
+  site.nodes().machine(other).deliver(core::Backlog{true});
+  CHECK(site.hides_throughout(15s, {}));
+  SECTION("it catches up") {
+    site.nodes().machine(other).deliver(core::Backlog{false});
+  }
+  SECTION("it hangs") {
+    site.nodes().pause(other);
+  }
+  CHECK(site.hides_within(5s, numbers({0})));
+}
+
+TEST_CASE("blind nodes hide nothing, also while the hosts return one by one") {
+  WatchedSite site({.nodes = GENERATE(1u, 3u), .services = {3, 10}, .health = GENERATE(Health::lease, Health::check)});
+  INFO(site.options().describe());
+  for (std::size_t number = 0; number < site.instances().size(); ++number)
+    site.unplug(numbers({number}), 15s + 70ms * static_cast<int>(number));
+  CHECK(site.hides_throughout(60s, {}));
+}
+
+TEST_CASE("a heartbeat shows an instance again although its port stays silent") {
+  WatchedSite site({.services = {3}, .manner = GENERATE(Manner::muster, Manner::eureka)});
+  Faults(site, 0s, 1h).block_probes(numbers({0}), Path::silent);
+  Faults(site, 0s, 10s).block_renewals(numbers({0}), Path::silent);
+  REQUIRE(site.hides_within(7s, numbers({0})));
+  site.instances()[0].close_connections();
+  CHECK(site.hides_within(40s, {}));
+  CHECK(site.hides_throughout(200s, {}));
+}
+
+TEST_CASE("a host that boots again without its instance stays hidden") {
+  WatchedSite site({.services = {3}, .manner = Manner::eureka});
+  const Faults faults(site, 0s, 15s);
+  site.unplug(numbers({0}), 15s);
+  faults.part(1ms, 1h).kill(numbers({0}));
+  REQUIRE(site.hides_within(7s, numbers({0})));
+  CHECK(site.hides_throughout(100s, numbers({0})));
+}
+
+TEST_CASE("the setting and the length of the lease give the time") {
+  const bool has_long_lease = GENERATE(true, false);
+  WatchedSite site({.services = {2},
+                    .lease = has_long_lease ? model::LeaseTerms{100, 450} : default_lease,
+                    .manner = Manner::eureka,
+                    .silence = has_long_lease ? 3500ms : 17500ms});
+  site.unplug(numbers({0}), 1h);
+  CHECK(site.hides_throughout(17500ms, {}));
+  CHECK(site.hides_within(3500ms, numbers({0})));
+}
+
+TEST_CASE("nothing is hidden early if the rule is off, or beside a node of an earlier release") {
+  SiteOptions options{.services = {2, 10}, .manner = Manner::eureka};
+  SECTION("off") {
+    options.silence = 0s;
+  }
+  SECTION("without crash detection") {
+    options.probes = Probes::disabled;
+  }
+  SECTION("earlier release") {
+    options.has_earlier_release = true;
+  }
+  WatchedSite site(options);
+  site.unplug(numbers({0, 2}), 1h);
+  site.run_for(55s);
+  CHECK(site.hidden_at(0).none());
+  CHECK(site.hidden_at(1).none());
+}
+
+TEST_CASE("a node that restarts hides what its peers hide, and they go on doing so") {
+  WatchedSite site({.services = {2, 10}, .manner = Manner::eureka, .health = GENERATE(Health::lease, Health::check)});
+  const std::size_t node = GENERATE(0u, 1u, 2u);
+  INFO(site.options().describe() << "; node " << node);
+  site.unplug(numbers({0}), 1h);
+  REQUIRE(site.hides_within(7s, numbers({0})));
+  site.nodes().stop(node);
+  CHECK(site.hides_throughout(5s, numbers({0})));
+  site.nodes().start(node, GENERATE(DiskFate::newest, DiskFate::fresh));
+  CHECK(site.hides_within(2s, numbers({0})));
+  CHECK(site.hides_throughout(30s, numbers({0})));
+}
+
+TEST_CASE("a node that wakes from a long pause revives nothing that its peers have found dead") {
+  // Most of the service dies, so only the lease can hide them.
+  WatchedSite site({.services = {3, 10}, .manner = Manner::eureka, .prefer_own_zone = true});
+  const Instances dead = numbers({0, 1});
+  site.nodes().pause(0);
+  site.unplug(dead, 1h);
+  site.run_for(130s);
+  REQUIRE(site.all_hide(dead));
+  site.nodes().resume(0);
+  for (int tenth = 0; tenth < 600; ++tenth) {
+    site.run_for(100ms);
+    REQUIRE((site.hidden_at(1) == dead && site.hidden_at(2) == dead));
+    if (tenth >= 30) REQUIRE(site.hidden_at(0) == dead);
+  }
+}
+
+TEST_CASE("leases that fail together after all nodes have restarted are preserved") {
+  WatchedSite site({.services = {5, 5, 5}, .probes = Probes::behind_nat, .manner = Manner::eureka});
+  Faults(site, 0s, 1h).block_renewals(Instances().set(), Path::rejected);
+  for (std::size_t node = 0; node < 3; ++node) site.nodes().machine(node).save();
+  for (std::size_t node = 0; node < 3; ++node) site.nodes().stop(node);
+  for (std::size_t node = 0; node < 3; ++node) site.nodes().start(node, DiskFate::newest);
+  CHECK(site.hides_throughout(800s, {}));
+}
+
+}  // namespace muster::sim::callers
