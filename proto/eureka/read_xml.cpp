@@ -132,7 +132,11 @@ ReadResult read_xml(std::string_view body, int depth_max) {
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   if (body.starts_with(byte_order_mark)) body.remove_prefix(byte_order_mark.size());
   if (trim(body).empty()) return ReadError{"", "is empty; send one instance as XML"};
-  if (std::optional<std::string> problem = scan_xml(body, depth_max)) return ReadError{"", *std::move(problem)};
+  if (std::optional<XmlProblem> problem = scan_xml(body, depth_max)) {
+    ReadError error{"", std::move(problem->text)};
+    if (problem->is_too_deep) error.setting = "http.body_depth";
+    return error;
+  }
 
   std::string copy(body);  // the parser modifies its input
   pugi::xml_document document;

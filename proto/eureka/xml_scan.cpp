@@ -37,6 +37,8 @@ class Scanner {
     return std::nullopt;
   }
 
+  bool is_too_deep() const { return depth_ > depth_max_; }
+
  private:
   Problem scan_text() {
     if (body_[at_] == '&') return scan_reference();
@@ -103,10 +105,13 @@ class Scanner {
 
 }  // namespace
 
-std::optional<std::string> scan_xml(std::string_view body, int depth_max) {
-  if (body.find('\0') != std::string_view::npos) return "contains a NUL character";
-  if (!model::valid_utf8(body)) return "is not valid UTF-8";
-  return Scanner(body, depth_max).run();
+std::optional<XmlProblem> scan_xml(std::string_view body, int depth_max) {
+  if (body.find('\0') != std::string_view::npos) return XmlProblem{"contains a NUL character"};
+  if (!model::valid_utf8(body)) return XmlProblem{"is not valid UTF-8"};
+  Scanner scanner(body, depth_max);
+  std::optional<std::string> problem = scanner.run();
+  if (!problem) return std::nullopt;
+  return XmlProblem{*std::move(problem), scanner.is_too_deep()};
 }
 
 }  // namespace muster::eureka

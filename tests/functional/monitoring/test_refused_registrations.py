@@ -98,8 +98,9 @@ class EveryApi(CommandTest):
         self.node.request("PUT", path("headers", "i"), {f"H{number}": "" for number in range(30)}, {})
         self.node.put(path("deep", "i"), {"metadata": {"a": [[[[[]]]]]}})
         self.consul.register("unread", 413, Meta=large["metadata"])
+        self.node.request("POST", "/eureka/apps/XML", {"Content-Type": "application/xml"}, b"<a>" * 9)
         self.assertEqual(refused(self.node), {
-            ("plain", "http.body_bytes"), ("java", "http.body_bytes"), (None, "http.body_bytes"),
+            ("xml", "http.body_depth"), ("plain", "http.body_bytes"), ("java", "http.body_bytes"), (None, "http.body_bytes"),
             ("zipped", "http.inflated_body_bytes"), ("headers", "http.headers"), ("deep", "http.body_depth")})
 
     def test_the_other_settings_warn(self) -> None:
