@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "config/key_table.hpp"
+#include "proto/dns/records.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/peer_address.hpp"
 #include "server/api/consul/consul_api.hpp"
@@ -38,18 +39,13 @@ const char* refuse_datacenter(std::string_view text) {
 
 /// Consul's files often have the final dot. The longest domain leaves room for the name of an IPv6 address before it.
 const char* refuse_domain(std::string_view text) {
-  constexpr std::size_t label_bytes_max = 63;
   if (text.ends_with('.')) text.remove_suffix(1);
   const std::string name = model::to_lower(text);
   if (name == "muster" || name.ends_with(".muster")) return "must lie outside the zone muster, which has other names";
-  bool is_name = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos;
-  for (std::size_t begin = 0, end = 0; is_name && begin <= name.size(); begin = end + 1) {
-    end = std::min(name.find('.', begin), name.size());
-    is_name = end > begin && end - begin <= label_bytes_max;
-  }
-  return is_name ? nullptr
-                 : "must be a domain such as \"consul\" or \"sd.example.com\", with 1 to 63 letters, digits, - or _ "
-                   "in each part";
+  return muster::dns::is_host_name(name)
+             ? nullptr
+             : "must be a domain such as \"consul\" or \"sd.example.com\", with 1 to 63 letters, digits, - or _ "
+               "in each part";
 }
 
 const char* refuse_advertise_address(std::string_view text) {
