@@ -51,13 +51,13 @@ def run_check(check, root, build, paths, is_full):
     return report(check.name, f"{len(paths)} file{'s' if len(paths) > 1 else ''}", findings)
 
 
-def run_all(root, build, is_full=False, left_out=None):
+def run_all(root, build, is_full=False):
     """Returns the exit code. A check that has no files counts neither as passed nor as failed."""
     results = [report("moved files", new_files.MOVED_FILES, list(new_files.findings_in_moves(root)))]
     languages = {path: new_files.language(root, path) for path in new_files.find(root, build)}
-    commit = None if left_out else full_check.commit_to_record(root)
+    commit = full_check.commit_to_record(root)
     saves_time = False  # otherwise each commit of the record would lead to another one
-    for check in (check for check in CHECKS if check.name != left_out):
+    for check in CHECKS:
         paths = [path for path, language in languages.items()
                  if language in check.languages and (check.covers_tests or not new_files.is_test(path))]
         if check.is_slow and not is_full:
@@ -82,14 +82,12 @@ def main():
                         help="configured by CMake, without precompiled headers")
     parser.add_argument("--all", action="store_true",
                         help="also check what has not changed since the last full check, and the daemon's old C++")
-    parser.add_argument("--without", metavar="LINTER", choices=[check.name for check in CHECKS],
-                        help="leave this one out, and record no commit")
     arguments = parser.parse_args()
     build = arguments.build.resolve()
     if tools.ROOT.is_relative_to(build):
         parser.error("the build directory must not contain the sources")
     try:
-        return run_all(tools.ROOT, build, arguments.all, arguments.without)
+        return run_all(tools.ROOT, build, arguments.all)
     except tools.ToolError as error:
         return str(error)
 
