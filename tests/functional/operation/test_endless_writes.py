@@ -27,8 +27,8 @@ from nacos_grpc import NacosConnection
 MIB = 1 << 20
 LIMIT = 24 * MIB
 FLEET_LIMIT = 64 * MIB
-# How many instances 0.5.0 accepts under that limit, by memory.registry_percent. With 25 %, it accepts more of the other
-# shapes than leave room for a list or a backup.
+# How many instances 0.5.0 accepts under that limit, by memory.registry_percent. Three shapes have no figure for 25 %:
+# 0.5.0 accepts so many of them that no room is left for a list or a backup.
 FITTED_WITH_0_5_0 = {
     "small instances": {10: 8326, 25: 20768},
     "large metadata": {10: 778, 25: 1904},
@@ -144,6 +144,8 @@ class FullFleets(unittest.TestCase):
 
     def test_a_node_keeps_to_its_limit_when_both_shares_are_full(self) -> None:
         for (name, shape), percent in itertools.product(SHAPES.items(), (25, 50)):
+            if percent in FITTED_WITH_0_5_0[name]:
+                continue  # the test above has filled and restarted it
             with self.subTest(name, percent=percent), contextlib.ExitStack() as stack:
                 self.fill(stack, shape, percent)
 
