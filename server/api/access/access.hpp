@@ -158,7 +158,7 @@ class Access {
   void note_refused_registration(const Request& request, const core::Key& key, const SettingRefusal& refusal);
   /// The same for a request of any kind whose body is not read. It does nothing unless that is a registration.
   void note_refused_request(const Request& request, const SettingRefusal& refusal);
-  /// The same before admit().
+  /// The same for a request that admit() has not seen. It authenticates the caller itself.
   void note_refused_head(Request head, const SettingRefusal& refusal);
   /// Logs something about a client, within the limits of Sources::warn.
   void warn(const core::Caller& caller, std::string_view what, const std::string& detail);

@@ -118,7 +118,7 @@ class RegistryLoop final : public api::Registry {
   /// Call it when a connection was closed, by its client or by this node.
   void connection_closed(std::uint64_t connection, bool by_client);
 
-  /// It has the refusals of the core. Others add theirs.
+  /// The loop notes the core's refusals here. The APIs add theirs through Access.
   RefusedRegistrations& refusals() { return refusals_; }
 
   /// For metrics and documents.

@@ -31,7 +31,7 @@ class Returns(Recorded):
     part = "returns"
 
     def start_and_stop_alone(self, name: str) -> None:
-        """So today's daemon has written the snapshot."""
+        """Replaces the recorded snapshot by one that today's daemon has written."""
         recorded, = (self.folder / name).glob("snapshot-*")
         with musterd.Daemon(data_dir=str(self.folder / name), environment=self.clock(60)):
             pass
