@@ -42,16 +42,16 @@ void CheckRounds::receive(Checked checked) {
   const auto run = running_.extract(checked.id);
   if (!run) return;
   if (checked.id >= next_slow_ && checked.result.is_silence() && run.mapped().asked_by == settings_.origin)
-    slow_.push_back({run.mapped().key, run.mapped().began});
+    slow_.push_back(run.mapped().key);
   finish(run.mapped(),
          checked.result.is_silence() && time_.behind() ? model::CheckResult{} : std::move(checked.result));
 }
 
-std::vector<SlowCheck> CheckRounds::take_slow(Monotonic after) {
+std::vector<Key> CheckRounds::take_slow(Monotonic after) {
   for (auto next = running_.lower_bound(next_slow_); next != running_.end(); ++next) {
     const auto& [id, run] = *next;
     if (time_.running() < run.began + after) break;
-    if (run.asked_by == settings_.origin) slow_.push_back({run.key, run.began});
+    if (run.asked_by == settings_.origin) slow_.push_back(run.key);
     next_slow_ = id + 1;
   }
   return std::exchange(slow_, {});

@@ -21,12 +21,6 @@ struct RoundResults {
   std::vector<std::pair<std::uint64_t, model::CheckResult>> by_node;  ///< this node first; `untried` for a silent one
 };
 
-/// A run of this node that has had no response.
-struct SlowCheck {
-  model::Key key;
-  Monotonic began{0};  ///< running time
-};
-
 /// Runs checks at this node, for itself and for its peers. In a *round*, this node runs the check. Unless that passes,
 /// it asks the witnesses to run it too. The round ends with the first pass, or when all have answered.
 class CheckRounds {
@@ -53,8 +47,8 @@ class CheckRounds {
   /// Return what has begun and ended since the last call.
   std::vector<CheckRun> take_runs() { return std::exchange(begun_, {}); }
   std::vector<RoundResults> take_ended() { return std::exchange(ended_, {}); }
-  /// Returns each run of a round once: when it has lasted for this time, or has timed out earlier.
-  std::vector<SlowCheck> take_slow(Monotonic after);
+  /// Returns the instance of each round once: when its run has lasted for this time, or has timed out earlier.
+  std::vector<model::Key> take_slow(Monotonic after);
   std::uint64_t total() const { return total_; }
 
  private:
@@ -87,7 +81,7 @@ class CheckRounds {
   std::map<model::Origin, std::vector<std::pair<model::Key, peer::CheckNote>>> to_send_;
   std::vector<CheckRun> begun_;
   std::vector<RoundResults> ended_;
-  std::vector<SlowCheck> slow_;
+  std::vector<model::Key> slow_;
   std::uint64_t next_slow_ = 0;  ///< the runs with lower ids are too old to become slow
   std::uint64_t last_round_ = 0;
   std::uint64_t total_ = 0;

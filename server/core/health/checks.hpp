@@ -82,7 +82,7 @@ class Checks {
   /// `ready` is false while the node starts.
   void pass_time(bool ready);
   std::vector<CheckRun> take_runs() { return rounds_.take_runs(); }
-  std::vector<SlowCheck> take_slow(Monotonic after) { return rounds_.take_slow(after); }
+  std::vector<Key> take_slow(Monotonic after) { return rounds_.take_slow(after); }
 
   // Precondition of the following: the instance is live and checked.
 

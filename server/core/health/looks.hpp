@@ -21,6 +21,7 @@ struct Look {
   Monotonic first_failure = never;  ///< when the first probe that failed began
   Monotonic last_failure = never;   ///< when the last one began
   bool was_refused = false;         ///< by the last failure, which shows that the host runs
+  bool was_untried = false;         ///< this node lacked something for the last probe, such as IPv6
   Monotonic last_probe = never;     ///< when the last probe began
   /// Failures of probes that began before this time say nothing, since the port has answered here or at a peer.
   Monotonic answered_until = never;

@@ -236,6 +236,7 @@ void PortWatch::receive(const Probed& probed) {
   const Running& probe = node.mapped();
   if (probe.is_first_contact) slot->port.awaits_first_contact_ = false;
   const bool is_current = allowed_target(*slot) == probe.target;
+  if (look_at(*slot) != nullptr) looks_.at(slot->key_hash).was_untried = !probed.tried;
   if (is_current && !probed.tried) return;  // the lack may last, as that of IPv6 does
   if (is_current) note(*slot, probed.result, probe.began);
   if (slot->port.contact_ == Contact::permitted) queue_first_contact(*slot);
@@ -279,7 +280,7 @@ void PortWatch::note_failure(Slot& slot, ProbeResult result, Monotonic began) {
   look.last_failure = began;
   look.was_refused = result == ProbeResult::refused;
   if (!has_overdue_lease(slot)) return;
-  if (!known.is_suspected_ && !look.was_refused) failing_.push_back(slot.key_hash);
+  if (!look.was_refused) failing_.push_back(slot.key_hash);
   if (look.failures < failures_to_close && !known.was_found_dead_) return probe_by(slot, began + retry_period);
   // Silence says nothing new about a port that has refused.
   known.state_ = look.was_refused || known.state_ == Port::refused ? Port::refused : Port::silent;

@@ -91,7 +91,9 @@ class PortWatch {
   bool awaits_first_result(const Slot& slot) const;
 
   /// Call it with the result of each probe that another part of this node has made.
-  void note(Slot& slot, ProbeResult result) { note(slot, result, time_.running()); }
+  void note(Slot& slot, ProbeResult result) {
+    note(slot, result, time_.running() - (result == ProbeResult::unknown ? retry_period : Monotonic{0}));
+  }
   /// Call it when the instance shows in another way that its host runs: by a heartbeat, a check or a connection.
   /// Precondition: the port is suspected.
   void note_answer(Slot& slot);
@@ -103,7 +105,7 @@ class PortWatch {
   void adopt_death(Slot& slot);
 
   /// These return the Slot::key_hash of instances, since the last call: suspected ones that have answered, and those
-  /// with an overdue lease that are not suspected, and whose probe has failed.
+  /// with an overdue lease whose probe has had no response.
   std::vector<std::uint64_t> take_answered() { return std::exchange(answered_, {}); }
   std::vector<std::uint64_t> take_failing() { return std::exchange(failing_, {}); }
   bool has_answers() const { return !answered_.empty(); }

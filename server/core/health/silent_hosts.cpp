@@ -15,7 +15,8 @@ constexpr unsigned failures_to_hide = 3, failures_to_confirm = 2;
 /// The probe that decides begins at least this long after the roll call has passed. If this node has been blind, the
 /// hosts do not all become reachable in the same moment.
 constexpr Monotonic after_roll_call{1'000'000};
-/// Roll calls, and probes twice a second, begin this long before the instance can be hidden.
+/// Roll calls, and probes twice a second, begin this long before the instance can be hidden. By default, that is at
+/// once.
 constexpr Monotonic deciding_time{3'500'000};
 /// The time between the probes of a hidden instance, and between two questions to the peers.
 constexpr Monotonic follow_up_period{2'000'000};
@@ -25,10 +26,13 @@ constexpr Monotonic repeat_period{10'000'000};
 constexpr std::uint32_t usual_lease_s = 90;
 /// For how long a signal of this node counts, beyond the patience. After that, a lease or check is overdue anyway.
 constexpr Monotonic signal_memory{120'000'000};
-/// For how long a node counts as just started. It then knows nothing that could speak against its peers' findings.
+/// For how long a node counts as just started. It cannot probe all instances yet, so it follows its peers without a
+/// roll call.
 constexpr Monotonic starting_time{10'000'000};
 /// What one tick of a sweep does at most.
 constexpr std::size_t sweep_signals_max = 200, sweep_visits_max = 20'000;
+/// A sweep pauses if this many instances have all answered, since its peer then only hangs.
+constexpr std::size_t sweep_sample = 1'000;
 /// The pause between reviews grows with the number of suspects, so that they take a small share of a core.
 constexpr Monotonic review_pause_per_suspect{20};
 
@@ -68,7 +72,7 @@ SilentHosts::Suspect* SilentHosts::suspect(Slot& slot, Monotonic silent_since) {
 void SilentHosts::signal(Slot& slot, Monotonic silent_since) {
   Suspect* const suspected = ports_.target(slot) ? suspect(slot, silent_since) : nullptr;
   if (suspected == nullptr) return;
-  suspected->has_own_signal = true;
+  suspected->decides = true;
   suspected->until = time_.running() + suspected->patience + signal_memory;
   if (ports_.look_at(slot)->failures == 0) ports_.probe_by(slot, time_.running());
 }
@@ -87,8 +91,9 @@ void SilentHosts::take_signals() {
   const auto slow_checks = checks_.take_slow(silence_at_signal);
   const auto failing = ports_.take_failing();
   if (!is_enabled()) return;
-  for (const auto& [key, began] : slow_checks)
-    if (Slot* slot = catalog_.find(key.service, key.id); slot != nullptr && slot->live) signal(*slot, began);
+  // A slow application may have been reachable while its check waited, so the silence counts from now.
+  for (const Key& key : slow_checks)
+    if (Slot* slot = catalog_.find(key.service, key.id); slot != nullptr && slot->live) signal(*slot, time_.running());
   for (const std::uint64_t key_hash : failing) {
     Slot* slot = catalog_.find_live(key_hash);
     const Look* look = slot != nullptr ? ports_.look_at(*slot) : nullptr;
@@ -110,7 +115,7 @@ void SilentHosts::sweep_silent_peers() {
 }
 
 void SilentHosts::sweep(const model::Origin& peer, Sweep& sweep) {
-  if (ports_.has_backlog()) return;
+  if (ports_.has_backlog() || (sweep.signals >= sweep_sample && silent_ == 0)) return;
   const Monotonic now = time_.running();
   // An instance that is reached later need not have been silent since the peer has.
   const Monotonic silent_since = now - sweep.began < PortWatch::retry_period ? now - silence_at_signal : now;
@@ -120,7 +125,7 @@ void SilentHosts::sweep(const model::Origin& peer, Sweep& sweep) {
     for (Slot* slot : catalog_.tree().leaf(sweep.next_leaf)) {
       ++visits;
       if (!is_checked(slot->entry->record) && slot->entry->record.home.node != peer) continue;
-      ++signals;
+      ++signals, ++sweep.signals;
       signal(*slot, silent_since);
     }
   }
@@ -135,7 +140,7 @@ std::vector<Slot*> SilentHosts::take_answers() {
     if (slot == nullptr) continue;
     if (slot->entry->presumed_dead()) shown.push_back(slot);
     const auto node = slot->port.is_suspected() ? decltype(suspects_)::node_type() : suspects_.extract(key_hash);
-    if (node && node.mapped().has_told_peers) tell(*slot, PortStep::answered);
+    if (node && node.mapped().peers_await_answer) tell(*slot, PortStep::answered);
     // A check that has timed out counts against the instance until it passes.
     if (node && node.mapped().has_failed && slot->is_overdue() && is_checked(slot->entry->record)) checks_.hurry(*slot);
   }
@@ -160,7 +165,8 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
   if (note.step == PortStep::answered) {
     if (peer == slot.entry->record.home.node) leases_.trust_home(slot);
     if (place == suspects_.end()) return;
-    place->second.has_told_peers = place->second.is_hidden;  // the news that it is hidden may have crossed the answer
+    place->second.peers_await_answer =
+        place->second.is_hidden;  // the news that it is hidden may have crossed the answer
     return ports_.note_answer(slot);
   }
   if (note.step == PortStep::confirm) {
@@ -175,7 +181,7 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
     if (note.step == PortStep::ask) tell(slot, PortStep::confirm);  // this node has no objection
     return;
   }
-  suspected->has_told_peers = true;
+  suspected->peers_await_answer = true;
   suspected->until = std::max(suspected->until, time_.running() + 2 * repeat_period);
   if (note.step == PortStep::ask) suspected->owes_reply = true;
   if (note.step == PortStep::hidden) suspected->is_hidden_at_peer = true;
@@ -219,6 +225,9 @@ std::vector<Slot*> SilentHosts::pass_time() {
   std::vector<Slot*> changed = take_answers();
   take_signals();
   if (time_.running() >= next_review_) review(changed);
+  // When probes are scarce, neither the suspects nor the roll calls may starve.
+  do_roll_calls_come_first_ = !do_roll_calls_come_first_;
+  if (do_roll_calls_come_first_) roll_calls_.begin_probes();
   tell_homes_of_deaths();
   send();
   return changed;
@@ -249,7 +258,7 @@ void SilentHosts::review(std::vector<Slot*>& changed) {
     } else if (slot->entry->record.home.version.clock != suspect.home_clock) {
       ports_.note_answer(*slot);
     } else {
-      all.push_back({slot, &suspect});
+      all.push_back({slot, &suspect, slot->service->revision});
       if (slot->port.was_found_dead())
         ++found_dead;
       else if (is_silent(*slot, suspect))
@@ -258,15 +267,14 @@ void SilentHosts::review(std::vector<Slot*>& changed) {
   }
   const bool is_registry_well = !all.empty() && is_enabled() &&
                                 roll_calls_.are_few(silent, catalog_.up() + catalog_.presumed_dead() - found_dead);
-  std::ranges::sort(all, has_earlier_key, &Reviewed::slot);
+  silent_ = silent;
+  std::ranges::stable_sort(all, {}, &Reviewed::revision);
   for (auto first = all.begin(); first != all.end();) {
-    const Service* service = first->slot->service;
-    const auto end =
-        std::find_if(first, all.end(), [&](const Reviewed& each) { return each.slot->service != service; });
+    const auto end = std::ranges::upper_bound(first, all.end(), first->revision, {}, &Reviewed::revision);
     review_service({first, end}, is_registry_well);
     first = end;
   }
-  for (const auto& [slot, suspect] : all)
+  for (const auto& [slot, suspect, revision] : all)
     if (suspect->is_hidden != slot->entry->presumed_dead()) changed.push_back(slot);
   roll_calls_.forget_unused(now);
 }
@@ -275,19 +283,19 @@ void SilentHosts::review_service(std::span<const Reviewed> suspects, bool is_reg
   std::size_t silent = 0;
   bool needs_roll_call = false;
   Monotonic last_first_failure = never;
-  for (const auto& [slot, suspect] : suspects) {
+  for (const auto& [slot, suspect, revision] : suspects) {
     if (slot->port.was_found_dead() || !(is_silent(*slot, *suspect) || suspect->is_hidden_at_peer)) continue;
     silent += is_silent(*slot, *suspect) && counts_in_roll_call(*slot) ? 1U : 0U;
-    const bool decides =
-        suspect->has_own_signal && time_.running() >= suspect->silent_since + suspect->patience - deciding_time;
-    needs_roll_call = needs_roll_call || decides || suspect->is_hidden || suspect->is_hidden_at_peer;
-    if (decides && !suspect->is_hidden)
+    const bool is_deciding =
+        suspect->decides && time_.running() >= suspect->silent_since + suspect->patience - deciding_time;
+    needs_roll_call = needs_roll_call || is_deciding || suspect->is_hidden || suspect->is_hidden_at_peer;
+    if (is_deciding && !suspect->is_hidden)
       last_first_failure = std::max(last_first_failure, ports_.look_at(*slot)->first_failure);
   }
   RollCalls::Status roll{is_registry_well ? RollCalls::Result::pending : RollCalls::Result::failed};
   if (is_registry_well && needs_roll_call)
     roll = roll_calls_.review(*suspects.front().slot->service, silent, last_first_failure);
-  for (const auto& [slot, suspect] : suspects) review_suspect(*slot, *suspect, roll);
+  for (const auto& [slot, suspect, revision] : suspects) review_suspect(*slot, *suspect, roll);
 }
 
 void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status roll) {
@@ -297,8 +305,8 @@ void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status
   if (suspect.owes_reply) reply_to_peers(slot, suspect);
   if (slot.entry->presumed_dead()) ports_.probe_by(slot, look.last_probe + follow_up_period, Looks::Priority::spare);
   // The peers need to know how much of the registry is silent. They remember that for as long as a lease is overdue.
-  const bool has_timed_out = suspect.has_own_signal && look.failures > 0 && !look.was_refused;
-  const bool is_due = !suspect.has_told_peers || (!slot.is_overdue() && now >= suspect.last_note + repeat_period);
+  const bool has_timed_out = suspect.decides && look.failures > 0 && !look.was_refused;
+  const bool is_due = !suspect.peers_await_answer || (!slot.is_overdue() && now >= suspect.last_note + repeat_period);
   if (has_timed_out && !suspect.is_hidden && is_due) ask_peers(slot, suspect);
   const bool trusts_peer = suspect.is_hidden_at_peer && now - began_ < starting_time && is_enabled();
   // Liveness has the last word once it has found the instance dead, or spares it because the service fails open.
@@ -309,14 +317,15 @@ void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status
     suspect.is_hidden = suspect.is_hidden_at_peer = false;
     return PortWatch::set_on_silent_host(slot, false);
   }
-  const bool agrees = roll.result == RollCalls::Result::passed && (look.failures > 0 || !ports_.target(slot));
-  if (!suspect.is_hidden && suspect.is_hidden_at_peer && (agrees || trusts_peer)) hide(slot, suspect);
+  const bool agrees =
+      (roll.result == RollCalls::Result::passed || trusts_peer) && (look.failures > 0 || !can_probe(slot));
+  if (!suspect.is_hidden && suspect.is_hidden_at_peer && agrees) hide(slot, suspect);
   if (suspect.is_hidden) {
     if (now < suspect.last_note + (has_peer_just_returned() ? PortWatch::retry_period : repeat_period)) return;
     suspect.last_note = now;
     return tell(slot, PortStep::hidden);
   }
-  if (!suspect.has_own_signal || look.failures == 0) return;
+  if (!suspect.decides || look.failures == 0) return;
   if (suspect.roll_passed == never && roll.result == RollCalls::Result::passed && roll.began >= look.first_failure) {
     suspect.roll_passed = now;
     suspect.last_note = never;
@@ -325,16 +334,20 @@ void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status
   decide(slot, suspect);
 }
 
+bool SilentHosts::can_probe(const Slot& slot) const {
+  return ports_.target(slot) && !ports_.look_at(slot)->was_untried;
+}
+
 void SilentHosts::ask_peers(const Slot& slot, Suspect& suspect) {
   suspect.last_note = time_.running();
-  suspect.has_told_peers = true;
+  suspect.peers_await_answer = true;
   tell(slot, PortStep::ask);
 }
 
 void SilentHosts::reply_to_peers(const Slot& slot, Suspect& suspect) {
   const Look& look = *ports_.look_at(slot);
   const bool is_recent = look.last_failure >= time_.running() - follow_up_period;
-  if ((look.failures < failures_to_confirm || !is_recent) && ports_.target(slot))
+  if ((look.failures < failures_to_confirm || !is_recent) && can_probe(slot))
     return ports_.probe_by(slot, look.last_probe + PortWatch::retry_period);
   suspect.owes_reply = false;
   tell(slot, PortStep::confirm);
@@ -360,6 +373,8 @@ void SilentHosts::decide(Slot& slot, Suspect& suspect) {
 
 /// A peer that runs but has no link to this node cannot be asked, and may reach the instance.
 bool SilentHosts::is_confirmed(const Suspect& suspect) const {
+  if (settings_.peers > 1 && membership_.isolated(settings_.peers, time_.running()) && !membership_.all_have_ended())
+    return false;
   return std::ranges::all_of(membership_.members(), [&](const auto& item) {
     return item.second.left || !membership_.is_reachable(item.first, time_.running()) ||
            std::ranges::count(suspect.confirmed_by, item.first) > 0;
@@ -368,7 +383,7 @@ bool SilentHosts::is_confirmed(const Suspect& suspect) const {
 
 void SilentHosts::hide(Slot& slot, Suspect& suspect) {
   PortWatch::set_on_silent_host(slot, true);
-  suspect.is_hidden = suspect.has_own_signal = suspect.has_told_peers = true;
+  suspect.is_hidden = suspect.decides = suspect.peers_await_answer = true;
   suspect.last_note = time_.running();
   if (!suspect.is_hidden_at_peer) tell(slot, PortStep::hidden);
 }

@@ -26,18 +26,22 @@ namespace muster::core {
 ///    silent, which concerns the leases of that peer and all checks.
 /// 2. After the first failure, a roll call must show that this node reaches at least half of the service. And at most
 ///    half of the registry may be silent.
-/// 3. Then each peer that is not silent itself must confirm that it cannot connect either.
+/// 3. Then each peer must confirm that it cannot connect either. An overloaded peer makes no probes, so nothing is
+/// hidden
+///    until it has caught up. A peer that is silent itself is not asked. But a node that has lost most of its peers
+///    hides nothing, unless it has only one, or they have all ended.
 /// 4. The instance is hidden if a probe still times out after `crash_detection.silence` of silence. The peers follow
 ///    after one failed probe of their own.
 ///
-/// Any *answer* at any node ends all this: an open port, a heartbeat, a check that passes, or the same connection. The
+/// Any *answer* at any node ends all this: an open port, a heartbeat, a check that passes, or the same connection.
+/// (For the heartbeats that a node makes for a client, see CrashDetector::note_heartbeat().) The
 /// instance is also shown again when the second condition no longer holds. Leases go on as if nothing had happened, so
 /// the rules of Liveness and the eviction keep their times.
 ///
 /// Nothing is hidden while a member runs a release that does not take part. Times are running time.
 class SilentHosts {
  public:
-  /// A connection or a check has been silent for this long at least when it gives a signal.
+  /// A check gives a signal after this time. So does a connection, by the same time in net::HostWatch.
   static constexpr Monotonic silence_at_signal{1'400'000};
 
   /// The references must outlive this object. `settings` may change.
@@ -62,7 +66,7 @@ class SilentHosts {
   /// These return instances whose status may have to change. Call the second whenever PortWatch has answers.
   std::vector<Slot*> pass_time();
   std::vector<Slot*> take_answers();
-  /// Call it after PortWatch::pass_time(), whose probes come first.
+  /// Call it after PortWatch::pass_time(), to use the allowance for probes that it has left.
   void begin_roll_calls() { roll_calls_.begin_probes(); }
 
  private:
@@ -73,22 +77,24 @@ class SilentHosts {
     Monotonic roll_passed = never;  ///< since then the roll calls have passed
     Monotonic last_note = never;    ///< when the peers were last asked, or told that it is hidden
     std::uint64_t home_clock = 0;   ///< of the record's home node, which changes only after a sign of life
-    bool has_own_signal = false;    ///< otherwise this node only probes for a peer
+    bool decides = false;           ///< it has had a signal, or hides it; otherwise it only probes for a peer
     bool has_failed = false;        ///< a probe has
     bool is_hidden = false;
     bool is_hidden_at_peer = false;
     bool owes_reply = false;
-    bool has_told_peers = false;                                         ///< so they need to hear of an answer
+    bool peers_await_answer = false;  ///< they suspect it too, so they are told when it answers
     boost::container::small_vector<std::uint64_t, 2> confirmed_by = {};  ///< nodes, since `roll_passed`
   };
   struct Reviewed {
     Slot* slot = nullptr;
     Suspect* suspect = nullptr;
+    std::uint64_t revision = 0;  ///< of its service; no other has the same
   };
   /// Goes through the catalog after a peer has fallen silent, no faster than the probes can follow.
   struct Sweep {
     Monotonic began{0};
     std::uint32_t next_leaf = 0;
+    std::size_t signals = 0;
   };
 
   bool is_enabled() const;
@@ -111,6 +117,7 @@ class SilentHosts {
   bool is_silent(const Slot& slot, const Suspect& suspect) const;
   void review_service(std::span<const Reviewed> suspects, bool is_registry_well);
   void review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status roll);
+  bool can_probe(const Slot& slot) const;
   void ask_peers(const Slot& slot, Suspect& suspect);
   void reply_to_peers(const Slot& slot, Suspect& suspect);
   void decide(Slot& slot, Suspect& suspect);
@@ -132,6 +139,8 @@ class SilentHosts {
   const Monotonic began_ = time_.running();
   Monotonic next_review_{0};
   Monotonic next_deaths_{0};
+  std::size_t silent_ = 0;  ///< suspects whose probes fail, at the last review
+  bool do_roll_calls_come_first_ = false;
 };
 
 }  // namespace muster::core

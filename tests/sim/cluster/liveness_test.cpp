@@ -394,6 +394,36 @@ TEST_CASE("probes reach a fleet of fifty times probes_per_second in 90 s, and fi
   CHECK(fleet.cluster.node(1).gauges().presumed_dead == (size + 2) / 3);
 }
 
+TEST_CASE("a lost zone of 2,000 instances among 6,000 is hidden within 20 s, although probes are rationed") {
+  constexpr std::size_t size = 6'000;
+  Fleet fleet;
+  bool lost = false;
+  for (std::size_t node = 0; node < 3; ++node)
+    fleet.cluster.machine(node).connect_by([&lost](const core::ProbeTarget& target) {
+      return lost && target.port == 8000 ? core::ProbeResult::unknown : core::ProbeResult::connected;
+    });
+  fleet.cluster.run_for(5s);
+  for (std::size_t i = 0; i < size; ++i) {
+    model::Instance instance;
+    instance.address = "10.0." + std::to_string(i >> 8) + '.' + std::to_string(i & 255);
+    instance.port = {static_cast<std::uint16_t>(8000 + i % 3), true};
+    core::Register command = registration(std::to_string(i), 1, 30, 90);
+    command.key.service = "service-" + std::to_string(i / 30);
+    command.payload = model::pack(instance);
+    fleet.cluster.machine(i % 3).ask(command, std::make_shared<core::Caller>(core::Caller{instance.address}));
+    if (i % 100 == 99) fleet.cluster.run_for(100ms);
+  }
+  fleet.cluster.run_for(10s);
+  lost = true;
+  fleet.cut_off(0);
+  fleet.cluster.machine(0).pause();
+  const auto hidden_at = [&](std::size_t node) { return fleet.cluster.node(node).gauges().presumed_dead; };
+  int seconds = 0;
+  for (; seconds < 20 && std::min(hidden_at(1), hidden_at(2)) < size / 3; ++seconds) fleet.cluster.run_for(1s);
+  INFO("after " << seconds << " s");
+  for (const std::size_t node : {1u, 2u}) CHECK(hidden_at(node) == size / 3);
+}
+
 TEST_CASE("a node that has been behind waits before it connects to new instances") {
   Zones zones(1);
   zones.cluster.machine(0).deliver(core::Backlog{true});

@@ -208,6 +208,18 @@ TEST_CASE("a peer that is overloaded cannot confirm the silence, and one that ha
   CHECK(site.hides_within(5s, numbers({0})));
 }
 
+TEST_CASE("a node that is cut off from its peers and from one host does not hide that early") {
+  WatchedSite site({.services = {4}, .manner = Manner::eureka});
+  const auto is_first = [](const Host& host, Role role) { return host.role == role && host.number == 0; };
+  Faults(site, 0s, 1h).cut_from_peers(0);
+  Faults(site, 0s, 1h).block("a node is cut from a host", [=](const Host& from, const Host& to) {
+    const bool is_cut = (is_first(from, Role::node) && is_first(to, Role::instance)) ||
+                        (is_first(to, Role::node) && is_first(from, Role::instance));
+    return is_cut ? Path::silent : Path::open;
+  });
+  CHECK(site.hides_throughout(55s, {}));
+}
+
 TEST_CASE("blind nodes hide nothing, also while the hosts return one by one") {
   WatchedSite site({.nodes = GENERATE(1u, 3u), .services = {3, 10}, .health = GENERATE(Health::lease, Health::check)});
   INFO(site.options().describe());
