@@ -30,8 +30,8 @@ struct Look {
 /// The looks that go on at this node, by Slot::key_hash, and when each wants its next probe.
 class Looks {
  public:
-  /// A `spare` probe takes only the allowance that others leave.
-  enum class Priority : std::uint8_t { normal, spare };
+  /// The most urgent first. The probes of overdue leases must not wait for those that can only hide an instance sooner.
+  enum class Priority : std::uint8_t { lease, suspect, spare };
 
   /// Begins a look, or returns the one that goes on.
   Look& at(std::uint64_t key_hash) { return looks_[key_hash].look; }
@@ -51,7 +51,7 @@ class Looks {
   static constexpr Monotonic not_due = Monotonic::max();
   struct Planned {
     Look look;
-    std::array<Monotonic, 2> due{not_due, not_due};  ///< by priority
+    std::array<Monotonic, 3> due{not_due, not_due, not_due};  ///< by priority
   };
   /// An item whose time differs from that of its look was cancelled.
   using Item = std::pair<Monotonic, std::uint64_t>;
@@ -60,7 +60,7 @@ class Looks {
   static std::size_t index(Priority priority) { return static_cast<std::size_t>(priority); }
 
   boost::unordered_flat_map<std::uint64_t, Planned> looks_;
-  std::array<Queue, 2> queues_;  ///< by priority
+  std::array<Queue, 3> queues_;  ///< by priority
 };
 
 }  // namespace muster::core

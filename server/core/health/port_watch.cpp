@@ -332,7 +332,8 @@ void PortWatch::receive(const model::Origin& peer, const peer::OpenPorts& messag
 }
 
 void PortWatch::pass_time() {
-  begin_probes(Looks::Priority::normal, Probes::Urgency::overdue_lease);
+  begin_probes(Looks::Priority::lease, Probes::Urgency::overdue_lease);
+  begin_probes(Looks::Priority::suspect, Probes::Urgency::overdue_lease);
   begin_first_contacts();
   begin_probes(Looks::Priority::spare, Probes::Urgency::first_contact);
   tell_linked_peers();

@@ -82,9 +82,11 @@ class PortWatch {
   /// Precondition: the port is suspected.
   static void set_on_silent_host(Slot& slot, bool is_silent) { slot.port.is_on_silent_host_ = is_silent; }
   /// Has the port probed at this time or earlier, if a look goes on.
-  void probe_by(const Slot& slot, Monotonic due, Looks::Priority priority = Looks::Priority::normal);
-  /// Whether probes of the normal priority wait for the allowance.
-  bool has_backlog() const { return looks_.has_backlog(Looks::Priority::normal, time_.running() - retry_period); }
+  void probe_by(const Slot& slot, Monotonic due, Looks::Priority priority = Looks::Priority::lease);
+  /// Whether probes of this priority wait for the allowance.
+  bool has_backlog(Looks::Priority priority) const {
+    return looks_.has_backlog(priority, time_.running() - retry_period);
+  }
   /// Null if none goes on.
   const Look* look_at(const Slot& slot) const;
   /// Whether the lease is late, and its look will soon have the first result.

@@ -74,7 +74,7 @@ void SilentHosts::signal(Slot& slot, Monotonic silent_since) {
   if (suspected == nullptr) return;
   suspected->decides = true;
   suspected->until = time_.running() + suspected->patience + signal_memory;
-  if (ports_.look_at(slot)->failures == 0) ports_.probe_by(slot, time_.running());
+  if (ports_.look_at(slot)->failures == 0) ports_.probe_by(slot, time_.running(), Looks::Priority::suspect);
 }
 
 void SilentHosts::receive(const HostSilence& event) {
@@ -115,7 +115,7 @@ void SilentHosts::sweep_silent_peers() {
 }
 
 void SilentHosts::sweep(const model::Origin& peer, Sweep& sweep) {
-  if (ports_.has_backlog() || (sweep.signals >= sweep_sample && silent_ == 0)) return;
+  if (ports_.has_backlog(Looks::Priority::suspect) || (sweep.signals >= sweep_sample && silent_ == 0)) return;
   const Monotonic now = time_.running();
   // An instance that is reached later need not have been silent since the peer has.
   const Monotonic silent_since = now - sweep.began < PortWatch::retry_period ? now - silence_at_signal : now;
@@ -185,7 +185,7 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
   suspected->until = std::max(suspected->until, time_.running() + 2 * repeat_period);
   if (note.step == PortStep::ask) suspected->owes_reply = true;
   if (note.step == PortStep::hidden) suspected->is_hidden_at_peer = true;
-  if (is_new || note.step == PortStep::ask) ports_.probe_by(slot, time_.running());
+  if (is_new || note.step == PortStep::ask) ports_.probe_by(slot, time_.running(), Looks::Priority::suspect);
 }
 
 /// This node has been paused, so its leases have not aged, while a peer has found one of them dead.
@@ -227,7 +227,7 @@ std::vector<Slot*> SilentHosts::pass_time() {
   if (time_.running() >= next_review_) review(changed);
   // When probes are scarce, neither the suspects nor the roll calls may starve.
   do_roll_calls_come_first_ = !do_roll_calls_come_first_;
-  if (do_roll_calls_come_first_) roll_calls_.begin_probes();
+  if (do_roll_calls_come_first_ && !ports_.has_backlog(Looks::Priority::lease)) roll_calls_.begin_probes();
   tell_homes_of_deaths();
   send();
   return changed;
@@ -348,7 +348,7 @@ void SilentHosts::reply_to_peers(const Slot& slot, Suspect& suspect) {
   const Look& look = *ports_.look_at(slot);
   const bool is_recent = look.last_failure >= time_.running() - follow_up_period;
   if ((look.failures < failures_to_confirm || !is_recent) && can_probe(slot))
-    return ports_.probe_by(slot, look.last_probe + PortWatch::retry_period);
+    return ports_.probe_by(slot, look.last_probe + PortWatch::retry_period, Looks::Priority::suspect);
   suspect.owes_reply = false;
   tell(slot, PortStep::confirm);
 }
@@ -368,7 +368,7 @@ void SilentHosts::decide(Slot& slot, Suspect& suspect) {
   const bool is_pressing = needs_failure && !look.was_refused && now >= decisive - deciding_time;
   Monotonic next = look.last_probe + (is_pressing ? PortWatch::retry_period : follow_up_period);
   if (next < decisive && decisive - next < PortWatch::retry_period) next = decisive;
-  ports_.probe_by(slot, next, is_pressing ? Looks::Priority::normal : Looks::Priority::spare);
+  ports_.probe_by(slot, next, is_pressing ? Looks::Priority::suspect : Looks::Priority::spare);
 }
 
 /// A peer that runs but has no link to this node cannot be asked, and may reach the instance.

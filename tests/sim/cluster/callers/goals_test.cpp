@@ -101,11 +101,12 @@ TEST_CASE("without probes, many instances that cannot renew stay UP") {
   CHECK(sum_of(Judge(site).watch(130s)).missing == 0);
 }
 
-TEST_CASE("no kind of fault leaves services empty for longer than in the baseline, and only two miss more") {
+TEST_CASE("no kind of fault leaves services empty for longer than in the baseline, and only three miss more") {
   // Hiding the dead has this price, in seconds of all callers and instances.
   const Totals price{
-      // Nodes cannot tell these instances from those of "minority-vanishes".
-      {{"minority-firewalled", true}, {.missing = 2'600}},
+      // Nodes cannot tell these instances from those of dead hosts.
+      {{"minority-firewalled", true}, {.missing = 4'200}},
+      {{"firewall-drops", true}, {.missing = 250}},
       // When the split heals, a caller may reach the other side a moment before that learns of the caller's zone.
       {{"zone-cut-off", true}, {.missing = 100}},
   };
