@@ -144,7 +144,7 @@ bool ConsulApi::accepts_scope(const Exchange& exchange) {
     if (value.empty()) continue;
     if (name == "dc" && !settings_.is_own_datacenter(value)) {
       why = "This is the datacenter " + settings_.datacenter + ", and it knows no other: see consul.datacenter";
-      access_.note_refused_request(exchange.request, datacenter_refusal(value));
+      writes_.note_other_datacenter(exchange, value);
     }
     if (name == "node-meta") why = "muster does not support node-meta; select by tag, or with filter";
     if (name == "peer" || name == "sameness-group" || ((name == "ns" || name == "partition") && value != "default"))

@@ -6,6 +6,7 @@
 
 #include "proto/consul/read.hpp"
 #include "proto/model/utf8.hpp"
+#include "server/api/access/registration_paths.hpp"
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/command_batch.hpp"
 #include "server/api/common/memory_refusal.hpp"
@@ -46,6 +47,22 @@ void Writes::put_check(wire::Service& service, model::Check check) {
     check.note = known->note;
   }
   *known = std::move(check);
+}
+
+void Writes::note_other_datacenter(const Exchange& exchange, const std::string& datacenter) {
+  if (!registration_in(exchange.request)) return;
+  std::string storage;
+  const auto body = body_of(exchange.request, settings_.body_bytes_max, storage);
+  std::string name;
+  if (const auto* const text = std::get_if<std::string_view>(&body)) {
+    wire::CatalogUpdate update;
+    wire::Service service;
+    if (!wire::read_catalog_update(*text, settings_.depth_max, update).error && update.service)
+      name = update.service->name;
+    else if (!wire::read_service(*text, settings_.depth_max, service).error)
+      name = service.name;
+  }
+  access_.note_refused_registration(exchange.request, {wire::service_key_of(name), {}}, datacenter_refusal(datacenter));
 }
 
 bool Writes::read_body(Exchange& exchange, const std::function<wire::Reading(std::string_view, int)>& read) {

@@ -48,6 +48,8 @@ class Writes {
   void set_check(const ExchangePtr& exchange) {
     report(exchange, state, exchange->target.parameter("note").value_or(""));
   }
+  /// Warns of a request that is refused for its parameter `dc`, if it is a registration.
+  void note_other_datacenter(const Exchange& exchange, const std::string& datacenter);
 
  private:
   using Replaced = std::vector<core::EntryPtr>;  ///< the same instance at its earlier addresses

@@ -21,13 +21,17 @@ constexpr std::size_t refusal_text_bytes_max = 900;
 
 std::string cure_for_refusal(std::string_view setting) {
   if (setting == "checks.allow")
-    return "Add the network of the instance to checks.allow on all nodes, and send SIGHUP.";
-  if (setting == core::memory_limit_name) return "Give all nodes more memory, or deregister what has grown.";
+    return "Add the network of the instance to checks.allow on all nodes, send SIGHUP, and restart the program. "
+           "Loopback needs an entry of its own.";
+  if (setting == core::memory_limit_name)
+    return "Give all nodes more memory, raise memory.registry_percent, or deregister what has grown.";
   if (setting == "consul.datacenter")
     return "Name no datacenter in the program, or change consul.datacenter and restart the nodes.";
   if (setting == "http.trusted_proxies")
     return "Let the program send its address, or add the proxy to http.trusted_proxies and send SIGHUP.";
-  return "Raise " + config::printable(setting) + " on all nodes and send SIGHUP, or let the programs register less.";
+  const bool limits_size = setting.starts_with("instance.") || setting.starts_with("http.");
+  return "Raise " + config::printable(setting) + " on all nodes and send SIGHUP, or " +
+         (limits_size ? "make the registration smaller." : "let the programs register less.");
 }
 
 /// Such as: service "orders", instance "o1", from 10.0.0.5 (token shop): the nodes may not check 10.0.0.5

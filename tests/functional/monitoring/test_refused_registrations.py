@@ -118,8 +118,13 @@ class EveryApi(CommandTest):
             *((service, "checks.allow") for service in ("address", "name", "persistent", "stored")),
             ("ttl", "limits.checked_instances"), ("far", "consul.datacenter"),
             ("proxied", "http.trusted_proxies"), ("second", "nacos.connection_instances")})
-        self.consul.put("agent/service/register?dc=dc2", {"Name": "unread"}, 400)
-        self.assertIn((None, "consul.datacenter"), refused(self.node))
+
+    def test_another_datacenter_in_the_query_names_the_service(self) -> None:
+        self.start_node("")
+        self.consul.put("agent/service/register?dc=dc2", {"Name": "orders"}, 400)
+        self.consul.put("catalog/register?dc=dc2", {"Node": "n", "Address": "a", "Service": {"Service": "far"}}, 400)
+        self.consul.put("agent/service/deregister/other?dc=dc2", {"Name": "other"}, 400)
+        self.assertEqual(refused(self.node), {("orders", "consul.datacenter"), ("far", "consul.datacenter")})
 
     def test_a_rate_limit_warns(self) -> None:
         self.start_node("rate_limits = {writes_per_second = 1, without_tokens = true}\n")
