@@ -14,12 +14,15 @@ var closers struct {
 	count int
 	raise bool // whether to send the signal again after the last close, so that it ends the program
 	own   int  // contexts of NotifyContext: a program that has one ends by itself
+
+	drains map[chan struct{}]bool // one for each call that has not drained yet, closed when it has or is undone
 }
 
 // CloseOnSIGTERM drains and cancels when SIGTERM arrives, and after that calls the function then. The program can serve
 // requests meanwhile, and find services until Close. If then is nil, the signal ends the program as soon as all clients
 // with this option have cancelled. A second SIGTERM takes effect at once. Call stop to undo this. Close undoes it only
-// if then is nil, since a program that has left the registry early still needs its shutdown.
+// if then is nil, since a program that has left the registry early still needs its shutdown. The function of a closed
+// client waits for the drains of the other clients.
 //
 // A program that waits for the signal itself uses NotifyContext instead.
 func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
@@ -27,12 +30,18 @@ func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
 	signal.Notify(signals, syscall.SIGTERM)
 	closers.mu.Lock()
 	closers.count++
+	if closers.drains == nil {
+		closers.drains = map[chan struct{}]bool{}
+	}
+	drain := make(chan struct{})
+	closers.drains[drain] = true
 	closers.mu.Unlock()
 	go func() {
 		select {
 		case <-signals:
 		case <-undone:
 			if len(signals) == 0 { // a signal that arrived just before must not get lost
+				endDrain(drain)
 				closed(false)
 				return
 			}
@@ -41,7 +50,16 @@ func (c *Client) CloseOnSIGTERM(then func()) (stop func()) {
 		if c.config.Drain > 0 { // Go does not tell whether the signal has other receivers
 			c.config.Logf("muster: SIGTERM: draining for %v. If the program ends earlier, it has its own receiver of the signal; use NotifyContext there", c.config.Drain)
 		}
+		c.mu.Lock()
+		wasClosed := c.closed
+		c.mu.Unlock()
 		c.leave()
+		others := endDrain(drain)
+		if wasClosed {
+			for _, other := range others {
+				<-other
+			}
+		}
 		if then != nil {
 			then()
 		}
@@ -96,6 +114,18 @@ func (c *Client) leave() {
 	if err := c.cancelAll(context.Background(), c.config.Drain); err != nil {
 		c.config.Logf("muster: %v", err)
 	}
+}
+
+// endDrain returns the drains that have not ended yet.
+func endDrain(drain chan struct{}) (others []chan struct{}) {
+	closers.mu.Lock()
+	defer closers.mu.Unlock()
+	close(drain)
+	delete(closers.drains, drain)
+	for other := range closers.drains {
+		others = append(others, other)
+	}
+	return others
 }
 
 func countOwn(change int) {

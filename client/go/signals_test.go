@@ -116,6 +116,34 @@ func TestTheFunctionRunsAfterClose(t *testing.T) {
 	fmt.Println("shut down")
 }
 
+// Goal: the function of a closed client does not end the program while the client that has replaced it still drains.
+func TestTheFunctionOfAClosedClientWaitsForOtherDrains(t *testing.T) {
+	const childVariable = "MUSTER_TEST_REPLACED_CLIENT"
+	if os.Getenv(childVariable) == "" {
+		child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), childVariable+"=yes")
+		said, _ := child.CombinedOutput()
+		equal(t, string(said), strings.Contains(string(said), "cancelled\nshut down\n"), true)
+		return
+	}
+	stopping, rules := make(chan struct{}), healthy()
+	rules["DELETE "] = func() (int, string, map[string]string) {
+		fmt.Println("cancelled")
+		return 204, "", nil
+	}
+	old, _, _ := testClient(t, nil, silent)
+	old.CloseOnSIGTERM(func() { close(stopping) })
+	equal(t, "close", old.Close(context.Background()), nil)
+	client, _, _ := testClient(t, func(c *Config) { c.Drain = -1 }, rules.respond)
+	client.CloseOnSIGTERM(func() {})
+	if _, err := client.Register(context.Background(), Registration{Service: "s", ID: "a", Address: "10.0.0.1"}); err != nil {
+		t.Fatal(err)
+	}
+	equal(t, "signal", syscall.Kill(os.Getpid(), syscall.SIGTERM), nil)
+	<-stopping
+	fmt.Println("shut down")
+}
+
 // twoClients does not return.
 func twoClients(t *testing.T) {
 	for _, name := range []string{"a", "b"} {

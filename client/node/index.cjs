@@ -4780,7 +4780,7 @@ const { MusterError } = modules['lib/errors.js'];
 
 const SIGTERM_STATUS = 128 + 15;
 
-/** @type {{client: object, leave: () => Promise<unknown>, then?: () => void}[]} */
+/** @type {{client: object, leave: () => Promise<unknown>, then?: () => void, isClosed?: boolean}[]} */
 let waiting = [];
 /** @type {((...values: any[]) => boolean)|null} `process.emit` as it was before this module replaced it */
 let emit = null;
@@ -4822,6 +4822,7 @@ function closeOnSigterm(client, leave, log, then) {
  */
 function forgetOnSigterm(client) {
   waiting = waiting.filter((one) => one.client !== client || one.then);
+  for (const one of waiting) if (one.client === client) one.isClosed = true;
   if (waiting.length) return;
   process.off('SIGTERM', keepSignal);
   restoreIfIdle();
@@ -4898,7 +4899,12 @@ async function closeAll(values) {
     draining -= 1;
     restoreIfIdle();
     const isHandled = delivered > before || passOn?.('SIGTERM', ...values);
-    for (const { then } of closing) then?.();
+    // A program that has replaced its client has passed the same function again.
+    const called = new Set(closing.filter(({ isClosed }) => !isClosed).map(({ then }) => then));
+    for (const { then, isClosed } of closing) {
+      if (!isClosed || !called.has(then)) then?.();
+      called.add(then);
+    }
     if (isHandled || closing.every(({ then }) => then)) return;
     process.kill(process.pid, 'SIGTERM');
     process.exit(SIGTERM_STATUS); // the signal does not end PID 1 of a container

@@ -173,6 +173,18 @@ test('after a close, a call without a function does not end the shutdown of the 
   assert.deepEqual(await program('http://127.0.0.1:1', text).ended, [3, null]);
 });
 
+test('a function that a closed client and its successor share runs once', async () => {
+  const text = `
+    const running = setInterval(() => {}, 1e6);
+    process.exitCode = 2;
+    const shutDown = () => { process.exitCode += 1; clearInterval(running); };
+    client.closeOnSigterm(shutDown);
+    await client.close();
+    new client.constructor({ nodes: ['http://127.0.0.1:1'] }).closeOnSigterm(shutDown);
+    process.kill(process.pid, 'SIGTERM');`;
+  assert.deepEqual(await program('http://127.0.0.1:1', text).ended, [3, null]);
+});
+
 test('a function that waits for the signal does not keep a program running', async () => {
   const text = 'client.closeOnSigterm(() => process.exit(5)); await client.close();';
   assert.deepEqual(await program('http://127.0.0.1:1', text).ended, [0, null]);
