@@ -13,6 +13,8 @@ constexpr std::size_t margin_bytes_min = 16 << 20;
 /// What a node of any size needs beyond its measured memory: its running code, the kernel's tables, and the allocations
 /// that AllocationGuard does not check.
 constexpr std::size_t unmeasured_bytes = 6 << 20;
+/// The heap of a node without instances, and its least margin.
+constexpr std::size_t empty_node_bytes = (8 << 20) + unmeasured_bytes;
 /// However little its neighbours leave, a node needs buffers for usual requests.
 constexpr std::size_t usable_bytes_min = 32 << 20;
 
@@ -35,9 +37,10 @@ std::size_t MemoryMeasurement::margin() const {
 }
 
 std::size_t MemoryPlan::overhead_bytes(const config::Memory& settings) const {
-  constexpr unsigned usual_percent = 40, with_content_percent_max = 70;
-  const unsigned left = with_content_percent_max - std::min(settings.registry_percent, with_content_percent_max);
-  return usable / 100 * std::min(usual_percent, left);
+  // In a small node, a sixth of what the empty node leaves is needed for a list or a backup.
+  const std::size_t with_content_max =
+      std::min(usable / 100 * 65, (usable - std::min(usable, empty_node_bytes)) / 6 * 5);
+  return std::min(usable / 100 * 40, with_content_max - std::min(with_content_max, registry_bytes(settings)));
 }
 
 core::MemoryLimits MemoryPlan::core_limits(const config::Memory& settings) const {

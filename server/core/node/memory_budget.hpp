@@ -37,7 +37,13 @@ class MemoryBudget {
   /// `is_new_process`: another process has taken over the id, so its growth counts as a surge.
   bool admits(const Key& key, const Slot* slot, const Record& record, bool is_new_process = false);
 
-  bool has_room_for_rollouts() const { return counted_bytes() < limits_.rollout_bytes; }
+  /// Overhead does not enlarge the reserve beyond a fifteenth of both shares, or the node could not load its data again.
+  bool has_room_for_rollouts() const {
+    const std::size_t total = catalog_.live_bytes();
+    if (total < limits_.rollout_bytes) return true;
+    return counted_bytes() < limits_.rollout_bytes &&
+           total - total / 16 < limits_.registry_bytes + limits_.overhead_bytes;
+  }
   bool has_room_for_small_changes() const {
     return has_room_for_rollouts() || small_changes_bytes_ < limits_.small_changes_bytes;
   }

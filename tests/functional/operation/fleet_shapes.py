@@ -17,6 +17,13 @@ def checked(service: int, number: int, checks: int = 1) -> Request:
     return Request("consul", "PUT", "/v1/agent/service/register", body)
 
 
+def beside(registration: Request) -> Request:
+    """The instance that a rollout starts before it stops this one."""
+    if registration.port == "main":
+        return registration._replace(target=registration.target + "-new")
+    return registration._replace(body={**registration.body, "ID": registration.body["ID"] + "-new"})
+
+
 SHAPES: dict[str, Shape] = {
     "small instances": lambda number: native(number // 100, number),
     "large metadata": lambda number: native(number // 100, number, metadata={"a": "a" * 4000, "b": "b" * 4000}),

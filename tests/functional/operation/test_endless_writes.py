@@ -18,11 +18,12 @@ sys.path[:0] = [str(TESTS / folder) for folder in ("functional", "support")]
 import cluster
 import musterd
 from endless_writes import INSTANCES, WRITES, WRITES_OF_UNKNOWN, Request, Round, known_instances
-from fleet_shapes import SHAPES, Shape
+from fleet_shapes import SHAPES, Shape, beside
 from http_exchange import Connection
 from java_server import JavaServer
 from memory_limit import MemoryLimit
 from nacos_grpc import NacosConnection
+from waiting import until
 
 MIB = 1 << 20
 LIMIT = 24 * MIB
@@ -122,14 +123,17 @@ class EndlessWrites(unittest.TestCase):
 
 class FullFleets(unittest.TestCase):
     def fill(self, stack: contextlib.ExitStack, shape: Shape, percent: int) -> tuple[LimitedNode, int]:
-        """Fails if the full node is killed, or does not start again with all its instances."""
+        """Fails if the node is killed, or does not start again with all its instances, when it is full and a rollout
+        has taken all that it may. Returns the number of instances before the rollout."""
         node = LimitedNode(stack, CONFIG + f"memory.registry_percent = {percent}\n", FLEET_LIMIT)
         accepted = node.fill(shape)
         print(f"{accepted} instances in {node.used_bytes() / MIB:.0f} MiB with a share of {percent} %", flush=True)
         self.assertEqual(node.metric('muster_memory_refusals_total{kind="write"}'), 1)
+        surged = sum(node.send(beside(shape(number))) < 300 for number in range(accepted))
+        self.assertGreater(surged, 0)
         node.node.stop()
         node.node.restart()
-        self.assertEqual(node.node.get("/v1/summary").json()["instances"], accepted)
+        self.assertEqual(node.node.get("/v1/summary").json()["instances"], accepted + surged)
         self.assertEqual(node.limit.kills(), 0)
         return node, accepted
 
@@ -141,6 +145,13 @@ class FullFleets(unittest.TestCase):
                     self.assertGreaterEqual(accepted, least)
                     self.assertEqual(node.node.get("/v1/services?limit=1000").status, 200)
                     self.assertEqual(node.limit.kills(), 0)
+
+    def test_a_full_node_serves_a_backup(self) -> None:
+        for mib in (48, 64):
+            with self.subTest(mib), contextlib.ExitStack() as stack:
+                node = LimitedNode(stack, CONFIG, mib * MIB)
+                node.fill(SHAPES["checked pairs"])
+                until(30, lambda node=node: node.node.get("/v1/snapshot").status == 200, "a backup", pause=1)
 
     def test_a_node_keeps_to_its_limit_when_both_shares_are_full(self) -> None:
         for (name, shape), percent in itertools.product(SHAPES.items(), (25, 50)):

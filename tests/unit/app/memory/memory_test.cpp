@@ -126,7 +126,9 @@ TEST_CASE("a node divides what its neighbours leave, and forgets no removal beca
   CHECK_FALSE(shared.is_exhausted);
   CHECK(shared.registry_bytes({}) == 50 * mib);
   CHECK(shared.overhead_bytes({}) == 80 * mib);
-  CHECK(shared.overhead_bytes({.registry_percent = 60}) == 20 * mib);
+  CHECK(shared.overhead_bytes({.registry_percent = 60}) == 10 * mib);
+  CHECK(MemoryPlan{.limit = 32 * mib}.overhead_bytes({}) / mib == 7);
+  CHECK(MemoryPlan{.limit = 8 * mib}.overhead_bytes({}) == 0);
   CHECK(shared.overhead_bytes({.registry_percent = 80}) == 0);
   CHECK(shared.api_shares({}).cache_bytes == 50 * mib);
   CHECK(shared.after({2048 * mib, 140 * mib, 50 * mib}, 0, {}) == shared);

@@ -118,6 +118,19 @@ TEST_CASE("services and indexes count towards the share of the instances only be
   CHECK(without_room.counted_bytes == without_room.instance_bytes - 50'000);
 }
 
+TEST_CASE("a rollout exceeds the shares of the content and of the overhead by only a fifteenth") {
+  Settings settings;
+  settings.limits.memory = {.registry_bytes = 100'000, .rollout_bytes = 150'000, .overhead_bytes = 100'000};
+  World world(settings);
+  const auto accepts = [&](int service, int number) {
+    return world.send(sized("s" + std::to_string(service), number, /*metadata_bytes=*/0)).result == Result::created;
+  };
+  int services = 0;
+  while (accepts(services, 0)) ++services;
+  for (int service = 0; service < services; ++service) accepts(service, 1);
+  CHECK(world.node.gauges().instance_bytes / 10'000 == 21);
+}
+
 TEST_CASE("the content of an instance counts as much as in 0.5.0, by which operators have sized their nodes") {
   World world;
   const Register command = sized("a", 0);
