@@ -55,11 +55,21 @@ const char* refuse_advertise_address(std::string_view text) {
 
 using config::cluster_wide, config::key, config::Reload;
 
+/// Keeps one spelling of the domain, so that nodes with the same zone have equal settings.
+constexpr config::Key domain_key() {
+  config::Key domain = key<&Settings::domain>("consul.domain", Reload::no, {1, 128}, refuse_domain);
+  domain.write = [](config::Settings& settings, const config::Value& value) {
+    std::string name = model::to_lower(std::get<std::string>(value));
+    if (name.ends_with('.')) name.pop_back();
+    key<&Settings::domain>({}, Reload::no, {}).write(settings, name);
+  };
+  return domain;
+}
+
 constexpr config::Key keys[] = {
     key<&Settings::listen>(listen_key, Reload::no, {0, 300}, refuse_listen),
     cluster_wide(key<&Settings::datacenter>("consul.datacenter", Reload::no, {1, 63}, refuse_datacenter)),
-    cluster_wide(key<&Settings::domain>("consul.domain", Reload::no, {1, 128}, refuse_domain),
-                 config::InCluster::equal_and_known),
+    cluster_wide(domain_key(), config::InCluster::equal_and_known),
     key<&Settings::advertise_address>("consul.advertise_address", Reload::no, {0, 64}, refuse_advertise_address),
     cluster_wide(key<&Settings::shared_agent>("consul.shared_agent", Reload::yes, {})),
     cluster_wide(key<&Settings::alias_odd_names>("consul.alias_odd_names", Reload::no, {})),

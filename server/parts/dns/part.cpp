@@ -52,7 +52,6 @@ api::dns::Settings api_settings(const config::Settings& settings, const Surround
     const config::Endpoint& place = consul->second;
     read_lower_case_setting(settings, "consul.datacenter", out.datacenter);
     read_lower_case_setting(settings, "consul.domain", out.consul_domain);
-    if (out.consul_domain.ends_with('.')) out.consul_domain.pop_back();
     out.consul_port = place.port;
     const auto bound = model::parse_ip_address(place.host);
     std::string host =

@@ -93,6 +93,10 @@ class Mistakes(unittest.TestCase):
         for domain in ("muster", "Service.Muster."):
             self.refused(["consul.domain", "outside the zone muster"], config=f'[consul]\ndomain = "{domain}"\n')
 
+    def test_consuls_domain_has_one_spelling_which_the_nodes_compare(self):
+        with musterd.Daemon(config='consul.domain = "Consul-Dev."\n') as daemon:
+            self.assertEqual(effective(daemon)["consul.domain"][0], "consul-dev")
+
     def test_an_address_other_than_loopback_needs_insecure(self):
         self.refused(["--insecure"], "--listen", "0.0.0.0:0")
         with musterd.Daemon("--insecure", listen="0.0.0.0:0") as daemon:
