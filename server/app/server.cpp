@@ -344,6 +344,8 @@ api::Access::Sources Server::access_sources() {
           .warn = [this](const std::string& line) { log_->warn("{}", line); },
           .registration_refused =
               [this](const core::Caller& caller, const core::Key& key, const api::SettingRefusal& refusal) {
+                // A client that repeats its registration tries another node, which then has no change to tell this one.
+                if (refusal.setting.starts_with("rate_limits.") && registry_.core().instance(key).entry) return;
                 registry_.refusals().note(caller, key, refusal, Clock::monotonic());
               },
           .taken_names = taken_names_.get()};

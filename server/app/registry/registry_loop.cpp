@@ -147,12 +147,15 @@ core::Effects RegistryLoop::handle_registration(core::Request request, core::Now
   const core::RequestId id = request.id;
   const core::CallerPtr caller = request.caller;
   const core::Key key = std::get<core::Register>(request.command).key;
+  // Such a copy is refused long before the registry is full, and muster-sync reports that itself.
+  const bool takes_only_spare_room = std::get<core::Register>(request.command).takes_only_spare_room;
   core::Effects effects = node_.handle(std::move(request), now);
   const auto reply = std::ranges::find(effects.replies, id, &core::Reply::id);
-  if (reply != effects.replies.end() && !core::executed(reply->outcome.result))
+  if (reply == effects.replies.end() || core::executed(reply->outcome.result)) {
+    if (!refusals_.empty()) refusals_.accepted(key, caller->address);
+  } else if (!takes_only_spare_room || reply->outcome.result != core::Result::limit_reached) {
     refusals_.note(*caller, key, reply->outcome, now.monotonic);
-  else if (!refusals_.empty())
-    refusals_.accepted(key, caller->address);
+  }
   return effects;
 }
 

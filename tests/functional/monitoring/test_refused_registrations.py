@@ -100,8 +100,9 @@ class EveryApi(CommandTest):
         self.consul.register("unread", 413, Meta=large["metadata"])
         self.node.request("POST", "/eureka/apps/XML", {"Content-Type": "application/xml"}, b"<a>" * 9)
         self.assertEqual(refused(self.node), {
-            ("xml", "http.body_depth"), ("plain", "http.body_bytes"), ("java", "http.body_bytes"), (None, "http.body_bytes"),
-            ("zipped", "http.inflated_body_bytes"), ("headers", "http.headers"), ("deep", "http.body_depth")})
+            ("xml", "http.body_depth"), ("plain", "http.body_bytes"), ("java", "http.body_bytes"),
+            (None, "http.body_bytes"), ("zipped", "http.inflated_body_bytes"), ("headers", "http.headers"),
+            ("deep", "http.body_depth")})
 
     def test_the_other_settings_warn(self) -> None:
         self.start_node("limits.checked_instances = 0\nnacos.connection_instances = 1\n")
@@ -130,6 +131,17 @@ class EveryApi(CommandTest):
         self.start_node("rate_limits = {writes_per_second = 1, without_tokens = true}\n")
         self.assertIn(429, [self.node.put(path("hasty", str(number)), {}).status for number in range(50)])
         self.assertEqual(refused(self.node), {("hasty", "rate_limits.writes_per_second")})
+
+    def test_a_rate_limit_is_no_warning_for_an_instance_that_is_registered(self) -> None:
+        self.start_node("rate_limits = {writes_per_second = 1, without_tokens = true}\n")
+        self.assertIn(429, [self.node.put(path("hasty", "i"), {}).status for _ in range(50)])
+        self.assertEqual(refused(self.node), set())
+
+    def test_a_copy_without_spare_room_is_no_warning(self) -> None:
+        self.start_node("limits.instances = 40\n")
+        statuses = [self.node.put(path("copied", str(number)) + "?spare=true", {}).status for number in range(40)]
+        self.assertEqual(set(statuses), {201, 507})
+        self.assertEqual(refused(self.node), set())
 
     def test_a_mistake_of_the_client_is_no_warning(self) -> None:
         self.start_node("")
