@@ -37,7 +37,7 @@ class MemoryBudget {
   /// `is_new_process`: another process has taken over the id, so its growth counts as a surge.
   bool admits(const Key& key, const Slot* slot, const Record& record, bool is_new_process = false);
 
-  /// Overhead does not enlarge the reserve beyond a fifteenth of both shares, or the node could not load its data again.
+  /// With overhead, the reserve ends a fifteenth above both shares, or the node could not load its data again.
   bool has_room_for_rollouts() const {
     const std::size_t total = catalog_.live_bytes();
     if (total < limits_.rollout_bytes) return true;
