@@ -195,6 +195,7 @@ def add_commands_since_0_6(command):
         register(daemon, "flaps", "a", address=ELSEWHERE, port=80, metadata={"version": version})
         daemon.delete("/v1/services/flaps/instances/a?reason=its%20program%20exited%20with%203")
     register(daemon, "flaps", "a", address=ELSEWHERE, port=80, metadata={"version": "2"})
+    register(daemon, "flaps", "b", address=ELSEWHERE, port=82, status="DOWN")  # so that the service is troubled
     for name, status in (("a", "UP"), ("b", "DOWN")):
         register(daemon, "degraded", name, address=ELSEWHERE, port=81, status=status)
     register(daemon, "spare", "a", address="192.0.2.98", port=80)
