@@ -47,12 +47,14 @@ core::MemoryLimits MemoryPlan::core_limits(const config::Memory& settings) const
   if (limit == 0) return {};
   if (!settings.refuse_growth) return {.overhead_bytes = overhead_bytes(settings)};  // it still warns
   const std::size_t share = registry_bytes(settings);
+  // A large share gets a smaller reserve, so that the node can still load its data when it restarts.
+  const std::size_t with_rollouts = std::clamp(usable / 100 * 69, share + share / 15, share + share / 2);
   // A lack of room stops their growth. It makes the node forget no removal, since it may end in a moment.
   const auto of_ended = [this](std::size_t divisor, std::size_t present) {
     return std::min(limit / divisor, std::max(present + usable / 128, is_exhausted ? 0 : usable / divisor));
   };
   return {.registry_bytes = is_exhausted ? 0 : share,
-          .rollout_bytes = is_exhausted ? 0 : share + share / 2,
+          .rollout_bytes = is_exhausted ? 0 : with_rollouts,
           .tombstone_bytes = of_ended(16, ended.tombstones),
           .archive_bytes = of_ended(8, ended.archive),
           .whole_archive_bytes = usable / 128,

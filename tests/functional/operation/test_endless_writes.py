@@ -81,6 +81,16 @@ class LimitedNode:
         """Returns how many instances were accepted before the first refusal."""
         return next(number for number in itertools.count() if self.send(shape(number)) >= 300)
 
+    def surge(self, shape: Shape, count: int) -> int:
+        """Starts a further instance beside each of these, until the rollouts have no room. Returns how many."""
+        surged = refused_in_a_row = 0
+        for number in range(count):
+            is_accepted = self.send(beside(shape(number))) < 300
+            surged, refused_in_a_row = surged + is_accepted, 0 if is_accepted else refused_in_a_row + 1
+            if refused_in_a_row > 100:  # no service has more instances
+                break
+        return surged
+
     def counted_bytes(self) -> float:
         text = self.node.get("/metrics").text
         return sum(map(float, re.findall(r"^muster_memory_(?:registry|removed|cache)_bytes (\S+)", text, re.MULTILINE)))
@@ -129,7 +139,7 @@ class FullFleets(unittest.TestCase):
         accepted = node.fill(shape)
         print(f"{accepted} instances in {node.used_bytes() / MIB:.0f} MiB with a share of {percent} %", flush=True)
         self.assertEqual(node.metric('muster_memory_refusals_total{kind="write"}'), 1)
-        surged = sum(node.send(beside(shape(number))) < 300 for number in range(accepted))
+        surged = node.surge(shape, accepted)
         self.assertGreater(surged, 0)
         node.node.stop()
         node.node.restart()
