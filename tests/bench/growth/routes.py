@@ -81,7 +81,7 @@ READS = [
       for path in ("v1/auth/users", "v1/auth", "v3/auth/user")),
     *(f"nacos 5 {method} /nacos/v1/cs/configs" for method in ("GET", "POST", "DELETE")),
     *(f"nacos 5 {method} /nacos/v3/admin/cs/config" for method in ("GET", "POST", "PUT", "DELETE")),
-    "nacos 5 GET /nacos/v3/client/cs/config",
+    "nacos 5 GET /nacos/v3/client/cs/config", "nacos 2 GET /nacos", "nacos 2 GET /nacos/index.html",
     f"grpc 2 ServiceQueryRequest {{{GRPC_NAMES}}}", f'grpc 2 SubscribeServiceRequest {{{GRPC_NAMES},"subscribe":true}}',
     f'grpc 2 ServiceListRequest {{{GRPC_NAMES},"pageNo":1,"pageSize":20}}', "grpc 2 HealthCheckRequest {}",
     "dns 0 A $service.service.muster", "dns 0 SRV $service.service.muster", "dns 0 A $consul_ip.node.consul",
