@@ -65,8 +65,10 @@ TEST_CASE("an old snapshot makes a Nacos instance offline again if its removal w
   scene.run_for(30s);
   scene.add(0, instance);
   CHECK(scene.healed(instance) == (options.settings.tombstone_retention < 60s ? "UP 100" : "OUT_OF_SERVICE 100"));
-  scene.site.kill(0);
-  scene.site.start(0);
+  for (std::size_t node = 0; node < 3; ++node) scene.site.kill(node);
+  for (std::size_t node = 0; node < 3; ++node) scene.site.start(node);
+  scene.run_for(10s);
+  scene.add(0, instance);
   CHECK(scene.healed(instance) == "OUT_OF_SERVICE 100");
 }
 

@@ -6,7 +6,7 @@ namespace muster::sim::healing {
 namespace {
 
 void assign(Model::Values& values, int value, const std::string& exemption) {
-  if (exemption.empty()) values.possible.clear();
+  if (exemption.empty()) values.possible.clear(), values.may_flip = false;
   if (values.possible.insert(value).second) values.exemption = exemption;
 }
 
@@ -28,11 +28,13 @@ void Model::start(const Instance& instance) {
 
 void Model::note_return(const std::string& key, Time now) {
   Record& record = records_.at(key);
-  if (now - record.stopped > sure_memory_)
+  if (now - record.stopped > sure_memory_) {
     assign(record.parts[Part::nacos_offline], unset,
            record.gone && now - *record.gone > 65s
                ? ""
                : "an offline Nacos instance has returned when its tombstone may have been gone");
+    if (now - record.stopped < 60s) record.parts[Part::nacos_offline].may_flip = true;
+  }
   record.gone.reset();
 }
 
@@ -141,7 +143,7 @@ void Model::settle(const Listing& listing, Time now) {
     for (auto& [part, values] : record.parts)
       if (part == Part::weight)
         std::erase_if(values.possible, [&](int weight) { return (weight == unset ? registered : weight) != shown; });
-      else
+      else if (!values.may_flip)
         values = {};
   }
 }

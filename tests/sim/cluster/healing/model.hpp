@@ -17,6 +17,7 @@ class Model {
   struct Values {
     std::set<int> possible{unset};
     std::string exemption = {};
+    bool may_flip = false;  ///< a listing does not settle it, since an old snapshot can still bring the tombstone back
   };
   struct Record {
     Instance instance;
