@@ -58,11 +58,14 @@ TEST_CASE("an old snapshot makes a Nacos instance offline again if its removal w
   options.snapshot_period = 1h;
   options.settings.tombstone_retention = GENERATE(14s, 60s);
   Scene scene(options);
+  Instance other{Api::consul, Proof::ttl};  // without it, the nodes would restart empty, and wait for a refill
+  other.service = "other";
+  scene.add(0, other);
   scene.add(0, instance);
   scene.set(0, instance, Part::nacos_offline);
   scene.remove(0, instance);
-  scene.site.cluster().machine(0).save();
-  scene.run_for(30s);
+  for (std::size_t node = 0; node < 3; ++node) scene.site.cluster().machine(node).save();
+  scene.run_for(20s);
   scene.add(0, instance);
   CHECK(scene.healed(instance) == (options.settings.tombstone_retention < 60s ? "UP 100" : "OUT_OF_SERVICE 100"));
   for (std::size_t node = 0; node < 3; ++node) scene.site.kill(node);

@@ -60,7 +60,7 @@ TEST_CASE("a flood of refusals pushes out only its own, and its fault fits into 
   const auto faults = refusal_faults(kept);
   REQUIRE(faults.size() == 1);
   CHECK_THAT(faults.front().detail, Catch::Contains("\"orders\"") && Catch::Contains("and 196 more") &&
-                                        Catch::EndsWith("send SIGHUP.") && !Catch::Contains("\n"));
+                                        Catch::EndsWith("of its own.") && !Catch::Contains("\n"));
   CHECK(faults.front().detail.size() <= peer::notice_text_bytes_max);
 }
 
