@@ -96,10 +96,11 @@ std::size_t memory_of_live_instance(const Entry& entry) {
   constexpr std::size_t short_payload_bytes = 1024;
   if (payload.size() > short_payload_bytes) bytes += zone_of(entry.record, model::unpacked(*payload)).size();
   if (!is_checked(entry.record)) return bytes;
-  constexpr std::size_t check_state_bytes = 900, further_state_bytes = 200, indexes_of_checks = 2;
+  constexpr std::size_t check_state_bytes = 900, further_check_bytes = 350, indexes_of_checks = 2;
   const CheckTarget target = check_target_of(*payload);
   bytes += check_state_bytes + indexes_of_checks * (entry.service->size() + entry.id.size());
-  for (const CheckTarget& further : target.further) bytes += further_state_bytes + memory_of_check_target(further);
+  bytes += further_check_bytes * (std::max<std::size_t>(model::checks_in(*payload).size(), 1) - 1);
+  for (const CheckTarget& further : target.further) bytes += memory_of_check_target(further);
   return bytes + memory_of_check_target(target);
 }
 
