@@ -25,7 +25,7 @@ TEST_CASE("a refusal ends an hour after its last repetition, which is no news fo
   refusals.forget_old(90min - 1ms);
   CHECK(refusals.revision() == revision);
   REQUIRE(refusals.size() == 1);
-  CHECK(refusals.list(31min).front().age_ms == 31 * 60'000);
+  CHECK(refusals.list(31min).front().age_ms == 31LL * 60'000);
   refusals.forget_old(90min);
   CHECK(refusals.empty());
   CHECK(refusals.revision() > revision);
