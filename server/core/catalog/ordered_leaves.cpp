@@ -134,8 +134,9 @@ std::vector<Slot*> OrderedLeaves::slots_of(std::string_view service) {
   if (leaves_.empty()) return out;
   const auto name_of = [](const Slot* slot) { return std::string_view(*slot->service->name); };
   for (auto leaf = leaf_for(service, {}); leaf != leaves_.end() && name_of((*leaf)->slots.front()) <= service; ++leaf) {
-    const auto found = std::ranges::equal_range((*leaf)->slots, service, {}, name_of);
-    out.insert(out.end(), found.begin(), found.end());
+    const auto& slots = (*leaf)->slots;
+    out.insert(out.end(), std::ranges::lower_bound(slots, service, {}, name_of),
+               std::ranges::upper_bound(slots, service, {}, name_of));
   }
   return out;
 }
