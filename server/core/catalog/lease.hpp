@@ -20,7 +20,7 @@ class Lease {
   /// When the client last renewed, at this node or at a peer that forwarded the renewal. This is a time of the clock
   /// that the caller of Node::handle() uses, not running time.
   Monotonic renewed_here() const { return renewed_here_; }
-  /// Whether the lease has run out since the last renewal, and has got two more intervals.
+  /// Whether the lease has expired since its last renewal, and was then extended by two heartbeat intervals.
   bool had_grace() const { return had_grace_; }
 
  private:

@@ -23,7 +23,7 @@ class OtherHosts {
  public:
   static constexpr std::size_t max = 4;  ///< if there are more, the oldest is dropped
 
-  /// Another host replaced it, or its registration came too late.
+  /// A host that has claimed this id and lost it: another host has replaced it, or had a newer registration.
   struct Host {
     std::int64_t dirty_ms = 0;  ///< dirty timestamp of its registration
     std::uint32_t caller = 0;   ///< hash of the address that it called from; 0 if it is unknown

@@ -44,7 +44,7 @@ class Looks {
   void cancel_probes(std::uint64_t key_hash);
   /// Returns the look whose probe has been due the longest. It then has no further probe planned.
   std::optional<std::uint64_t> take_due(Priority priority, Monotonic now);
-  /// Whether a probe of this priority has waited since this time. The answer may be a false yes until take_due().
+  /// Whether a probe of this priority has been due since this time. Cancelled ones count until take_due() drops them.
   bool has_backlog(Priority priority, Monotonic since) const;
 
  private:

@@ -33,8 +33,8 @@ namespace muster::core {
 /// 4. The instance is hidden if a probe still times out after `crash_detection.silence` of silence. The peers follow
 ///    after one failed probe of their own.
 ///
-/// Any *answer* at any node ends all this: an open port, a heartbeat, a check that passes, or the same connection.
-/// (For the heartbeats that a node makes for a client, see CrashDetector::note_heartbeat().) The
+/// An *answer* at any node clears the suspicion: an open port, a heartbeat, a passing check, or a keep-alive reply on
+/// the silent connection. (CrashDetector::note_heartbeat() covers the heartbeats that a node makes for a client.) The
 /// instance is also shown again when the second condition no longer holds. Leases go on as if nothing had happened, so
 /// the rules of Liveness and the eviction keep their times.
 ///
@@ -90,7 +90,7 @@ class SilentHosts {
     Suspect* suspect = nullptr;
     std::uint64_t revision = 0;  ///< of its service; no other has the same
   };
-  /// Goes through the catalog after a peer has fallen silent, no faster than the probes can follow.
+  /// A scan for the instances to probe after a peer has fallen silent. It pauses while probes are queued.
   struct Sweep {
     Monotonic began{0};
     std::uint32_t next_leaf = 0;

@@ -22,7 +22,7 @@ std::vector<Command> end_of_earlier_life(const Entry& entry, VersionMs requested
   const Maintenance maintenance = Maintenance::of(record);
   if (maintenance && !maintenance.of_host && maintenance.of_instance.since_ms < requested_ms)
     out.emplace_back(ClearOverride{entry.key()});
-  // A status that comes with heritable patches outlasts a quick restart: see Disabling.
+  // Nacos's offline state is a status with heritable patches. It must outlast a quick restart, so it stays.
   if (has_status_override(record) && first_set(*unowned_override(record)) < requested && heritable_keys(record).empty())
     out.emplace_back(ClearOverride{.key = entry.key(), .kind = OverrideKind::status});
   return out;
