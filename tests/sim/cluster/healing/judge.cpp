@@ -73,8 +73,10 @@ bool Judge::follow_changes() {
     for (std::size_t& next = followed_changes_[node]; next < changes.size(); ++next) {
       const core::Change& change = changes[next].change;
       has_changed = true;
-      if (!change.past && (change.cause == core::Cause::expired || change.cause == core::Cause::preservation_expired))
-        evicted_.insert(*change.entry->service + '/' + change.entry->id);
+      if (change.past || (change.cause != core::Cause::expired && change.cause != core::Cause::preservation_expired))
+        continue;
+      evicted_.insert(*change.entry->service + '/' + change.entry->id);
+      last_eviction_ = std::max(last_eviction_, changes[next].at);
     }
   }
   return has_changed;
@@ -112,6 +114,8 @@ std::string Judge::fault_of_nodes() {
   if (fleet_.is_writing()) return "a write does not succeed";
   if (follow_changes() || !disagreement_.empty()) disagreement_ = read_nodes();
   for (const std::string& key : evicted_) model_.note_eviction(key);
+  // A live instance registers again at once, so the list may have been wrong only between two reads.
+  if (disagreement_.empty() && last_eviction_ > agreed_) return "the nodes go on evicting instances";
   return disagreement_.empty() ? model_.fault_in(listing_) : disagreement_;
 }
 

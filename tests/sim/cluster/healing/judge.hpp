@@ -51,7 +51,8 @@ class Judge {
   Client client_;
   Listing listing_;
   std::string disagreement_;
-  Time agreed_{0};                                       ///< since when the nodes have been right, with this listing
+  Time agreed_{0};  ///< since when the nodes have been right, with this listing
+  Time last_eviction_{0};
   std::map<std::size_t, std::size_t> followed_changes_;  ///< by node
   std::set<std::string> evicted_;                        ///< by any node, in this round
   Time round_began_{0};
