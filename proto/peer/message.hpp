@@ -226,7 +226,7 @@ enum class PortStep : std::uint8_t {
   confirm,     ///< the sender cannot connect either, or may not try
   answered,    ///< the instance has shown that its host runs
   hidden,      ///< the sender hides the instance because its host is silent
-  found_dead,  ///< to its home node, which was away: the sender has hidden it because its lease has run out
+  found_dead,  ///< to a node that was away: the sender hides it, since its lease is overdue and its port closed
 };
 
 struct PortNote {

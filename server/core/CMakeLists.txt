@@ -47,11 +47,14 @@ add_library(muster_core STATIC
   health/port_watch.cpp
   health/probes.cpp
   health/reached_ports.cpp
+  health/returning_peers.cpp
   health/roll_calls.cpp
+  health/silence_signals.cpp
   health/silent_hosts.cpp
   health/successor_rules.cpp
   health/successors.cpp
   health/verdict.cpp
+  leases/absence.cpp
   leases/cluster_preservation.cpp
   leases/lease_states.cpp
   leases/lease_terms.cpp

@@ -10,6 +10,7 @@
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/cluster/confirmations.hpp"
 #include "server/core/encoding/dated_writes.hpp"
+#include "server/core/health/returning_peers.hpp"
 #include "server/core/health/silent_hosts.hpp"
 #include "server/core/node/beacons.hpp"
 #include "server/core/node/change_feed.hpp"
@@ -57,6 +58,7 @@ class Node::Impl {
   CrashDetector crashes;
   Liveness liveness;
   SilentHosts silent_hosts{settings, time, membership, outbox, records.catalog(), leases, probes, ports, checks};
+  ReturningPeers returning_peers{time, membership, outbox, records.catalog(), leases, ports};
   Effects effects;  ///< the effects of the event that is being handled
   ClusterPreservation cluster_preservation;
   MemoryBudget budget{settings, time, records.catalog(), startup};
@@ -213,6 +215,7 @@ void Node::Impl::on(Timer) {
   crashes.pass_time();
   successors.pass_time();
   checks.pass_time(startup.ready());
+  returning_peers.pass_time();
   liveness.judge(silent_hosts.pass_time());
   liveness.pass_time();
   ports.pass_time();
@@ -320,7 +323,7 @@ void Node::Impl::on(PeerMessage received) {
     else if constexpr (std::is_same_v<Message, peer::OpenPorts>)
       ports.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::PortNotes>)
-      silent_hosts.receive(peer, message);
+      returning_peers.receive(peer, message), silent_hosts.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::CheckNotes>)
       checks.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::StoreRequest>)

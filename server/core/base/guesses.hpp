@@ -15,7 +15,7 @@ BOOST_DEFINE_FIXED_ENUM_CLASS(Guess, std::uint8_t, lease_ends, clients_have_move
                               taken_back_at_start, pause, many_refusals, open_to_peer, fails_open, isolated_check,
                               lost_report, report_paths, removal_waits, send_away, warming, lost_data, ordered_pull,
                               short_delta, postponed_delta, same_source, even_reads, uneven_reads, shared_interval,
-                              same_peers, silent_host, silent_connection, silent_peer)
+                              same_peers, silent_host, silent_connection, silent_peer, dead_at_peer)
 
 /// Always true in musterd, like applies(Rule). Put it last in a condition, since the simulator repeats each trial that
 /// has reached this call.

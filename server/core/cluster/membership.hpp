@@ -75,6 +75,8 @@ class Membership {
     Monotonic leases_agreed{0};       ///< when its own beacon or a comparison last showed the same leases as here
     unsigned lease_mismatches = 0;    ///< beacons in a row whose leases differ from those known here
     unsigned content_mismatches = 0;  ///< beacons in a row that knew the same writes but had other content
+    /// When a beacon last renewed its leases after a silence, or for the first time.
+    Monotonic returned = Monotonic::min() / 2;
     /// From its last beacon. Empty before the first.
     std::optional<peer::RefillPhase> refill;
     std::uint64_t first_boot_known = UINT64_MAX;  ///< the earliest of any node, at its first beacon

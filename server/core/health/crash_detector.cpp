@@ -84,6 +84,7 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
 void CrashDetector::note_heartbeat(Slot& slot, const Caller* caller, bool registered) {
   constexpr Monotonic kept_silence_max{30'000'000};
   const Look& look = *ports_.look_at(slot);
+  if (leases_.absence().sent_at(time_.monotonic()) < time_.monotonic()) return;  // it may be older than the silence
   const bool is_from_client = registered || caller == nullptr || !caller->keeps_connection;
   const bool has_outlasted_silence = look.failures > 0 && time_.running() - look.first_failure > kept_silence_max;
   if (!is_checked(slot.entry->record) && (is_from_client || has_outlasted_silence)) ports_.note_answer(slot);

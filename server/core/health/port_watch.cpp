@@ -311,6 +311,7 @@ void PortWatch::adopt_death(Slot& slot) {
   leases_.recall_failure(slot);
   if (!slot.is_overdue()) return;
   known.was_found_dead_ = true;
+  if (known.is_on_silent_host_ && !known.is_closed()) known.state_ = Port::silent;  // its probes have failed already
   remember(slot);
 }
 

@@ -29,10 +29,6 @@ constexpr Monotonic signal_memory{120'000'000};
 /// For how long a node counts as just started. It cannot probe all instances yet, so it follows its peers without a
 /// roll call.
 constexpr Monotonic starting_time{10'000'000};
-/// What one tick of a sweep does at most.
-constexpr std::size_t sweep_signals_max = 200, sweep_visits_max = 20'000;
-/// A sweep pauses if this many instances have all answered, since its peer then only hangs.
-constexpr std::size_t sweep_sample = 1'000;
 /// The pause between reviews grows with the number of suspects, so that they take a small share of a core.
 constexpr Monotonic review_pause_per_suspect{20};
 
@@ -61,16 +57,19 @@ SilentHosts::Suspect* SilentHosts::suspect(Slot& slot, Monotonic silent_since) {
   if (!would_get_calls(slot)) return nullptr;
   Suspect& out = suspects_[slot.key_hash];
   if (!slot.port.is_suspected()) {
+    // A write from before the silence may arrive later, from a peer that was away.
+    const WallMs silent_since_ms = time_.trusted().ms() - (time_.running() - silent_since).count() / 1000;
     out = {.silent_since = silent_since,
            .patience = patience_for(slot),
-           .home_clock = slot.entry->record.home.version.clock};
+           .home_clock = std::max(slot.entry->record.home.version.clock, HybridClock::clock_at(silent_since_ms))};
     ports_.set_suspected(slot, true);
   }
   return &out;
 }
 
-void SilentHosts::signal(Slot& slot, Monotonic silent_since) {
-  Suspect* const suspected = ports_.target(slot) ? suspect(slot, silent_since) : nullptr;
+void SilentHosts::receive(const SilenceSignals::Signal& signal) {
+  Slot& slot = *signal.slot;
+  Suspect* const suspected = ports_.target(slot) ? suspect(slot, signal.silent_since) : nullptr;
   if (suspected == nullptr) return;
   suspected->decides = true;
   suspected->until = time_.running() + suspected->patience + signal_memory;
@@ -78,56 +77,11 @@ void SilentHosts::signal(Slot& slot, Monotonic silent_since) {
 }
 
 void SilentHosts::receive(const HostSilence& event) {
-  if (event.is_silent && (!is_enabled() || !applies(Guess::silent_connection))) return;
-  for (Slot* slot : catalog_.addresses().at(event.address)) {
-    if (event.is_silent)
-      signal(*slot, time_.running() - silence_at_signal);
-    else if (slot->port.is_suspected())
-      ports_.note_answer(*slot);
-  }
-}
-
-void SilentHosts::take_signals() {
-  const auto slow_checks = checks_.take_slow(silence_at_signal);
-  const auto failing = ports_.take_failing();
-  if (!is_enabled()) return;
-  // A slow application may have been reachable while its check waited, so the silence counts from now.
-  for (const Key& key : slow_checks)
-    if (Slot* slot = catalog_.find(key.service, key.id); slot != nullptr && slot->live) signal(*slot, time_.running());
-  for (const std::uint64_t key_hash : failing) {
-    Slot* slot = catalog_.find_live(key_hash);
-    const Look* look = slot != nullptr ? ports_.look_at(*slot) : nullptr;
-    if (look != nullptr && look->failures > 0 && leases_.misses_heartbeat(*slot)) signal(*slot, look->last_failure);
-  }
-  sweep_silent_peers();
-}
-
-/// A peer that has closed its link still has power, and its clients move to other nodes.
-void SilentHosts::sweep_silent_peers() {
-  const auto is_lost = [this](const Membership::Member* member) {
-    return member != nullptr && !member->left && !member->closed_link &&
-           !membership_.is_reachable(member->origin.node, time_.running());
-  };
-  std::erase_if(sweeps_, [&](const auto& item) { return !is_lost(membership_.find(item.first)); });
-  for (const auto& [node, member] : membership_.members())
-    if (is_lost(&member) && applies(Guess::silent_peer))
-      sweep(member.origin, sweeps_.try_emplace(member.origin, Sweep{time_.running()}).first->second);
-}
-
-void SilentHosts::sweep(const model::Origin& peer, Sweep& sweep) {
-  if (ports_.has_backlog(Looks::Priority::suspect) || (sweep.signals >= sweep_sample && silent_ == 0)) return;
-  const Monotonic now = time_.running();
-  // An instance that is reached later need not have been silent since the peer has.
-  const Monotonic silent_since = now - sweep.began < PortWatch::retry_period ? now - silence_at_signal : now;
-  std::size_t signals = 0, visits = 0;
-  for (; sweep.next_leaf < ContentTree::leaves && signals < sweep_signals_max && visits < sweep_visits_max;
-       ++sweep.next_leaf) {
-    for (Slot* slot : catalog_.tree().leaf(sweep.next_leaf)) {
-      ++visits;
-      if (!is_checked(slot->entry->record) && slot->entry->record.home.node != peer) continue;
-      ++signals, ++sweep.signals;
-      signal(*slot, silent_since);
-    }
+  if (!event.is_silent) {
+    for (Slot* slot : catalog_.addresses().at(event.address))
+      if (slot->port.is_suspected()) ports_.note_answer(*slot);
+  } else if (is_enabled()) {
+    for (const auto& signal : signals_.of_connection(event)) receive(signal);
   }
 }
 
@@ -140,7 +94,7 @@ std::vector<Slot*> SilentHosts::take_answers() {
     if (slot == nullptr) continue;
     if (slot->entry->presumed_dead()) shown.push_back(slot);
     const auto node = slot->port.is_suspected() ? decltype(suspects_)::node_type() : suspects_.extract(key_hash);
-    if (node && node.mapped().peers_await_answer) tell(*slot, PortStep::answered);
+    if (node && node.mapped().peers_await_answer) notes_.add(*slot, PortStep::answered);
     // A check that has timed out counts against the instance until it passes.
     if (node && node.mapped().has_failed && slot->is_overdue() && is_checked(slot->entry->record)) checks_.hurry(*slot);
   }
@@ -155,18 +109,17 @@ void SilentHosts::receive(const model::Origin& peer, const peer::PortNotes& mess
     if (slot != nullptr && slot->live)
       receive(peer, *slot, note);
     else if (note.step == PortStep::ask)
-      to_send_.emplace_back(key, peer::PortNote{PortStep::confirm});
+      notes_.add(key, PortStep::confirm);
   }
 }
 
 void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::PortNote& note) {
   const auto place = slot.port.is_suspected() ? suspects_.find(slot.key_hash) : suspects_.end();
-  if (note.step == PortStep::found_dead) return receive_death(slot, note);
+  if (note.step == PortStep::found_dead) return;  // that is for ReturningPeers
   if (note.step == PortStep::answered) {
-    if (peer == slot.entry->record.home.node) leases_.trust_home(slot);
     if (place == suspects_.end()) return;
-    place->second.peers_await_answer =
-        place->second.is_hidden;  // the news that it is hidden may have crossed the answer
+    // The news that it is hidden may have crossed the answer.
+    place->second.peers_await_answer = place->second.is_hidden;
     return ports_.note_answer(slot);
   }
   if (note.step == PortStep::confirm) {
@@ -178,7 +131,7 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
   Suspect* const suspected =
       would_get_calls(slot) && ports_.take_word(slot, note) ? suspect(slot, time_.running()) : nullptr;
   if (suspected == nullptr) {
-    if (note.step == PortStep::ask) tell(slot, PortStep::confirm);  // this node has no objection
+    if (note.step == PortStep::ask) notes_.add(slot, PortStep::confirm);  // this node has no objection
     return;
   }
   suspected->peers_await_answer = true;
@@ -188,48 +141,25 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
   if (is_new || note.step == PortStep::ask) ports_.probe_by(slot, time_.running(), Looks::Priority::suspect);
 }
 
-/// This node has been paused, so its leases have not aged, while a peer has found one of them dead.
-void SilentHosts::receive_death(Slot& slot, const peer::PortNote& note) {
-  if (is_checked(slot.entry->record) || !leases_.is_home(slot)) return;
-  if (leases_.has_renewed_lately(slot) || !ports_.take_word(slot, note)) return tell(slot, PortStep::answered);
-  leases_.suspect(slot);
-  ports_.adopt_death(slot);
-}
-
 bool SilentHosts::has_peer_just_returned() const {
-  return time_.running() < leases_.last_return() + repeat_period;
-}
-
-void SilentHosts::tell_homes_of_deaths() {
-  if (time_.running() < next_deaths_ || !has_peer_just_returned()) return;
-  next_deaths_ = time_.running() + PortWatch::retry_period;
-  for (const Slot* slot : catalog_.overdue())
-    if (leases_.awaits_word_of_home(*slot)) tell(*slot, PortStep::found_dead);
-}
-
-void SilentHosts::tell(const Slot& slot, PortStep step) {
-  if (membership_.any_linked()) to_send_.emplace_back(slot.key(), ports_.note_for_peer(slot, step));
-}
-
-void SilentHosts::send() {
-  if (to_send_.empty()) return;
-  for (const auto& [node, member] : membership_.members())
-    if (member.linked && member.reads_port_notes)
-      for (auto& part : in_parts(to_send_)) outbox_.send(member.origin, peer::PortNotes{std::move(part)});
-  to_send_.clear();
+  return std::ranges::any_of(membership_.members(), [this](const auto& item) {
+    return time_.running() < item.second.returned + repeat_period;
+  });
 }
 
 // --- decisions
 
 std::vector<Slot*> SilentHosts::pass_time() {
   std::vector<Slot*> changed = take_answers();
-  take_signals();
+  if (is_enabled())
+    for (const auto& signal : signals_.take(silent_ > 0)) receive(signal);
+  else
+    signals_.discard();
   if (time_.running() >= next_review_) review(changed);
   // When probes are scarce, neither the suspects nor the roll calls may starve.
   do_roll_calls_come_first_ = !do_roll_calls_come_first_;
   if (do_roll_calls_come_first_ && !ports_.has_backlog(Looks::Priority::lease)) roll_calls_.begin_probes();
-  tell_homes_of_deaths();
-  send();
+  notes_.send_to_all();
   return changed;
 }
 
@@ -255,7 +185,8 @@ void SilentHosts::review(std::vector<Slot*>& changed) {
       if (slot != nullptr && slot->port.is_suspected()) ports_.set_suspected(*slot, false);
       if (slot != nullptr && slot->entry->presumed_dead()) changed.push_back(slot);
       suspects_.erase(place);
-    } else if (slot->entry->record.home.version.clock != suspect.home_clock) {
+    } else if (slot->entry->record.home.version.clock > suspect.home_clock) {
+      suspect.peers_await_answer = false;  // they get this write too, and their suspicion may be newer than it
       ports_.note_answer(*slot);
     } else {
       all.push_back({slot, &suspect, slot->service->revision});
@@ -309,8 +240,9 @@ void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status
   const bool is_due = !suspect.peers_await_answer || (!slot.is_overdue() && now >= suspect.last_note + repeat_period);
   if (has_timed_out && !suspect.is_hidden && is_due) ask_peers(slot, suspect);
   const bool trusts_peer = suspect.is_hidden_at_peer && now - began_ < starting_time && is_enabled();
-  // Liveness has the last word once it has found the instance dead, or spares it because the service fails open.
-  const bool is_judged = slot.port.was_found_dead() || (!suspect.is_hidden && slot.lateness.doubt() == Doubt::failing);
+  // Liveness has the last word once it has found the instance dead, or has spared it before any node hid it.
+  const bool is_spared = !suspect.is_hidden && !suspect.is_hidden_at_peer && slot.lateness.doubt() == Doubt::failing;
+  const bool is_judged = slot.port.was_found_dead() || is_spared;
   if ((roll.result == RollCalls::Result::failed && !trusts_peer) || is_judged) {
     suspect.silent_since = now;  // no probes show that the silence lasts
     suspect.roll_passed = never;
@@ -323,7 +255,7 @@ void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status
   if (suspect.is_hidden) {
     if (now < suspect.last_note + (has_peer_just_returned() ? PortWatch::retry_period : repeat_period)) return;
     suspect.last_note = now;
-    return tell(slot, PortStep::hidden);
+    return notes_.add(slot, PortStep::hidden);
   }
   if (!suspect.decides || look.failures == 0) return;
   if (suspect.roll_passed == never && roll.result == RollCalls::Result::passed && roll.began >= look.first_failure) {
@@ -341,7 +273,7 @@ bool SilentHosts::can_probe(const Slot& slot) const {
 void SilentHosts::ask_peers(const Slot& slot, Suspect& suspect) {
   suspect.last_note = time_.running();
   suspect.peers_await_answer = true;
-  tell(slot, PortStep::ask);
+  notes_.add(slot, PortStep::ask);
 }
 
 void SilentHosts::reply_to_peers(const Slot& slot, Suspect& suspect) {
@@ -350,7 +282,7 @@ void SilentHosts::reply_to_peers(const Slot& slot, Suspect& suspect) {
   if ((look.failures < failures_to_confirm || !is_recent) && can_probe(slot))
     return ports_.probe_by(slot, look.last_probe + PortWatch::retry_period, Looks::Priority::suspect);
   suspect.owes_reply = false;
-  tell(slot, PortStep::confirm);
+  notes_.add(slot, PortStep::confirm);
 }
 
 /// Hides a suspect of this node whose probes fail, or plans the next step.
@@ -385,7 +317,7 @@ void SilentHosts::hide(Slot& slot, Suspect& suspect) {
   PortWatch::set_on_silent_host(slot, true);
   suspect.is_hidden = suspect.decides = suspect.peers_await_answer = true;
   suspect.last_note = time_.running();
-  if (!suspect.is_hidden_at_peer) tell(slot, PortStep::hidden);
+  if (!suspect.is_hidden_at_peer) notes_.add(slot, PortStep::hidden);
 }
 
 }  // namespace muster::core

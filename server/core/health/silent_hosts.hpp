@@ -5,31 +5,26 @@
 #include <map>
 #include <span>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include <boost/container/small_vector.hpp>
 
-#include "server/core/health/checks.hpp"
-#include "server/core/health/port_watch.hpp"
+#include "server/core/health/port_note_batch.hpp"
 #include "server/core/health/roll_calls.hpp"
-#include "server/core/values/events.hpp"
+#include "server/core/health/silence_signals.hpp"
 
 namespace muster::core {
 
 /// Finds the instances of a host that has lost its power or its network, long before their leases or checks do. Such a
 /// host closes no connection and refuses none, so CrashDetector cannot see it.
 ///
-/// 1. A *signal* makes this node suspect an instance, and probe its port twice a second. It proves nothing, and changes
-///    no state. It is one of these: a connection from the instance's address no longer answers TCP's keep-alive; its
-///    check has had no result for a while; its heartbeat is late, and a probe has timed out; or a peer has fallen
-///    silent, which concerns the leases of that peer and all checks.
+/// 1. A *signal* makes this node suspect an instance, and probe its port twice a second: see SilenceSignals. That
+///    changes no state.
 /// 2. After the first failure, a roll call must show that this node reaches at least half of the service. And at most
 ///    half of the registry may be silent.
 /// 3. Then each peer must confirm that it cannot connect either. An overloaded peer makes no probes, so nothing is
-/// hidden
-///    until it has caught up. A peer that is silent itself is not asked. But a node that has lost most of its peers
-///    hides nothing, unless it has only one, or they have all ended.
+///    hidden until it has caught up. A peer that is silent itself is not asked. But a node that has lost most of its
+///    peers hides nothing, unless it has only one, or they have all ended.
 /// 4. The instance is hidden if a probe still times out after `crash_detection.silence` of silence. The peers follow
 ///    after one failed probe of their own.
 ///
@@ -41,21 +36,18 @@ namespace muster::core {
 /// Nothing is hidden while a member runs a release that does not take part. Times are running time.
 class SilentHosts {
  public:
-  /// A check gives a signal after this time. So does a connection, by the same time in net::HostWatch.
-  static constexpr Monotonic silence_at_signal{1'400'000};
-
   /// The references must outlive this object. `settings` may change.
   SilentHosts(const Settings& settings, const RunningTime& time, const Membership& membership, Outbox& outbox,
-              const Catalog& catalog, Leases& leases, Probes& probes, PortWatch& ports, Checks& checks)
+              const Catalog& catalog, const Leases& leases, Probes& probes, PortWatch& ports, Checks& checks)
       : settings_(settings),
         time_(time),
         membership_(membership),
-        outbox_(outbox),
         catalog_(catalog),
-        leases_(leases),
         ports_(ports),
         checks_(checks),
-        roll_calls_(settings, time, catalog, ports, probes) {}
+        signals_(time, membership, catalog, leases, ports, checks),
+        roll_calls_(settings, time, catalog, ports, probes),
+        notes_(membership, outbox, ports) {}
 
   /// Whether the silence of a connection from this address would be a signal.
   bool watches(std::string_view address) const { return is_enabled() && catalog_.addresses().has(address); }
@@ -76,7 +68,7 @@ class SilentHosts {
     Monotonic until{0};             ///< then it is dropped, unless it is hidden or its lease is overdue
     Monotonic roll_passed = never;  ///< since then the roll calls have passed
     Monotonic last_note = never;    ///< when the peers were last asked, or told that it is hidden
-    std::uint64_t home_clock = 0;   ///< of the record's home node, which changes only after a sign of life
+    std::uint64_t home_clock = 0;   ///< a later write of the record's home node is a sign of life
     bool decides = false;           ///< it has had a signal, or hides it; otherwise it only probes for a peer
     bool has_failed = false;        ///< a probe has
     bool is_hidden = false;
@@ -90,27 +82,13 @@ class SilentHosts {
     Suspect* suspect = nullptr;
     std::uint64_t revision = 0;  ///< of its service; no other has the same
   };
-  /// A scan for the instances to probe after a peer has fallen silent. It pauses while probes are queued.
-  struct Sweep {
-    Monotonic began{0};
-    std::uint32_t next_leaf = 0;
-    std::size_t signals = 0;
-  };
 
   bool is_enabled() const;
   Monotonic patience_for(const Slot& slot) const;
   Suspect* suspect(Slot& slot, Monotonic silent_since);
-  void signal(Slot& slot, Monotonic silent_since);
-  void take_signals();
-  void sweep_silent_peers();
-  void sweep(const model::Origin& peer, Sweep& sweep);
-
+  void receive(const SilenceSignals::Signal& signal);
   void receive(const model::Origin& peer, Slot& slot, const peer::PortNote& note);
-  void receive_death(Slot& slot, const peer::PortNote& note);
   bool has_peer_just_returned() const;
-  void tell(const Slot& slot, peer::PortStep step);
-  void tell_homes_of_deaths();
-  void send();
 
   void review(std::vector<Slot*>& changed);
   bool goes_on(const Slot& slot, const Suspect& suspect) const;
@@ -127,18 +105,15 @@ class SilentHosts {
   const Settings& settings_;
   const RunningTime& time_;
   const Membership& membership_;
-  Outbox& outbox_;
   const Catalog& catalog_;
-  Leases& leases_;
   PortWatch& ports_;
   Checks& checks_;
+  SilenceSignals signals_;
   RollCalls roll_calls_;
+  PortNoteBatch notes_;
   std::map<std::uint64_t, Suspect> suspects_;  ///< by Slot::key_hash
-  std::map<model::Origin, Sweep> sweeps_;      ///< one for each silent peer
-  std::vector<std::pair<Key, peer::PortNote>> to_send_;
   const Monotonic began_ = time_.running();
   Monotonic next_review_{0};
-  Monotonic next_deaths_{0};
   std::size_t silent_ = 0;  ///< suspects whose probes fail, at the last review
   bool do_roll_calls_come_first_ = false;
 };

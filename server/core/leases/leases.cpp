@@ -53,7 +53,7 @@ bool Leases::has_used_other_nodes(const Slot& slot) {
 
 /// Whether this node is isolated, and the client may have failed over to the other side of the partition.
 bool Leases::may_renew_elsewhere(const Slot& slot) const {
-  if (!self_preservation_.isolated() || is_unreachable(slot.entry->record)) return false;
+  if (!absence_.is_isolated() || is_unreachable(slot.entry->record)) return false;
   const NodeChoice choice = slot.scopes.node_choice;
   return choice == NodeChoice::avoids_isolated || slot.port_speaks_for_it() ||
          (choice == NodeChoice::any && (!is_home(slot) || has_used_other_nodes(slot))) || !membership_.all_have_ended();
@@ -130,7 +130,7 @@ bool Leases::has_expired(Slot& slot) {
   } else if (membership_.any_linked() && time_.running() < end + forwarding_delay) {
     wheel_.set(slot, end + forwarding_delay);
   } else {
-    if (may_renew_elsewhere(slot) || may_back_off_after_pause(slot))
+    if (may_renew_elsewhere(slot) || may_have_backed_off(slot))
       self_preservation_.set_home(slot, model::node_name(settings_.origin.node));
     if (self_preservation_.preserve(slot, time_.running(), time_.wall_ms())) {
       states_.set(slot, LeaseState::preserved);
@@ -145,12 +145,9 @@ bool Leases::has_expired(Slot& slot) {
   return false;
 }
 
-/// Whether a pause of this node may have made the client renew less often. A renewal right after the pause does not
-/// speak against that: it may have waited here, while its client gave up.
-bool Leases::may_back_off_after_pause(const Slot& slot) const {
-  const RunningTime::Pause pause = time_.last_long_pause();
+bool Leases::may_have_backed_off(const Slot& slot) const {
   const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
-  return pause.length >= interval && slot.lease.renewed_ < pause.end + interval && may_wait_for_home(slot) &&
+  return absence_.may_have_delayed(slot.lease.renewed_, interval) && may_wait_for_home(slot) &&
          applies(Guess::backs_off);
 }
 
@@ -160,23 +157,29 @@ bool Leases::renewed_in_time(const Slot& slot) const {
 }
 
 bool Leases::has_renewed_lately(const Slot& slot) const {
-  return time_.monotonic() <
-         slot.lease.renewed_here_ + seconds(slot.entry->record.registration->lease.interval_s) * 3 / 2;
+  const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
+  return has_renewed_since_start(slot) &&
+         time_.monotonic() < absence_.sent_at(slot.lease.renewed_here_) + interval * 3 / 2;
 }
 
 // --- leases of other home nodes
 
 /// The silence of a home node explains why its leases are late. But if it has restarted or was replaced, the clients
-/// would have renewed at another node, so their leases fail like any other.
+/// would have renewed at another node, so their leases fail like any other. So do those that it reports as overdue.
 bool Leases::is_home_silent(const Slot& slot) const {
+  if (states_.reported(slot)) return false;
   const model::Origin& home = slot.entry->record.home.node;
   const Membership::Member* member = membership_.find(home);
   const bool may_still_run = member != nullptr && !membership_.retired(*member, settings_.peers);
   return may_still_run || slot.scopes.home == nullptr || slot.scopes.home->silent;
 }
 
+bool Leases::is_hidden_for_closed_port(const Slot& slot) {
+  return slot.lateness.hides() && slot.port.is_closed() && !is_checked(slot.entry->record);
+}
+
 bool Leases::awaits_word_of_home(const Slot& slot) const {
-  if (!slot.lateness.hides() || !slot.port.is_closed() || is_checked(slot.entry->record)) return false;
+  if (!is_hidden_for_closed_port(slot)) return false;
   const Membership::Member* home = membership_.find(slot.entry->record.home.node);
   return home != nullptr && home->linked && home->reads_port_notes &&
          time_.running() - home->confirmed <= Membership::silence_max && !states_.reported(slot);
@@ -213,7 +216,8 @@ bool Leases::has_expired_at_other_home(Slot& slot) {
   const model::LeaseTerms& lease = slot.entry->record.registration->lease;
   const Monotonic now = time_.running();
   // Within one and a half intervals after its return, the home node finds a dead lease late by itself.
-  const bool is_held = now <= last_return_ + seconds(lease.interval_s) * 3 / 2 && awaits_word_of_home(slot);
+  const bool is_held = awaits_word_of_home(slot) && now <= membership_.find(slot.entry->record.home.node)->returned +
+                                                               seconds(lease.interval_s) * 3 / 2;
   if (const Monotonic confirmed = membership_.confirmed(slot.entry->record.home.node);
       confirmed > slot.lease.renewed_) {
     slot.lease.renewed_ = confirmed;
@@ -285,7 +289,7 @@ bool Leases::forward(Slot& slot) {
 void Leases::notify_home(const Slot& slot) {
   const model::Origin& home = slot.entry->record.home.node;
   if (!is_home(slot) && renewed_in_time(slot) && membership_.linked(home))
-    to_forward_[home].emplace_back(slot.key(), time_.running_at(slot.lease.renewed_here_));
+    to_forward_[home].emplace_back(slot.key(), time_.running_at(absence_.sent_at(slot.lease.renewed_here_)));
 }
 
 void Leases::send() {
@@ -297,12 +301,20 @@ void Leases::send() {
   to_forward_.clear();
 }
 
+/// A peer that was away may forward a renewal from before the instance was found unreachable.
+bool Leases::is_older_than_crash(const Slot& slot, Monotonic renewal_age) const {
+  if (!is_unreachable(slot.entry->record) || renewal_age <= doubt) return false;
+  const WallMs renewed_ms =
+      static_cast<WallMs>(records_.clock().now_ms(time_.trusted().ms())) - renewal_age.count() / 1000;
+  return renewed_ms < static_cast<WallMs>(time_of(slot.entry->record.unreachable->version));
+}
+
 void Leases::receive(const model::Origin& peer, const Renewals& message) {
   for (const auto& [key, age] : message.renewed) {
     Slot* slot = records_.find(key);
     if (!slot || !slot->live || !is_home(*slot) || is_checked(slot->entry->record)) continue;
     const Monotonic at = time_.running() - age;
-    if (at <= slot->lease.renewed_) continue;
+    if (at <= slot->lease.renewed_ || is_older_than_crash(*slot, age)) continue;
     const unsigned forwards = slot->lease.forwarded_by_ == peer.node ? slot->lease.forwards_ + 1U : 1U;
     slot->lease.renewed_once_ = true;
     renew(*slot);
@@ -360,9 +372,8 @@ void Leases::update_scopes(Slot& slot, const Record* before) {
 
 SelfPreservation::Progress Leases::pass_time(bool is_merging) {
   std::vector<SelfPreservation::Eviction> expired;
-  const bool is_cut_off =
-      membership_.announces_isolation() && membership_.most_expected() > 1 && applies(Guess::isolation);
-  self_preservation_.set_isolated(is_cut_off || (self_preservation_.isolated() && is_merging));
+  absence_.pass_time(is_merging);
+  self_preservation_.set_isolated(absence_.is_isolated());
   self_preservation_.set_alone(membership_.announces_isolation());
   review_overdue(expired);
   auto progress = self_preservation_.advance(time_.running(), time_.wall_ms());

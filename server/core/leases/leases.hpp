@@ -11,6 +11,7 @@
 #include "server/core/base/settings.hpp"
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/cluster/membership.hpp"
+#include "server/core/leases/absence.hpp"
 #include "server/core/leases/lease_states.hpp"
 #include "server/core/leases/self_preservation.hpp"
 #include "server/core/records/records.hpp"
@@ -28,7 +29,7 @@ namespace muster::core {
 ///   intervals to renew at another node. Renewals that arrive here are forwarded to the home node.
 /// * A Eureka client that loses one heartbeat sends the next after four intervals. So if its port is open, its lease
 ///   gets two more intervals, once.
-/// * After a pause of this node, Eureka clients may renew late. Their leases are preserved while their ports are open.
+/// * After this node was away, Eureka clients may renew late. Their leases are preserved while their ports are open.
 /// * An isolated node sends clients away, and does not learn that they renew elsewhere. So it preserves all leases.
 ///   That does not apply if it has only one peer. If all its peers have ended, only muster's clients
 ///   try to leave, so other leases need an open port, or a client that picks any node.
@@ -56,8 +57,9 @@ class Leases {
   /// Makes a lease of another home node late, because the instance is known to have failed. That matters after a start,
   /// which gives each lease a new term. Does nothing if the instance or its home node has said otherwise.
   void recall_failure(Slot& slot);
-  /// Whether the instance was found dead while its home node was silent, and that node has returned without reporting
-  /// the lease as overdue. It may have been paused, so its beacons alone do not make the lease ok again.
+  static bool is_hidden_for_closed_port(const Slot& slot);
+  /// Whether that has happened while its home node was away, and that node has returned without reporting the lease as
+  /// overdue. It may know less than this node, so its beacons alone do not make the lease ok again.
   bool awaits_word_of_home(const Slot& slot) const;
   /// Call it when the home node says that such an instance has renewed.
   void trust_home(Slot& slot);
@@ -92,20 +94,18 @@ class Leases {
   bool misses_heartbeat(const Slot& slot) const {
     return is_home(slot) ? time_.running() >= late_at(slot) : !states_.reported(slot);
   }
-  /// Whether the last renewal here is not late yet, even if the pauses of this node count as time.
+  /// Whether the last renewal here is not late yet, even if the time in which this node was away counts.
   bool has_renewed_lately(const Slot& slot) const;
   /// Whether the home node is a peer whose beacons arrive, and at which the lease has not run out.
   bool is_renewed_at_peer(const Slot& slot) const;
   /// A restored lease counts as renewed when the node stopped, which is only a guess. This tells a real renewal.
-  bool has_renewed_since_start(const Slot& slot) const { return slot.lease.renewed_here() > began_; }
+  bool has_renewed_since_start(const Slot& slot) const { return absence_.is_since_start(slot.lease.renewed_here()); }
 
   /// Ends preservations whose time is up. In the result, `recovered` is empty, because these leases were extended.
   /// `evict` has all leases that ended. An isolation lasts while the node `is_merging` the writes that it has missed.
   SelfPreservation::Progress pass_time(bool is_merging);
   /// Call it when a node that was silent renews its leases again.
-  void home_is_back() { next_review_ = Monotonic{0}, last_return_ = time_.running(); }
-  /// When that last happened.
-  Monotonic last_return() const { return last_return_; }
+  void home_is_back() { next_review_ = Monotonic{0}; }
   /// Sends what has changed to the other nodes.
   void send();
   /// Call it when another node forwards renewals.
@@ -113,6 +113,7 @@ class Leases {
   /// Tells the new home node about the last renewal, which arrived here. Call it after another node became the home.
   void notify_home(const Slot& slot);
 
+  const Absence& absence() const { return absence_; }
   LeaseStates& states() { return states_; }
   SelfPreservation& self_preservation() { return self_preservation_; }
 
@@ -121,7 +122,8 @@ class Leases {
   void schedule(Slot& slot);
   static bool has_used_other_nodes(const Slot& slot);
   bool may_renew_elsewhere(const Slot& slot) const;
-  bool may_back_off_after_pause(const Slot& slot) const;
+  bool may_have_backed_off(const Slot& slot) const;
+  bool is_older_than_crash(const Slot& slot, Monotonic renewal_age) const;
   bool is_home_silent(const Slot& slot) const;
   bool has_expired_at_other_home(Slot& slot);
   bool has_outlasted_preservations(const Slot& slot) const;
@@ -138,9 +140,8 @@ class Leases {
   Records& records_;
   SelfPreservation self_preservation_;
   LeaseStates states_;
-  const Monotonic began_ = time_.monotonic();
+  Absence absence_{time_, membership_};
   Monotonic next_review_{0};
-  Monotonic last_return_ = never;
   /// Renewals to forward, by home node, with the running time of each.
   std::map<model::Origin, std::vector<std::pair<Key, Monotonic>>> to_forward_;
 };

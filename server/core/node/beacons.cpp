@@ -32,7 +32,10 @@ void Beacons::apply_beacon(const model::Origin& peer, const peer::Beacon& beacon
   const bool matches =
       records_.catalog().tree().leases_at(peer, member->dialect) == member->leases || !applies(Rule::lease_sums_match);
   if (complete && matches) {
-    if (time_.running() - member->confirmed > Membership::silence_max) leases_.home_is_back();
+    if (time_.running() - member->confirmed > Membership::silence_max) {
+      member->returned = time_.running();
+      leases_.home_is_back();
+    }
     member->confirmed = member->leases_agreed = time_.running();
     member->lease_mismatches = 0;
   } else if (complete && ++member->lease_mismatches >= lease_mismatches_max) {

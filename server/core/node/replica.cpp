@@ -51,8 +51,10 @@ class Replica::KnowledgeOfSlot final : public LocalKnowledge {
   bool has_had(const Version& write) const override { return node_.replication_.known().covers(write); }
   bool may_have_forgotten(const Version& write) const override { return node_.replication_.floors().covers(write); }
 
-  /// A linked peer counts too, since the eviction may reach this node first when a long partition ends.
+  /// A linked peer counts too, since the eviction may reach this node first when a long partition ends. Taking a lease
+  /// back looks like a sign of life, so it is not done for one that has crashed or whose host is silent.
   std::optional<model::Origin> renewing_at(const Record& ended) const override {
+    if (is_unreachable(slot_.entry->record) || slot_.port.is_on_silent_host()) return std::nullopt;
     if (node_.leases_.renewed_in_time(slot_)) {
       const bool runs = node_.leases_.has_renewed_since_start(slot_) ||
                         (!(ended.registration && last_failure(ended)) && applies(Guess::taken_back_at_start));

@@ -27,7 +27,7 @@ muster_test_program(sim_callers_tests
   LIBRARIES muster_sim_callers muster_sim
   DEFINITIONS BASELINE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/baseline.txt"
               RELEASE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/release/figures.txt"
-  SOURCES goals_test.cpp judge_test.cpp shared_ports_test.cpp silent_hosts_test.cpp ../../seeds.cpp
+  SOURCES absence_test.cpp goals_test.cpp judge_test.cpp shared_ports_test.cpp silent_hosts_test.cpp ../../seeds.cpp
 )
 add_test(NAME callers COMMAND sim_callers_tests "~random*")
 add_test(NAME sim_shared_ports COMMAND sim_callers_tests "random*")

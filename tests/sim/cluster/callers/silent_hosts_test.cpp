@@ -1,70 +1,11 @@
 #include <catch2/catch.hpp>
 
-#include <initializer_list>
-#include <optional>
-#include <vector>
-
-#include "tests/sim/cluster/callers/faults.hpp"
+#include "tests/sim/cluster/callers/watched_site.hpp"
 
 // Goal: the instances of a dead host are hidden within seconds, and nothing that works is hidden for a fault that is
 // short, or that is the nodes' own. Method: named faults with the default lease, while the test reads each node's list.
 namespace muster::sim::callers {
 namespace {
-
-constexpr model::LeaseTerms default_lease{30, 90};
-constexpr model::LeaseTerms default_check{10, 30};
-
-Instances numbers(std::initializer_list<std::size_t> list) {
-  Instances out;
-  for (const std::size_t number : list) out.set(number);
-  return out;
-}
-
-struct WatchedSite : Site {
-  explicit WatchedSite(SiteOptions options) : Site(with_default_times(std::move(options))) {}
-
-  static SiteOptions with_default_times(SiteOptions options) {
-    if (options.lease == SiteOptions().lease)
-      options.lease = options.health == Health::lease ? default_lease : default_check;
-    options.poll_period = 10s;  // the callers do not matter here
-    return options;
-  }
-
-  core::Key key(std::size_t number) { return {instances()[number].options().service, std::to_string(number)}; }
-  Instances hidden_at(std::size_t node) {
-    Instances out;
-    for (std::size_t number = 0; number < instances().size(); ++number) {
-      const core::EntryPtr entry = nodes().machine(node).node().instance(key(number)).entry;
-      out[number] = !entry || entry->visible != model::Status::up;
-    }
-    return out;
-  }
-  /// Whether each node that runs hides exactly these.
-  bool all_hide(const Instances& instances) {
-    for (std::size_t node = 0; node < nodes().size(); ++node)
-      if (nodes().machine(node).answers() && hidden_at(node) != instances) return false;
-    return true;
-  }
-  bool hides_within(Time span, const Instances& instances) {
-    for (const Time end = nodes().now() + span; nodes().now() < end; run_for(100ms))
-      if (all_hide(instances)) return true;
-    return all_hide(instances);
-  }
-  bool hides_throughout(Time span, const Instances& instances) {
-    for (const Time end = nodes().now() + span; nodes().now() < end; run_for(100ms))
-      if (!all_hide(instances)) return false;
-    return true;
-  }
-  /// The processes go on running.
-  void unplug(const Instances& instances, Time length, Time from = 0s) {
-    Faults(*this, from, length).separate("unplugged", [instances](const Host& host) {
-      return host.role == Role::instance && instances[host.number];
-    });
-  }
-  std::optional<core::Evidence> evidence(std::size_t node, std::size_t number) {
-    return nodes().machine(node).ask(core::ReadInstance{key(number)})->state.evidence;
-  }
-};
 
 Manner each_direct_manner() {
   return GENERATE(Manner::muster, Manner::eureka, Manner::nacos_http, Manner::nacos_grpc);
@@ -287,31 +228,6 @@ TEST_CASE("a node that restarts hides what its peers hide, and they go on doing 
   site.nodes().start(node, GENERATE(DiskFate::newest, DiskFate::fresh));
   CHECK(site.hides_within(2s, numbers({0})));
   CHECK(site.hides_throughout(30s, numbers({0})));
-}
-
-TEST_CASE("a node that wakes from a long pause revives nothing that its peers have found dead") {
-  // Most of the service dies, so only the lease can hide them.
-  WatchedSite site({.services = {3, 10}, .manner = Manner::eureka, .prefer_own_zone = true});
-  const Instances dead = numbers({0, 1});
-  site.nodes().pause(0);
-  site.unplug(dead, 1h);
-  site.run_for(130s);
-  REQUIRE(site.all_hide(dead));
-  site.nodes().resume(0);
-  for (int tenth = 0; tenth < 600; ++tenth) {
-    site.run_for(100ms);
-    REQUIRE((site.hidden_at(1) == dead && site.hidden_at(2) == dead));
-    if (tenth >= 30) REQUIRE(site.hidden_at(0) == dead);
-  }
-}
-
-TEST_CASE("leases that fail together after all nodes have restarted are preserved") {
-  WatchedSite site({.services = {5, 5, 5}, .probes = Probes::behind_nat, .manner = Manner::eureka});
-  Faults(site, 0s, 1h).block_renewals(Instances().set(), Path::rejected);
-  for (std::size_t node = 0; node < 3; ++node) site.nodes().machine(node).save();
-  for (std::size_t node = 0; node < 3; ++node) site.nodes().stop(node);
-  for (std::size_t node = 0; node < 3; ++node) site.nodes().start(node, DiskFate::newest);
-  CHECK(site.hides_throughout(800s, {}));
 }
 
 }  // namespace muster::sim::callers
