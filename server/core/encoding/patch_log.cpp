@@ -86,6 +86,16 @@ bool is_correction(const Record& record, std::string_view key, const MetadataOve
   return describes_override(find_extension(record, name_in_log(key, corrected_suffix)), entry);
 }
 
+void restore_request_versions(Record& record, const Record& original) {
+  if (!original.extensions) return;
+  model::Extensions requests;
+  for (const auto& [name, stored] : *original.extensions)
+    if (name == family::patch_log.prefix || (name.starts_with(family::patch_log.prefix) &&
+                                             (name.ends_with(request_suffix) || name.ends_with(heritable_suffix))))
+      requests.emplace(name, stored);
+  set_extensions(record, std::move(requests));
+}
+
 void PatchLogWrite::set_own_request(std::string_view key, const PatchRequest& request) {
   entries_[name_in_log(key, request_suffix)] = {version_, text_of_request(request)};
 }

@@ -37,6 +37,9 @@ bool is_undone(const Record& record, std::string_view key, const MetadataOverrid
 /// Whether a node has written it by itself, so that its version is not that of a request.
 bool is_correction(const Record& record, std::string_view key, const MetadataOverride& entry);
 
+/// Gives the requests in `record` the versions that they have in `original`.
+void restore_request_versions(Record& record, const Record& original);
+
 /// Collects what one write adds to the log. Each setter belongs to the function above with the like name.
 class PatchLogWrite {
  public:

@@ -141,8 +141,10 @@ void take_lease_back(Record& record, const Record& before, LocalKnowledge& local
   Record kept = record;
   if (!record.registration && local.has_renewed_since_forgotten()) {
     // A node that forgets an instance keeps its drains. So if none has come with the state, they were ended.
-    kept =
-        merge(record, written_anew(record.override_ ? before : without_drains(before), versions.after(newest(before))));
+    const Version version = versions.after(newest(before));
+    Record anew = written_anew(record.override_ ? before : without_drains(before), version);
+    keep_times_of_patches(anew, before, version);
+    kept = merge(record, anew);
     if (has_owned_drains(before) ||
         !replaced_status(before))  // with the version of the override, it would count as such
       kept.registration->version = versions.after(newest(kept));

@@ -123,6 +123,16 @@ void correct_patches(Record& record, const Version& version) {
   log.add_to(record);
 }
 
+void keep_times_of_patches(Record& record, const Record& original, const Version& version) {
+  if (!original.metadata_overrides) return;
+  restore_request_versions(record, original);
+  PatchLogWrite log(version);
+  for (const auto& [key, entry] : *original.metadata_overrides)
+    if (const auto request = own_request(original, key); request && request->version == entry.version)
+      log.set_correction(key, entry);
+  log.add_to(record);
+}
+
 std::set<std::string> heritable_keys(const Record& record) {
   std::set<std::string> keys;
   if (!record.metadata_overrides) return keys;

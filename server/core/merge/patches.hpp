@@ -35,6 +35,10 @@ void follow_changed_metadata(Record& record, std::string_view before);
 bool has_outdated_patches(const Record& record);
 void correct_patches(Record& record, const Version& version);
 
+/// Call it when `record` is `original` written anew. Its patches then keep the times of their requests, so that a later
+/// one wins which this node has missed.
+void keep_times_of_patches(Record& record, const Record& original, const Version& version);
+
 /// The keys whose present patch is heritable or inherited. See inheritance.hpp.
 std::set<std::string> heritable_keys(const Record& record);
 /// The other keys whose present patch was requested before this version.

@@ -49,6 +49,42 @@ TEST_CASE("what operators have set ends with a deregistration at a node that nev
   }
 }
 
+TEST_CASE("the later weight wins although a node must write the instance anew, since a third has forgotten it") {
+  const Instance instance{};
+  ClusterOptions options = quick_cluster(3);
+  options.settings.limits.tombstones = 1;
+  options.settings.self_preservation.enabled = false;
+  Scene scene(options);
+  scene.add(1, instance);
+  const auto renew_for = [&, started_ms = scene.started_ms](Time span) {
+    for (Time passed{0}; passed < span; passed += 1s, scene.run_for(1s))
+      for (const std::size_t node : {1U, 2U}) {
+        const Reply reply = scene.send(node, heartbeat_of(instance, started_ms));
+        CAPTURE(node, reply.body);
+        REQUIRE(reply.ok());
+      }
+  };
+  scene.run_for(1s);
+  scene.cut_off(0);
+  scene.cut_off(1);
+  const std::size_t later = GENERATE(1U, 2U);
+  scene.set(3 - later, instance, Part::weight, 50);
+  renew_for(1s);
+  scene.set(later, instance, Part::weight, 20);
+  renew_for(30s);
+  Instance other;
+  for (const char* service : {"first", "second", "third"}) {
+    other.service = service;
+    scene.add(0, other);
+    scene.remove(0, other);
+  }
+  renew_for(2s);
+  scene.site.cluster().heal(0, 2);
+  scene.site.cluster().heal(2, 0);
+  renew_for(3s);
+  CHECK(scene.healed(instance) == "UP 20");
+}
+
 // This outcome is accepted. It is what Nacos's rule demands: an instance that returns within a minute stays offline.
 // The instance is UP in between only because these nodes forget a removal within that minute. musterd cannot, since
 // the least `retention.tombstone_s` is 60.
