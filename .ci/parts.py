@@ -156,6 +156,8 @@ REAL_PROGRAMS = [
     *(interop(name, EUREKA) for name in ("late-readers", "repairs", "short-deltas", "python-refusals", "steeltoe")),
     *(interop(name, (*EUREKA, *REPLICATION)) for name in ("cluster", "cut-off")),
     interop("crash", (*EUREKA, *PROBES)),
+    interop("silent-hosts", (*EUREKA, *NACOS, *CONSUL, *PROBES, *HTTP, *REPLICATION, "tests/interop/silent_hosts/"),
+            reads=("tests/cluster/world.py",)),
     interop("secure", (*EUREKA, *ACCESS)),
     interop("differential", (*EUREKA, *HTTP, "tests/interop/differential/")),
     interop("programs", (*EUREKA, "tests/interop/programs/")),

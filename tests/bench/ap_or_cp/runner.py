@@ -13,7 +13,7 @@ from pathlib import Path
 import score
 import world
 from agent import Failed
-from network import Network
+from routed_hosts import Network
 from servers import StartFailed
 from story import Story
 from surroundings import Progress, of_this_run

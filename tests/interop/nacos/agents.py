@@ -52,9 +52,10 @@ class Refused(AssertionError):
 
 
 class Agent:
-    """One client in its own process. It ends with the thread that made it."""
+    """One client in its own process. It ends with the thread that made it. It runs here, or on `host`, which is one of
+    tests/support/routed_hosts.py."""
 
-    def __init__(self, name, folder, servers="", *, properties=None, environment=None, arguments=()):
+    def __init__(self, name, folder, servers="", *, properties=None, environment=None, arguments=(), host=None):
         self.name = name
         self.has_grpc = name not in ("node", "go-1") and not name.startswith("java-1")
         self.folder = Path(tempfile.mkdtemp(prefix=f"{name}-", dir=folder))
@@ -65,8 +66,9 @@ class Agent:
         variables = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "LC_ALL": "C.UTF-8",
                      "AGENT_SERVERS": servers, "AGENT_NAMESPACE": "", **(environment or {})}
         # The process holds `port` open, as its service would, until it dies.
-        with socket.create_server(("127.0.0.1", self.port)) as service, open(self.folder / "log", "wb") as log:
-            command = [*self._command(properties or {}), *arguments]
+        service = host.listen(self.port) if host else socket.create_server(("127.0.0.1", self.port))
+        with service, open(self.folder / "log", "wb") as log:
+            command = [*(host.inside if host else ()), *self._command(properties or {}), *arguments]
             self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command],
                                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
                                             encoding="utf-8", errors="replace", cwd=self.folder, env=variables,

@@ -1,10 +1,15 @@
 """Gives each host a network namespace with one address. The namespace of this program routes between them, in the
-kernel, and can drop their packets without an answer. Call `world.enter` first."""
+kernel, and can drop their packets without an answer. Call `world.enter` first, or run under tests/support/isolated."""
 import itertools
 import os
+import socket
 import subprocess
+import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
 
 import world
 
@@ -40,6 +45,15 @@ class Host:
         self.namespace = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
         # So that the crowd, whose one address stands for many, does not run out of ports.
         Path("/proc/sys/net/ipv4/tcp_max_tw_buckets").write_text("0")
+
+    def listen(self, port):
+        """Returns a listening socket on this host. Its queue is long, so that nobody needs to accept connections."""
+        def create():
+            if world.libc.setns(self.namespace, world.CLONE_NEWNET) != 0:
+                raise world.Impossible(f"cannot enter the namespace of {self.address}")
+            return socket.create_server((self.address, port), backlog=1000)
+        with ThreadPoolExecutor(1) as thread:  # only that thread enters the namespace
+            return thread.submit(create).result()
 
 
 class Network:
