@@ -27,7 +27,7 @@ class NacosNode(Musterd):
 
     def __init__(self, directory, core=None, options=()):
         self.nacos_port = next_port()
-        super().__init__(directory, core, next_port(), ["--nacos-listen", f"127.0.0.1:{self.nacos_port}", *options])
+        super().__init__(directory, core, next_port(), ["--nacos-listen", f"{self.host}:{self.nacos_port}", *options])
 
 
 class Nacos(Process):

@@ -31,10 +31,10 @@ type grpcClient struct {
 	onPush   func(body []byte)
 }
 
-func dialGrpc(port int) *grpcClient { return dialGrpcWith(new(net.Dialer), port) }
+func dialGrpc(port int) *grpcClient { return dialGrpcWith(new(net.Dialer), "127.0.0.1", port) }
 
-func dialGrpcWith(dialer *net.Dialer, port int) *grpcClient {
-	socket := must(dialer.Dial("tcp", fmt.Sprint("127.0.0.1:", port+grpcOffset)))
+func dialGrpcWith(dialer *net.Dialer, host string, port int) *grpcClient {
+	socket := must(dialer.Dial("tcp", fmt.Sprint(host, ":", port+grpcOffset)))
 	c := &grpcClient{output: bufio.NewWriter(socket), onPush: func([]byte) {}}
 	c.frames = http2.NewFramer(c.output, bufio.NewReader(socket))
 	c.frames.SetReuseFrames()

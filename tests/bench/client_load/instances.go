@@ -20,7 +20,13 @@ const (
 type instance struct {
 	number  int
 	address string
-	server  int // the registry's port
+	server  endpoint
+}
+
+// An endpoint is where a registry listens.
+type endpoint struct {
+	host string
+	port int
 }
 
 // A protocol registers the instance, and returns what it must repeat to stay registered, and how often.
@@ -35,7 +41,8 @@ func (i instance) dialer() *net.Dialer {
 }
 
 func (i instance) send(over *http.Transport, method, path, body string) {
-	request := must(http.NewRequest(method, fmt.Sprint("http://127.0.0.1:", i.server, path), strings.NewReader(body)))
+	target := fmt.Sprint("http://", i.server.host, ":", i.server.port, path)
+	request := must(http.NewRequest(method, target, strings.NewReader(body)))
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Accept", "application/json")
 	response := must(over.RoundTrip(request))
@@ -62,7 +69,7 @@ func withEureka(i instance) (func(), time.Duration) {
 }
 
 func withNacos(i instance) (func(), time.Duration) {
-	c := dialGrpcWith(i.dialer(), i.server)
+	c := dialGrpcWith(i.dialer(), i.server.host, i.server.port)
 	c.registerAt(i.service(), i.address, 0)
 	return func() { c.call("HealthCheckRequest", `{"headers":{},"module":"internal"}`) }, 5 * time.Second
 }
@@ -96,10 +103,10 @@ func (i instance) run(register protocol) {
 }
 
 // instances returns when all have registered. Their addresses begin with `network`, such as "127.1".
-func instances(register protocol, network string, first, count, port int) int {
+func instances(register protocol, network string, first, count int, server endpoint) int {
 	together(registering, func(turn int) {
 		for number := first + turn; number < first+count; number += registering {
-			instance{number, fmt.Sprintf("%s.%d.%d", network, number/250, 1+number%250), port}.run(register)
+			instance{number, fmt.Sprintf("%s.%d.%d", network, number/250, 1+number%250), server}.run(register)
 		}
 	})
 	return count

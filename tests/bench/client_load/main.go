@@ -8,7 +8,7 @@
 //
 // ../registries starts it to keep instances registered until its input ends. It prints their number when all have started:
 //
-//	client_load instances COUNT PORT Eureka|Nacos|Consul NETWORK FIRST
+//	client_load instances COUNT PORT Eureka|Nacos|Consul NETWORK FIRST HOST
 package main
 
 import (
@@ -198,7 +198,7 @@ func main() {
 	case "connections":
 		fmt.Println(connections(size, port))
 	case "instances":
-		fmt.Println(instances(protocols[os.Args[4]], os.Args[5], number(6), size, port))
+		fmt.Println(instances(protocols[os.Args[4]], os.Args[5], number(6), size, endpoint{os.Args[7], port}))
 	}
 	input.Scan()
 }

@@ -38,29 +38,40 @@ def version_in(text):
     return re.search(r"\d+\.\d+\.\d+", text)[0]
 
 
-class Muster(NacosNode):
+class Placed:
+    """A server runs on loopback, or on `place`, which is a host of tests/support/routed_hosts.py."""
+
+    def move_to(self, place):
+        if place:
+            self.host, self.wrapper = place.address, place.inside
+
+
+class Muster(Placed, NacosNode):
     """A node with a data directory that serves all three protocols."""
 
     look_s = 0.01
 
-    def __init__(self, directory):
-        super().__init__(directory)
+    def __init__(self, directory, place=None):
+        self.move_to(place)
+        super().__init__(directory, options=["--insecure"] if place else [])
         self.protocol_ports = {"Eureka": self.port, "Nacos": self.nacos_port, "Consul": next_port()}
         config = self.directory / "musterd.toml"
-        config.write_text('checks.allow = ["127.0.0.0/8"]\n', encoding="ascii")
-        self.options += ["--consul-listen", f"127.0.0.1:{self.protocol_ports['Consul']}", "--config", str(config)]
+        config.write_text('checks.allow = ["127.0.0.0/8", "10.0.0.0/8"]\n', encoding="ascii")
+        self.options += ["--consul-listen", f"{self.host}:{self.protocol_ports['Consul']}", "--config", str(config)]
 
     def version(self):
         return version_in(subprocess.check_output([servers.find_musterd(), "--version"], text=True))
 
 
-class Eureka(servers.Spring):
+class Eureka(Placed, servers.Spring):
     """The server of the interop tests, with its read cache on again."""
 
     look_s, ready_within = LOOK_S, 600.0
 
-    def __init__(self, directory):
-        super().__init__(directory, port=next_port(), options=["--eureka.server.use-read-only-response-cache=true"])
+    def __init__(self, directory, place=None):
+        self.move_to(place)
+        options = ["--eureka.server.use-read-only-response-cache=true", f"--server.address={self.host}"]
+        super().__init__(directory, port=next_port(), options=options)
         self.protocol_ports = {"Eureka": self.port}
 
     def version(self):
@@ -68,12 +79,13 @@ class Eureka(servers.Spring):
             return version_in(next(path for path in jar.namelist() if "/eureka-core-" in path).rpartition("-")[2])
 
 
-class Nacos(nacos_servers.Nacos):
+class Nacos(Placed, nacos_servers.Nacos):
     """It has the heap that Nacos's `startup.sh -m standalone` sets."""
 
     look_s = LOOK_S
 
-    def __init__(self, directory, core=None):
+    def __init__(self, directory, core=None, place=None):
+        self.move_to(place)
         super().__init__(directory, core, jvm=("-Xms512m", "-Xmx512m", "-Xmn256m"))
         self.protocol_ports = {"Nacos": self.port}
 
@@ -81,18 +93,34 @@ class Nacos(nacos_servers.Nacos):
         return version_in(next((servers.CACHE / "nacos-server" / "lib").glob("nacos-naming-*.jar")).name)
 
 
-class Consul(ConsulServer):
+class Consul(Placed, ConsulServer):
     """One server, which is also the agent that runs the checks. $CONSUL may name another program than conda-forge's."""
 
     look_s, ready_within = LOOK_S, 600.0
 
-    def __init__(self, directory):
-        super().__init__(directory)
+    def __init__(self, directory, place=None):
+        self.move_to(place)
+        super().__init__(directory, settings=dict.fromkeys(("bind_addr", "advertise_addr", "client_addr"), self.host))
         self.protocol_ports = {"Consul": self.port}
+
+    def ready(self):
+        return bool(json.loads(self.page("/v1/health/service/consul?passing") or "[]"))
+
+    def version(self):
+        return json.loads(self.page("/v1/agent/self"))["Config"]["Version"]
 
     def command(self):
         program, *arguments = super().command()
         return [os.environ.get("CONSUL") or program, *arguments]
+
+
+class ConsulAgent(Consul):
+    """A client agent. It runs the checks of its host's instances, and gossips with the server and the other agents."""
+
+    def __init__(self, directory, place, server):
+        super().__init__(directory, place)
+        self.settings |= {"server": False, "bootstrap": False, "node_name": directory.name,
+                          "retry_join": [f"{server.host}:{server.ports['serf_lan']}"]}
 
 
 OTHERS = {"Eureka": Eureka, "Nacos": Nacos, "Consul": Consul}

@@ -1,6 +1,7 @@
 """Measures musterd beside Eureka, Nacos and Consul. Called by `tests/bench/run registries`.
 
-A run takes under six minutes. CONSUL may name another program than conda-forge's Consul."""
+The rows `costs` take under six minutes, and the row `power` about as long.
+CONSUL may name another program than conda-forge's Consul."""
 import argparse
 import contextlib
 import json
@@ -16,6 +17,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 sys.path[1:1] = [str(ROOT / "tests" / "bench"), str(ROOT / "tests" / "support")]
 
+import power_loss
 import surroundings
 from contestants import OTHERS, Eureka, Muster
 from nacos_servers import next_port
@@ -40,7 +42,8 @@ ROWS = (("start", "CPU time to start", seconds, "s", False),
         ("idle", "memory, idle", megabytes, "MB", False),
         ("full", "memory with {size:,} instances", megabytes, "MB", True),
         ("alive", "CPU time to keep them registered for a minute", seconds, "s", True),
-        ("gone", "`kill -9` of an instance until it is no longer listed as UP, mean", seconds, "s", True))
+        ("gone", "`kill -9` of an instance until it is no longer listed as UP, mean", seconds, "s", True),
+        ("power", "a host that loses its power is gone from the list, mean", seconds, "s", True))
 
 
 def measure(trials, quick, say):
@@ -75,14 +78,35 @@ def measure(trials, quick, say):
             trial.figures["gone"] = statistics.mean(trial.figures["killed"])
 
 
-def table(ours, others):
-    """The cells of each line, the heading first."""
-    lines = [["", f"muster {ours[0].version}", *(f"{one.protocol} {one.version}" for one in others)]]
-    for figure, title, show, unit, for_each in ROWS:
+def measure_costs(work, names, quick, say):
+    """Returns the trials of musterd, and those of the other registries."""
+    size = QUICK_SIZE if quick else SIZE
+    others = [Trial(server(work / name), name, f"127.{number}", size)
+              for number, (name, server) in enumerate(OTHERS.items(), 1) if name in names]
+    ours = [Trial(Muster(work / f"musterd-{name}"), name, f"127.{number}", size)
+            for number, name in enumerate(OTHERS, 11)]
+    measure(others + ours, quick, say)
+    return ours, others
+
+
+# Each group of rows starts its own servers.
+GROUPS = {"costs": measure_costs, "power": power_loss.measure}
+
+
+def heading(ours, others):
+    return ["", f"muster {ours[0].version}", *(f"{one.protocol} {one.version}" for one in others)]
+
+
+def rows(ours, others):
+    """The cells of each row that these trials have measured, by its place in ROWS."""
+    lines = {}
+    for place, (figure, title, show, unit, for_each) in enumerate(ROWS):
+        if figure not in ours[0].figures:
+            continue
         values = [one.figures[figure] for one in ours]
         first = " / ".join(map(show, values if for_each else [statistics.median(values)]))
         theirs = (f"{show(one.figures[figure])} {unit}" for one in others)
-        lines.append([title.format(size=ours[0].size), f"{first} {unit}", *theirs])
+        lines[place] = [title.format(size=ours[0].size), f"{first} {unit}", *theirs]
     return lines
 
 
@@ -90,11 +114,15 @@ def markdown(cells):
     return ("| " + " | ".join(cells) + " |").replace("|  |", "| |")
 
 
-def publish(page, lines):
-    """Replaces the heading and the first rows of the page's table. The titles stay, since a page may translate them."""
+def publish(page, head, lines):
+    """Replaces these rows of the page's table, and with all rows also its heading. The titles stay, since a page may
+    translate them."""
     text = page.read_text(encoding="utf-8").split("\n")
     top, = (number for number, line in enumerate(text) if line.startswith("| | muster ") and "| Nacos " in line)
-    for number, cells in zip((top, *range(top + 2, top + 1 + len(lines))), lines, strict=True):
+    if len(lines) == len(ROWS):
+        text[top] = markdown(head)
+    for place, cells in lines.items():
+        number = top + 2 + place
         text[number] = markdown([text[number].split("|")[1].strip(), *cells[1:]])
     page.write_text("\n".join(text), encoding="utf-8")
 
@@ -102,6 +130,8 @@ def publish(page, lines):
 def main():
     parser = argparse.ArgumentParser(prog="tests/bench/run registries", description=__doc__)
     parser.add_argument("--quick", action="store_true", help="a small, short trial; its figures are not reliable")
+    parser.add_argument("--rows", default=",".join(GROUPS),
+                        help="`power` is the row of a host that loses its power, and `costs` are all the others")
     parser.add_argument("--servers", default="", help=f"beside musterd, only these of {', '.join(OTHERS)}")
     parser.add_argument("--publish", action="store_true", help=f"writes the figures into {', '.join(PAGES)}")
     parser.add_argument("--out", type=Path, default=ROOT / "build" / "bench", help="where the results go")
@@ -109,8 +139,11 @@ def main():
     names = options.servers.split(",") if options.servers else list(OTHERS)
     if unknown := set(names) - {"musterd", *OTHERS}:
         parser.error(f"there is no server '{min(unknown)}'")
+    groups = options.rows.split(",")
+    if unknown := set(groups) - set(GROUPS):
+        parser.error(f"there are no rows '{min(unknown)}'")
     if options.publish and (options.quick or options.servers):
-        parser.error("--publish needs a whole run, without --quick and --servers")
+        parser.error("--publish needs a run without --quick and --servers")
     next_port()  # fails outside the namespace
     if not options.quick:
         for variable in ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"):
@@ -118,24 +151,22 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     work = options.out.absolute() / "work-registries"
     shutil.rmtree(work, ignore_errors=True)
-    size = QUICK_SIZE if options.quick else SIZE
-    others = [Trial(server(work / name), name, f"127.{number}", size)
-              for number, (name, server) in enumerate(OTHERS.items(), 1) if name in names]
-    ours = [Trial(Muster(work / f"musterd-{name}"), name, f"127.{number}", size)
-            for number, name in enumerate(OTHERS, 11)]
-    say = surroundings.Progress()
-    measure(others + ours, options.quick, say)
+    say, lines, figures = surroundings.Progress(), {}, {}
+    for group in (name for name in GROUPS if name in groups):
+        ours, others = GROUPS[group](work / group, names, options.quick, say)
+        lines |= rows(ours, others)
+        figures |= {str(trial): trial.figures for trial in others + ours}
     say("done")
 
-    run, lines = surroundings.of_this_run(), table(ours, others)
-    document = {**run, "quick": options.quick, "figures": {str(trial): trial.figures for trial in others + ours}}
+    run, head = surroundings.of_this_run(), heading(ours, others)
+    document = {**run, "quick": options.quick, "figures": figures}
     (options.out / "registries.json").write_text(json.dumps(document, indent=1), encoding="utf-8")
     print(f"\n{run['date']}, {run['machine']}, commit {run['commit']}\n")
-    print(markdown(lines[0]), "|---" * len(lines[0]) + "|", *map(markdown, lines[1:]), sep="\n")
+    print(markdown(head), "|---" * len(head) + "|", *map(markdown, lines.values()), sep="\n")
     print(f"\nwritten: {options.out}/registries.json")
     if options.publish:
         for page in PAGES:
-            publish(ROOT / page, lines)
+            publish(ROOT / page, head, lines)
 
 
 if __name__ == "__main__":

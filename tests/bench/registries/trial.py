@@ -24,6 +24,7 @@ class Trial(contextlib.ExitStack):
     def __init__(self, server, protocol, network, size):
         super().__init__()
         self.server, self.protocol, self.network, self.size = server, protocol, network, size
+        self.fleet_numbers = range(size)
         self.port = server.protocol_ports[protocol]
         self.version, self.fleet, self.victims, self.figures = None, None, {}, {}
 
@@ -43,12 +44,13 @@ class Trial(contextlib.ExitStack):
 
     def fill(self):
         """Each victim is a process of its own, in addition to the fleet."""
-        self.fleet = self.run_instances(0, self.size)
+        self.fleet = self.run_instances(self.network, 0, self.size, self.server)
         numbers = range(self.size, self.size + KILLS[self.protocol])
-        self.victims = {number: self.run_instances(number, 1) for number in numbers}
+        self.victims = {number: self.run_instances(self.network, number, 1, self.server) for number in numbers}
 
-    def run_instances(self, first, count):
-        command = [PROGRAM, "instances", count, self.port, self.protocol, self.network, first]
+    def run_instances(self, network, first, count, server, wrapper=()):
+        port = server.protocol_ports[self.protocol]
+        command = [*wrapper, PROGRAM, "instances", count, port, self.protocol, network, first, server.host]
         process = self.enter_context(subprocess.Popen(map(str, command), stdin=subprocess.PIPE, stdout=subprocess.PIPE))
         self.callback(process.kill)
         if not process.stdout.readline():
@@ -60,7 +62,7 @@ class Trial(contextlib.ExitStack):
 
     def look_up(self, service):
         path, addresses = LOOKUPS[self.protocol]
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:
+        with contextlib.closing(http.client.HTTPConnection(self.server.host, self.port, timeout=60)) as connection:
             connection.request("GET", path.format(service))
             response = connection.getresponse()
             if response.status != 200:
@@ -70,8 +72,14 @@ class Trial(contextlib.ExitStack):
     def lists(self, number):
         return self.address(number) in self.look_up(number % SERVICES)
 
-    def kill_victims(self):
+    def wait_listed(self):
         until(LISTED_WITHIN_S, lambda: all(map(self.lists, self.victims)), f"{self}: the first lists", pause=1)
+
+    def kill(self, number):
+        self.victims[number].kill()
+
+    def kill_victims(self):
+        self.wait_listed()
         delays = [1 + KILLS_WITHIN_S * place / len(self.victims) for place in range(len(self.victims))]
         with ThreadPoolExecutor(len(delays)) as pool:
             self.figures["killed"] = list(pool.map(self.seconds_listed, self.victims, delays))
@@ -82,7 +90,7 @@ class Trial(contextlib.ExitStack):
         if not self.lists(number):
             raise LoadFailed(f"{self}: an instance was missing before its kill")
         began = time.monotonic()
-        self.victims[number].kill()
+        self.kill(number)
         while self.lists(number):
             if (passed := time.monotonic() - began) > GONE_WITHIN_S:
                 raise LoadFailed(f"{self}: a killed instance is still listed after {passed:.0f} s")
@@ -91,6 +99,6 @@ class Trial(contextlib.ExitStack):
 
     def check_fleet(self):
         listed = set().union(*map(self.look_up, range(SERVICES)))
-        missing = {self.address(number) for number in range(self.size)} - listed
+        missing = set(map(self.address, self.fleet_numbers)) - listed
         if missing or self.fleet.poll() is not None:
             raise LoadFailed(f"{self}: {len(missing)} instances are missing; their exit code is {self.fleet.poll()}")
