@@ -1,5 +1,5 @@
-"""Measures for how long a registry lists the instance of a host that has lost its power. Each server and each victim has
-a host of its own. A router drops the victim's packets without an answer, and then its processes are killed."""
+"""Measures for how long a registry lists the instance of a host that has lost its power. Each server and each victim
+has a host of its own. A router drops the victim's packets without an answer, and then its processes are killed."""
 import contextlib
 import statistics
 import time
@@ -15,8 +15,8 @@ SIZE = 200
 FIRST_OF_FLEET = 250
 HOSTS_NETWORK = world.NETWORK.removesuffix(".0.")
 FLEET_NETWORK = "10.78"  # not loopback, which a musterd that other hosts can reach does not probe
-# Consul's gossip gives a verdict soonest with at most ten members, and if others confirm a suspicion. So the server has
-# nine agents, of which some stay alive.
+# Consul's gossip finds a dead host soonest with at most ten members, and if others confirm a suspicion. So the server
+# has nine agents, of which some stay alive.
 DYING_AGENTS, LIVING_AGENTS = 5, 4
 
 
@@ -65,7 +65,7 @@ class PowerLoss(Trial):
         """Ends its processes afterwards, so that they use no CPU time while Eureka is still waited for."""
         with self:
             self.wait_listed()
-            time.sleep(KILLS_WITHIN_S)  # until each victim has sent a heartbeat, which changes the end of Eureka's lease
+            time.sleep(KILLS_WITHIN_S)  # so that all have sent a heartbeat, after which Eureka waits twice as long
             self.kill_victims()
             self.check_fleet()
             self.version = self.server.version()
@@ -82,7 +82,7 @@ def measure(work, names, _quick, say):
     with ThreadPoolExecutor(len(trials)) as pool, contextlib.ExitStack() as running:
         for trial in trials:
             say(f"starting {trial}")
-            running.enter_context(trial).start(idle_s=0)
+            running.enter_context(trial).start_server()
             trial.fill()
         say("cutting the power, and waiting until no dead host is listed")
         list(pool.map(PowerLoss.measure, trials))

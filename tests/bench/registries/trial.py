@@ -35,9 +35,12 @@ class Trial(contextlib.ExitStack):
         """Finer than that of the server's class."""
         return time.clock_gettime((~self.server.pid() << 3) | 2)  # as clock_getcpuclockid(3)
 
-    def start(self, idle_s):
+    def start_server(self):
         self.callback(self.server.clean)
         self.server.start()
+
+    def start(self, idle_s):
+        self.start_server()
         self.figures["start"] = self.cpu_seconds()
         time.sleep(idle_s)
         self.figures["idle"] = self.server.resident_bytes()
