@@ -113,7 +113,9 @@ TEST_CASE("no kind of fault leaves services empty for longer than in the baselin
   std::ifstream file(BASELINE_FILE);
   const Figures baseline = read_figures(file);
   REQUIRE_FALSE(baseline.empty());
-  const Figures figures = measure(baseline.rbegin()->first.seed, "+leases");
+  Figures figures = measure(10, "+leases");
+  check_beside_release(figures);
+  std::erase_if(figures, [&](const auto& item) { return !baseline.contains(item.first); });
   std::ostringstream table;
   print_comparison(table, baseline, figures);
   INFO(table.str() << "To see what happens in a trial, run: sim_callers story KIND probes|no-probes SEED");
@@ -127,7 +129,6 @@ TEST_CASE("no kind of fault leaves services empty for longer than in the baselin
   }
   CAPTURE(missing_more, empty_longer);
   CHECK((missing_more.empty() && empty_longer.empty()));
-  check_beside_release(figures);
 }
 
 TEST_CASE("the scenes of containers, checks and TTLs keep their limits beside 0.3.0") {

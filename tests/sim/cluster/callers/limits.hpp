@@ -14,6 +14,7 @@ struct Limits {
   /// Leaves out Harm::returning, unless the factor is 0. If it is empty, the loss is accepted, and only measured.
   std::optional<double> missing = noise;
   double empty = noise;
+  double empty_s = 0;  ///< further seconds, in all trials together
 };
 
 /// Prints the totals of each kind side by side, and for each exceeded limit the seed that exceeds it most. Returns

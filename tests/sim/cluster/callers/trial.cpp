@@ -29,7 +29,7 @@ SiteOptions random_site(const Trial& trial, Random& random) {
   for (const std::size_t size : service_sizes)
     if (random.permille(size == service_sizes.back() ? 150 : 600) && size != site.services[0])
       site.services.push_back(size);
-  if ((trial.seed - 1) / service_sizes.size() % 6 == 3) site.lease = {30, 90};
+  if ((trial.seed - 1) / service_sizes.size() % 6 == 1) site.lease = {30, 90};  // seeds 6 to 10, of each 30
   const Probes obstacle = random.pick<Probes>({Probes::disabled, Probes::behind_nat, Probes::firewalled});
   site.probes = trial.probes ? Probes::work : obstacle;
   site.manner = random.pick<std::optional<Manner>>({{},
