@@ -139,7 +139,7 @@ void add_registry(Families& out, const MetricsSnapshot& now) {
   out.gauge("muster_preserved_instances", "Instances that have expired and that self-preservation keeps listed.",
             now.gauges.preserved);
   out.gauge("muster_preserved_down_instances",
-            "Instances that do not renew, and that this node shows as DOWN because their port is closed.",
+            "Instances that this node shows as DOWN because their port is closed, or their host is silent.",
             now.gauges.presumed_dead);
   out.gauge("muster_tombstones", "Records of removed instances that are still kept.", now.gauges.tombstones);
   out.gauge("muster_orphaned_overrides", "Status and metadata overrides whose instance is not registered.",
