@@ -48,8 +48,9 @@ void RunningTime::stand(Monotonic span) {
 
 void RunningTime::note_pause(Monotonic length) {
   ++pauses_;
+  last_pause_ = {length, running()};
   if (length >= last_long_pause_.length || running() > last_long_pause_.end + client_backoff_max)
-    last_long_pause_ = {length, running()};
+    last_long_pause_ = last_pause_;
 }
 
 void RunningTime::resume(Monotonic stop, bool was_reading) {

@@ -71,6 +71,7 @@ class RunningTime {
   /// The running time up to which leases may expire: what arrived before it has been read.
   Monotonic read_until() const { return monotonic_ >= reading_until_ ? running() : resumed_before_; }
   std::uint64_t pauses() const { return pauses_; }
+  Pause last_pause() const { return last_pause_; }
   /// The last pause that clients may have noticed. A shorter one replaces it only after `client_backoff_max`.
   Pause last_long_pause() const { return last_long_pause_; }
 
@@ -86,7 +87,7 @@ class RunningTime {
 
   Monotonic paused_{0};  ///< the sum of all pauses
   std::uint64_t pauses_ = 0;
-  Pause last_long_pause_;
+  Pause last_pause_, last_long_pause_;
   Monotonic stutter_until_ = Monotonic::min();  ///< a stop that begins before then follows a long one
   Monotonic reading_until_{0};   ///< until then the node reads what waited during its last stop; the caller's clock
   bool stutters_ = false;        ///< the last stop began while it was still reading

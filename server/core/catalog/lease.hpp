@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 
 #include "server/core/base/time.hpp"
@@ -9,6 +10,11 @@ namespace muster::core {
 
 /// A time that is earlier than any lease.
 inline constexpr Monotonic never = Monotonic::min() / 2;
+
+/// A renewal is late after one and a half intervals.
+inline Monotonic late_after(const model::LeaseTerms& terms) {
+  return Monotonic(std::chrono::seconds(terms.interval_s)) * 3 / 2;
+}
 
 /// When a lease was renewed, and how much more time it has got since. Only Leases writes it.
 class Lease {

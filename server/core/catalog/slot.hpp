@@ -108,6 +108,8 @@ struct Slot : TimerHook {
   Key key() const { return entry->key(); }
   LeaseState lease_state() const { return lateness.state(); }
   bool is_overdue() const { return lateness.state() != LeaseState::ok; }
+  /// Whether it is UP, or would be if this node did not presume it dead.
+  bool would_be_up() const { return entry->visible == Status::up || entry->presumed_dead(); }
   /// Whether the lease has run out since its last renewal, even if it has more time now.
   bool lease_has_run_out() const { return lease.had_grace() || lateness.was_preserved(); }
   /// Whether the port is open, and no other instance explains that.

@@ -53,7 +53,7 @@ CrashDetector::CrashDetector(const Settings& settings, const RunningTime& time, 
 void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   CrashWatch& watch = slot.crash_watch;
   if (slot.port.is_suspected()) [[unlikely]]
-    note_heartbeat(slot, caller, registered);
+    ports_.note_heartbeat(slot, /*is_from_client=*/registered || caller == nullptr || !caller->keeps_connection);
   if (registered) {
     CrashWatch fresh;  // some clients register instead of renewing, which must not hide since when an obstacle lasts
     fresh.obstacle_ = watch.obstacle_;
@@ -77,17 +77,6 @@ void CrashDetector::renewed(Slot& slot, const Caller* caller, bool registered) {
   if (watch.note_due_) note_for_peers(slot);
   if (watch.open_in_ != round_) learn_port(slot, caller);
   if (!watch.followed_) follow(slot, *caller);
-}
-
-/// This node itself renews for a client that keeps its connection. That shows that the client runs only after the time
-/// in which a silent connection would have been closed.
-void CrashDetector::note_heartbeat(Slot& slot, const Caller* caller, bool registered) {
-  constexpr Monotonic kept_silence_max{30'000'000};
-  const Look& look = *ports_.look_at(slot);
-  if (leases_.absence().sent_at(time_.monotonic()) < time_.monotonic()) return;  // it may be older than the silence
-  const bool is_from_client = registered || caller == nullptr || !caller->keeps_connection;
-  const bool has_outlasted_silence = look.failures > 0 && time_.running() - look.first_failure > kept_silence_max;
-  if (!is_checked(slot.entry->record) && (is_from_client || has_outlasted_silence)) ports_.note_answer(slot);
 }
 
 void CrashDetector::follow(Slot& slot, const Caller& caller) {

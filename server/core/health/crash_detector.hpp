@@ -34,8 +34,8 @@ namespace muster::core {
 ///   connection gives only the second signal.
 /// * **Decision**: an instance is unreachable if its port refuses connections from this node and from a second one. It
 ///   also is if the port refuses and then falls silent, as when the address of a killed container is removed. Silence
-///   alone proves nothing. Both nodes must have connected to the port before, since the registration. So a firewall or
-///   an address behind NAT causes no false alarm.
+///   alone is for SilentHosts. Both nodes must have connected to the port before, since the registration. So a firewall
+///   or an address behind NAT causes no false alarm.
 /// * **Many at once** look like a network fault. If self-preservation would keep the instance, its renewal must also be
 ///   late.
 /// * **Recovery**: only a renewal or a registration makes the instance reachable again. An open port proves nothing,
@@ -164,7 +164,6 @@ class CrashDetector {
   void judge_departures();
 
   // crash_detector.cpp
-  void note_heartbeat(Slot& slot, const Caller* caller, bool registered);
   void follow(Slot& slot, const Caller& caller);
   Slot* slot_of(const Checks::value_type& item) const;
   bool has_moved_here(const Slot& slot, const Caller& caller) const;

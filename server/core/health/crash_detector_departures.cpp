@@ -41,7 +41,7 @@ void CrashDetector::departed(Slot& slot, const KeptConnections::End& end) {
 
 /// Whether this node would know if a client had registered at another one.
 bool CrashDetector::hears_of_returns() const {
-  return can_decide() && !leases_.self_preservation().isolated();
+  return can_decide() && !leases_.absence().is_isolated();
 }
 
 /// After a departure, refusals count although the port has never accepted. But not if the client may only have moved,

@@ -20,10 +20,6 @@ constexpr std::chrono::seconds failover_time{7};
 /// An instance that lives has responded to a new probe or check by then, and all nodes know it.
 constexpr Monotonic second_look{1'500'000};
 
-bool would_be_up(const Slot& slot) {
-  return slot.entry->visible == Status::up || slot.entry->presumed_dead();
-}
-
 /// An instance that only SilentHosts hides must be judged as if it were still UP.
 bool is_hidden_for_lateness(const Slot& slot) {
   return slot.entry->presumed_dead() && slot.lateness.hides();
@@ -42,7 +38,7 @@ Observations Liveness::observe(const Slot& slot) const {
   out.port = slot.port.state();
   out.suspicion = slot.lease_is_succeeded ? Suspicion::hides : slot.entry->suspicion;
   out.is_on_silent_host = slot.port.is_on_silent_host();
-  out.hidden_earlier = slot.port.was_found_dead();
+  out.was_found_dead = slot.port.was_found_dead();
   if (out.sign == Sign::missing && !settings_.self_preservation.enabled) out.sign = Sign::late;
   return out;
 }
@@ -73,8 +69,7 @@ bool Liveness::is_missing(const Slot& slot) const {
   }
   const model::LeaseTerms& lease = slot.entry->record.registration->lease;
   const std::chrono::seconds interval(lease.interval_s), duration(lease.duration_s);
-  return unheard_for(slot) >=
-         (refused ? Monotonic(interval) * 3 / 2 : Monotonic(std::max(duration, interval + failover_time)));
+  return unheard_for(slot) >= (refused ? late_after(lease) : Monotonic(std::max(duration, interval + failover_time)));
 }
 
 /// Whether the port refuses, and the lease is late at a home node that no longer exists, as after a restart or a
@@ -82,14 +77,14 @@ bool Liveness::is_missing(const Slot& slot) const {
 bool Liveness::has_crashed_without_home(const Slot& slot) const {
   if (slot.port.state() != Port::refused || leases_.is_home(slot) || slot.scopes.home == nullptr) return false;
   const bool would_hear_heartbeats = settings_.peers == 0 || (membership_.any_linked() && !slot.scopes.home->silent);
-  const Monotonic interval = std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
-  return would_hear_heartbeats && unheard_for(slot) >= interval * 3 / 2 && applies(Guess::refusal_without_home);
+  return would_hear_heartbeats && unheard_for(slot) >= late_after(slot.entry->record.registration->lease) &&
+         applies(Guess::refusal_without_home);
 }
 
 Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t all) const {
   Census out{.all = all};
   for (const Slot* slot : overdue) {
-    if (!would_be_up(*slot) || slot->port_speaks_for_it() || is_doubted_reserve_in_use(*slot->entry)) continue;
+    if (!slot->would_be_up() || slot->port_speaks_for_it() || is_doubted_reserve_in_use(*slot->entry)) continue;
     if (slot->port.was_found_dead() || slot->lease_is_succeeded)
       --out.all;
     else if (ports_.awaits_first_result(*slot))
@@ -175,7 +170,7 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   if (!is_checked(slot.entry->record)) successors_.judge_lease(slot);
   const Observations seen = observe(slot);
   const Verdict verdict = verdict_on(seen, fail_open);
-  const bool hidden = would_be_up(slot) && verdict.hidden;
+  const bool hidden = slot.would_be_up() && verdict.hidden;
   const Doubt doubt = slot.is_overdue() ? doubt_after(verdict) : Doubt::none;
   const bool is_doubt_new = slot.lateness.doubt() != doubt;
   Catalog::set_doubt(slot, doubt);
@@ -186,7 +181,7 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   if (!hidden && slot.port.is_suspected() && slot.entry->had_silent_host) circumstance = Circumstance::fails_open;
   records_.presume_dead(slot, hidden, circumstance);
   if (is_doubt_new) records_.show_doubt(slot);
-  if (!slot.lateness.hides() || seen.hidden_earlier || seen.sign != Sign::missing) return;
+  if (!slot.lateness.hides() || seen.was_found_dead || seen.sign != Sign::missing) return;
   // Leases that fail together become late within one interval. Until then it is open whether this one failed alone.
   if (seen.proof == Proof::lease && !slot.lease_has_run_out() && unheard_for(slot) < interval * 5 / 2 + second_look)
     return;

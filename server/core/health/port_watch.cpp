@@ -15,6 +15,8 @@ constexpr std::uint32_t probe_period_max_s = 30;
 constexpr unsigned failures_to_close = 2;
 /// A peer that has found a port open probes it again after one period. Its result has arrived this much later.
 constexpr Monotonic peer_delay_max{2'000'000};
+/// A kept connection whose client is silent has been closed after this time.
+constexpr Monotonic kept_silence_max{30'000'000};
 
 Monotonic probe_period(const Slot& slot) {
   return std::chrono::seconds(std::min(slot.entry->record.registration->lease.interval_s, probe_period_max_s));
@@ -290,6 +292,14 @@ void PortWatch::note_answer(Slot& slot) {
   answered_.push_back(slot.key_hash);
   looks_.at(slot.key_hash) = {.answered_until = time_.running()};
   set_suspected(slot, false);
+}
+
+void PortWatch::note_heartbeat(Slot& slot, bool is_from_client) {
+  const Look& look = *look_at(slot);
+  const bool has_outlasted_silence = look.failures > 0 && time_.running() - look.first_failure > kept_silence_max;
+  const bool may_have_waited = leases_.absence().sent_at(time_.monotonic()) < time_.monotonic();
+  if (!is_checked(slot.entry->record) && !may_have_waited && (is_from_client || has_outlasted_silence))
+    note_answer(slot);
 }
 
 void PortWatch::note_checks(Slot& slot, bool are_silent, bool was_found_dead) {

@@ -99,6 +99,9 @@ class PortWatch {
   /// Call it when the instance shows in another way that its host runs: by a heartbeat, a check or a connection.
   /// Precondition: the port is suspected.
   void note_answer(Slot& slot);
+  /// The same for a renewal, if that shows that the host runs. This node makes those of a client that keeps its
+  /// connection itself, so they count only after the time in which a silent connection would have been closed.
+  void note_heartbeat(Slot& slot, bool is_from_client);
   /// For a checked instance that times out, its checks decide the state of the port.
   static void note_checks(Slot& slot, bool are_silent, bool was_found_dead);
   /// Call it when the lease or the check has shown an instance dead while others served.

@@ -15,9 +15,8 @@ constexpr Monotonic roll_period_min{1'000'000}, roll_period{5'000'000};
 }  // namespace
 
 bool counts_in_roll_call(const Slot& slot) {
-  const Entry& entry = *slot.entry;
-  return (entry.visible == Status::up || entry.presumed_dead()) && entry.standing.rank == Rank::own &&
-         !slot.port.was_found_dead() && !slot.lease_is_succeeded;
+  return slot.would_be_up() && slot.entry->standing.rank == Rank::own && !slot.port.was_found_dead() &&
+         !slot.lease_is_succeeded;
 }
 
 bool RollCalls::are_few(std::size_t failing, std::size_t all) const {

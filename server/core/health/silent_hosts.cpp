@@ -32,8 +32,8 @@ constexpr Monotonic starting_time{10'000'000};
 /// The pause between reviews grows with the number of suspects, so that they take a small share of a core.
 constexpr Monotonic review_pause_per_suspect{20};
 
-bool would_get_calls(const Slot& slot) {
-  return slot.entry->visible == Status::up || slot.entry->presumed_dead();
+bool is_hidden(const Slot& slot) {
+  return slot.port.is_on_silent_host();
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ Monotonic SilentHosts::patience_for(const Slot& slot) const {
 
 /// Returns null if the instance needs no watching.
 SilentHosts::Suspect* SilentHosts::suspect(Slot& slot, Monotonic silent_since) {
-  if (!would_get_calls(slot)) return nullptr;
+  if (!slot.would_be_up()) return nullptr;
   Suspect& out = suspects_[slot.key_hash];
   if (!slot.port.is_suspected()) {
     // A write from before the silence may arrive later, from a peer that was away.
@@ -119,7 +119,7 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
   if (note.step == PortStep::answered) {
     if (place == suspects_.end()) return;
     // The news that it is hidden may have crossed the answer.
-    place->second.peers_await_answer = place->second.is_hidden;
+    place->second.peers_await_answer = is_hidden(slot);
     return ports_.note_answer(slot);
   }
   if (note.step == PortStep::confirm) {
@@ -129,7 +129,7 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
   }
   const bool is_new = !slot.port.is_suspected();
   Suspect* const suspected =
-      would_get_calls(slot) && ports_.take_word(slot, note) ? suspect(slot, time_.running()) : nullptr;
+      slot.would_be_up() && ports_.take_word(slot, note) ? suspect(slot, time_.running()) : nullptr;
   if (suspected == nullptr) {
     if (note.step == PortStep::ask) notes_.add(slot, PortStep::confirm);  // this node has no objection
     return;
@@ -164,12 +164,12 @@ std::vector<Slot*> SilentHosts::pass_time() {
 }
 
 bool SilentHosts::goes_on(const Slot& slot, const Suspect& suspect) const {
-  return slot.port.is_suspected() && would_get_calls(slot) &&
-         (suspect.is_hidden || slot.is_overdue() || time_.running() < suspect.until);
+  return slot.port.is_suspected() && slot.would_be_up() &&
+         (is_hidden(slot) || slot.is_overdue() || time_.running() < suspect.until);
 }
 
-bool SilentHosts::is_silent(const Slot& slot, const Suspect& suspect) const {
-  return suspect.is_hidden || ports_.look_at(slot)->failures > 0;
+bool SilentHosts::is_silent(const Slot& slot) const {
+  return is_hidden(slot) || ports_.look_at(slot)->failures > 0;
 }
 
 void SilentHosts::review(std::vector<Slot*>& changed) {
@@ -192,7 +192,7 @@ void SilentHosts::review(std::vector<Slot*>& changed) {
       all.push_back({slot, &suspect, slot->service->revision});
       if (slot->port.was_found_dead())
         ++found_dead;
-      else if (is_silent(*slot, suspect))
+      else if (is_silent(*slot))
         ++silent;
     }
   }
@@ -206,7 +206,7 @@ void SilentHosts::review(std::vector<Slot*>& changed) {
     first = end;
   }
   for (const auto& [slot, suspect, revision] : all)
-    if (suspect->is_hidden != slot->entry->presumed_dead()) changed.push_back(slot);
+    if (is_hidden(*slot) != slot->entry->presumed_dead()) changed.push_back(slot);
   roll_calls_.forget_unused(now);
 }
 
@@ -215,12 +215,12 @@ void SilentHosts::review_service(std::span<const Reviewed> suspects, bool is_reg
   bool needs_roll_call = false;
   Monotonic last_first_failure = never;
   for (const auto& [slot, suspect, revision] : suspects) {
-    if (slot->port.was_found_dead() || !(is_silent(*slot, *suspect) || suspect->is_hidden_at_peer)) continue;
-    silent += is_silent(*slot, *suspect) && counts_in_roll_call(*slot) ? 1U : 0U;
+    if (slot->port.was_found_dead() || !(is_silent(*slot) || suspect->is_hidden_at_peer)) continue;
+    silent += is_silent(*slot) && counts_in_roll_call(*slot) ? 1U : 0U;
     const bool is_deciding =
         suspect->decides && time_.running() >= suspect->silent_since + suspect->patience - deciding_time;
-    needs_roll_call = needs_roll_call || is_deciding || suspect->is_hidden || suspect->is_hidden_at_peer;
-    if (is_deciding && !suspect->is_hidden)
+    needs_roll_call = needs_roll_call || is_deciding || is_hidden(*slot) || suspect->is_hidden_at_peer;
+    if (is_deciding && !is_hidden(*slot))
       last_first_failure = std::max(last_first_failure, ports_.look_at(*slot)->first_failure);
   }
   RollCalls::Status roll{is_registry_well ? RollCalls::Result::pending : RollCalls::Result::failed};
@@ -230,40 +230,52 @@ void SilentHosts::review_service(std::span<const Reviewed> suspects, bool is_reg
 }
 
 void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status roll) {
-  const Monotonic now = time_.running();
   const Look look = *ports_.look_at(slot);
   suspect.has_failed = look.failures > 0;
   if (suspect.owes_reply) reply_to_peers(slot, suspect);
   if (slot.entry->presumed_dead()) ports_.probe_by(slot, look.last_probe + follow_up_period, Looks::Priority::spare);
-  // The peers need to know how much of the registry is silent. They remember that for as long as a lease is overdue.
-  const bool has_timed_out = suspect.decides && look.failures > 0 && !look.was_refused;
-  const bool is_due = !suspect.peers_await_answer || (!slot.is_overdue() && now >= suspect.last_note + repeat_period);
-  if (has_timed_out && !suspect.is_hidden && is_due) ask_peers(slot, suspect);
-  const bool trusts_peer = suspect.is_hidden_at_peer && now - began_ < starting_time && is_enabled();
+  if (!is_hidden(slot)) report_timeouts(slot, suspect);
+
   // Liveness has the last word once it has found the instance dead, or has spared it before any node hid it.
-  const bool is_spared = !suspect.is_hidden && !suspect.is_hidden_at_peer && slot.lateness.doubt() == Doubt::failing;
-  const bool is_judged = slot.port.was_found_dead() || is_spared;
-  if ((roll.result == RollCalls::Result::failed && !trusts_peer) || is_judged) {
-    suspect.silent_since = now;  // no probes show that the silence lasts
-    suspect.roll_passed = never;
-    suspect.is_hidden = suspect.is_hidden_at_peer = false;
-    return PortWatch::set_on_silent_host(slot, false);
-  }
+  const bool is_spared = !is_hidden(slot) && !suspect.is_hidden_at_peer && slot.lateness.doubt() == Doubt::failing;
+  if (slot.port.was_found_dead() || is_spared) return start_over(slot, suspect);
+  const bool needs_no_roll_call = suspect.is_hidden_at_peer && time_.running() - began_ < starting_time && is_enabled();
+  if (roll.result == RollCalls::Result::failed && !needs_no_roll_call) return start_over(slot, suspect);
+
   const bool agrees =
-      (roll.result == RollCalls::Result::passed || trusts_peer) && (look.failures > 0 || !can_probe(slot));
-  if (!suspect.is_hidden && suspect.is_hidden_at_peer && agrees) hide(slot, suspect);
-  if (suspect.is_hidden) {
-    if (now < suspect.last_note + (has_peer_just_returned() ? PortWatch::retry_period : repeat_period)) return;
-    suspect.last_note = now;
-    return notes_.add(slot, PortStep::hidden);
-  }
-  if (!suspect.decides || look.failures == 0) return;
+      (roll.result == RollCalls::Result::passed || needs_no_roll_call) && (suspect.has_failed || !can_probe(slot));
+  if (!is_hidden(slot) && suspect.is_hidden_at_peer && agrees) hide(slot, suspect);
+  if (is_hidden(slot)) return report_hiding(slot, suspect);
+  if (!suspect.decides || !suspect.has_failed) return;
   if (suspect.roll_passed == never && roll.result == RollCalls::Result::passed && roll.began >= look.first_failure) {
-    suspect.roll_passed = now;
+    suspect.roll_passed = time_.running();
     suspect.last_note = never;
     suspect.confirmed_by.clear();
   }
   decide(slot, suspect);
+}
+
+/// Shows the instance. It is no longer probed often, so its silence must be proven anew before it is hidden again.
+void SilentHosts::start_over(Slot& slot, Suspect& suspect) {
+  suspect.silent_since = time_.running();
+  suspect.roll_passed = never;
+  suspect.is_hidden_at_peer = false;
+  PortWatch::set_on_silent_host(slot, false);
+}
+
+/// The peers need to know how much of the registry is silent. They remember that for as long as a lease is overdue.
+void SilentHosts::report_timeouts(const Slot& slot, Suspect& suspect) {
+  const bool has_timed_out = suspect.decides && suspect.has_failed && !ports_.look_at(slot)->was_refused;
+  const bool is_due =
+      !suspect.peers_await_answer || (!slot.is_overdue() && time_.running() >= suspect.last_note + repeat_period);
+  if (has_timed_out && is_due) ask_peers(slot, suspect);
+}
+
+void SilentHosts::report_hiding(const Slot& slot, Suspect& suspect) {
+  const Monotonic period = has_peer_just_returned() ? PortWatch::retry_period : repeat_period;
+  if (time_.running() < suspect.last_note + period) return;
+  suspect.last_note = time_.running();
+  notes_.add(slot, PortStep::hidden);
 }
 
 bool SilentHosts::can_probe(const Slot& slot) const {
@@ -315,7 +327,7 @@ bool SilentHosts::is_confirmed(const Suspect& suspect) const {
 
 void SilentHosts::hide(Slot& slot, Suspect& suspect) {
   PortWatch::set_on_silent_host(slot, true);
-  suspect.is_hidden = suspect.decides = suspect.peers_await_answer = true;
+  suspect.decides = suspect.peers_await_answer = true;
   suspect.last_note = time_.running();
   if (!suspect.is_hidden_at_peer) notes_.add(slot, PortStep::hidden);
 }

@@ -28,10 +28,13 @@ namespace muster::core {
 /// 4. The instance is hidden if a probe still times out after `crash_detection.silence` of silence. The peers follow
 ///    after one failed probe of their own.
 ///
+/// With the defaults, a host that keeps a connection gives its signal 1.4 to 3.4 s after its death. The silence counts
+/// from 1.4 s before that. The probe that decides begins 3.5 s later, and times out after 0.5 s. So the instance is
+/// hidden 4 to 6 s after the death, and at the peers half a second later.
+///
 /// An *answer* at any node clears the suspicion: an open port, a heartbeat, a passing check, or a keep-alive reply on
-/// the silent connection. (CrashDetector::note_heartbeat() covers the heartbeats that a node makes for a client.) The
-/// instance is also shown again when the second condition no longer holds. Leases go on as if nothing had happened, so
-/// the rules of Liveness and the eviction keep their times.
+/// the silent connection. The instance is also shown again when a roll call fails, or most of the registry is silent.
+/// Leases go on as if nothing had happened, so the rules of Liveness and the eviction keep their times.
 ///
 /// Nothing is hidden while a member runs a release that does not take part. Times are running time.
 class SilentHosts {
@@ -71,7 +74,6 @@ class SilentHosts {
     std::uint64_t home_clock = 0;   ///< a later write of the record's home node is a sign of life
     bool decides = false;           ///< it has had a signal, or hides it; otherwise it only probes for a peer
     bool has_failed = false;        ///< a probe has
-    bool is_hidden = false;
     bool is_hidden_at_peer = false;
     bool owes_reply = false;
     bool peers_await_answer = false;  ///< they suspect it too, so they are told when it answers
@@ -92,9 +94,12 @@ class SilentHosts {
 
   void review(std::vector<Slot*>& changed);
   bool goes_on(const Slot& slot, const Suspect& suspect) const;
-  bool is_silent(const Slot& slot, const Suspect& suspect) const;
+  bool is_silent(const Slot& slot) const;
   void review_service(std::span<const Reviewed> suspects, bool is_registry_well);
   void review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status roll);
+  void start_over(Slot& slot, Suspect& suspect);
+  void report_timeouts(const Slot& slot, Suspect& suspect);
+  void report_hiding(const Slot& slot, Suspect& suspect);
   bool can_probe(const Slot& slot) const;
   void ask_peers(const Slot& slot, Suspect& suspect);
   void reply_to_peers(const Slot& slot, Suspect& suspect);

@@ -6,7 +6,7 @@ namespace muster::core {
 namespace {
 
 bool is_spared(const Observations& seen, FailOpen service) {
-  if (!seen.hidden_earlier) return service != FailOpen::no;
+  if (!seen.was_found_dead) return service != FailOpen::no;
   return service == FailOpen::always || (service == FailOpen::none_serves && seen.port == Port::silent);
 }
 

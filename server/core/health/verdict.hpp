@@ -26,7 +26,7 @@ struct Observations {
   Sign sign = Sign::on_time;
   Port port = Port::unknown;
   Suspicion suspicion = Suspicion::none;
-  bool hidden_earlier = false;     ///< it was found dead while others served, and has given no sign of life since
+  bool was_found_dead = false;     ///< while others served, and it has given no sign of life since
   bool is_on_silent_host = false;  ///< see silent_hosts.hpp
 };
 

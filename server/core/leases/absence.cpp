@@ -14,10 +14,10 @@ void Absence::pass_time(bool is_merging) {
   const bool is_alone = membership_.announces_isolation();
   is_isolated_ =
       (is_alone && membership_.most_expected() > 1 && applies(Guess::isolation)) || (is_isolated_ && is_merging);
-  if (is_isolated_ && !alone_since_) alone_since_ = time_.running();
-  if (is_isolated_ || !alone_since_) return;
-  last_isolation_ = {time_.running() - *alone_since_, time_.running()};
-  alone_since_.reset();
+  if (is_isolated_ && !isolated_since_) isolated_since_ = time_.running();
+  if (is_isolated_ || !isolated_since_) return;
+  last_isolation_ = {time_.running() - *isolated_since_, time_.running()};
+  isolated_since_.reset();
 }
 
 bool Absence::may_have_delayed(Monotonic last_renewal, Monotonic interval) const {
@@ -28,7 +28,7 @@ bool Absence::may_have_delayed(Monotonic last_renewal, Monotonic interval) const
 }
 
 Monotonic Absence::sent_at(Monotonic read_at) const {
-  const RunningTime::Pause pause = time_.last_long_pause();
+  const RunningTime::Pause pause = time_.last_pause();
   const Monotonic after_pause = time_.running_at(read_at) - pause.end;
   return after_pause >= Monotonic{0} && after_pause < reading_time ? read_at - after_pause - pause.length : read_at;
 }

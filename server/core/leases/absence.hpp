@@ -39,7 +39,7 @@ class Absence {
   const RunningTime& time_;
   const Membership& membership_;
   const Monotonic began_ = time_.monotonic();
-  std::optional<Monotonic> alone_since_;
+  std::optional<Monotonic> isolated_since_;
   RunningTime::Pause last_isolation_;
   bool is_isolated_ = false;
 };

@@ -99,7 +99,7 @@ Monotonic Leases::end_of(const Slot& slot) const {
 }
 
 Monotonic Leases::late_at(const Slot& slot) const {
-  return slot.lease.renewed_ + seconds(slot.entry->record.registration->lease.interval_s) * 3 / 2;
+  return slot.lease.renewed_ + late_after(slot.entry->record.registration->lease);
 }
 
 void Leases::schedule(Slot& slot) {
@@ -157,9 +157,8 @@ bool Leases::renewed_in_time(const Slot& slot) const {
 }
 
 bool Leases::has_renewed_lately(const Slot& slot) const {
-  const Monotonic interval = seconds(slot.entry->record.registration->lease.interval_s);
-  return has_renewed_since_start(slot) &&
-         time_.monotonic() < absence_.sent_at(slot.lease.renewed_here_) + interval * 3 / 2;
+  const Monotonic age = time_.monotonic() - absence_.sent_at(slot.lease.renewed_here_);
+  return has_renewed_since_start(slot) && age < late_after(slot.entry->record.registration->lease);
 }
 
 // --- leases of other home nodes
@@ -182,7 +181,8 @@ bool Leases::awaits_word_of_home(const Slot& slot) const {
   if (!is_hidden_for_closed_port(slot)) return false;
   const Membership::Member* home = membership_.find(slot.entry->record.home.node);
   return home != nullptr && home->linked && home->reads_port_notes &&
-         time_.running() - home->confirmed <= Membership::silence_max && !states_.reported(slot);
+         time_.running() - home->confirmed <= Membership::silence_max && !states_.reported(slot) &&
+         time_.running() <= home->returned + late_after(slot.entry->record.registration->lease);
 }
 
 void Leases::trust_home(Slot& slot) {
@@ -215,21 +215,19 @@ void Leases::follow_home(Slot& slot) {
 bool Leases::has_expired_at_other_home(Slot& slot) {
   const model::LeaseTerms& lease = slot.entry->record.registration->lease;
   const Monotonic now = time_.running();
-  // Within one and a half intervals after its return, the home node finds a dead lease late by itself.
-  const bool is_held = awaits_word_of_home(slot) && now <= membership_.find(slot.entry->record.home.node)->returned +
-                                                               seconds(lease.interval_s) * 3 / 2;
   if (const Monotonic confirmed = membership_.confirmed(slot.entry->record.home.node);
       confirmed > slot.lease.renewed_) {
     slot.lease.renewed_ = confirmed;
     slot.lease.extended_ = Monotonic{0};
   }
-  const Monotonic late = slot.lease.renewed_ + seconds(lease.interval_s) * 3 / 2;
+  const Monotonic late = slot.lease.renewed_ + late_after(lease);
   // One beacon renews all leases of a node. Without a spread, a million leases would be checked at the same moment.
   const Monotonic spread = seconds(lease.interval_s) * static_cast<int>(slot.key_hash % 1024) / 4096;
   const Monotonic end = slot.lease.renewed_ + slot.lease.extended_ +
                         seconds(lease.duration_s + std::uint64_t{2} * lease.interval_s) + spread;
   if (now <= late) {
-    if (!states_.reported(slot)) states_.set_of_other_home(slot, is_held ? LeaseState::late : LeaseState::ok);
+    if (!states_.reported(slot))
+      states_.set_of_other_home(slot, awaits_word_of_home(slot) ? LeaseState::late : LeaseState::ok);
     wheel_.set(slot, late + spread);
     return false;
   }

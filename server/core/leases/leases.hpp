@@ -57,9 +57,11 @@ class Leases {
   /// Makes a lease of another home node late, because the instance is known to have failed. That matters after a start,
   /// which gives each lease a new term. Does nothing if the instance or its home node has said otherwise.
   void recall_failure(Slot& slot);
+  /// Whether Liveness hides the instance because its lease is overdue and its port is closed.
   static bool is_hidden_for_closed_port(const Slot& slot);
-  /// Whether that has happened while its home node was away, and that node has returned without reporting the lease as
-  /// overdue. It may know less than this node, so its beacons alone do not make the lease ok again.
+  /// Whether the home node of such an instance has just returned, and has not reported the lease as overdue. It may
+  /// know less than this node, so its beacons do not make the lease ok again. That ends after one and a half intervals,
+  /// by when it has found a dead lease late itself.
   bool awaits_word_of_home(const Slot& slot) const;
   /// Call it when the home node says that such an instance has renewed.
   void trust_home(Slot& slot);

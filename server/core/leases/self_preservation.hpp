@@ -134,7 +134,6 @@ class SelfPreservation {
 
   /// Sets whether this node is cut off from a majority that may serve its clients, or is still merging its writes.
   void set_isolated(bool isolated) { isolated_ = isolated; }
-  bool isolated() const { return isolated_; }
   /// Sets whether this node is cut off from its peers, even if it has only one.
   void set_alone(bool alone) { alone_ = alone; }
 

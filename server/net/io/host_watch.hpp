@@ -16,7 +16,7 @@ namespace muster::net {
 
 /// Notices when a host that has a connection to this node stops responding. It turns on TCP's keep-alive for one
 /// connection from each address, so the kernel at the other end answers, and a frozen process still counts as a running
-/// host. It never closes a connection. Runs on the server's loop.
+/// host. It turns keep-alive off before the kernel would give the connection up. Runs on the server's loop.
 class HostWatch {
  public:
   using Clock = std::chrono::steady_clock;

@@ -15,6 +15,7 @@ muster_test_program(unit_core TEST unit_core LABELS unit
     cluster/send_away_test.cpp
     cluster/startup_test.cpp
     encoding/override_texts_test.cpp
+    leases/absence_test.cpp
     leases/cluster_preservation_test.cpp
     leases/lease_states_test.cpp
     leases/lease_terms_test.cpp

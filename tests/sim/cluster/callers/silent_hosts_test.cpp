@@ -82,6 +82,16 @@ TEST_CASE("silence hides nothing early if most of the service or of the registry
   CHECK(site.hides_throughout(55s, {}));
 }
 
+TEST_CASE("the lease decides if most of a service is silent, and a frozen process gets two more intervals") {
+  WatchedSite site({.services = {3, 10, 20}, .manner = Manner::eureka});
+  site.unplug(numbers({0, 1}), 1h);
+  Faults(site, 0s, 1h).freeze(numbers({3}));
+  CHECK(site.hides_throughout(59s, {}));
+  CHECK(site.hides_within(32s, numbers({0, 1})));
+  CHECK(site.hides_throughout(28s, numbers({0, 1})));
+  CHECK(site.hides_within(60s, numbers({0, 1, 3})));
+}
+
 TEST_CASE("an instance that was hidden early returns when the rest of its service falls silent or leaves") {
   WatchedSite site({.services = {2, 10}, .manner = Manner::eureka});
   site.unplug(numbers({0}), 1h);

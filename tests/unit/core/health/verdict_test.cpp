@@ -24,7 +24,7 @@ std::vector<VerdictRow> verdict_rows() {
   const std::vector lease{Proof::lease}, check{Proof::check}, both{Proof::lease, Proof::check};
   const Observations silent{.sign = missing, .port = Port::silent}, refused{.sign = missing, .port = Port::refused};
   const auto earlier = [](Observations seen) {
-    seen.hidden_earlier = true;
+    seen.was_found_dead = true;
     return seen;
   };
   const auto followed = [](Observations seen, Suspicion suspicion = Suspicion::hides) {
@@ -97,7 +97,7 @@ TEST_CASE("verdict: a suspicion changes nothing for a check that times out") {
 
 TEST_CASE("verdict: an instance that a refusal hid does not return when none serves") {
   CHECK(
-      verdict_on({.sign = Sign::missing, .port = Port::refused, .hidden_earlier = true}, FailOpen::none_serves).hidden);
+      verdict_on({.sign = Sign::missing, .port = Port::refused, .was_found_dead = true}, FailOpen::none_serves).hidden);
 }
 
 }  // namespace
