@@ -50,6 +50,8 @@ inline constexpr const char* stale_key = "muster-stale";
 inline constexpr const char* reserve_key = "muster-reserve";
 inline constexpr const char* usual_reserve = "true";
 inline constexpr const char* last_reserve = "last";  ///< It gives way to the usual reserves too.
+/// The metadata that says how many better instances must work to keep a reserve out of service.
+inline constexpr const char* threshold_key = "muster-reserve-below";
 /// The metadata that stands for a warning of the original's check.
 inline constexpr const char* warning_key = "muster-warning";
 /// The metadata that says that the original is UP only because its service fails open.

@@ -44,6 +44,7 @@ add_library(muster_core STATIC
   health/kept_connections.cpp
   health/liveness.cpp
   health/looks.cpp
+  health/partial_outages.cpp
   health/port_watch.cpp
   health/probes.cpp
   health/reached_ports.cpp

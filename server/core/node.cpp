@@ -140,7 +140,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
   std::visit([this](auto& each) { on(std::move(each)); }, event);
   if (ports.has_answers()) [[unlikely]]
     liveness.judge(silent_hosts.take_answers());
-  if (!records.changes().empty()) keep_services_available();
+  if (!records.changes().empty() || records.catalog().has_changed_standings()) keep_services_available();
   // This is done at the end, because commands still use their slots.
   lifecycle.trim_tombstones();
   records.trim_log(settings.change_retention, settings.limits.changes);

@@ -90,7 +90,7 @@ class Reading(ConsoleTest):
         register(self.node, "orders", "o1")
         for service in ("orders", "mail"):
             register(self.node, service, "r1", 2, metadata={"muster-reserve": "true"})
-        tab = self.open("#/", "1 service living on the reserve", "No instance of their own works: mail.")
+        tab = self.open("#/", "1 service living on the reserve", "Too few of their own instances work: mail.")
         tab.go("#/services/orders/r1", "It is a reserve")
 
     def test_a_star_in_a_role_stays_within_one_part_of_a_name_where_the_node_says_so(self):

@@ -116,8 +116,8 @@ void add_services_on_reserve(const Document& on_reserve, std::vector<Trouble>& o
   for (const Document& name : on_reserve["services"].items()) names.push_back(shown_service(name.text()));
   if (const auto more = on_reserve["total"].number() - std::ssize(names); more > 0)
     names.push_back("and " + std::to_string(more) + " more");
-  out.push_back({"Living on the reserve, for lack of a working instance of their own: " + joined(names),
-                 "Calls return by themselves when one works. `muster why SERVICE` tells what has happened."});
+  out.push_back({"Living on the reserve, since too few of their own instances work: " + joined(names),
+                 "Calls return by themselves when enough do. `muster why SERVICE` tells what has happened."});
 }
 
 /// A service whose instances work is not troubled, but people should still see that one of them is flapping.

@@ -286,6 +286,8 @@ class Comparison {
       drop_foreign_vip_addresses(entry);
       if (around_.link.is_reserve && entry.metadata[reserve_key] != last_reserve)
         entry.metadata[reserve_key] = usual_reserve;
+      if (around_.link.is_reserve) entry.metadata.erase(threshold_key);  // that of a standby is about its own region
+      if (!around_.link.reserve_below.empty()) entry.metadata[threshold_key] = around_.link.reserve_below;
       return import_entry(source, entry);
     }
     if (!in_scope_) {

@@ -26,7 +26,7 @@ constexpr unsigned reserve_lease_s = 15 * 60;
 /// The command line, as it was typed.
 struct Typed {
   std::string direction, url, layout;
-  std::optional<std::string> link, lease, limit, listen, group;
+  std::optional<std::string> link, lease, limit, listen, group, reserve_below;
   std::optional<std::string> nacos_namespace, api_path, proxy;
   std::vector<std::string> patterns, spellings;
   std::string user, password_file, ca_file, certificate_file, key_file;
@@ -35,6 +35,12 @@ struct Typed {
 
 Error wrong_option(std::string why) {
   return {ErrorKind::invalid, std::move(why)};
+}
+
+bool is_threshold(std::string_view text) {
+  constexpr std::size_t digits_max = 6;
+  return !text.empty() && text.size() <= digits_max && text.front() != '0' &&
+         text.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
 std::string layouts_of(const RegistryKind& kind) {
@@ -61,6 +67,8 @@ void describe(CLI::App& app, Typed& typed, const std::vector<RegistryKind>& kind
   add("--nacos-group", typed.group, "NAME", "The Nacos group of the services in muster; for dubbo, the URL's path");
   add("--nacos-namespace", typed.nacos_namespace, "ID", "The Nacos namespace of the services in muster");
   app.add_flag("--reserve", typed.reserve, "Imports get calls only while their service has no working instance");
+  add("--reserve-below", typed.reserve_below, "NUMBER",
+      "With --reserve: also while fewer instances of their service work (1)");
   add("--lease", typed.lease, "TIME", "How long copies outlast this program (30s; with --reserve 15m)");
   add("--unreachable-limit", typed.limit, "TIME",
       "End copies whose source is unreachable for so long (never)\nkubernetes, muster: prefer all other instances to "
@@ -183,6 +191,11 @@ Result<void> read_link(const Typed& typed, Options& options) {
   link.refill_s = std::max(link.lease_s * options.registry->leases_to_refill, options.registry->refill_min_s);
   link.is_reserve = typed.reserve;
   if (typed.reserve && link.writes.other) return wrong_option("--reserve works only with import");
+  if (typed.reserve_below && !typed.reserve) return wrong_option("--reserve-below needs --reserve");
+  if (typed.reserve_below && !is_threshold(*typed.reserve_below))
+    return wrong_option("--reserve-below takes a number of instances from 1 to 999999, not '" + *typed.reserve_below +
+                        "'");
+  link.reserve_below = typed.reserve_below.value_or("");
   if (typed.reserve && !typed.lease) link.lease_s = reserve_lease_s;
   link.lists_on_request = options.registry->lists_on_request;
   link.originals_always_win = options.registry->originals_always_win;

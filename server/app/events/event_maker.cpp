@@ -28,9 +28,9 @@ std::string_view reason_behind(const core::Change& change) {
     case core::Circumstance::judged_anew:
       return "it has not responded yet, but what was known of its failure no longer applies";
     case core::Circumstance::reserve_needed:
-      return "it is a reserve, and no instance that callers should prefer works";
+      return "it is a reserve, and too few of the instances that callers should prefer work";
     case core::Circumstance::reserve_idle:
-      return "it is a reserve, and an instance that callers should prefer works";
+      return "it is a reserve, and enough of the instances that callers should prefer work";
     case core::Circumstance::doubted:
       return "nothing shows that it works, so it holds back no reserve that does";
     case core::Circumstance::undoubted:

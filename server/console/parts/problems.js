@@ -41,8 +41,8 @@ export async function worstServices(summary) {
 function reserveItem({ services, total }) {
   const names = services.map((name, at) => [at > 0 && ', ', link(serviceHref(name), serviceText(name))]);
   return { key: 'on reserve', tone: 'warn', icon: 'warning', title: `${count(total, 'service')} living on the reserve`,
-    text: ['No instance of their own works: ', names, total > services.length && ' and more',
-      '. Calls return by themselves when one does.'] };
+    text: ['Too few of their own instances work: ', names, total > services.length && ' and more',
+      '. Calls return by themselves when enough do.'] };
 }
 
 /** @param {Service} service @returns {Promise<Problem>} */

@@ -240,6 +240,12 @@ void Catalog::count_standing(Service& service, const Entry& entry, bool add) {
   if (add ? service.standings->add(entry) : service.standings->remove(entry)) changed_standings_.insert(*service.name);
 }
 
+void Catalog::set_silent_own(std::string_view service, std::size_t count) {
+  const Service* const known = find_service(service);
+  if (known != nullptr && known->standings && known->standings->set_silent(count))
+    changed_standings_.insert(*known->name);
+}
+
 std::optional<std::string> Catalog::take_changed_standings() {
   if (changed_standings_.empty()) return std::nullopt;
   return std::move(changed_standings_.extract(changed_standings_.begin()).value());

@@ -108,6 +108,9 @@ class Catalog {
   std::optional<std::uint64_t> take_changed_endpoint() { return ports_.take_changed(); }
   /// Returns the name of a service whose Standings have changed so that its reserves may have to.
   std::optional<std::string> take_changed_standings();
+  bool has_changed_standings() const { return !changed_standings_.empty(); }
+  /// See Standings::set_silent(). Does nothing unless the service has a reserve.
+  void set_silent_own(std::string_view service, std::size_t count);
   /// The number of live instances that are reserves.
   std::size_t reserves() const { return reserves_; }
   /// The number of late leases, whichever node is their home.

@@ -45,9 +45,10 @@ void set_standing(Catalog& catalog, const Slot& slot, Entry& next) {
   if (!service.standings && rank == Rank::own) return;
   if (!service.standings) count_own_instances(catalog, service);
   next.standing = standing_of(slot, next.record, rank);
-  Standings others = *service.standings;
-  if (slot.live) others.remove(*slot.entry);
-  if (next.visible != Status::up || !others.holds_back(next.standing)) return;
+  Standings afterwards = *service.standings;
+  if (slot.live) afterwards.remove(*slot.entry);
+  afterwards.add(next);
+  if (next.visible != Status::up || !afterwards.is_idle(next)) return;
   next.standing.is_idle = true;
   next.visible = Status::out_of_service;
 }
@@ -65,7 +66,7 @@ std::vector<Slot*> take_unsettled_reserves(Catalog& catalog) {
     const Service* const service = catalog.find_service(*name);
     if (service == nullptr || service->size == 0 || !service->standings) continue;
     catalog.service_view(*name)->for_each([&](const EntryPtr& entry) {
-      if (entry->is_up_or_idle() && entry->standing.is_idle != service->standings->holds_back(entry->standing))
+      if (entry->is_up_or_idle() && entry->standing.is_idle != service->standings->is_idle(*entry))
         out.push_back(catalog.find(*name, entry->id));
     });
   }

@@ -117,6 +117,7 @@ void Liveness::review() {
     review_service({first, end}, registry);
     first = end;
   }
+  partial_outages_.review();
   last_review_ = now;
 }
 

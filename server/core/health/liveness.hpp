@@ -4,6 +4,7 @@
 #include <span>
 
 #include "server/core/health/checks.hpp"
+#include "server/core/health/partial_outages.hpp"
 #include "server/core/health/port_watch.hpp"
 #include "server/core/health/successors.hpp"
 #include "server/core/health/verdict.hpp"
@@ -76,6 +77,7 @@ class Liveness {
   PortWatch& ports_;
   Checks& checks_;
   Successors& successors_;
+  PartialOutages partial_outages_{settings_, records_, checks_};
   Shortage registry_shortage_;
   Monotonic last_review_{0};
   Monotonic next_review_{0};

@@ -80,7 +80,7 @@ void Records::show_doubt(Slot& slot) {
 }
 
 void Records::settle_reserves() {
-  if (catalog_.reserves() == 0) return;
+  if (!catalog_.has_changed_standings()) return;
   for (auto slots = take_unsettled_reserves(catalog_); !slots.empty(); slots = take_unsettled_reserves(catalog_)) {
     for (Slot* slot : slots) {
       const bool was_idle = slot->entry->standing.is_idle;

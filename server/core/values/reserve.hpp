@@ -6,12 +6,15 @@
 
 #include "server/core/values/view.hpp"
 
-// A *reserve* is an instance that gets calls only while no instance of a better rank can take them. At other times it
-// is *idle*: readers see it as OUT_OF_SERVICE, although its record says UP. Each node decides that for itself.
+// A *reserve* is an instance that gets calls only while too few instances of a better rank can take them. At other
+// times it is *idle*: readers see it as OUT_OF_SERVICE, although its record says UP. Each node decides that for itself.
 namespace muster::core {
 
 /// Reads the metadata `muster-reserve`, with its patch. This is cheap for a record without that key.
 Rank rank_of(const Record& record);
+/// How many instances of a better rank it takes to hold this one back. That is the metadata `muster-reserve-below` for
+/// Rank::reserve, and otherwise 1.
+std::uint32_t threshold_of(const Entry& entry);
 
 inline bool is_doubted_reserve_in_use(const Entry& entry) {
   return entry.standing.rank != Rank::own && entry.standing.doubt != Doubt::none && entry.visible == Status::up;
@@ -20,15 +23,19 @@ inline bool is_doubted_reserve_in_use(const Entry& entry) {
 /// Counts the instances that are UP or idle by their standing, and so tells which reserves are needed.
 class Standings {
  public:
-  // Both return whether the answers of holds_back() may have changed.
+  // These return whether the answers of is_idle() may have changed.
   bool add(const Entry& entry);
   bool remove(const Entry& entry);
+  /// The number of the service's own instances that do not respond: see PartialOutages.
+  bool set_silent(std::size_t count);
 
-  /// Whether an instance of a better rank is at least as fit for calls: it is not more in doubt, and it has a weight
-  /// if the reserve has.
-  bool holds_back(Standing reserve) const;
+  /// Whether an instance that is UP or idle should be idle.
+  bool is_idle(const Entry& entry) const;
+  /// Whether so many instances of a better rank are at least as fit for calls: they are not more in doubt, and they
+  /// have a weight if the reserve has.
+  bool holds_back(Standing reserve, std::uint32_t threshold = 1) const;
   /// Whether a reserve gets calls that has a weight and is not in doubt.
-  bool has_sound_reserve_in_use() const;
+  bool has_sound_reserve_in_use() const { return sound_reserves_in_use_ > 0; }
 
   /// The number of reserves, whatever their status.
   std::size_t reserves() const { return reserves_; }
@@ -40,10 +47,14 @@ class Standings {
 
   static std::size_t place_of(std::size_t rank, std::size_t doubt, bool is_weightless);
   std::uint32_t& count_of(Standing standing);
+  std::uint32_t count_of_sound(Rank rank) const;
+  bool can_replace_silent_majority() const;
 
   std::array<std::uint32_t, ranks * doubts * 2> counts_{};
   std::uint32_t reserves_ = 0;
-  std::uint32_t doubted_reserves_in_use_ = 0;
+  std::uint32_t doubted_reserves_in_use_ = 0, sound_reserves_in_use_ = 0;
+  std::uint32_t silent_ = 0;
+  std::uint32_t highest_threshold_ = 1;  ///< that any reserve has had
 };
 
 }  // namespace muster::core

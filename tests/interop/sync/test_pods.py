@@ -164,7 +164,8 @@ class Proxy(PodsTest):
         for option, value, text in (("--proxy", "http://a:secret@127.0.0.1:1", "SYNC_PROXY_LOGIN"),
                                     ("--proxy", "socks5://127.0.0.1:1", "http://HOST:PORT"),
                                     ("--api-path", "https://127.0.0.1/k8s", "only the path"),
-                                    ("--nacos-namespace", "a@@b", "without @")):
+                                    ("--nacos-namespace", "a@@b", "without @"),
+                                    ("--reserve-below", "3", "needs --reserve")):
             done = self.link(option, value).run()
             self.assertEqual(done.returncode, 2)
             self.assertIn(text, done.stderr)

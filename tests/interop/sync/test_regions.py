@@ -84,6 +84,19 @@ class TwoClusters(ImportTest):
         self.muster.change("PATCH", "both", f"muster-sync.test.{A}:80", "/metadata", {"zone": "z9", "weight": "1"})
         self.assertEqual(self.link().start().metrics()[WRITES], 0)
 
+    def test_a_reserve_gets_calls_while_fewer_instances_work_than_its_link_names(self):
+        self.source.register("shop", f"{A}:80", metadata={"muster-reserve-below": "9"})
+        self.muster.register("shop", f"{B}:80")
+        url = f"muster://127.0.0.1:{self.source.port}"
+        for value in ("0", "-1", "2.5", "half", "1000000"):
+            done = self.new_import(self.muster, url, "--reserve", f"--reserve-below={value}").run()
+            self.assertEqual(done.returncode, 2)
+            self.assertIn("a number of instances", done.stderr)
+        self.new_import(self.muster, url, "--reserve", "--reserve-below", 2).start()
+        self.lists(self.muster, "shop", {A: UP, B: UP})
+        self.muster.register("shop", f"{C}:80")
+        self.lists(self.muster, "shop", {A: OUT, B: UP, C: UP})
+
     def test_a_copy_has_the_state_of_its_original(self):
         self.link().start()
         for status in ("DOWN", "STARTING", "UNKNOWN", OUT, UP):

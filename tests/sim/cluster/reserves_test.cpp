@@ -18,10 +18,12 @@ namespace {
 
 constexpr model::Status in_use = model::Status::up, kept_idle = model::Status::out_of_service;
 
-core::Register with_rank(const std::string& id, const char* rank, const char* weight = "100") {
+core::Register with_rank(const std::string& id, const char* rank, const char* weight = "100",
+                         const char* below = nullptr) {
   model::Instance instance;
   instance.host_name = instance.address = "10.9.0.1";
   instance.metadata = {{"muster-reserve", rank}, {"weight", weight}};
+  if (below != nullptr) instance.metadata.insert(instance.metadata.begin() + 1, {"muster-reserve-below", below});
   return {.key = key(id), .payload = model::pack(instance), .lease = {3000, 9000}};
 }
 
@@ -77,6 +79,56 @@ TEST_CASE("instances that are UP only because their service fails open hold no r
   region.programs[0]->start();
   region.cluster.run_for(6s);
   CHECK(region.all_show("abroad-1", kept_idle));
+}
+
+TEST_CASE("if most instances are silent, as many sound reserves take their place") {
+  const auto [own, silent, reserves, is_replaced] = GENERATE(table<std::size_t, std::size_t, std::size_t, bool>(
+      {{12, 8, 8, true}, {120, 80, 120, true}, {12, 8, 7, false}, {12, 6, 12, false}, {6, 4, 12, false}}));
+  CAPTURE(own, silent, reserves);
+  Region region(own);
+  for (std::size_t i = 0; i < reserves; ++i) region.write(with_rank("abroad-" + std::to_string(i), "true"));
+  region.write(with_rank("stale", "last"));
+  for (std::size_t i = 0; i < silent; ++i) region.programs[i]->vanish();
+  region.cluster.run_for(25s);
+  CHECK(region.all_show("abroad-0", is_replaced ? in_use : kept_idle));
+  CHECK(region.all_show("stale", kept_idle));
+  CHECK(region.all_show(region.programs.back()->id(), model::Status::up));
+  if (!is_replaced) return;
+  CHECK(region.all_show("0", model::Status::down));
+  const std::uint64_t revision = region.cluster.node(0).revision();
+  region.cluster.run_for(30s);
+  CHECK(region.cluster.node(0).revision() == revision);
+  for (std::size_t i = 0; i < silent; ++i) region.programs[i]->start();
+  region.cluster.run_for(6s);
+  CHECK(region.all_show("abroad-0", kept_idle));
+}
+
+TEST_CASE("a reserve that names a number gets calls while fewer own instances work") {
+  Region region(0);
+  region.write(with_rank("three", "true", "100", "3"));
+  region.write(with_rank("usual", "true", "100", GENERATE("1", "0", "-3", "3 ", "many", "", "99999999999")));
+  region.write(with_rank("stale", "last", "100", "9"));
+  const auto check = [&](int working) {
+    CAPTURE(working);
+    CHECK(region.all_show("three", working < 3 ? in_use : kept_idle));
+    CHECK(region.all_show("usual", working < 1 ? in_use : kept_idle));
+    CHECK(region.all_show("stale", kept_idle));
+  };
+  for (int own = 1; own <= 5; ++own) {
+    region.write(with_rank(std::to_string(own), "false"));
+    check(own);
+  }
+  region.set_weight("5", "0");
+  check(4);
+  region.write(core::SetOverride{.key = key("4")});
+  check(3);
+  for (int own = 3; own >= 1; --own) {
+    region.write(cancel(std::to_string(own)));
+    check(own - 1);
+  }
+  region.write(core::ClearOverride{.key = key("4")});
+  region.write(core::PatchMetadata{key("three"), {{"muster-reserve-below", "1"}}});
+  CHECK(region.all_show("three", kept_idle));
 }
 
 TEST_CASE("a service fails open if the originals of its reserve do too") {
