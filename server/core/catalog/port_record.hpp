@@ -14,7 +14,7 @@ class PortRecord {
   /// What the probes or checks have found since the lease has been overdue.
   Port state() const { return state_; }
   bool is_closed() const { return state_ == Port::silent || state_ == Port::refused; }
-  /// Whether this node has ever connected to the port. A check that has passed at any node counts too.
+  /// Whether this node has ever connected to the port.
   bool was_reached() const { return contact_ == Contact::made; }
   /// Whether probes go to the second of the instance's two ports.
   bool is_second() const { return is_second_ && contact_ != Contact::none; }

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <optional>
 
@@ -249,7 +250,6 @@ void Checks::set_last(State& state, LastCheck last) {
   if (last.result.passed() && state.slot->entry->suspicion == Suspicion::hides) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
-    if (state.target.connects_to_instance()) PortWatch::reached_by_check(*state.slot);
     note_sign_of_life(state, has_own_address(state.slot->entry->record));
     state.responded_at = time_.running();
     note_pass(state);
@@ -261,17 +261,17 @@ void Checks::set_last(State& state, LastCheck last) {
   state.last = std::move(last);
 }
 
-/// A TTL, or a check of another host, does not show that the instance's port is open. So this node tries it, since only
-/// then can its silence mean anything.
+/// The silence of a port means something only after a probe has reached it. A pass does not show that one can: it may
+/// be a TTL's, or may take longer than a probe waits. A port may open late, so it is tried again, ever more rarely.
 void Checks::note_sign_of_life(State& state, bool is_from_own_address) {
-  constexpr unsigned first_contacts_max = 3;
   Slot& slot = *state.slot;
   Leases::note_sign_of_life(slot, time_.wall_ms());
   if (!state.target.check.is_run()) return;  // it has no port, or only its name was resolved
   if (slot.port.is_suspected()) ports_.note_answer(slot);
-  if (slot.port.was_reached() || state.target.connects_to_instance() || settings_.crash_detection.silence.count() == 0)
-    return;
-  if (state.first_contacts++ < first_contacts_max) ports_.permit(slot, {.own_address = is_from_own_address});
+  if (slot.port.was_reached())
+    state.signs_without_contact = 0;
+  else if (settings_.crash_detection.silence.count() > 0 && std::has_single_bit(++state.signs_without_contact))
+    ports_.permit(slot, {.own_address = is_from_own_address});
 }
 
 void Checks::set_silent(State& state, std::optional<Monotonic> since) {

@@ -58,7 +58,7 @@ void Checks::written(Slot& slot) {
   const bool in_round = was_run && !state.due;
   if (target != state.target) {
     state.last = {};
-    state.first_contacts = 0;
+    state.signs_without_contact = 0;
     ports_.forget(slot);
   }
   state.target = std::move(target);

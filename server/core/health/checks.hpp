@@ -147,7 +147,7 @@ class Checks {
     unsigned failures = 0;    ///< rounds in a row, at this node
     unsigned passes = 0;
     unsigned rounds = 0;
-    unsigned first_contacts = 0;  ///< how often a port that no check connects to was tried
+    unsigned signs_without_contact = 0;  ///< passes and reports since its port was last known to be reached
     CheckTallies tallies;
     std::vector<model::CheckState> run_states;  ///< what the last round says of each check that is run
     bool began_in_isolation = false;            ///< the last round did

@@ -179,7 +179,8 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   Circumstance circumstance = Circumstance::none;
   if (!hidden && seen.sign != Sign::on_time && seen.port != Port::open)
     circumstance = seen.sign == Sign::missing ? Circumstance::fails_open : Circumstance::judged_anew;
-  if (!hidden && slot.port.is_suspected() && slot.entry->had_silent_host) circumstance = Circumstance::fails_open;
+  if (!hidden && slot.entry->had_silent_host && seen.sign != Sign::missing)
+    circumstance = why_shown_after_silence(slot);
   records_.presume_dead(slot, hidden, circumstance);
   if (is_doubt_new) records_.show_doubt(slot);
   if (!slot.lateness.hides() || seen.was_found_dead || seen.sign != Sign::missing) return;
@@ -189,6 +190,13 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   if (!applies(Guess::hidden_earlier)) return;
   ports_.found_dead(slot);
   if (seen.proof != Proof::lease) checks_.found_dead(slot);
+}
+
+/// An answer ends the suspicion. While that lasts, the instance is shown only because the rule no longer applies.
+Circumstance Liveness::why_shown_after_silence(const Slot& slot) const {
+  if (!slot.port.is_suspected()) return Circumstance::none;
+  const bool is_rule_off = !settings_.crash_detection.enabled || settings_.crash_detection.silence.count() == 0;
+  return is_rule_off ? Circumstance::judged_anew : Circumstance::fails_open;
 }
 
 Evidence Liveness::evidence_for(const Slot& slot) const {

@@ -67,6 +67,7 @@ class Liveness {
   FailOpen fail_open_after(const Shortage& shortage, const Census& now, Monotonic interval) const;
   void review_service(std::span<Slot* const> overdue, const Census& registry);
   Monotonic watch(Slot& slot, bool at_once);
+  Circumstance why_shown_after_silence(const Slot& slot) const;
   void apply(Slot& slot, FailOpen fail_open, Monotonic interval);
 
   const Settings& settings_;

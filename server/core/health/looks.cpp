@@ -7,6 +7,13 @@ const Look* Looks::find(std::uint64_t key_hash) const {
   return place != looks_.end() ? &place->second.look : nullptr;
 }
 
+std::vector<std::uint64_t> Looks::key_hashes() const {
+  std::vector<std::uint64_t> out;
+  out.reserve(looks_.size());
+  for (const auto& [key_hash, planned] : looks_) out.push_back(key_hash);
+  return out;
+}
+
 void Looks::probe_by(std::uint64_t key_hash, Monotonic due, Priority priority) {
   Monotonic& planned = looks_[key_hash].due[index(priority)];
   if (planned <= due) return;

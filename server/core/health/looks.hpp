@@ -37,6 +37,8 @@ class Looks {
   Look& at(std::uint64_t key_hash) { return looks_[key_hash].look; }
   /// Null if there is none.
   const Look* find(std::uint64_t key_hash) const;
+  /// Of all looks, in no particular order.
+  std::vector<std::uint64_t> key_hashes() const;
   void end(std::uint64_t key_hash) { looks_.erase(key_hash); }
 
   /// Does nothing if a probe of this priority is due earlier.

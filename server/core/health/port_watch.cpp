@@ -55,20 +55,25 @@ void PortWatch::connected(Slot& slot, peer::OpenPort port) {
   slot.port.contact_ = Contact::made;
   slot.port.is_second_ = port.second_port;
   slot.port.is_at_own_address_ = port.own_address;
-  remember(slot);
+  reached_.remember(slot);
 }
 
-void PortWatch::remember(const Slot& slot) {
-  if (!is_checked(slot.entry->record)) reached_.remember(slot);
+KnownPorts PortWatch::known() const {
+  std::vector<const Slot*> dead;
+  for (const Slot* slot : records_.catalog().overdue())
+    if (slot->port.was_found_dead_) dead.push_back(slot);
+  for (const std::uint64_t key_hash : looks_.key_hashes())
+    if (const Slot* slot = records_.catalog().find_live(key_hash); slot != nullptr && slot->port.is_on_silent_host_)
+      dead.push_back(slot);
+  return reached_.to_store(dead);
 }
 
 void PortWatch::restore(const KnownPort& port) {
   Slot* slot = records_.catalog().find_live(port.key_hash);
-  const auto stored =
-      slot != nullptr && !is_checked(slot->entry->record) ? ReachedPorts::read(*slot, port) : std::nullopt;
+  const auto stored = slot != nullptr ? ReachedPorts::read(*slot, port) : std::nullopt;
   if (!stored) return;
   connected(*slot, *stored);
-  if (stored->found_dead) adopt_death(*slot);
+  if (stored->found_dead && !is_checked(slot->entry->record)) adopt_death(*slot);
 }
 
 void PortWatch::tell_peers(const Slot& slot) {
@@ -121,11 +126,11 @@ std::optional<ProbeTarget> PortWatch::allowed_target(const Slot& slot) const {
 }
 
 void PortWatch::written(Slot& slot, const Record* before) {
-  if (slot.port.contact_ == Contact::none || is_checked(slot.entry->record)) return;
-  const auto& payload = slot.entry->record.registration->payload;
+  if (slot.port.contact_ == Contact::none) return;
+  const Record& record = slot.entry->record;
   const bool second = slot.port.is_second_;
-  if (before && (before->registration->payload == payload ||
-                 target_of(*before->registration->payload, second) == target_of(*payload, second)))
+  if (before && (before->registration->payload == record.registration->payload ||
+                 port_of(*before, second) == port_of(record, second)))
     return;
   forget(slot);
 }
@@ -228,7 +233,7 @@ void PortWatch::begin_probes(Looks::Priority priority, Probes::Urgency urgency) 
 void PortWatch::begin_probe(const Slot& slot, ProbeTarget target, bool is_first_contact) {
   const std::uint64_t id = probes_.next_id();
   running_[id] = {slot.key_hash, target, time_.running(), is_first_contact};
-  probes_.begin({id, std::move(target), 1});
+  probes_.begin({id, std::move(target), 1, /*is_for_host=*/is_checked(slot.entry->record)});
 }
 
 void PortWatch::receive(const Probed& probed) {
@@ -249,7 +254,7 @@ void PortWatch::note(Slot& slot, ProbeResult result, Monotonic began) {
   if (known.contact_ == Contact::none) return;
   if (result == ProbeResult::unknown && time_.behind()) return probe_by(slot, time_.running());
   if (result == ProbeResult::connected) {
-    if (std::exchange(known.contact_, Contact::made) != Contact::made) remember(slot);
+    if (std::exchange(known.contact_, Contact::made) != Contact::made) reached_.remember(slot);
     note_open(slot, Monotonic{0});
     if (has_overdue_lease(slot) && membership_.any_linked()) to_tell_[slot.key()] = true;
   } else if (known.contact_ == Contact::permitted) {
@@ -311,7 +316,7 @@ void PortWatch::note_checks(Slot& slot, bool are_silent, bool was_found_dead) {
 void PortWatch::found_dead(Slot& slot) {
   slot.port.was_found_dead_ = true;
   if (is_checked(slot.entry->record)) return;
-  remember(slot);
+  reached_.remember(slot);
   tell_peers(slot);
 }
 
@@ -322,7 +327,7 @@ void PortWatch::adopt_death(Slot& slot) {
   if (!slot.is_overdue()) return;
   known.was_found_dead_ = true;
   if (known.is_on_silent_host_ && !known.is_closed()) known.state_ = Port::silent;  // its probes have failed already
-  remember(slot);
+  reached_.remember(slot);
 }
 
 // --- peers

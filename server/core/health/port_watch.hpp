@@ -21,8 +21,9 @@ namespace muster::core {
 /// doubt. It hides nothing: Liveness and SilentHosts draw the conclusions.
 ///
 /// * A closed port means something only if it has been open before. So when the home node has connected to a new
-///   instance, it tells all peers, and each makes one *first contact*. A node that starts later cannot connect to a
-///   port that is closed now. It takes the word of a peer that has, or that of its own earlier boot.
+///   instance, it tells all peers, and each makes one *first contact*. For a checked instance, they make it after a
+///   pass. A node that starts later cannot connect to a port that is closed now. It takes the word of a peer that has,
+///   or that of its own earlier boot.
 /// * A port is in doubt while its lease is overdue, or while SilentHosts suspects it. All probes of such a port belong
 ///   to one *look*, which counts the failures since the last answer.
 /// * The port of an overdue lease is probed once per renewal interval. It is open after one success at any linked node,
@@ -50,8 +51,6 @@ class PortWatch {
   static void note_caller(Slot& slot, bool is_at_own_address);
   /// Call it when another part of this node has connected to the port.
   void connected(Slot& slot, peer::OpenPort port);
-  /// Call it when a check of the instance's own port has passed, at any node.
-  static void reached_by_check(Slot& slot) { slot.port.contact_ = Contact::made; }
   /// Asks the peers to connect to a port to which this node has connected.
   void tell_peers(const Slot& slot);
   /// Lets this node connect to the port, unless it has done so.
@@ -69,7 +68,8 @@ class PortWatch {
   void written(Slot& slot, const Record* before);
   /// Call it when the instance ends, and when it gets, changes or loses its checks.
   void forget(Slot& slot);
-  KnownPorts known() const { return reached_.to_store(records_.catalog().overdue()); }
+  /// What to store for the next start. An instance on a silent host is stored as found dead.
+  KnownPorts known() const;
   /// Call it at the start, after the records were restored.
   void restore(const KnownPort& port);
 
@@ -131,7 +131,6 @@ class PortWatch {
   };
 
   static peer::OpenPort open_port_of(const Slot& slot);
-  void remember(const Slot& slot);
   void begin_look(const Slot& slot);
   void note(Slot& slot, ProbeResult result, Monotonic began);
   void note_open(Slot& slot, Monotonic trusted_for);

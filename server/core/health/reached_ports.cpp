@@ -30,11 +30,10 @@ void ReachedPorts::forget(const Slot& slot) {
   if (shard.read().contains(slot.key_hash)) shard.write().erase(slot.key_hash);
 }
 
-KnownPorts ReachedPorts::to_store(std::span<Slot* const> overdue) const {
+KnownPorts ReachedPorts::to_store(std::span<const Slot* const> found_dead) const {
   KnownPorts out;
   for (const auto& shard : fingerprints_) out.shards.push_back(shard.share());
-  for (const Slot* slot : overdue) {
-    if (!slot->port.was_found_dead()) continue;
+  for (const Slot* slot : found_dead) {
     const KnownPorts::Fingerprints& shard = fingerprints_[shard_of(*slot)].read();
     if (const auto place = shard.find(slot->key_hash); place != shard.end())
       out.found_dead.push_back(

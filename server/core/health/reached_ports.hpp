@@ -12,15 +12,14 @@
 
 namespace muster::core {
 
-/// The ports of leases to which this node has connected, in the form in which they outlast its restart.
+/// The ports to which this node has connected, in the form in which they outlast its restart.
 class ReachedPorts {
  public:
   /// Adds the port as Slot::port has it now.
   void remember(const Slot& slot);
   void forget(const Slot& slot);
 
-  /// Returns what to store. The instances that were found dead are among `overdue`.
-  KnownPorts to_store(std::span<Slot* const> overdue) const;
+  KnownPorts to_store(std::span<const Slot* const> found_dead) const;
   /// Returns what was stored, or nothing if the instance has another address or port now.
   static std::optional<peer::OpenPort> read(const Slot& slot, const KnownPort& stored);
 

@@ -124,7 +124,7 @@ void RollCalls::begin_probes(std::deque<Call>& waiting, Probes::Urgency urgency)
     if (Roll& roll = rolls_.at(waiting.front().service); !std::exchange(roll.has_probed, true))
       roll.status.began = time_.running();
     const std::uint64_t id = probes_.next_id();
-    probes_.begin({id, std::move(*target), 1});
+    probes_.begin({id, std::move(*target), 1, /*is_for_host=*/true});
     running_.emplace(id, std::move(waiting.front()));
   }
 }

@@ -26,11 +26,17 @@ constexpr Monotonic repeat_period{10'000'000};
 constexpr std::uint32_t usual_lease_s = 90;
 /// For how long a signal of this node counts, beyond the patience. After that, a lease or check is overdue anyway.
 constexpr Monotonic signal_memory{120'000'000};
-/// For how long a node counts as just started. It cannot probe all instances yet, so it follows its peers without a
-/// roll call.
+/// For how long a node counts as just started. It cannot probe all instances yet, so it hides what its peers hide until
+/// it gets an answer.
 constexpr Monotonic starting_time{10'000'000};
 /// The pause between reviews grows with the number of suspects, so that they take a small share of a core.
 constexpr Monotonic review_pause_per_suspect{20};
+
+/// One that is drained or idle is watched too, since no further signal would come when it is needed again.
+bool may_get_calls(const Slot& slot) {
+  const Record& record = slot.entry->record;
+  return slot.would_be_up() || (record.registration->reported == Status::up && !is_unreachable(record));
+}
 
 bool is_hidden(const Slot& slot) {
   return slot.port.is_on_silent_host();
@@ -54,7 +60,7 @@ Monotonic SilentHosts::patience_for(const Slot& slot) const {
 
 /// Returns null if the instance needs no watching.
 SilentHosts::Suspect* SilentHosts::suspect(Slot& slot, Monotonic silent_since) {
-  if (!slot.would_be_up()) return nullptr;
+  if (!may_get_calls(slot)) return nullptr;
   Suspect& out = suspects_[slot.key_hash];
   if (!slot.port.is_suspected()) {
     // A write from before the silence may arrive later, from a peer that was away.
@@ -95,8 +101,9 @@ std::vector<Slot*> SilentHosts::take_answers() {
     if (slot->entry->presumed_dead()) shown.push_back(slot);
     const auto node = slot->port.is_suspected() ? decltype(suspects_)::node_type() : suspects_.extract(key_hash);
     if (node && node.mapped().peers_await_answer) notes_.add(*slot, PortStep::answered);
-    // A check that has timed out counts against the instance until it passes.
-    if (node && node.mapped().has_failed && slot->is_overdue() && is_checked(slot->entry->record)) checks_.hurry(*slot);
+    // A check or a probe that has timed out counts against an overdue instance until it passes.
+    if (!node || !node.mapped().has_failed || !slot->is_overdue()) continue;
+    is_checked(slot->entry->record) ? checks_.hurry(*slot) : ports_.probe_by(*slot, time_.running());
   }
   return shown;
 }
@@ -129,7 +136,7 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
   }
   const bool is_new = !slot.port.is_suspected();
   Suspect* const suspected =
-      slot.would_be_up() && ports_.take_word(slot, note) ? suspect(slot, time_.running()) : nullptr;
+      may_get_calls(slot) && ports_.take_word(slot, note) ? suspect(slot, time_.running()) : nullptr;
   if (suspected == nullptr) {
     if (note.step == PortStep::ask) notes_.add(slot, PortStep::confirm);  // this node has no objection
     return;
@@ -143,7 +150,8 @@ void SilentHosts::receive(const model::Origin& peer, Slot& slot, const peer::Por
 
 bool SilentHosts::has_peer_just_returned() const {
   return std::ranges::any_of(membership_.members(), [this](const auto& item) {
-    return time_.running() < item.second.returned + repeat_period;
+    return item.second.linked &&
+           time_.running() < std::max(item.second.returned, item.second.linked_at) + repeat_period;
   });
 }
 
@@ -164,7 +172,7 @@ std::vector<Slot*> SilentHosts::pass_time() {
 }
 
 bool SilentHosts::goes_on(const Slot& slot, const Suspect& suspect) const {
-  return slot.port.is_suspected() && slot.would_be_up() &&
+  return slot.port.is_suspected() && may_get_calls(slot) &&
          (is_hidden(slot) || slot.is_overdue() || time_.running() < suspect.until);
 }
 
@@ -190,6 +198,7 @@ void SilentHosts::review(std::vector<Slot*>& changed) {
       ports_.note_answer(*slot);
     } else {
       all.push_back({slot, &suspect, slot->service->revision});
+      if (!slot->would_be_up()) continue;
       if (slot->port.was_found_dead())
         ++found_dead;
       else if (is_silent(*slot))
@@ -206,7 +215,7 @@ void SilentHosts::review(std::vector<Slot*>& changed) {
     first = end;
   }
   for (const auto& [slot, suspect, revision] : all)
-    if (is_hidden(*slot) != slot->entry->presumed_dead()) changed.push_back(slot);
+    if (slot->would_be_up() && is_hidden(*slot) != slot->entry->presumed_dead()) changed.push_back(slot);
   roll_calls_.forget_unused(now);
 }
 
@@ -233,17 +242,18 @@ void SilentHosts::review_suspect(Slot& slot, Suspect& suspect, RollCalls::Status
   const Look look = *ports_.look_at(slot);
   suspect.has_failed = look.failures > 0;
   if (suspect.owes_reply) reply_to_peers(slot, suspect);
-  if (slot.entry->presumed_dead()) ports_.probe_by(slot, look.last_probe + follow_up_period, Looks::Priority::spare);
+  if (is_hidden(slot) || slot.entry->presumed_dead())
+    ports_.probe_by(slot, look.last_probe + follow_up_period, Looks::Priority::spare);
   if (!is_hidden(slot)) report_timeouts(slot, suspect);
 
   // Liveness has the last word once it has found the instance dead, or has spared it before any node hid it.
   const bool is_spared = !is_hidden(slot) && !suspect.is_hidden_at_peer && slot.lateness.doubt() == Doubt::failing;
   if (slot.port.was_found_dead() || is_spared) return start_over(slot, suspect);
-  const bool needs_no_roll_call = suspect.is_hidden_at_peer && time_.running() - began_ < starting_time && is_enabled();
-  if (roll.result == RollCalls::Result::failed && !needs_no_roll_call) return start_over(slot, suspect);
+  const bool trusts_peer = suspect.is_hidden_at_peer && time_.running() - began_ < starting_time && is_enabled();
+  if (roll.result == RollCalls::Result::failed && !trusts_peer) return start_over(slot, suspect);
 
   const bool agrees =
-      (roll.result == RollCalls::Result::passed || needs_no_roll_call) && (suspect.has_failed || !can_probe(slot));
+      trusts_peer || (roll.result == RollCalls::Result::passed && (suspect.has_failed || !can_probe(slot)));
   if (!is_hidden(slot) && suspect.is_hidden_at_peer && agrees) hide(slot, suspect);
   if (is_hidden(slot)) return report_hiding(slot, suspect);
   if (!suspect.decides || !suspect.has_failed) return;

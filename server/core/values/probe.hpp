@@ -28,6 +28,9 @@ struct Probe {
   std::uint64_t id = 0;
   ProbeTarget target;
   unsigned attempts = 1;
+  /// Whether a connection that is closed at once counts as `connected`. Usually it does not, since a proxy without a
+  /// server does that. But it shows that the host runs.
+  bool is_for_host = false;
 };
 
 /// The result of a Probe: that of the last attempt.

@@ -37,13 +37,14 @@ struct Prober::Shared {
 class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
  public:
   Attempt(boost::asio::io_context& loop, std::shared_ptr<Shared> shared, tcp::endpoint target, unsigned attempts,
-          Done done)
+          Done done, ProbeResult if_closed)
       : socket_(loop),
         timer_(loop),
         shared_(std::move(shared)),
         target_(std::move(target)),
         attempts_(attempts),
-        done_(std::move(done)) {
+        done_(std::move(done)),
+        if_closed_(if_closed) {
     ++shared_->open;
   }
   ~Attempt() { --shared_->open; }
@@ -76,7 +77,7 @@ class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
       char byte = 0;
       error_code ended;
       self->socket_.receive(boost::asio::buffer(&byte, 1), tcp::socket::message_peek, ended);
-      self->end(ended ? ProbeResult::unknown : ProbeResult::connected);  // some servers send the first bytes
+      self->end(ended ? self->if_closed_ : ProbeResult::connected);  // some servers send the first bytes
     });
   }
 
@@ -108,6 +109,7 @@ class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
   tcp::endpoint target_;
   unsigned attempts_;
   Done done_;  ///< null when the result is known
+  ProbeResult if_closed_;
 };
 
 Prober::Prober(boost::asio::io_context& loop) : loop_(loop), shared_(std::make_shared<Shared>()) {}
@@ -116,7 +118,8 @@ Prober::~Prober() {
   shared_->stopped = true;
 }
 
-void Prober::probe(const std::string& address, std::uint16_t port, unsigned attempts, Done done) {
+void Prober::probe(const std::string& address, std::uint16_t port, unsigned attempts, Done done,
+                   ProbeResult if_closed) {
   error_code error;
   const auto ip = boost::asio::ip::make_address(address, error);
   if (error || shared_->open >= open_max) {
@@ -125,7 +128,8 @@ void Prober::probe(const std::string& address, std::uint16_t port, unsigned atte
     });
     return;
   }
-  const auto attempt = std::make_shared<Attempt>(loop_, shared_, tcp::endpoint(ip, port), attempts, std::move(done));
+  const auto attempt =
+      std::make_shared<Attempt>(loop_, shared_, tcp::endpoint(ip, port), attempts, std::move(done), if_closed);
   boost::asio::post(loop_, [attempt] { attempt->begin(); });
 }
 

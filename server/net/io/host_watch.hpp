@@ -42,13 +42,17 @@ class HostWatch {
     std::map<std::uint64_t, int> sockets;  ///< by the number of the connection
     std::uint64_t watched = 0;             ///< the connection that has keep-alive
     std::uint64_t newest_at_silence = 0;   ///< the newest connection when it fell silent; 0 while it answers
+    /// Another connection that has keep-alive during the silence, since a firewall may have forgotten only the first.
+    std::uint64_t spare = 0;
+    Clock::time_point silent_since = {};
   };
   using Hosts = std::unordered_map<std::string, Host>;
   using Due = std::pair<Clock::time_point, Hosts::value_type*>;
 
   /// These return the time until the next review.
-  std::chrono::milliseconds review(const std::string& address, Host& host);
-  std::chrono::milliseconds review_watched(const std::string& address, Host& host, int socket);
+  std::chrono::milliseconds review(const std::string& address, Host& host, Clock::time_point now);
+  std::chrono::milliseconds review_watched(const std::string& address, Host& host, int socket, Clock::time_point now);
+  static void review_spare(Host& host, Clock::time_point now);
 
   Listener listener_;
   Hosts hosts_;

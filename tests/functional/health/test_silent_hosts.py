@@ -29,12 +29,12 @@ def change_rules(*words):
 
 
 @contextlib.contextmanager
-def unplugged(address):
-    change_rules("add", "priority", "1", "from", address, "blackhole")
+def unplugged(address, *only):
+    change_rules("add", "priority", "0" if only else "1", "from", address, *only, "blackhole")
     try:
         yield
     finally:
-        change_rules("delete", "priority", "1", "from", address)
+        change_rules("delete", "priority", "0" if only else "1", "from", address, *only)
 
 
 class SilentHosts(muster_command.CommandTest):
@@ -83,6 +83,24 @@ class SilentHosts(muster_command.CommandTest):
         self.expect("127.0.0.2", "UP", "renewed")
         connection.request("PUT", "/v1/services/orders/instances/127.0.0.2/renew")
         self.assertEqual(connection.getresponse().status, 204)
+
+    def test_a_host_is_still_watched_after_a_firewall_has_forgotten_one_of_its_connections(self):
+        self.register("127.0.0.7", LEASE)
+        other = self.register("127.0.0.6", LEASE, service="billing").sock
+        watched = self.register("127.0.0.6", LEASE).sock
+
+        def is_kept_alive(connection):
+            ends = ["sport", "=", f":{self.cluster[0].port}", "dport", "=", f":{connection.getsockname()[1]}"]
+            return "keepalive" in subprocess.run(["ss", "-Htno", *ends], check=True, capture_output=True, text=True).stdout
+
+        eventually(SOON_S, lambda: self.assertTrue(is_kept_alive(other) or is_kept_alive(watched)))
+        if is_kept_alive(other):
+            other, watched = watched, other
+        with unplugged("127.0.0.6", "sport", str(watched.getsockname()[1])):
+            eventually(SOON_S, lambda: self.assertTrue(is_kept_alive(other) and not is_kept_alive(watched)))
+            self.expect("127.0.0.6", "UP", "renewed")
+            with unplugged("127.0.0.6"):
+                self.expect("127.0.0.6", "DOWN", "host_silent")
 
     def test_a_host_with_only_a_check_is_down_because_it_is_silent(self):
         for address in ("127.0.0.4", "127.0.0.5"):

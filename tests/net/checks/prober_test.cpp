@@ -24,9 +24,10 @@ struct World {
   tcp::acceptor acceptor{loop, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)};
   std::uint16_t port = acceptor.local_endpoint().port();
 
-  ProbeResult result(unsigned attempts = 1) {
+  ProbeResult result(unsigned attempts = 1, ProbeResult if_closed = ProbeResult::unknown) {
     std::optional<ProbeResult> out;
-    prober.probe("127.0.0.1", port, attempts, [&](std::optional<ProbeResult> result) { out = result; });
+    prober.probe(
+        "127.0.0.1", port, attempts, [&](std::optional<ProbeResult> result) { out = result; }, if_closed);
     REQUIRE(run_until(loop, [&] { return out.has_value(); }));
     return *out;
   }
@@ -62,6 +63,12 @@ TEST_CASE("a proxy that accepts and closes at once proves nothing") {
   World world;
   world.acceptor.async_accept([](const boost::system::error_code&, tcp::socket) {});
   CHECK(world.result() == ProbeResult::unknown);
+}
+
+TEST_CASE("a server that accepts and closes at once shows that its host runs") {
+  World world;
+  world.acceptor.async_accept([](const boost::system::error_code&, tcp::socket) {});
+  CHECK(world.result(1, ProbeResult::connected) == ProbeResult::connected);
 }
 
 TEST_CASE("a host that has no free file descriptor cannot tell whether a port is closed") {

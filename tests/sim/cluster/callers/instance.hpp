@@ -48,6 +48,9 @@ class Instance {
   /// Its port refuses for this time, although it registers and renews.
   void open_port_after(Time delay) { port_opens_ = nodes_.now() + delay; }
 
+  /// Probes time out, although checks pass, which wait longer.
+  bool is_too_far_for_probes = false;
+
   const InstanceOptions& options() const { return options_; }
   const Host& host() const { return options_.host; }
   /// The instance whose port it has registered.

@@ -227,6 +227,47 @@ TEST_CASE("nothing is hidden early if the rule is off, or beside a node of an ea
   CHECK(site.hidden_at(1).none());
 }
 
+TEST_CASE("a single node that restarts hides a silent host again soon") {
+  WatchedSite site(
+      {.nodes = 1, .services = {2, 10}, .manner = Manner::eureka, .health = GENERATE(Health::lease, Health::check)});
+  site.unplug(numbers({0}), 1h);
+  REQUIRE(site.hides_within(7s, numbers({0})));
+  INFO(site.options().describe());
+  site.nodes().machine(0).save();
+  site.nodes().stop(0);
+  site.nodes().start(0, DiskFate::newest);
+  while (site.nodes().machine(0).node().state() != core::NodeState::ready) site.run_for(100ms);
+  CHECK(site.hides_within(site.options().health == Health::lease ? 2s : 17s, numbers({0})));
+  CHECK(site.hides_throughout(100s, numbers({0})));
+}
+
+TEST_CASE("the end of a drain does not show an instance whose host is silent") {
+  WatchedSite site({.services = {3}, .manner = Manner::eureka, .health = GENERATE(Health::lease, Health::check)});
+  site.unplug(numbers({0}), 1h);
+  site.run_for(GENERATE(Time(0s), Time(8s)));
+  site.nodes().machine(0).ask(core::SetOverride{.key = site.key(0)});
+  site.run_for(8s);
+  site.nodes().machine(0).ask(core::ClearOverride{.key = site.key(0)});
+  site.run_for(300ms);
+  CHECK(site.hides_throughout(30s, numbers({0})));
+}
+
+TEST_CASE("a checked instance that no probe has ever reached is not hidden when a node hangs") {
+  WatchedSite site({.services = {10}, .health = Health::check});
+  site.deploy(0, 1).is_too_far_for_probes = true;
+  site.run_for(60s);
+  site.nodes().pause(0);
+  CHECK(site.hides_throughout(60s, {}));
+}
+
+TEST_CASE("an instance with a TTL whose port opens late is hidden early too") {
+  WatchedSite site({.services = {2}, .manner = Manner::eureka, .health = Health::ttl});
+  site.deploy(0, 0).open_port_after(45s);
+  site.run_for(180s);
+  site.unplug(numbers({2}), 1h);
+  CHECK(site.hides_within(7s, numbers({2})));
+}
+
 TEST_CASE("a node that restarts hides what its peers hide, and they go on doing so") {
   WatchedSite site({.services = {2, 10}, .manner = Manner::eureka, .health = GENERATE(Health::lease, Health::check)});
   const std::size_t node = GENERATE(0u, 1u, 2u);

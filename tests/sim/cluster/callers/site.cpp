@@ -152,7 +152,8 @@ std::vector<std::size_t> Site::order_from(std::size_t first) const {
 core::ProbeResult Site::probe(std::size_t node, const core::ProbeTarget& target) const {
   const Instance& instance = *by_address_.at(target.address);
   const Path path = path_to(node, target.address);
-  if (path >= Path::no_route || options_.probes == Probes::firewalled) return core::ProbeResult::unknown;
+  if (path >= Path::no_route || options_.probes == Probes::firewalled || instance.is_too_far_for_probes)
+    return core::ProbeResult::unknown;
   return path == Path::open && instance.listens() ? core::ProbeResult::connected : core::ProbeResult::refused;
 }
 
