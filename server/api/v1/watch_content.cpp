@@ -112,6 +112,32 @@ WatchUpdate WatchContent::since(const core::Position& position) const {
   return vips_.empty() && !is_filtered() ? unrestricted(core_.update(service_names(), position)) : everything();
 }
 
+/// An instance that has lost its address since the cursor is in a service that the reader names. One that has gained it
+/// is in a service that has the address now. So the changes of both kinds of services are all that the reader lacks.
+WatchUpdate WatchContent::since(const core::Position& position, const HeldLists& held) const {
+  const auto is_followed = [this](const std::string& vip) { return has_topic(vips_, vip); };
+  if (!services_.empty() || is_filtered() || has_reserves() || !std::ranges::all_of(held.vips, is_followed))
+    return everything();
+  std::set<std::string> services(held.services.begin(), held.services.end());
+  std::set<std::string> listed;
+  for (const WatchTopic* vip : vips_) {
+    const bool is_held = std::binary_search(held.vips.begin(), held.vips.end(), vip->name);
+    for (const std::string& service : core_.services_of_vip_key(vip->name)) {
+      services.insert(service);
+      if (!is_held) listed.insert(service);
+    }
+  }
+  if (services.empty()) return everything();  // to the core, no names mean all services
+  core::Position start = position;
+  start.new_services.assign(listed.begin(), listed.end());
+  WatchUpdate out = unrestricted(core_.update(core::FollowedServices(services.begin(), services.end()), start));
+  if (out.complete) return everything();
+  out.vip_lists = out.lists.size();
+  out.by_vip = vip_selector();
+  for (core::InstanceChange& change : out.changes) change.removed = !has_vip(change);
+  return out;
+}
+
 bool WatchContent::has_vip(const core::InstanceChange& change) const {
   if (change.removed) return false;
   const std::vector<std::string> vips = vips_of(change.entry->record.registration->payload);

@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "server/api/v1/selection.hpp"
 #include "server/api/watch/watch_topics.hpp"
@@ -20,6 +22,12 @@ struct WatchProgress {
   std::uint64_t whole = 0;
 
   auto operator<=>(const WatchProgress&) const = default;
+};
+
+/// What a client has from its last stream by VIP address, as of its cursor. Both lists are ordered.
+struct HeldLists {
+  std::vector<std::string> vips;    ///< it has all instances with these addresses
+  core::FollowedServices services;  ///< at least all that those instances belong to
 };
 
 /// An update whose last lists are restricted to some VIP addresses.
@@ -48,6 +56,9 @@ class WatchContent {
   /// For a reader that comes from another node. One that follows a VIP address gets everything: this node cannot tell
   /// which instances had the address. So does one with a filter, which may have been another there.
   WatchUpdate since(const core::Position& position) const;
+  /// For a reader of VIP addresses that says what it has. It gets lists only of the services with another address, or
+  /// everything if this node cannot be sure what it lacks.
+  WatchUpdate since(const core::Position& position, const HeldLists& held) const;
 
  private:
   using Topics = std::span<WatchTopic* const>;

@@ -63,6 +63,32 @@ void restrict_stream(const ServiceFilter& readable, WatchQuery& out) {
   if (hidden != named.end() || named.empty() || !out.names.vips.empty()) out.names.readable = readable;
 }
 
+/// Returns nothing held, which gets full lists, if the header is not understood or has more names than a stream may.
+HeldLists read_held_lists(std::string_view header, std::size_t names_max) {
+  Query names;
+  if (header.empty() || !parse_query(header, /*only_text=*/true, names)) return {};
+  HeldLists held;
+  for (const auto& [kind, name] : names) {
+    if (name.empty() || (kind != "vip" && kind != "service")) return {};
+    (kind == "vip" ? held.vips : held.services).push_back(model::service_key(name));
+  }
+  sort(held.vips);
+  sort(held.services);
+  if (held.vips.size() > names_max || held.services.size() > names_max) return {};
+  return held;
+}
+
+/// Unknown words are ignored, since a later release may add some.
+Omitted read_omitted(std::string_view header) {
+  Omitted omitted;
+  if (header.empty()) return omitted;
+  for (const std::string_view word : split_at_commas(header)) {
+    omitted.idle_ids |= without_blanks(word) == "idle-ids";
+    omitted.not_up |= without_blanks(word) == "not-up";
+  }
+  return omitted;
+}
+
 }  // namespace
 
 std::optional<Problem> read_watch_query(const Exchange& exchange, const Registry& registry,
@@ -80,11 +106,13 @@ std::optional<Problem> read_watch_query(const Exchange& exchange, const Registry
     return problem;
   }
   restrict_stream(exchange.request.readable(), out);
+  out.omitted = read_omitted(exchange.request.header("Muster-Omit"));
   // An EventSource that reconnects repeats the URL, and its header has the newer cursor.
   if (const std::string_view last = exchange.request.header("Last-Event-ID"); !last.empty()) out.cursor = last;
   if (auto position = read_cursor(out.cursor)) {
     out.position.known = std::move(position->known);
     out.position.knows_more = position->knows_more;
+    if (!out.names.vips.empty()) out.held = read_held_lists(exchange.request.header("Muster-Resume"), names_max);
   } else {
     out.cursor.clear();  // a damaged cursor gets full lists
   }

@@ -174,10 +174,10 @@ WatchPartPtr WatchUpdates::first(bool isolated, std::uint64_t oldest) {
   return encode(update, Synced{.complete = true, .isolated = isolated}, known);
 }
 
-WatchPartPtr WatchUpdates::next(const WatchProgress& progress, const Synced& synced, bool wanted) {
+WatchPartPtr WatchUpdates::next(const WatchProgress& progress, const Synced& synced, bool wanted, bool only_up) {
   drop_old();
   WeakPart unshared;
-  WeakPart& known = is_shared_ ? next_[{progress, wanted, synced}] : unshared;
+  WeakPart& known = is_shared_ ? next_[{progress, wanted, synced, only_up}] : unshared;
   if (auto part = known.lock()) return part;
   WatchUpdate update = content_.since(progress);
   const bool full = is_full(update);
@@ -186,6 +186,8 @@ WatchPartPtr WatchUpdates::next(const WatchProgress& progress, const Synced& syn
     update.changes.resize(loop_instances_max);
     update.revision = update.changes.back().revision;
   }
+  if (only_up)
+    for (core::InstanceChange& change : update.changes) change.removed |= change.entry->visible != core::Status::up;
   if (!wanted && !full) return encode(update, std::nullopt, known);
   return encode(update, Synced{.complete = synced.complete || update.complete, .isolated = synced.isolated}, known);
 }
@@ -201,6 +203,16 @@ WatchPartPtr WatchUpdates::resume(const core::Position& position, std::string_vi
   const WatchUpdate update = content_.since(position);
   if (cost_of(update) > loop_instances_max) return first(isolated, oldest);
   return encode(update, Synced{.complete = update.complete, .isolated = isolated}, known);
+}
+
+WatchPartPtr WatchUpdates::resume_held(const core::Position& position, const HeldLists& held, bool isolated,
+                                       std::uint64_t oldest) {
+  drop_old();
+  if (waits_for_vip_list_) return first(isolated, oldest);
+  const WatchUpdate update = content_.since(position, held);
+  if (update.complete || cost_of(update) > loop_instances_max) return first(isolated, oldest);
+  WeakPart unshared;
+  return encode(update, Synced{.complete = false, .isolated = isolated}, unshared);
 }
 
 /// Encodes lists in the background, if that has room. Returns null.

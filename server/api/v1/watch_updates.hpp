@@ -73,10 +73,13 @@ class WatchUpdates {
   /// Lists from before the revision `oldest` are not used.
   WatchPartPtr first(bool isolated, std::uint64_t oldest = 0);
   /// For a watcher that knows everything up to a revision. `synced` is sent if it is wanted, and always after lists.
-  WatchPartPtr next(const WatchProgress& progress, const Synced& synced, bool wanted);
+  /// With `only_up`, changed instances with another status are sent as removed.
+  WatchPartPtr next(const WatchProgress& progress, const Synced& synced, bool wanted, bool only_up);
   /// For a watcher that comes from another node. `cursor` is the text of `position.known`. Since the revision `oldest`,
   /// this node has everything that the watcher knows.
   WatchPartPtr resume(const core::Position& position, std::string_view cursor, bool isolated, std::uint64_t oldest);
+  /// The same for a watcher of VIP addresses that says what it has.
+  WatchPartPtr resume_held(const core::Position& position, const HeldLists& held, bool isolated, std::uint64_t oldest);
 
  private:
   using WeakPart = std::weak_ptr<const WatchPart>;
@@ -102,7 +105,7 @@ class WatchUpdates {
   std::uint64_t revision_ = 0;
   std::uint64_t clock_ = 0;
   std::array<WeakPart, 2> first_;  ///< by `isolated`
-  std::map<std::tuple<WatchProgress, bool, Synced>, WeakPart> next_;
+  std::map<std::tuple<WatchProgress, bool, Synced, bool>, WeakPart> next_;
   std::map<std::tuple<std::string, bool>, WeakPart> resumed_;
 
   bool is_shared_ = false;

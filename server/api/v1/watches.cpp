@@ -1,5 +1,6 @@
 #include "server/api/v1/watches.hpp"
 
+#include <array>
 #include <iterator>
 #include <optional>
 #include <string_view>
@@ -21,6 +22,9 @@ constexpr core::Monotonic lost_after{10'000'000};
 constexpr core::Monotonic check_period{50'000};
 /// Signs of life come up to this much early, so that many share one wake-up of the loop.
 constexpr core::Monotonic sign_of_life_grid{50'000};
+/// How often an idle stream gets a cursor although its client omits them. One that is too old leads to full lists.
+constexpr core::Monotonic idle_cursor_period{30'000'000};
+constexpr std::array<std::string_view, 1> empty_comment{":\n\n"};
 
 }  // namespace
 
@@ -40,7 +44,8 @@ WatchStream::WatchStream(Watches& all, const Request& request, WatchQuery query)
       place_(all.hub_.stream_places, request.caller->identity),
       client_(group_->streams.try_emplace(WatchClient(watch_client_of(request))).first),
       catch_up_until_(all.registry_.monotonic() + catch_up_max),
-      alive_(query.alive) {
+      alive_(query.alive),
+      omitted_(query.omitted) {
   if (client_->second.count++ == 0) client_->second.since_ms = all.registry_.wall_ms();
   query.names = {};  // the group has them
   if (!query.cursor.empty()) start_ = std::make_unique<WatchQuery>(std::move(query));
@@ -91,10 +96,12 @@ WatchPartPtr WatchStream::next_part() {
   const bool old = may_be_old();
   if (start_) {
     if (start_->caught_up == 0) start_->caught_up = all_.registry_.core().revision();
+    if (!start_->held.vips.empty()) return updates.resume_held(start_->position, start_->held, old, start_->caught_up);
     return updates.resume(start_->position, start_->cursor, old, start_->caught_up);
   }
   if (!begun_) return updates.first(old);
-  return updates.next(progress_, {.complete = complete_, .isolated = old}, !synced_ || isolated_ != old);
+  return updates.next(progress_, {.complete = complete_, .isolated = old}, !synced_ || isolated_ != old,
+                      omitted_.not_up);
 }
 
 void WatchStream::serve() {
@@ -115,12 +122,20 @@ void WatchStream::serve() {
   if (!has_time()) all_.hub_.schedule.wake_at(*this, sign_of_life_);
 }
 
+/// Returns false if the client has yet to read what was sent before.
+bool WatchStream::write(std::shared_ptr<const void> owner, std::span<const std::string_view> pieces) {
+  if (stream_->write(std::move(owner), pieces)) return true;
+  blocked_ = true;
+  ++all_.hub_.counts.blocked;
+  return false;
+}
+
 void WatchStream::send(const WatchPartPtr& part) {
-  if (!stream_->write(part, part->pieces())) {
-    blocked_ = true;
-    ++all_.hub_.counts.blocked;
-    return;
-  }
+  const core::Monotonic now = all_.registry_.monotonic();
+  const bool is_brief = part->events == 0 && part->last && now < cursor_due_;
+  if (!(is_brief ? write(part, empty_comment) : write(part, part->pieces()))) return;
+  // The events of a part that is not the last count only with the next cursor.
+  if (omitted_.idle_ids && !is_brief) cursor_due_ = part->last ? now + idle_cursor_period : core::Monotonic{0};
   all_.hub_.counts.events += part->events;
   progress_.revision = part->revision;
   if (part->last || part->complete) progress_.whole = part->revision;
@@ -147,7 +162,7 @@ void WatchStream::on_client_gone() {
 /// Sends the last cursor, and ends the stream. The clients wait for different times, so that they do not all connect to
 /// the next node at once.
 void WatchStream::on_drain() {
-  sign_of_life_ = core::Monotonic{0};
+  sign_of_life_ = cursor_due_ = core::Monotonic{0};
   serve();
   std::uniform_int_distribution<int> milliseconds(100, 1'000);
   const auto text =

@@ -6,7 +6,9 @@
 #include <memory>
 #include <optional>
 #include <random>
+#include <span>
 #include <string>
+#include <string_view>
 
 #include "proto/model/limits.hpp"
 #include "proto/peer/watchers.hpp"
@@ -48,6 +50,7 @@ class WatchStream final : public Waiter, public LongRequest {
   bool may_be_old();
   bool is_up_to_date();
   WatchPartPtr next_part();
+  bool write(std::shared_ptr<const void> owner, std::span<const std::string_view> pieces);
   void send(const WatchPartPtr& part);
 
   Watches& all_;
@@ -62,12 +65,14 @@ class WatchStream final : public Waiter, public LongRequest {
   std::unique_ptr<model::VersionVector> lacking_;
   const core::Monotonic alive_;
   core::Monotonic sign_of_life_{0};  ///< when the next one is due
+  core::Monotonic cursor_due_{0};    ///< until then, a sign of life needs no cursor
   WatchProgress progress_;           ///< what the client has
   bool begun_ = false;               ///< the client has got something
   bool synced_ = false;              ///< the client has got the event `synced`
   bool complete_ = false;            ///< the client has got lists of all services since then
   bool isolated_ = false;            ///< the value in the last `synced`
   bool blocked_ = false;             ///< the client has yet to read what was sent
+  const Omitted omitted_;
 };
 
 /// All clients that wait for changes.

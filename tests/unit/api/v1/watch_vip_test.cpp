@@ -2,11 +2,13 @@
 // Method: a client without a socket applies the events, and its copy is compared with what was registered.
 #include <catch2/catch.hpp>
 
+#include <memory>
 #include <random>
 #include <set>
 
 #include <nlohmann/json.hpp>
 
+#include "server/api/v1/watch_cursor.hpp"
 #include "tests/unit/api/v1/watcher.hpp"
 
 namespace muster::test {
@@ -22,7 +24,10 @@ void register_at(Fixture& fixture, const std::string& service, const std::string
 
 /// A stream, and the instances that its events describe.
 struct StreamCopy {
-  StreamCopy(Fixture& all, const std::string& query) : fixture(all), watcher(all, "/v1/watch?" + query) { read(); }
+  StreamCopy(Fixture& all, const std::string& query, Watcher::Headers headers = {}, InstanceNames held = {})
+      : fixture(all), watcher(all, "/v1/watch?" + query, std::move(headers)), instances(std::move(held)) {
+    read();
+  }
 
   const InstanceNames& read() {
     fixture.registry.advance(std::chrono::milliseconds(20));
@@ -36,7 +41,8 @@ struct StreamCopy {
 
   void apply(const std::string& event, const Json& data) {
     if (event == "synced") {
-      if (data["complete"] == true)
+      complete = data["complete"] == true;
+      if (complete)
         std::erase_if(instances,
                       [&](const std::string& name) { return !listed.contains(name.substr(0, name.find('/'))); });
       return listed.clear();
@@ -60,7 +66,15 @@ struct StreamCopy {
   std::set<std::string> listed;
   std::vector<std::string> events;  ///< of the last read
   std::string cursor;
+  bool complete = false;  ///< in the last `synced`
 };
+
+/// Ends a stream for `vips`, and returns the headers with which the next one goes on.
+Watcher::Headers end_to_resume(StreamCopy& copy, std::string vips) {
+  copy.watcher.hang_up();
+  for (const std::string& name : copy.instances) vips += "&service=" + name.substr(0, name.find('/'));
+  return {{"Last-Event-ID", copy.cursor}, {"Muster-Resume", vips}};
+}
 
 }  // namespace
 
@@ -107,6 +121,105 @@ TEST_CASE("a watcher of VIP addresses that continues gets complete lists") {
   CHECK(Watcher::values("event", text) == std::vector<std::string>{"service", "synced"});
   CHECK(Json::parse(Watcher::values("data", text)[0])["service"] == "carts");
   CHECK(Json::parse(Watcher::values("data", text)[1])["complete"] == true);
+}
+
+TEST_CASE("a watcher that says what it has gets only the changes, and the lists of its new addresses") {
+  Fixture fixture;
+  register_at(fixture, "orders", "stays", "shop");
+  register_at(fixture, "stock", "leaver", "shop");
+  register_at(fixture, "carts", "b", "added");
+  StreamCopy before(fixture, "vip=shop");
+  const Watcher::Headers headers = end_to_resume(before, "vip=SHOP");
+  register_at(fixture, "stock", "leaver", "other");
+  const StreamCopy after(fixture, "vip=shop&vip=added", headers, before.instances);
+  CHECK(after.events == std::vector<std::string>{"service", "change", "synced"});
+  CHECK(after.instances == InstanceNames{"orders/stays", "carts/b"});
+  CHECK_FALSE(after.complete);
+  CHECK(StreamCopy(fixture, "vip=shop&vip=added", {headers[0]}).complete);  // the same cursor, without the header
+}
+
+TEST_CASE("a watcher gets complete lists if the node cannot be sure what it lacks") {
+  Fixture fixture;
+  register_at(fixture, "orders", "a", "shop");
+  const std::string cursor = StreamCopy(fixture, "vip=shop").cursor;
+  const auto is_complete = [&](const std::string& query, const std::string& id, const std::string& held) {
+    return StreamCopy(fixture, query, {{"Last-Event-ID", id}, {"Muster-Resume", held}}).complete;
+  };
+  CHECK_FALSE(is_complete("vip=shop", cursor, "vip=shop&service=orders"));
+  for (const char* held : {"service=orders", "vip=shop&vip=dropped", "vip=shop&service=", "vip=shop&x=y", "vip=%"})
+    CHECK(is_complete("vip=shop", cursor, held));
+  CHECK(is_complete("vip=shop&service=carts", cursor, "vip=shop"));
+  CHECK(is_complete("vip=shop", "damaged", "vip=shop"));
+  CHECK(is_complete("vip=shop", api::v1::write_cursor(fixture.registry.core().known(), true), "vip=shop"));
+  fixture.settings.watch.services_max = 1;
+  fixture.api.reconfigure(fixture.settings);
+  CHECK(is_complete("vip=shop", cursor, "vip=shop&service=orders&service=carts"));
+}
+
+TEST_CASE("a resumed copy equals a new one, after random changes between the streams") {
+  const unsigned seed = GENERATE(range(1U, 21U));
+  CAPTURE(seed);
+  core::Settings settings;
+  settings.limits.changes = seed % 2 == 0 ? 4U : 1000U;
+  Fixture fixture(settings);
+  std::minstd_rand random(seed);
+  const auto any = [&](std::string prefix, unsigned count) { return prefix += std::to_string(random() % count); };
+  const auto change_some = [&] {
+    for (auto left = random() % 8; left > 0; --left) {
+      const std::string service = any("s", 5), id = any("i", 3);
+      if (random() % 4 == 0)
+        fixture.call("DELETE", std::string("/v1/services/").append(service).append("/instances/").append(id));
+      else
+        register_at(fixture, service, id, random() % 4 == 0 ? any(any("v", 6) + ",v", 6) : any("v", 6));
+    }
+  };
+  int resumed = 0;
+  for (int round = 0; round < 6; ++round) {
+    std::string vips = any("vip=v", 6);
+    auto copy = std::make_unique<StreamCopy>(fixture, vips);
+    for (int step = 0; step < 5; ++step) {
+      const Watcher::Headers headers = end_to_resume(*copy, vips);
+      change_some();
+      if (random() % 8 == 0) fixture.registry.advance(std::chrono::minutes(10));  // leases and tombstones end
+      vips += any("&vip=v", 6);
+      copy = std::make_unique<StreamCopy>(fixture, vips, headers, copy->instances);
+      resumed += copy->complete ? 0 : 1;
+      REQUIRE(copy->instances == StreamCopy(fixture, vips).instances);
+      change_some();
+      const InstanceNames expected = StreamCopy(fixture, vips).instances;
+      REQUIRE(copy->read() == expected);
+    }
+  }
+  CHECK(resumed > 0);
+}
+
+TEST_CASE("only a watcher that omits them gets instances that are not UP as removed") {
+  Fixture fixture;
+  register_at(fixture, "orders", "a", "shop");
+  StreamCopy brief(fixture, "vip=shop", {{"Muster-Omit", "unknown, not-up"}});
+  StreamCopy usual(fixture, "vip=shop");
+  REQUIRE(fixture.put(instance_path, R"({"address":"10.0.0.1","vip_address":"shop","status":"DOWN"})").status < 300);
+  CHECK(brief.read().empty());
+  CHECK(usual.read() == InstanceNames{"orders/a"});
+  REQUIRE(fixture.put(instance_path, R"({"address":"10.0.0.1","vip_address":"shop","status":"UP"})").status < 300);
+  CHECK(brief.read() == InstanceNames{"orders/a"});
+}
+
+TEST_CASE("a watcher that omits idle ids gets comments, and an id with each change, twice a minute and at the end") {
+  Fixture fixture;
+  StreamCopy brief(fixture, "vip=shop&alive_ms=2000", {{"Muster-Omit", "idle-ids"}});
+  StreamCopy usual(fixture, "vip=shop&alive_ms=2000");
+  const auto ids = [&] { return Watcher::values("id", brief.watcher.read()).size(); };
+  fixture.registry.advance(std::chrono::seconds(2));
+  CHECK(brief.watcher.read() == ":\n\n");
+  CHECK(usual.watcher.read().starts_with("id: "));
+  for (int second = 0; second < 32; ++second) fixture.registry.advance(std::chrono::seconds(1));
+  CHECK(ids() == 1);
+  register_at(fixture, "orders", "a", "shop");
+  fixture.registry.advance(std::chrono::milliseconds(20));
+  CHECK(ids() == 1);
+  brief.watcher.drain();
+  CHECK(ids() == 1);
 }
 
 TEST_CASE("an instance that left a VIP address is removed, even if many changes are sent before its last one") {
