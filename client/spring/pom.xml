@@ -10,10 +10,15 @@
     <relativePath/>
   </parent>
   <groupId>muster</groupId>
-  <artifactId>muster-spring-boot-starter</artifactId>
+  <artifactId>muster-spring</artifactId>
   <version>0.7.0</version>
-  <name>muster-spring-boot-starter</name>
-  <description>Lets Spring Cloud's Eureka client learn of changes in muster at once</description>
+  <packaging>pom</packaging>
+  <name>muster-spring</name>
+  <description>Builds muster's artefacts for Spring</description>
+  <modules>
+    <module>balancer</module>
+    <module>starter</module>
+  </modules>
   <properties>
     <java.version>17</java.version>
     <spring-cloud.version>2025.0.0</spring-cloud.version>
@@ -32,19 +37,9 @@
     </dependencies>
   </dependencyManagement>
   <dependencies>
-    <!-- This also brings Jackson 2, Apache HttpClient 5 and Reactor, with Spring Boot 3.5 and 4. -->
-    <dependency>
-      <groupId>org.springframework.cloud</groupId>
-      <artifactId>spring-cloud-starter-netflix-eureka-client</artifactId>
-    </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-actuator</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -59,7 +54,7 @@
     </dependency>
   </dependencies>
   <build>
-    <directory>${build.into}</directory>
+    <directory>${build.into}/${project.artifactId}</directory>
   </build>
   <profiles>
     <!-- For muster's own tests. A newer compiler may have new warnings, which must not stop a user's build. -->

@@ -119,11 +119,13 @@ need_spring() { need_maven_build "$root/tests/interop/eureka-server" eureka-serv
 
 need_nacos_server() { need_maven_build "$root/tests/interop/nacos/server" nacos-server compile; }
 
-# Installs the starter, after its lints and unit tests, into the cache's Maven repository.
+# Installs the starter and the balancer, after their lints and unit tests, into the cache's Maven repository.
 need_starter() {
   export MAVEN_OPTS=${MAVEN_OPTS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC}
   also_reads=../testdata need_maven_build "$root/client/spring" spring-starter -Plint install
 }
+
+starter_version() { sed -n 's|^  <version>\(.*\)</version>$|\1|p' "$root/client/spring/pom.xml"; }
 
 # need_spring_caller BOOT: builds the caller of tests/interop/spring with the starter, outside the checkout, for
 # Spring Boot 3.5 or 4. For another name, two further arguments give the versions of Spring Boot and Spring Cloud.
@@ -131,7 +133,7 @@ need_spring_caller() {
   local -A boot=([3.5]=3.5.7 [4]=4.0.7) cloud=([3.5]=2025.0.0 [4]=2025.1.1)
   local project starter
   need_starter
-  starter=$(sed -n 's|^  <version>\(.*\)</version>$|\1|p' "$root/client/spring/pom.xml")
+  starter=$(starter_version)
   project=$(mktemp -d)
   cp -r "$root/tests/interop/spring/caller/." "$project"
   sed -i "s/BOOT_VERSION/${2:-${boot[$1]}}/; s/CLOUD_VERSION/${3:-${cloud[$1]}}/; s/STARTER_VERSION/$starter/" \

@@ -21,6 +21,8 @@ COPIES = (
     ("client/node/lib/version.js", r"^export const version = '"),  # Node 18 and bundlers share no way to import JSON
     ("package.json", r'^  "version": "'),  # for installations from git
     ("client/spring/pom.xml", r"^  <version>"),
+    ("client/spring/balancer/pom.xml", r"^    <version>"),  # of its parent
+    ("client/spring/starter/pom.xml", r"^    <version>"),
     ("deploy/helm/Chart.yaml", r"^version: "),
     ("deploy/helm/Chart.yaml", r"^appVersion: "),
     ("proto/v1/openapi.json", r'^  "version": "'),

@@ -1,0 +1,61 @@
+package muster.spring.balancer;
+
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/** The settings, which README.md describes. A bad value or an unknown name stops the application's start. */
+@ConfigurationProperties(prefix = "muster.balancer", ignoreUnknownFields = false)
+record BalancerProperties(boolean enabled, @DefaultValue("") String zone, @DefaultValue("0") Duration warmUp,
+    @DefaultValue("3") int ejectAfter, @DefaultValue("10s") Duration eject, @DefaultValue("5m") Duration ejectMax,
+    @DefaultValue Map<String, Service> services) {
+  private static final Duration LONGEST = Duration.ofDays(365);
+  private static final Pattern HEADER_NAME = Pattern.compile("[-!#$%&'*+.^_`|~0-9A-Za-z]+");
+
+  /** The settings of one service. Without a key header, that is null. */
+  record Service(Policy policy, String keyHeader) {
+    Service {
+      if (policy == null) {
+        policy = keyHeader == null ? Policy.AUTOMATIC : Policy.CONSISTENT_HASH;
+      }
+    }
+  }
+
+  BalancerProperties {
+    require(ejectAfter >= 1, "eject-after", ejectAfter, "it must be at least 1");
+    requireBetween("warm-up", warmUp, Duration.ZERO, "0");
+    requireBetween("eject", eject, Duration.ofMillis(1), "1 ms");
+    requireBetween("eject-max", ejectMax, eject, "muster.balancer.eject");
+    services.forEach(BalancerProperties::check);
+  }
+
+  /** The case of the name does not matter, since a gateway's routes often have it in capitals. */
+  Service service(String name) {
+    return services.entrySet().stream().filter(entry -> entry.getKey().equalsIgnoreCase(name))
+        .map(Map.Entry::getValue).findFirst().orElse(new Service(null, null));
+  }
+
+  private static void check(String name, Service service) {
+    String prefix = "services." + name + ".";
+    String header = service.keyHeader();
+    require(header == null || HEADER_NAME.matcher(header).matches(), prefix + "key-header", '"' + header + '"',
+        "it must be the name of an HTTP header, such as X-User");
+    require((service.policy() == Policy.CONSISTENT_HASH) == (header != null), prefix + "policy",
+        service.policy().name().toLowerCase(Locale.ROOT),
+        header == null ? "it needs a key-header" : "only consistent_hash uses the key-header");
+  }
+
+  private static void requireBetween(String name, Duration value, Duration least, String nameOfLeast) {
+    require(value.compareTo(least) >= 0 && value.compareTo(LONGEST) <= 0, name, value.toMillis() + " ms",
+        "it must be at least " + nameOfLeast + ", and at most a year");
+  }
+
+  private static void require(boolean holds, String name, Object value, String rule) {
+    if (!holds) {
+      throw new IllegalArgumentException("muster.balancer." + name + " is " + value + ", but " + rule);
+    }
+  }
+}

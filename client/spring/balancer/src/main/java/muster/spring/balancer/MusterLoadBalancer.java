@@ -1,0 +1,169 @@
+package muster.spring.balancer;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.CompletionContext;
+import org.springframework.cloud.client.loadbalancer.DefaultResponse;
+import org.springframework.cloud.client.loadbalancer.EmptyResponse;
+import org.springframework.cloud.client.loadbalancer.LoadBalancerLifecycle;
+import org.springframework.cloud.client.loadbalancer.Request;
+import org.springframework.cloud.client.loadbalancer.Response;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import org.springframework.cloud.loadbalancer.core.SelectedInstanceCallback;
+import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
+import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Mono;
+
+/**
+ * Connects the {@link Balancer} of one service to Spring, which supplies the lists, sends the requests, retries them,
+ * and reports on them. Thread-safe.
+ */
+final class MusterLoadBalancer
+    implements ReactorServiceInstanceLoadBalancer, LoadBalancerLifecycle<Object, Object, ServiceInstance> {
+  /** The whole list is read at most this often, since without Spring's cache that can cost a request. */
+  static final long LISTING_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Log LOG = LogFactory.getLog(MusterLoadBalancer.class);
+
+  private final String service;
+  private final String keyHeader;
+  private final Choice choiceWithoutKey;
+  private final SingletonSupplier<ServiceInstanceListSupplier> supplier;
+  private final LongSupplier clock;
+  private final Runnable countEjection;
+  private final Balancer balancer;
+  private final Roster roster;
+  private final OpenCalls openCalls;
+  private final AtomicBoolean isListing = new AtomicBoolean();
+  private volatile long nextListing;
+
+  /** The clock gives nanoseconds from 0. */
+  MusterLoadBalancer(String service, BalancerProperties settings, Supplier<ServiceInstanceListSupplier> supplier,
+      LongSupplier clock, Runnable countEjection) {
+    BalancerProperties.Service own = settings.service(service);
+    this.service = service;
+    this.keyHeader = own.keyHeader();
+    this.choiceWithoutKey = Choice.of(keyHeader == null ? own.policy() : Policy.AUTOMATIC);
+    this.supplier = SingletonSupplier.of(supplier);
+    this.clock = clock;
+    this.countEjection = countEjection;
+    this.balancer = new Balancer(settings, clock, () -> ThreadLocalRandom.current().nextDouble(), this::announce);
+    this.roster = new Roster(service, balancer, clock);
+    this.openCalls = new OpenCalls(balancer, clock);
+  }
+
+  /** This begins no call, since an application may choose an instance and never report on it. */
+  @Override
+  @SuppressWarnings("rawtypes") // as in Spring's interface
+  public Mono<Response<ServiceInstance>> choose(Request request) {
+    ServiceInstanceListSupplier lists = supplier.obtain();
+    return lists.get(request).next().map(list -> {
+      if (list.isEmpty()) {
+        LOG.warn("No servers available for service: " + service);
+        return new EmptyResponse();
+      }
+      readWholeListIfDue(lists);
+      ServiceInstance instance = pick(list, request);
+      if (lists instanceof SelectedInstanceCallback callback) {
+        callback.selectedServiceInstance(instance);
+      }
+      return new DefaultResponse(instance);
+    });
+  }
+
+  @Override
+  public void onStart(Request<Object> request) {
+    // No instance is chosen yet.
+  }
+
+  @Override
+  public void onStartRequest(Request<Object> request, Response<ServiceInstance> chosen) {
+    InstanceKey key = keyOf(chosen);
+    Call call = key == null ? null : balancer.begin(key, choiceFor(request));
+    if (call == null) {
+      return;
+    }
+    // A gateway reports on a WebSocket only when that closes, which is no sign of a slow instance.
+    if ("websocket".equalsIgnoreCase(Requests.header(request, "Upgrade"))) {
+      balancer.responded(call, Call.SWITCHING_PROTOCOLS);
+    }
+    openCalls.add(request, call);
+    if (Requests.attribute(request, Cancellation.ATTRIBUTE) instanceof Cancellation cancellation) {
+      cancellation.onCancel(() -> {
+        openCalls.remove(request);
+        balancer.end(call, Outcome.CANCELLED);
+      });
+    }
+  }
+
+  @Override
+  public void onComplete(CompletionContext<Object, ServiceInstance, Object> report) {
+    Call call = openCalls.remove(report.getLoadBalancerRequest());
+    InstanceKey key = keyOf(report.getLoadBalancerResponse());
+    Completion completion = Completion.of(report);
+    if (call != null) {
+      if (completion.status() != Call.NO_STATUS) {
+        balancer.responded(call, completion.status());
+      }
+      balancer.end(call, completion.outcome());
+    } else if (key != null) {
+      balancer.report(key, completion.outcome()); // the call has expired
+    }
+    if (key != null && completion.outcome().isFailure()) {
+      Requests.noteFailedInstance(report.getLoadBalancerRequest(), key);
+    }
+  }
+
+  private ServiceInstance pick(List<ServiceInstance> list, Request<?> request) {
+    Offer offer = roster.offer(list);
+    Selection among = offer.selection();
+    InstanceKey tried = Requests.failedInstance(request);
+    ServiceInstance previous = Requests.previousInstance(request);
+    // If Spring still offers the previous instance, it is the only one, or the application wants it.
+    if (previous != null && !offer.instances().containsKey(roster.keyOf(previous))) {
+      tried = roster.keyOf(previous);
+      among = roster.selectionWith(offer, tried);
+    }
+    InstanceKey picked = balancer.pick(among, choiceFor(request), tried);
+    if (picked == null) {
+      return list.get(0); // another thread has just read a list without any of these
+    }
+    return offer.instances().getOrDefault(picked, previous);
+  }
+
+  private Choice choiceFor(Request<?> request) {
+    String key = keyHeader == null ? null : Requests.header(request, keyHeader);
+    return key == null ? choiceWithoutKey : Choice.ofKey(key);
+  }
+
+  private InstanceKey keyOf(Response<ServiceInstance> chosen) {
+    return chosen == null || chosen.getServer() == null ? null : roster.keyOf(chosen.getServer());
+  }
+
+  /** Without a request, a supplier applies no hint, sticky session or retry. */
+  private void readWholeListIfDue(ServiceInstanceListSupplier lists) {
+    long now = clock.getAsLong();
+    if (now < nextListing) {
+      return;
+    }
+    nextListing = now + LISTING_PAUSE_NANOS;
+    roster.forgetUnlisted();
+    if (isListing.compareAndSet(false, true)) {
+      Mono.defer(() -> lists.get().next()).doFinally(signal -> isListing.set(false))
+          .subscribe(roster::setWholeList, error -> LOG.debug("Cannot read all instances of " + service, error));
+    }
+  }
+
+  private void announce(InstanceKey key, Duration ejection) {
+    LOG.warn("Ejected " + key.id() + " of " + service + " at " + key.address() + " for " + ejection.toMillis()
+        + " ms, because its calls fail");
+    countEjection.run();
+  }
+}

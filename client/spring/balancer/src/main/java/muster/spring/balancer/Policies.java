@@ -1,0 +1,114 @@
+package muster.spring.balancer;
+
+import java.util.List;
+import java.util.function.DoubleSupplier;
+
+/** Picks an instance by a {@link Policy}. The balancer's lock guards it. */
+final class Policies {
+  /** Of a suspect with other instances. */
+  private static final int COMPARISONS = 8;
+  private static final double TWICE_AS_BUSY = 2;
+
+  private final DoubleSupplier random;
+  private boolean hasFailedSincePick;
+
+  Policies(DoubleSupplier random) {
+    this.random = random;
+  }
+
+  void noteFailure() {
+    hasFailedSincePick = true;
+  }
+
+  /** The selection must have a usable instance. `tried` is null for a first attempt. */
+  Target pick(Selection among, Choice choice, InstanceKey tried, Evidence known) {
+    Pool usable = tried == null ? among.usable() : among.usableAfter(tried);
+    return switch (choice.policy()) {
+      // A retry takes no turn: else all first attempts could go to the same instance.
+      case AUTOMATIC -> tried != null || skipsTurn(known) ? unlessHarmful(usable.draw(random), usable, known)
+          : inTurn(among, known);
+      case CONSISTENT_HASH -> among.owners().usableOwner(choice.slot(), usable);
+      case LEAST_ACTIVE -> lessActive(usable);
+      case ADAPTIVE -> firstOrBetter(byPoints(usable.targets()), usable, known);
+      case ROUND_ROBIN -> smoothlyByWeight(usable.targets());
+      case RANDOM -> usable.draw(random);
+    };
+  }
+
+  private Target inTurn(Selection among, Evidence known) {
+    if (!staysInZone(among.near(), among.usable())) {
+      return unlessHarmful(among.nextInTurn(), among.usable(), known);
+    }
+    Target own = unlessHarmful(among.nextNearInTurn(), among.near(), known);
+    Target better = firstOrBetter(own, among.usable(), known);
+    return Evidence.wouldOverload(own, better) ? own : better;
+  }
+
+  /** A zone with small weights, such as that of a canary, gets only a part of the calls. */
+  private boolean staysInZone(Pool near, Pool usable) {
+    return !near.isEmpty() && random.getAsDouble() < 2 * near.meanWeight() / usable.meanWeight();
+  }
+
+  /** Without this, a request that fails everywhere and comes at a fixed interval could always hit the same instance. */
+  private boolean skipsTurn(Evidence known) {
+    boolean hasFailed = hasFailedSincePick;
+    hasFailedSincePick = false;
+    return hasFailed && !known.isAtLimit() && 3 * random.getAsDouble() >= 1;
+  }
+
+  private Target unlessHarmful(Target first, Pool among, Evidence known) {
+    first.traffic.crowd.add(first.traffic.waiting);
+    if (!known.isSuspect(first.traffic)) {
+      return first;
+    }
+    double tolerated = -Math.log1p(-random.getAsDouble());
+    for (int compared = 0; compared < COMPARISONS; compared++) {
+      Target second = among.secondTo(first, random);
+      if (Evidence.mayMove(first, second) && known.harm(first, second) > tolerated) {
+        return second;
+      }
+    }
+    return first;
+  }
+
+  /** The first instance, or a random other one if that is more than twice as good. */
+  private Target firstOrBetter(Target first, Pool among, Evidence known) {
+    Target second = among.secondTo(first, random);
+    double cost = Math.exp(known.difference(first, second)) / TWICE_AS_BUSY;
+    boolean isBusier = Evidence.isBusier(first, first.traffic.waiting, second, second.traffic.waiting, cost);
+    return isBusier && Evidence.mayMove(first, second) ? second : first;
+  }
+
+  private Target lessActive(Pool among) {
+    Target first = among.draw(random);
+    Target second = among.secondTo(first, random);
+    boolean isBusier = Evidence.isBusier(first, first.traffic.inFlight, second, second.traffic.inFlight, 1);
+    return isBusier && Evidence.mayMove(first, second) ? second : first;
+  }
+
+  private Target byPoints(List<Target> targets) {
+    double left = random.getAsDouble() * targets.stream().mapToDouble(one -> one.weight * one.points).sum();
+    for (Target one : targets) {
+      left -= one.weight * one.points;
+      if (left < 0) {
+        return one;
+      }
+    }
+    return targets.get(targets.size() - 1);
+  }
+
+  /** With the weights 5, 1 and 1, the picks are a a b a c a a. */
+  private static Target smoothlyByWeight(List<Target> targets) {
+    double total = 0;
+    Target best = targets.get(0);
+    for (Target one : targets) {
+      one.credit += one.weight;
+      total += one.weight;
+      if (one.credit > best.credit) {
+        best = one;
+      }
+    }
+    best.credit -= total;
+    return best;
+  }
+}

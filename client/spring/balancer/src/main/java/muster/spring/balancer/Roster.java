@@ -1,0 +1,153 @@
+package muster.spring.balancer;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.cloud.client.ServiceInstance;
+
+/**
+ * Tells the balancer which instances a service has. The list that Spring offers for a call may be filtered, so it can
+ * add or change an instance, but only the whole list removes one. Thread-safe.
+ */
+final class Roster {
+  /** The selections that keep their turns. The one that was unused for longest gives way. */
+  static final int SELECTIONS_MAX = 32;
+  /** An instance that is in offers but never in the whole list is forgotten this long after the last offer. */
+  static final long UNLISTED_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final Log LOG = LogFactory.getLog(Roster.class);
+
+  private final String service;
+  private final Balancer balancer;
+  private final LongSupplier clock;
+  private final Map<InstanceKey, Endpoint> endpoints = new HashMap<>();
+  /** Those that the whole list has not had yet, and when they were last offered. */
+  private final Map<InstanceKey, Long> unlisted = new HashMap<>();
+  private final Map<Set<InstanceKey>, Selection> selections = new LinkedHashMap<>(SELECTIONS_MAX, 0.75f, true);
+  private boolean hasWarnedOfWeight;
+  private volatile Map<String, InstanceKey> byAddress = Map.of();
+  private volatile Offer lastOffer;
+
+  Roster(String service, Balancer balancer, LongSupplier clock) {
+    this.service = service;
+    this.balancer = balancer;
+    this.clock = clock;
+  }
+
+  /** Reads the list for a call. An instance that it repeats, as Spring's `weighted` does, counts once. */
+  Offer offer(List<ServiceInstance> list) {
+    Offer last = lastOffer;
+    if (last != null && last.isOf(list)) {
+      return last;
+    }
+    Object[] supplied = list.toArray();
+    Map<InstanceKey, ServiceInstance> instances = new HashMap<>();
+    for (Object one : supplied) {
+      instances.putIfAbsent(Endpoints.keyOf((ServiceInstance) one), (ServiceInstance) one);
+    }
+    List<Endpoint> offered = instances.values().stream().map(Endpoints::read).toList();
+    synchronized (this) {
+      admit(offered, instances);
+      lastOffer = new Offer(supplied, instances, select(instances.keySet()));
+      return lastOffer;
+    }
+  }
+
+  /** The selection before Spring took out the instance that a retry follows. The keys of the others must not move. */
+  synchronized Selection selectionWith(Offer offer, InstanceKey tried) {
+    Set<InstanceKey> keys = new HashSet<>(offer.instances().keySet());
+    keys.add(tried);
+    return select(keys);
+  }
+
+  /** An empty list removes nothing, since Spring also supplies it when a lookup has failed. */
+  synchronized void setWholeList(List<ServiceInstance> list) {
+    if (list.isEmpty()) {
+      return;
+    }
+    Set<InstanceKey> keys = new HashSet<>();
+    boolean hasChanged = false;
+    for (ServiceInstance instance : list) {
+      InstanceKey key = Endpoints.keyOf(instance);
+      if (keys.add(key) && !endpoints.containsKey(key)) {
+        endpoints.put(key, Endpoints.read(instance));
+        checkWeight(instance);
+        hasChanged = true;
+      }
+    }
+    unlisted.keySet().removeIf(keys::contains);
+    hasChanged |= endpoints.keySet().removeIf(key -> !keys.contains(key) && !unlisted.containsKey(key));
+    if (hasChanged) {
+      publish();
+    }
+  }
+
+  /** Call it regularly. */
+  synchronized void forgetUnlisted() {
+    long now = clock.getAsLong();
+    List<InstanceKey> old = unlisted.keySet().stream().filter(key -> now - unlisted.get(key) > UNLISTED_NANOS).toList();
+    old.forEach(unlisted::remove);
+    old.forEach(endpoints::remove);
+    if (!old.isEmpty()) {
+      publish();
+    }
+    lastOffer = null; // reading the next offer renews its instances
+  }
+
+  /** The key of an instance that Spring reports on. The MVC gateway reports it without its id. */
+  InstanceKey keyOf(ServiceInstance instance) {
+    InstanceKey key = Endpoints.keyOf(instance);
+    return instance.getInstanceId() == null ? byAddress.getOrDefault(key.address(), key) : key;
+  }
+
+  private void admit(List<Endpoint> offered, Map<InstanceKey, ServiceInstance> instances) {
+    long now = clock.getAsLong();
+    boolean hasChanged = false;
+    for (Endpoint endpoint : offered) {
+      Endpoint before = endpoints.put(endpoint.key(), endpoint);
+      if (before == null || unlisted.containsKey(endpoint.key())) {
+        unlisted.put(endpoint.key(), now);
+      }
+      if (!endpoint.equals(before)) {
+        checkWeight(instances.get(endpoint.key()));
+        hasChanged = true;
+      }
+    }
+    if (hasChanged) {
+      publish();
+    }
+  }
+
+  private Selection select(Set<InstanceKey> keys) {
+    if (keys.size() == 1 && endpoints.size() > 1) {
+      return balancer.select(keys); // it has no turns to keep, and sticky sessions would displace those that have
+    }
+    Selection selection = selections.computeIfAbsent(keys, balancer::select);
+    if (selections.size() > SELECTIONS_MAX) {
+      selections.remove(selections.keySet().iterator().next());
+    }
+    return selection;
+  }
+
+  private void publish() {
+    balancer.update(endpoints.values());
+    Map<String, InstanceKey> keys = new HashMap<>();
+    endpoints.keySet().forEach(key -> keys.put(key.address(), key));
+    byAddress = keys;
+    lastOffer = null;
+  }
+
+  private void checkWeight(ServiceInstance instance) {
+    if (!hasWarnedOfWeight && Endpoints.weightOf(instance).isEmpty()) {
+      hasWarnedOfWeight = true;
+      LOG.warn("The weight of " + Endpoints.keyOf(instance).id() + " of " + service + " cannot be read, and counts as "
+          + Endpoints.USUAL_WEIGHT + "; register a whole number from 0 to 10000");
+    }
+  }
+}
