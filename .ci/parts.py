@@ -29,6 +29,7 @@ HTTP = ("server/api/http/", "server/net/http/", "proto/http/")
 PROBES = ("server/net/checks/",)
 REPLICATION = ("server/app/cluster/", "server/app/registry/", "server/net/peers/", "proto/peer/")
 STARTER = ("client/spring/", "tests/interop/spring/")
+SPRING_BALANCER = ("client/spring/balancer/", "client/spring/pom.xml", "tests/interop/spring_balancer/")
 SYNC = ("client/sync/", "tests/interop/sync/")
 MANUAL = ("README.md", "docs/*.md", "docs/*/*.md")
 FUNCTIONAL = ("tests/functional/", "tests/compatibility/", "tests/interop/transcripts/", "tests/interop/intended.json",
@@ -182,6 +183,9 @@ REAL_PROGRAMS = [
       for name in ("node", "python", "go")),
     interop("newest-spring", (*STARTER, "tests/interop/newest/"),
             reads=(*EUREKA, "client/testdata/", "docs/clients/*.md")),
+    *(interop(f"{prefix}spring-balancer", (*SPRING_BALANCER, *more),
+              reads=("client/spring/", "client/testdata/", "tests/interop/nacos/pom.xml", "docs/clients/spring.md"))
+      for prefix, more in (("", ()), ("newest-", ("tests/interop/newest/",)))),
     interop("dns", (*CORE, "proto/dns/", "server/api/dns/", "server/net/dns/", "server/parts/dns/",
                     "tests/interop/dns/", "docs/guides/finding-by-dns.md", "docs/reference/dns.md")),
     *(interop(f"nacos{name}", NACOS) for name in ("", "-frameworks", "-go-frameworks")),

@@ -77,3 +77,8 @@ run_newest_spring() {
   need_spring_caller newest "$newest_spring_boot" "$newest_spring_cloud"
   SPRING_BOOT=newest python_test "$root/tests/interop/spring/test_starter.py"
 }
+
+# The tests' version of Spring Cloud Alibaba, which has Nacos's client, is for Spring Boot 3.5.
+run_newest_spring_balancer() {
+  run_spring_balancer "$newest_spring_boot" "$newest_spring_cloud" servlet reactive consul
+}

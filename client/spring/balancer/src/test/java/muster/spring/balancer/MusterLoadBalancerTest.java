@@ -225,6 +225,18 @@ class MusterLoadBalancerTest {
   }
 
   @Test
+  void onlyTheSelectionsThatWereUsedLastAreKept() {
+    Roster roster = new Roster("orders", new Balancer(Settings.of(), () -> 0, () -> 0, (key, length) -> {}), () -> 0);
+    Selection unused = roster.offer(List.of(A, B)).selection();
+    Selection used = roster.offer(List.of(A, C)).selection();
+    for (int number = 0; number < Roster.SELECTIONS_MAX; number++) {
+      roster.offer(List.of(A, instance("other-" + number)));
+      assertThat(roster.offer(List.of(C, A)).selection()).isSameAs(used);
+    }
+    assertThat(roster.offer(List.of(A, B)).selection()).isNotSameAs(unused);
+  }
+
+  @Test
   void repeatedInstancesCountOnce() {
     ServiceInstance heavy = instance("heavy", "weight=300");
     whole = List.of(heavy, heavy, heavy, A);
