@@ -46,7 +46,7 @@ class Caller:
         return (Path(self.folder.name) / "log").read_text(encoding="utf-8", errors="replace")
 
     def errors(self):
-        """The last errors in the log, which tell why a gateway has responded with 500."""
+        """The last errors in the log, which tell why a lookup or a gateway has failed."""
         return re.findall(r" ERROR .*", self.log())[-3:]
 
     def call(self, client, service, count, *header):

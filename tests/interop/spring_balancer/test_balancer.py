@@ -75,7 +75,7 @@ class Scenes(unittest.TestCase):
     @classmethod
     def reach(cls, client, service):
         def call():
-            assert not (failed := failures(cls.caller.call(client, service, 1))), failed
+            assert not (failed := failures(cls.caller.call(client, service, 1))), (failed, cls.caller.errors())
         eventually(60, call, f"a first call of {client}")
 
     @classmethod
@@ -91,6 +91,9 @@ class Scenes(unittest.TestCase):
         name, instances = self.service(client, size)
         self.assertEqual(set(self.caller.call(client, name, 100)), {one.name for one in instances})
         return name, instances
+
+    def retried_faults(self, _client):
+        return ()
 
     def play(self, scene, *choices):
         """Plays the scene for each combination of the choices."""
@@ -108,10 +111,9 @@ class Scenes(unittest.TestCase):
               f"{bad.calls} reached it\n", end="", flush=True)  # one write, since other scenes print too
         self.assertEqual(self.node.get(f"/v1/services/{name}/instances/{bad.name}").json()["status"], "UP")
         self.assertLessEqual(max(len(failed), bad.calls), BOUNDS[fault][size], (failed[-3:], self.caller.errors()))
-        has_retries = self.settings is not NO_RETRY
-        if fault == "slow" or (has_retries and fault != "500"):
+        if fault == "slow" or fault in self.retried_faults(client):
             self.assertEqual(failed, [])
-        elif not has_retries:
+        else:
             self.assertTrue(failed, "the fault had no effect")
 
     def eject(self, client, name, bad, fault):
@@ -189,6 +191,11 @@ class EachClient:
 
 
 class WithRetry(EachClient):
+    def retried_faults(self, client):
+        """The gateways' filters retry any 5xx, but the MVC gateway's retries nothing else."""
+        of_gateways = {"MVC-gateway": ("500",), "WebFlux-gateway": ("500", "hang", "refuse")}
+        return of_gateways.get(client, ("hang", "refuse"))
+
     def test_no_call_fails_if_an_instance_is_unavailable(self):
         def scene(client):
             name, (bad, _) = self.working_service(client, 2)

@@ -20,7 +20,6 @@ import org.springframework.core.env.Environment;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestHeader;
-import org.springframework.web.client.ResourceAccessException;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.servlet.function.RouterFunction;
 import org.springframework.web.servlet.function.RouterFunctions;
@@ -68,8 +67,7 @@ class ServletClients {
     return Stream.of(GatewayClient.services(environment)).map(service -> {
       RouterFunctions.Builder route = GatewayRouterFunctions.route(service).GET("/" + service, HandlerFunctions.http());
       if (GatewayClient.retries(environment)) {
-        route.filter(RetryFilterFunctions.retry(
-            config -> config.setRetries(2).addExceptions(ResourceAccessException.class)));
+        route.filter(RetryFilterFunctions.retry(2));
       }
       return route.filter(LoadBalancerFilterFunctions.lb(service)).build();
     }).reduce(RouterFunction::and).orElseThrow();
