@@ -18,8 +18,8 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 
 /**
  * A thread that repeats a request at one node, and goes to the next node when it fails. While no node responds, what
- * it has learnt stays in use, since Eureka's list is older. That changes when Eureka's client fetches a list, and the
- * request still fails everywhere.
+ * it has learnt stays in use, since Eureka's list is older. That changes when a fetch or a poll through Eureka's API
+ * succeeds, and the request still fails everywhere.
  */
 abstract class Follower {
   static final ObjectMapper JSON = new ObjectMapper();
@@ -46,17 +46,23 @@ abstract class Follower {
     final int status;
 
     Refused(int status) {
-      super("HTTP " + status + switch (status) {
+      this(status, switch (status) {
         case 400 -> ": the node is probably older than this starter";
         case 401, 403 -> ": the token in the URL is unknown, or lacks the role read";
         case 404 -> ": this is a Java server, or a proxy does not pass /v1";
         default -> "";
       });
+    }
+
+    Refused(int status, String explanation) {
+      super("HTTP " + status + explanation);
       this.status = status;
     }
   }
 
   final Nodes nodes;
+  /** Whether Eureka's client has no list, so that the starter's must never be dropped. */
+  final boolean isAlone;
   private final String subject;
   private final Thread thread;
   private final AtomicInteger failuresSinceFetch = new AtomicInteger(NO_FETCH);
@@ -70,8 +76,9 @@ abstract class Follower {
   private boolean othersFailed;
   private long beganNs;
 
-  Follower(Nodes nodes, String subject) {
+  Follower(Nodes nodes, boolean isAlone, String subject) {
     this.nodes = nodes;
+    this.isAlone = isAlone;
     this.subject = subject;
     thread = threads("muster-" + subject).newThread(this::run);
   }
@@ -90,7 +97,7 @@ abstract class Follower {
   /** Sends one request, and reads its response. If this returns, it is called again with the same node. */
   abstract void read(Node node) throws IOException, InterruptedException;
 
-  /** Drops what was learnt, so that Eureka's list is used. */
+  /** Gives way to the lists from Eureka's API. */
   abstract void forget();
 
   /** Called after each failure, once all nodes have failed. */
@@ -162,6 +169,10 @@ abstract class Follower {
     return response.getEntity() == null ? InputStream.nullInputStream() : response.getEntity().getContent();
   }
 
+  static boolean mayLackInstances(ClassicHttpResponse response) {
+    return response.containsHeader("Muster-Refilling") || response.containsHeader("Muster-Isolated");
+  }
+
   /** Notes that the node has sent current data. */
   final void confirm(Node node) {
     if (warned || !hasData) {
@@ -217,8 +228,9 @@ abstract class Follower {
     allFailed();
     if (!warned) {
       warned = true;
-      LOG.warn("Cannot follow the " + subject + " at any node, so changes arrive only when Eureka's client fetches "
-          + "them. The last attempt, at " + node + ": " + failure);
+      LOG.warn("Cannot follow the " + subject + " at any node, so changes arrive only when "
+          + (isAlone ? "the starter polls" : "Eureka's client fetches") + " them. The last attempt, at " + node + ": "
+          + failure);
     }
     boolean refused = !hasData && failure instanceof Refused response && response.status < 500;
     long doubled = PAUSE_MS << Math.min(failures - nodeCount, 16);

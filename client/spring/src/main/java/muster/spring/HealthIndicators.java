@@ -1,9 +1,9 @@
 package muster.spring;
 
 /**
- * Actuator's health indicators list the services. They get Eureka's list: otherwise one request for /actuator/health
- * would start the {@link ServicePoller} for good, in every program of a fleet. Spring gives them the same bean as other
- * callers, so only the stack tells them apart.
+ * Actuator's health indicators list the services. They get the names at hand: otherwise one request for
+ * /actuator/health would start the {@link ServicePoller} for good, in every program of a fleet. Spring gives them the
+ * same bean as other callers, so only the stack tells them apart.
  */
 final class HealthIndicators {
   private static final String PACKAGE_PREFIX = "org.springframework.cloud.client.discovery.health.";

@@ -2,6 +2,7 @@ package muster.spring;
 
 import com.netflix.appinfo.InstanceInfo;
 import com.netflix.appinfo.InstanceInfo.InstanceStatus;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,16 +13,30 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import muster.spring.EventReader.Batch;
 import muster.spring.EventReader.Update;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.netflix.eureka.EurekaServiceInstance;
 
-/** The instances that the stream has sent, by VIP address. Thread-safe; reads take no lock. */
+/** The instances from the stream, from polls and from disk, by VIP address. Thread-safe; lookups take no lock. */
 final class InstanceLists {
   private static final int PRESERVE_MAX_S = 600;
 
-  private record Name(String service, String id) {}
+  /** Which instances may still run although a node's full list lacks them. */
+  enum Doubt {
+    NONE,
+    /** Those from disk or from a poll: the cluster has started without its data, but before the last batch. */
+    FROM_ELSEWHERE,
+    /** The cluster has started without its data since the last batch. */
+    ALL
+  }
+
+  private record Name(String service, String id) {
+    Name(InstanceInfo instance) {
+      this(serviceOf(instance), instance.getId());
+    }
+  }
 
   /**
    * Eureka's client shuffles its lists with each fetch, so that programs which take the first instance spread their
@@ -35,10 +50,19 @@ final class InstanceLists {
   private final Map<String, Map<Name, Ranked>> byVip = new HashMap<>();
   private final Map<Name, Long> preservedUntilNs = new HashMap<>();
   private final Set<Name> weightless = new HashSet<>();
+  /** The instances from disk or from a poll, until a stream sends them. */
+  private final Set<Name> fromElsewhere = new HashSet<>();
+  /** Those of them that are from a file that is over an hour old. */
+  private final Set<Name> outdated = new HashSet<>();
   private final Set<String> changedServices = new HashSet<>();
   private final Set<String> changedVips = new HashSet<>();
   private final Map<String, List<ServiceInstance>> shownLists = new ConcurrentHashMap<>();
   private final Set<String> shownServices = ConcurrentHashMap.newKeySet();
+  /** The addresses for which a node has sent lists, and whether the last ones may have lacked instances that run. */
+  private Scope answered = Scope.NONE;
+  private boolean wasDoubtful;
+  private long batches;
+  private volatile boolean isPolled;
 
   /** {@code emptyCaches} runs after a batch has changed a list. */
   InstanceLists(boolean onlyUp, Runnable emptyCaches) {
@@ -51,6 +75,11 @@ final class InstanceLists {
     return vip.toUpperCase(Locale.ROOT);
   }
 
+  /** The name of the instance's service, as the stream has it. */
+  static String serviceOf(InstanceInfo instance) {
+    return instance.getAppName().toLowerCase(Locale.ROOT);
+  }
+
   List<ServiceInstance> instances(String vip) {
     return shownLists.getOrDefault(key(vip), List.of());
   }
@@ -59,12 +88,46 @@ final class InstanceLists {
     return shownServices;
   }
 
+  synchronized List<InstanceInfo> shownInstances() {
+    return known().stream().map(this::get).filter(this::isShown).toList();
+  }
+
+  /** How the instances write an address, other than those of the service with that name. */
+  synchronized List<String> spellings(String key) {
+    return byVip.getOrDefault(key, Map.of()).keySet().stream().map(this::get)
+        .filter(instance -> !instance.getAppName().equals(key))
+        .flatMap(instance -> Arrays.stream(instance.getVIPAddress().split(","))).filter(vip -> key(vip).equals(key))
+        .distinct().toList();
+  }
+
+  /** Whether the lists have this instance with the same time of registration. */
+  synchronized boolean hasRegistration(InstanceInfo instance) {
+    InstanceInfo known = get(new Name(instance));
+    return known != null
+        && known.getLeaseInfo().getRegistrationTimestamp() == instance.getLeaseInfo().getRegistrationTimestamp();
+  }
+
+  /** How many batches were applied. */
+  synchronized long batches() {
+    return batches;
+  }
+
+  /** Whether a poll has changed the lists since a stream last sent all of them. */
+  boolean isPolled() {
+    return isPolled;
+  }
+
   /**
-   * Returns whether a service or a VIP address got its first instance, or lost its last. {@code restarted}: the cluster
-   * has started without its data since the batch before.
+   * Applies a batch of the stream for {@code scope}. Returns whether a service or a VIP address got its first instance,
+   * or lost its last.
    */
-  synchronized boolean apply(Batch batch, boolean restarted, long nowNs) {
-    boolean doubtful = restarted || batch.isolated();
+  synchronized boolean apply(Batch batch, Scope scope, Doubt doubt, long nowNs) {
+    batches++;
+    isPolled &= !batch.complete();
+    answered = scope;
+    wasDoubtful = batch.isolated() || doubt != Doubt.NONE;
+    Predicate<Name> doubtful = name -> batch.isolated() || doubt == Doubt.ALL
+        || (doubt == Doubt.FROM_ELSEWHERE && fromElsewhere.contains(name));
     if (batch.complete()) {
       Set<String> unlisted = new HashSet<>(byService.keySet());
       batch.updates().stream().filter(Update::full).map(Update::service).forEach(unlisted::remove);
@@ -77,10 +140,68 @@ final class InstanceLists {
       update.instances().forEach((id, instance) -> set(new Name(update.service(), id), instance));
       update.weightless().forEach(id -> weightless.add(new Name(update.service(), id)));
     }
-    preservedUntilNs.entrySet().stream().filter(entry -> nowNs - entry.getValue() >= 0).map(Map.Entry::getKey).toList()
-        .forEach(name -> set(name, null));
-    restWeightless();
+    return settle(nowNs);
+  }
+
+  /**
+   * Applies the instances that a poll for {@code scope} has found, which may include others. Returns false, and changes
+   * nothing, unless {@link #batches} is still {@code batchesBefore}.
+   */
+  synchronized boolean applyPoll(
+      Scope scope, List<InstanceInfo> found, boolean doubtful, long batchesBefore, long nowNs) {
+    if (batches != batchesBefore) {
+      return false;
+    }
+    isPolled = true;
+    answered = answered.with(scope);
+    wasDoubtful = doubtful;
+    Map<Name, InstanceInfo> listed = new HashMap<>();
+    found.forEach(instance -> listed.put(new Name(instance), instance));
+    for (Name name : known().stream().filter(one -> scope.selects(get(one))).toList()) {
+      if (!listed.containsKey(name)) {
+        lose(name, doubtful, nowNs);
+      } else if (!scope.selects(listed.get(name))) {
+        set(name, null);
+      }
+    }
+    listed.forEach((name, instance) -> {
+      if (scope.selects(instance)) {
+        set(name, instance);
+        fromElsewhere.add(name);
+      }
+    });
+    settle(nowNs);
+    return true;
+  }
+
+  /**
+   * Adds instances from disk, except those that a node has shown to be gone. Returns the same as {@link #apply}.
+   * {@code isOutdated}: they give way to any list that is not empty.
+   */
+  synchronized boolean restore(List<InstanceInfo> stored, boolean isOutdated, long nowNs) {
+    for (InstanceInfo instance : stored) {
+      Name name = new Name(instance);
+      boolean isLost = answered.selects(instance);
+      if (get(name) == null && (!isLost || wasDoubtful)) {
+        set(name, instance);
+        fromElsewhere.add(name);
+        if (isOutdated) {
+          outdated.add(name);
+        }
+        if (isLost) {
+          lose(name, true, nowNs);
+        }
+      }
+    }
+    removeOutdated();
     return show();
+  }
+
+  /** Removes the instances from disk that no stream has judged, because Eureka's list has taken their place. */
+  synchronized void dropRestored() {
+    fromElsewhere.stream().filter(name -> !preservedUntilNs.containsKey(name)).toList()
+        .forEach(name -> set(name, null));
+    show();
   }
 
   synchronized void shuffle() {
@@ -98,31 +219,63 @@ final class InstanceLists {
   synchronized void clear() {
     List.of(byService, byVip, preservedUntilNs, shownLists).forEach(Map::clear);
     shownServices.clear();
-    weightless.clear();
+    List.of(weightless, fromElsewhere, outdated).forEach(Set::clear);
+    answered = Scope.NONE;
+  }
+
+  private List<Name> known() {
+    return byService.entrySet().stream()
+        .flatMap(service -> service.getValue().keySet().stream().map(id -> new Name(service.getKey(), id))).toList();
+  }
+
+  private InstanceInfo get(Name name) {
+    return byService.getOrDefault(name.service(), Map.of()).get(name.id());
+  }
+
+  /** Handles the instances that a full list lacks. It says nothing of those that were restored for other addresses. */
+  private void removeOthers(String service, Set<String> listed, Predicate<Name> doubtful, long nowNs) {
+    byService.getOrDefault(service, Map.of()).keySet().stream().filter(id -> !listed.contains(id))
+        .map(id -> new Name(service, id)).filter(name -> !fromElsewhere.contains(name) || answered.selects(get(name)))
+        .toList().forEach(name -> lose(name, doubtful.test(name), nowNs));
   }
 
   /**
-   * Removes the instances that a full list lacks. But if the node may have lost its data, they stay
-   * for the duration of their leases, in which those that still run register again.
+   * Removes an instance that a node lacks. But if the node may have lost its data, the instance stays for the duration
+   * of its lease, in which it registers again if it still runs.
    */
-  private void removeOthers(String service, Set<String> listed, boolean doubtful, long nowNs) {
-    Map<String, InstanceInfo> known = byService.getOrDefault(service, Map.of());
-    List<String> lost = known.keySet().stream().filter(id -> !listed.contains(id)).toList();
-    for (String id : lost) {
-      Name name = new Name(service, id);
-      if (doubtful) {
-        int seconds = Math.min(known.get(id).getLeaseInfo().getDurationInSecs(), PRESERVE_MAX_S);
-        preservedUntilNs.putIfAbsent(name, nowNs + TimeUnit.SECONDS.toNanos(seconds));
-      } else if (!preservedUntilNs.containsKey(name)) {
-        set(name, null);
-      }
+  private void lose(Name name, boolean doubtful, long nowNs) {
+    if (doubtful) {
+      int seconds = Math.min(get(name).getLeaseInfo().getDurationInSecs(), PRESERVE_MAX_S);
+      preservedUntilNs.putIfAbsent(name, nowNs + TimeUnit.SECONDS.toNanos(seconds));
+    } else if (!preservedUntilNs.containsKey(name)) {
+      set(name, null);
     }
+  }
+
+  /** Ends each answer of a node. */
+  private boolean settle(long nowNs) {
+    preservedUntilNs.entrySet().stream().filter(entry -> nowNs - entry.getValue() >= 0).map(Map.Entry::getKey).toList()
+        .forEach(name -> set(name, null));
+    removeOutdated();
+    restWeightless();
+    return show();
+  }
+
+  /** Outdated instances are preserved only while their address has no others. */
+  private void removeOutdated() {
+    Map<String, Boolean> hasOthers = new HashMap<>();
+    outdated.stream().filter(preservedUntilNs::containsKey)
+        .filter(name -> Arrays.stream(vips(get(name))).anyMatch(
+            vip -> hasOthers.computeIfAbsent(vip, key -> !outdated.containsAll(byVip.get(key).keySet()))))
+        .toList().forEach(name -> set(name, null));
   }
 
   /** Replaces an instance. Null removes it. */
   private void set(Name name, InstanceInfo instance) {
     preservedUntilNs.remove(name);
     weightless.remove(name);
+    fromElsewhere.remove(name);
+    outdated.remove(name);
     put(name, instance);
   }
 

@@ -1,14 +1,12 @@
 package muster.spring;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import java.util.function.Consumer;
+import muster.spring.InstanceLists.Doubt;
 import muster.spring.Nodes.Node;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.core5.http.ClassicHttpResponse;
@@ -21,36 +19,9 @@ final class InstanceWatcher extends Follower {
   /** From nodes that are older or have a lower limit of names, and from proxies that find the URL too long. */
   private static final Set<Integer> FILTER_REFUSED = Set.of(400, 414, 431);
 
-  /** The VIP addresses of a stream, in upper case, or all of them. */
-  record Scope(Set<String> names, boolean all) {
-    static final Scope NONE = new Scope(Set.of(), false);
-    static final Scope ALL = new Scope(Set.of(), true);
-    /** The default of the node's setting v1.watched_services. */
-    private static final int NAMES_MAX = 256;
-    /** Many proxies accept no more than 8000 bytes in the request line. */
-    private static final int QUERY_BYTES_MAX = 7_500;
-
-    boolean has(String vip) {
-      return all || names.contains(InstanceLists.key(vip));
-    }
-
-    Scope with(String vip) {
-      Set<String> more = new HashSet<>(names);
-      more.add(InstanceLists.key(vip));
-      Scope wider = new Scope(more, false);
-      // Beyond ASCII, the node and Java may disagree on which letters differ only in case.
-      boolean fits = vip.matches("[!-~]+") && more.size() <= NAMES_MAX && wider.query().length() <= QUERY_BYTES_MAX;
-      return fits && !all ? wider : ALL;
-    }
-
-    String query() {
-      return names.stream().sorted().map(name -> "&vip=" + URLEncoder.encode(name, UTF_8))
-          .collect(Collectors.joining());
-    }
-  }
-
   private final InstanceLists lists;
   private final Runnable changed;
+  private final Consumer<Scope> confirmed;
   private volatile Scope covered = Scope.NONE;
   // Guarded by this.
   private Scope wanted = Scope.NONE;
@@ -62,25 +33,41 @@ final class InstanceWatcher extends Follower {
   /** Whether the last batch came from a node that was not refilling. */
   private boolean wasFull;
 
-  /** The thread calls {@code changed} when a name gets its first list, gets its first instance or loses its last. */
-  InstanceWatcher(Nodes nodes, InstanceLists lists, Runnable changed) {
-    super(nodes, "instances");
+  /**
+   * The thread calls {@code changed} when a name gets its first list, gets its first instance or loses its last. It
+   * calls {@code confirmed} whenever a node has shown that the lists of some names are current.
+   */
+  InstanceWatcher(Nodes nodes, boolean isAlone, InstanceLists lists, Runnable changed, Consumer<Scope> confirmed) {
+    super(nodes, isAlone, "instances");
     this.lists = lists;
     this.changed = changed;
+    this.confirmed = confirmed;
   }
 
   boolean covers(String vip) {
     return covered.has(vip);
   }
 
-  synchronized int nameCount() {
-    return wanted.names().size();
+  synchronized Scope wanted() {
+    return wanted;
+  }
+
+  /** The names whose changes arrive. There are none once the stream has failed at all nodes. */
+  synchronized Scope delivered() {
+    return failing ? Scope.NONE : covered;
   }
 
   /** The result completes when the lists cover the name, when all nodes have failed, or after a time limit. */
-  synchronized CompletableFuture<Void> follow(String vip) {
-    if (!wanted.has(vip)) {
-      wanted = wanted.with(vip);
+  CompletableFuture<Void> follow(String vip) {
+    return follow(List.of(vip));
+  }
+
+  synchronized CompletableFuture<Void> follow(List<String> vips) {
+    Scope before = wanted;
+    for (String vip : vips) {
+      wanted = wanted.has(vip) ? wanted : wanted.with(vip);
+    }
+    if (wanted != before) {
       if (ready.isDone() && !failing) {
         ready = new CompletableFuture<Void>().completeOnTimeout(null, FIRST_LIST_WAIT_MS, TimeUnit.MILLISECONDS);
       }
@@ -101,8 +88,8 @@ final class InstanceWatcher extends Follower {
     HttpGet request = node.get("/v1/watch?alive_ms=" + ALIVE_MS + scope.query());
     request.setHeader("Accept", "text/event-stream");
     // The cursor makes a node tell if it has lost its data. With names, it sends full lists all the same. Without, it
-    // sends only the changes, so the lists must have everything already.
-    if (cursor != null && (!scope.all() || covered.all())) {
+    // sends only the changes, so the lists must be those that the last stream has left.
+    if (cursor != null && (!scope.all() || (covered.all() && !lists.isPolled()))) {
       request.setHeader("Last-Event-ID", cursor);
     }
     try {
@@ -123,7 +110,7 @@ final class InstanceWatcher extends Follower {
     }
   }
 
-  /** Returns when the stream must be opened again for more names. */
+  /** Returns when the stream must be opened again: for more names, or to replace the lists of a poll. */
   private void apply(EventReader events, Scope scope, Node node, boolean refilling) throws IOException {
     long patientUntilNs = System.nanoTime() + ISOLATED_PATIENCE_NS;
     while (true) {
@@ -134,17 +121,20 @@ final class InstanceWatcher extends Follower {
       } else if (nowNs - patientUntilNs > 0) {
         throw new IOException("the node is cut off from its peers");
       }
-      final boolean announce = lists.apply(batch, refilling && wasFull, nowNs) || covered != scope;
+      Doubt doubt = !refilling ? Doubt.NONE : wasFull ? Doubt.ALL : Doubt.FROM_ELSEWHERE;
+      final boolean announce = lists.apply(batch, scope, doubt, nowNs) || covered != scope;
       wasFull = !refilling;
       cursor = batch.id();
       covered = scope;
       confirm(node);
+      confirmed.accept(scope);
       if (announce) {
         changed.run();
       }
+      boolean isPolled = lists.isPolled();
       synchronized (this) {
         failing = false;
-        synced = wanted == scope;
+        synced = wanted == scope && !isPolled;
         if (!synced) {
           return;
         }
@@ -166,7 +156,9 @@ final class InstanceWatcher extends Follower {
   void forget() {
     covered = Scope.NONE;
     cursor = null;
-    lists.clear();
+    if (!isAlone) {
+      lists.clear();
+    }
     changed.run();
   }
 }

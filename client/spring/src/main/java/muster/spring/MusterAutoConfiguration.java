@@ -4,8 +4,10 @@ import com.netflix.appinfo.EurekaInstanceConfig;
 import com.netflix.discovery.AbstractDiscoveryClientOptionalArgs;
 import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.EurekaClientConfig;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.cloud.client.ConditionalOnBlockingDiscoveryEnabled;
@@ -17,8 +19,10 @@ import org.springframework.cloud.netflix.eureka.reactive.EurekaReactiveDiscovery
 import org.springframework.cloud.netflix.eureka.reactive.EurekaReactiveDiscoveryClientConfiguration;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.PropertySource;
+import org.springframework.core.env.Environment;
 
 /**
  * Replaces Spring's discovery clients for Eureka. Adding clients would not do: Spring takes the first list that is not
@@ -27,8 +31,8 @@ import org.springframework.context.annotation.PropertySource;
 @AutoConfiguration(
     before = {EurekaDiscoveryClientConfiguration.class, EurekaReactiveDiscoveryClientConfiguration.class})
 @ConditionalOnDiscoveryEnabled
-@ConditionalOnProperty(
-    name = {"muster.watch.enabled", "eureka.client.enabled", "eureka.client.fetch-registry"}, matchIfMissing = true)
+@ConditionalOnProperty(name = {"muster.watch.enabled", "eureka.client.enabled"}, matchIfMissing = true)
+@Conditional(MusterAutoConfiguration.WantsLists.class)
 @PropertySource("classpath:muster/spring/timeouts.properties") // every setting of the program takes precedence
 public class MusterAutoConfiguration {
   @Bean
@@ -37,11 +41,31 @@ public class MusterAutoConfiguration {
   }
 
   @Bean
+  @ConditionalOnProperty(name = Settings.WATCH_ONLY, havingValue = "true")
+  static WithoutFetches musterWithoutFetches(BeanFactory beans) {
+    return new WithoutFetches(beans);
+  }
+
+  @Bean
   Discovery musterDiscovery(EurekaClientConfig config, ObjectProvider<AbstractDiscoveryClientOptionalArgs<?>> tls,
-      ObjectProvider<EurekaInstanceConfig> instance, ApplicationEventPublisher publisher, BalancerCaches caches) {
+      ObjectProvider<EurekaInstanceConfig> instance, ApplicationEventPublisher publisher, BalancerCaches caches,
+      Environment environment) {
     EurekaInstanceConfig own = instance.getIfUnique();
     Nodes nodes = new Nodes(config, tls.getIfUnique(), own == null ? null : own.getAppname());
-    return new Discovery(config, nodes, publisher, caches::changed);
+    return new Discovery(config, Settings.of(environment), nodes, publisher, caches::changed);
+  }
+
+  /** A program that has turned Eureka's fetches off wants no lists, unless it asks for the starter's alone. */
+  static class WantsLists extends AnyNestedCondition {
+    WantsLists() {
+      super(ConfigurationPhase.PARSE_CONFIGURATION);
+    }
+
+    @ConditionalOnProperty(name = "eureka.client.fetch-registry", matchIfMissing = true)
+    static class Fetches {}
+
+    @ConditionalOnProperty(name = Settings.WATCH_ONLY, havingValue = "true")
+    static class WatchesOnly {}
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.regex.Matcher;
@@ -35,12 +36,12 @@ final class Nodes {
   private static final Timeout HANDSHAKE_TIMEOUT = Timeout.ofSeconds(5);
   /** What Spring registers a program as if it has no {@code spring.application.name}. */
   private static final String NAME_OF_UNNAMED = "unknown";
-  /** The groups: scheme, credentials, host and port, and the path of a proxy before /eureka. */
+  /** The groups: scheme, credentials, host and port, the path of a proxy, and Eureka's path with or without it. */
   private static final Pattern URL =
-      Pattern.compile("(?i)(https?://)(?:([^/]*)@)?([^/@]+)(?:(.*)/eureka(?:/.*)?|/.*)?");
+      Pattern.compile("(?i)(https?://)(?:([^/]*)@)?([^/@]+)(?:(.*)(/eureka(?:/.*)?)|(/.*))?");
 
-  /** One server. {@code authorization} is the value of that header, or null. */
-  record Node(String root, String authorization) {
+  /** One server. {@code eurekaPath} follows the root. {@code authorization} is the value of that header, or null. */
+  record Node(String root, String eurekaPath, String authorization) {
     static Optional<Node> of(String serviceUrl) {
       Matcher url = URL.matcher(serviceUrl);
       if (!url.matches()) {
@@ -48,8 +49,9 @@ final class Nodes {
       }
       String authorization = url.group(2) == null ? null
           : "Basic " + Base64.getEncoder().encodeToString(StringUtils.uriDecode(url.group(2), UTF_8).getBytes(UTF_8));
-      return Optional.of(new Node(url.group(1) + url.group(3) + (url.group(4) == null ? "" : url.group(4)),
-          authorization));
+      String eurekaPath = Objects.toString(url.group(5), Objects.toString(url.group(6), ""));
+      return Optional.of(new Node(url.group(1) + url.group(3) + Objects.toString(url.group(4), ""),
+          eurekaPath.replaceFirst("/+$", ""), authorization));
     }
 
     HttpGet get(String target) {

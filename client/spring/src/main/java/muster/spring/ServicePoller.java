@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import muster.spring.Nodes.Node;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
@@ -20,24 +20,54 @@ final class ServicePoller extends Follower {
   private static final long GAP_MS = 250;
   private static final long CHECK_PAUSE_PER_SERVICE_MS = 20;
   private static final long CHECK_PAUSE_MAX_MS = 30_000;
+  private static final long FIRST_LIST_WAIT_MS = 2_000;
 
   private final boolean onlyUp;
+  private final boolean preserves;
+  private final ServiceNames names;
   private final Runnable changed;
-  private volatile List<String> names;
+  private final Runnable confirmed;
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+  private volatile boolean covers;
+  private volatile boolean failing;
+  // Only the thread uses the rest.
+  private List<String> listed = List.of();
   private String tagOfNames;
   private String tagOfContent;
   private boolean pollWasQuiet;
   private long readNs;
 
-  ServicePoller(Nodes nodes, boolean onlyUp, Runnable changed) {
-    super(nodes, "services");
+  /**
+   * With {@code preserves}, names stay for a while if a node may have lost them. The thread calls {@code changed} when
+   * the names have changed, and {@code confirmed} after each response.
+   */
+  ServicePoller(Nodes nodes, boolean isAlone, boolean onlyUp, boolean preserves, ServiceNames names, Runnable changed,
+      Runnable confirmed) {
+    super(nodes, isAlone, "services");
     this.onlyUp = onlyUp;
+    this.preserves = preserves;
+    this.names = names;
     this.changed = changed;
+    this.confirmed = confirmed;
   }
 
-  /** Returns nothing if Eureka's list applies. */
-  Optional<List<String>> names() {
-    return Optional.ofNullable(names);
+  /** The result completes with the first list, when all nodes have failed, or after a time limit. */
+  synchronized CompletableFuture<Void> follow() {
+    if (!isStarted()) {
+      ready.completeOnTimeout(null, FIRST_LIST_WAIT_MS, TimeUnit.MILLISECONDS);
+      start();
+    }
+    return ready;
+  }
+
+  /** Whether its names apply, rather than those from Eureka's API. */
+  boolean covers() {
+    return covers;
+  }
+
+  /** Whether changes arrive. */
+  boolean isDelivering() {
+    return covers && !failing;
   }
 
   @Override
@@ -52,28 +82,42 @@ final class ServicePoller extends Follower {
     pollWasQuiet = !asksForContent && response.getCode() != 200;
     if (response.getCode() == 200) {
       readNs = System.nanoTime();
-      final List<String> before = names;
-      names = parse(body(response));
+      listed = parse(body(response));
       String tag = response.containsHeader("ETag") ? response.getFirstHeader("ETag").getValue() : null;
       tagOfContent = asksForContent ? tag : null;
       tagOfNames = asksForContent ? tagOfNames : tag;
-      if (!names.equals(before)) {
-        changed.run();
-      }
     }
     response.close();
+    boolean doubtful = preserves && mayLackInstances(response);
+    final boolean announce = names.accept(listed, doubtful, System.nanoTime()) || !covers;
+    covers = true;
+    failing = false;
     confirm(node);
+    confirmed.run();
+    if (announce) {
+      changed.run();
+    }
+    ready.complete(null);
     Thread.sleep(GAP_MS);
   }
 
   private boolean isContentDue() {
-    long pauseMs = Math.min(names == null ? 0 : names.size() * CHECK_PAUSE_PER_SERVICE_MS, CHECK_PAUSE_MAX_MS);
+    long pauseMs = Math.min(listed.size() * CHECK_PAUSE_PER_SERVICE_MS, CHECK_PAUSE_MAX_MS);
     return System.nanoTime() - readNs >= TimeUnit.MILLISECONDS.toNanos(pauseMs);
   }
 
   @Override
+  void allFailed() {
+    failing = true;
+    ready.complete(null);
+  }
+
+  @Override
   void forget() {
-    names = null;
+    covers = false;
+    if (!isAlone) {
+      names.clear();
+    }
     tagOfNames = null;
     tagOfContent = null;
     pollWasQuiet = false;

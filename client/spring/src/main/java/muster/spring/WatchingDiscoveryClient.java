@@ -21,7 +21,7 @@ class WatchingDiscoveryClient extends EurekaDiscoveryClient {
     List<ServiceInstance> watched = discovery.instances(vip).orElseGet(() -> {
       List<ServiceInstance> fetched = super.getInstances(vip);
       discovery.follow(vip, !fetched.isEmpty()).join();
-      return discovery.instances(vip).orElse(fetched);
+      return discovery.bestList(vip, fetched);
     });
     return new ArrayList<>(watched);
   }
@@ -29,6 +29,10 @@ class WatchingDiscoveryClient extends EurekaDiscoveryClient {
   @Override
   public List<String> getServices() {
     List<String> fetched = super.getServices();
-    return HealthIndicators.areCalling() ? fetched : discovery.services(fetched);
+    if (HealthIndicators.areCalling()) {
+      return discovery.servicesAtHand(fetched);
+    }
+    discovery.followServices().join();
+    return discovery.services(fetched);
   }
 }

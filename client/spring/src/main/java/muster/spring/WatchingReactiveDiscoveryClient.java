@@ -28,14 +28,19 @@ class WatchingReactiveDiscoveryClient extends EurekaReactiveDiscoveryClient {
 
   @Override
   public Flux<String> getServices() {
-    Flux<String> fetched = super.getServices();
-    return HealthIndicators.areCalling() ? fetched : fetched.collectList().flatMapIterable(discovery::services);
+    Mono<List<String>> fetched = super.getServices().collectList();
+    if (HealthIndicators.areCalling()) {
+      return fetched.flatMapIterable(discovery::servicesAtHand);
+    }
+    return Mono.defer(() -> after(discovery.followServices(), fetched)).flatMapIterable(discovery::services);
   }
 
   private Mono<List<ServiceInstance>> follow(String vip, List<ServiceInstance> fetched) {
-    CompletableFuture<Void> ready = discovery.follow(vip, !fetched.isEmpty());
-    Mono<List<ServiceInstance>> best = Mono.fromSupplier(() -> discovery.instances(vip).orElse(fetched));
+    return after(discovery.follow(vip, !fetched.isEmpty()), Mono.fromSupplier(() -> discovery.bestList(vip, fetched)));
+  }
+
+  private static <T> Mono<T> after(CompletableFuture<Void> ready, Mono<T> next) {
     // Other callers share the future, so it must not be cancelled. Their code must not run on the watcher's thread.
-    return ready.isDone() ? best : Mono.fromFuture(ready, true).publishOn(Schedulers.boundedElastic()).then(best);
+    return ready.isDone() ? next : Mono.fromFuture(ready, true).publishOn(Schedulers.boundedElastic()).then(next);
   }
 }

@@ -14,7 +14,6 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import muster.spring.InstanceWatcher.Scope;
 import muster.spring.Nodes.Node;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -39,7 +38,7 @@ class DiscoveryTest {
     server.start();
     String root = "http://127.0.0.1:" + server.getAddress().getPort();
     config.getServiceUrl().put("defaultZone", root + "/one/eureka/," + root + "/two/eureka/");
-    discovery = new Discovery(config, new Nodes(config, null, "shop, café"), events::add, () -> {});
+    discovery = new Discovery(config, Settings.DEFAULT, new Nodes(config, null, "shop, café"), events::add, () -> {});
   }
 
   @AfterEach
@@ -196,6 +195,7 @@ class DiscoveryTest {
 
   @Test
   void servicesAreLongPolledAndTheirChangesAnnounced() throws Exception {
+    assertThat(discovery.followServices()).isDone();
     assertThat(discovery.services(List.of("old"))).containsExactly("old");
     try (HttpExchange first = requests.take()) {
       first.getResponseHeaders().add("ETag", "W/\"1\"");
@@ -239,9 +239,10 @@ class DiscoveryTest {
   void credentialsLeaveTheUrlAndStayOutOfLogs() {
     Node node = Node.of("https://shop:t%40+@my_node:8761/proxy/eureka/v2/").orElseThrow();
     assertThat(node).hasToString("https://my_node:8761/proxy");
+    assertThat(node.eurekaPath()).isEqualTo("/eureka/v2");
     assertThat(node.authorization()).isEqualTo("Basic c2hvcDp0QCs=");
-    assertThat(Node.of("http://[::1]:8761/eureka/")).contains(new Node("http://[::1]:8761", null));
-    assertThat(Node.of("http://eureka/registry/")).contains(new Node("http://eureka", null));
+    assertThat(Node.of("http://[::1]:8761/eureka/")).contains(new Node("http://[::1]:8761", "/eureka", null));
+    assertThat(Node.of("http://eureka/registry/")).contains(new Node("http://eureka", "/registry", null));
     assertThat(Node.of("node:8761")).isEmpty();
   }
 }

@@ -1,5 +1,7 @@
 package muster.spring;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.netflix.appinfo.InstanceInfo;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -14,6 +16,18 @@ final class Events {
         {"service": "%s", "id": "%s", "vip_address": "%s", "status": "%s", "address": "127.0.0.1", \
         "host_name": "127.0.0.1", "port": 80, "lease": {"interval_s": 30, "duration_s": 90}}\
         """.formatted(service, id, vip, status);
+  }
+
+  static InstanceInfo info(String json) {
+    try {
+      return InstanceInfos.read(Follower.JSON.readTree(json));
+    } catch (JsonProcessingException mistake) {
+      throw new IllegalArgumentException(mistake);
+    }
+  }
+
+  static List<InstanceInfo> infos(String service, String... ids) {
+    return Arrays.stream(ids).map(id -> info(instance(service, id, service, "UP"))).toList();
   }
 
   static String list(String service, String... ids) {

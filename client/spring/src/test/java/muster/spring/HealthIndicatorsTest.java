@@ -55,7 +55,8 @@ class HealthIndicatorsTest {
     List<Thread> earlier = pollers();
     try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       config.getServiceUrl().put("defaultZone", "http://127.0.0.1:" + node.getLocalPort() + "/eureka/");
-      try (Discovery discovery = new Discovery(config, new Nodes(config, null, null), event -> {}, () -> {})) {
+      Nodes nodes = new Nodes(config, null, null);
+      try (Discovery discovery = new Discovery(config, Settings.DEFAULT, nodes, event -> {}, () -> {})) {
         var blocking = new WatchingDiscoveryClient(eureka, config, discovery);
         var reactive = new WatchingReactiveDiscoveryClient(eureka, config, discovery);
         assertThat((isReactive ? health(reactive) : health(blocking)).getStatus()).isEqualTo(Status.UP);

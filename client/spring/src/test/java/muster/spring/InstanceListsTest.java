@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import muster.spring.InstanceLists.Doubt;
 import org.junit.jupiter.api.Test;
 
 /** What events do to the lists. The tests read them from text, and move the clock themselves. */
@@ -29,7 +30,20 @@ class InstanceListsTest {
   }
 
   private boolean apply(String text) throws IOException {
-    return lists.apply(reader(text, 10_000).next(), false, TimeUnit.SECONDS.toNanos(nowS));
+    return apply(text, Scope.ALL, Doubt.NONE);
+  }
+
+  private boolean apply(String text, Scope scope, Doubt doubt) throws IOException {
+    return lists.apply(reader(text, 10_000).next(), scope, doubt, TimeUnit.SECONDS.toNanos(nowS));
+  }
+
+  private void restore(boolean isOutdated, String service, String... ids) {
+    lists.restore(Events.infos(service, ids), isOutdated, TimeUnit.SECONDS.toNanos(nowS));
+  }
+
+  private boolean poll(boolean doubtful, long batchesBefore, String service, String... ids) {
+    return lists.applyPoll(Scope.NONE.with(service), Events.infos(service, ids), doubtful, batchesBefore,
+        TimeUnit.SECONDS.toNanos(nowS));
   }
 
   private List<String> ids(String vip) {
@@ -135,6 +149,77 @@ class InstanceListsTest {
     apply(list("orders", "a") + list("shop", "s", "t") + LOST_DATA);
     assertThat(ids("orders")).containsExactlyInAnyOrder("a", "b");
     assertThat(ids("shop")).containsExactlyInAnyOrder("s", "t", "u");
+  }
+
+  @Test
+  void listsFromDiskGiveWayOnlyToTheStreamOfTheirAddress() throws IOException {
+    restore(false, "orders", "a", "b");
+    apply(list("shop", "s") + COMPLETE, Scope.NONE.with("shop"), Doubt.NONE);
+    assertThat(ids("orders")).containsExactlyInAnyOrder("a", "b");
+    apply(list("shop", "s") + COMPLETE, Scope.NONE.with("shop").with("orders"), Doubt.NONE);
+    assertThat(ids("orders")).isEmpty();
+  }
+
+  @Test
+  void listsFromDiskStayForTheirLeasesWhileTheClusterRefills() throws IOException {
+    restore(false, "orders", "a", "b");
+    apply(list("orders", "a") + COMPLETE, Scope.ALL, Doubt.FROM_ELSEWHERE);
+    restore(false, "late", "l");
+    assertThat(ids("orders")).containsExactlyInAnyOrder("a", "b");
+    apply(COMPLETE, Scope.ALL, Doubt.FROM_ELSEWHERE);
+    assertThat(lists.services()).containsExactlyInAnyOrder("orders", "late");
+    assertThat(ids("orders")).as("this cluster has listed a, and so knows that it is gone").containsExactly("b");
+    nowS = 90;
+    apply(MORE);
+    assertThat(lists.services()).isEmpty();
+  }
+
+  @Test
+  void filesThatAreReadLateBringNothingBack() throws IOException {
+    apply(list("orders", "a") + COMPLETE);
+    restore(false, "orders", "gone");
+    assertThat(ids("orders")).containsExactly("a");
+  }
+
+  @Test
+  void outdatedListsGiveWayToAnyThatIsNotEmpty() throws IOException {
+    restore(true, "orders", "a", "b");
+    apply(COMPLETE, Scope.ALL, Doubt.FROM_ELSEWHERE);
+    assertThat(ids("orders")).containsExactlyInAnyOrder("a", "b");
+    apply(change("orders", "c", instance("orders", "c", "orders", "UP")) + MORE, Scope.ALL, Doubt.FROM_ELSEWHERE);
+    assertThat(ids("orders")).containsExactly("c");
+  }
+
+  @Test
+  void eurekasListEndsOnlyWhatNoStreamHasJudged() throws IOException {
+    restore(false, "orders", "a");
+    restore(false, "shop", "s");
+    apply(COMPLETE, Scope.NONE.with("shop"), Doubt.FROM_ELSEWHERE);
+    lists.dropRestored();
+    assertThat(lists.services()).containsExactly("shop");
+  }
+
+  @Test
+  void pollsReplaceOnlyTheirAddressesAndDoubtfulOnesPreserve() throws IOException {
+    apply(list("orders", "a", "b") + list("shop", "s") + COMPLETE);
+    poll(false, 1, "orders", "b", "c");
+    assertThat(ids("orders")).containsExactlyInAnyOrder("b", "c");
+    poll(true, 1, "orders");
+    nowS = 89;
+    poll(false, 1, "orders", "c");
+    assertThat(ids("orders")).containsExactlyInAnyOrder("b", "c");
+    nowS = 90;
+    poll(false, 1, "orders", "c");
+    assertThat(ids("orders")).containsExactly("c");
+    assertThat(ids("shop")).containsExactly("s");
+  }
+
+  @Test
+  void pollsThatTheStreamHasOvertakenChangeNothing() throws IOException {
+    long before = lists.batches();
+    apply(list("orders", "new") + COMPLETE);
+    assertThat(poll(false, before, "orders", "old")).isFalse();
+    assertThat(ids("orders")).containsExactly("new");
   }
 
   @Test

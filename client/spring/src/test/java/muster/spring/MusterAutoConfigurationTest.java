@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.EurekaClientConfig;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,6 +27,9 @@ import org.springframework.cloud.loadbalancer.core.CachingServiceInstanceListSup
 import org.springframework.cloud.netflix.eureka.EurekaClientConfigBean;
 import org.springframework.cloud.netflix.eureka.EurekaDiscoveryClient;
 import org.springframework.cloud.netflix.eureka.EurekaDiscoveryClientConfiguration;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.ClassUtils;
 
 /** Which beans a program gets with which settings, in a context with Spring's own configurations. */
@@ -73,6 +78,34 @@ class MusterAutoConfigurationTest {
   void eachSwitchTurnsAllOfTheStarterOff(String setting) {
     runner.withPropertyValues(setting + "=false").run(
         context -> assertThat(context).doesNotHaveBean(Discovery.class).hasSingleBean(LoadBalancerCacheManager.class));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void watchOnlyTurnsEurekasFetchesOffWhateverTheProgramHasSet(boolean fetches) {
+    runner.withPropertyValues("muster.watch.only=true", "eureka.client.fetch-registry=" + fetches).run(context -> {
+      assertThat(context.getBean(EurekaClientConfig.class).shouldFetchRegistry()).isFalse();
+      assertThat(context.getBean(Discovery.class).isAlone()).isTrue();
+    });
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"muster.watch.only=false", "muster.watch.enabled=false",
+      "eureka.client.registry-refresh-single-vip-address=orders"})
+  void eurekasClientFetchesWhereTheStarterSuppliesNoLists(String setting) {
+    runner.withPropertyValues("muster.watch.only=true").withPropertyValues(setting)
+        .run(context -> assertThat(context.getBean(EurekaClientConfig.class).shouldFetchRegistry()).isTrue());
+  }
+
+  @Test
+  void theCacheFolderComesFromThePropertyOrElseFromTheEnvironment() {
+    StandardEnvironment environment = new StandardEnvironment();
+    String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
+    environment.getPropertySources()
+        .replace(name, new SystemEnvironmentPropertySource(name, Map.of("MUSTER_CACHE_DIR", "lists")));
+    assertThat(Settings.of(environment)).isEqualTo(new Settings(false, Path.of("lists")));
+    environment.getPropertySources().addFirst(new MapPropertySource("own", Map.of("muster.cache-dir", "")));
+    assertThat(Settings.of(environment)).isEqualTo(Settings.DEFAULT);
   }
 
   @Test

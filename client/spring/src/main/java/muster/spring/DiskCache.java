@@ -1,0 +1,218 @@
+package muster.spring;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.netflix.appinfo.InstanceInfo;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import muster.spring.CacheFolder.Name;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.netflix.eureka.EurekaServiceInstance;
+
+/**
+ * Keeps the lists that the program has asked for in a folder, and restores them after a restart. Only its own thread
+ * touches the disk. Without a folder, it does nothing. Thread-safe.
+ */
+final class DiskCache implements AutoCloseable {
+  /** Limits the files and the memory if the program looks up names that others choose. */
+  static final int NAMES_MAX = 10_000;
+
+  private static final Log LOG = LogFactory.getLog(DiskCache.class);
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+  private static final long WRITES_APART_MS = 1_000;
+  private static final long RETRY_MAX_MS = 60_000;
+  /** How long a disk that hangs may delay the first lookup of a name, and the end of the program. */
+  private static final long DISK_WAIT_MS = 2_000;
+  /** The addresses in an older list may belong to other services now. */
+  private static final long OLD_MS = TimeUnit.HOURS.toMillis(1);
+
+  private record Vip(CacheFile<ServiceInstance> file, CompletableFuture<Void> restored) {}
+
+  private record Stored(List<InstanceInfo> instances, long ageMs) {}
+
+  private final CacheFolder folder;
+  private final InstanceLists lists;
+  private final ServiceNames services;
+  private final Runnable changed;
+  private final Map<String, Vip> vips = new ConcurrentHashMap<>();
+  private final CacheFile<String> servicesFile = new CacheFile<>(Name.SERVICES, DiskCache::encodeServices);
+  private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
+      1, Follower.threads("muster-disk"), new ScheduledThreadPoolExecutor.DiscardPolicy());
+  // Guarded by this.
+  private boolean started;
+  private CompletableFuture<Void> servicesRestored;
+  // Only the thread uses the rest.
+  private int failures;
+
+  /** {@code folder} may be null. {@code changed} runs after a list was restored. */
+  DiskCache(CacheFolder folder, InstanceLists lists, ServiceNames services, Runnable changed) {
+    this.folder = folder;
+    this.lists = lists;
+    this.services = services;
+    this.changed = changed;
+    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  /** Reads the file of a VIP address, unless that has been done. The result completes then, or after a time limit. */
+  CompletableFuture<Void> restore(String vip) {
+    String key = InstanceLists.key(vip);
+    if (!hasRoomFor(key)) {
+      return DONE;
+    }
+    return vips.computeIfAbsent(key, absent -> {
+      CacheFile<ServiceInstance> file = new CacheFile<>(Name.ofVip(key), list -> encodeVip(key, list));
+      return new Vip(file, submit(() -> readVip(key, file)));
+    }).restored();
+  }
+
+  /** Whether a lookup has no file to wait for. */
+  boolean isRestored(String vip) {
+    if (folder == null) {
+      return true;
+    }
+    String key = InstanceLists.key(vip);
+    Vip known = vips.get(key);
+    return known == null ? !hasRoomFor(key) : known.restored().isDone();
+  }
+
+  /** Whether the file, if there is one, has the newest list of this address that the program has seen. */
+  boolean isNewest(String vip) {
+    Vip known = vips.get(InstanceLists.key(vip));
+    return known != null && !known.file().hasOffer();
+  }
+
+  /** The addresses that get a file, in upper case. */
+  Set<String> vips() {
+    return vips.keySet();
+  }
+
+  /** Stores a list that the registry has just confirmed, unless the file of the address is still to be read. */
+  void save(String vip, List<ServiceInstance> instances) {
+    Vip known = vips.get(InstanceLists.key(vip));
+    if (known != null && known.restored().isDone()) {
+      known.file().offer(instances, System.currentTimeMillis());
+    }
+  }
+
+  /** As {@link #restore}, for the names of all services. */
+  synchronized CompletableFuture<Void> restoreServices() {
+    if (servicesRestored == null) {
+      servicesRestored = folder == null ? DONE : submit(this::readServices);
+    }
+    return servicesRestored;
+  }
+
+  synchronized void saveServices(List<String> names) {
+    if (servicesRestored != null && servicesRestored.isDone()) {
+      servicesFile.offer(names, System.currentTimeMillis());
+    }
+  }
+
+  /** Writes what has changed since the last write. */
+  @Override
+  public void close() {
+    synchronized (this) {
+      if (started) {
+        thread.execute(this::write);
+      }
+    }
+    thread.shutdown();
+    try {
+      thread.awaitTermination(DISK_WAIT_MS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean hasRoomFor(String key) {
+    return folder != null && (vips.size() < NAMES_MAX || vips.containsKey(key));
+  }
+
+  private synchronized CompletableFuture<Void> submit(Runnable read) {
+    if (!started) {
+      started = true;
+      thread.execute(() -> folder.sweep(System.currentTimeMillis()));
+      thread.schedule(this::writeAndRepeat, WRITES_APART_MS, TimeUnit.MILLISECONDS);
+    }
+    return CompletableFuture.runAsync(read, thread).completeOnTimeout(null, DISK_WAIT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private void readVip(String key, CacheFile<ServiceInstance> file) {
+    folder.read(Name.ofVip(key), document -> {
+      if (!key.equals(document.path("vip").textValue())) {
+        throw new IOException("it belongs to another VIP address");
+      }
+      return new Stored(EurekaJson.read(document.required("instances")),
+          System.currentTimeMillis() - document.required("confirmed_at_ms").longValue());
+    }).ifPresent(stored -> {
+      file.found();
+      LOG.info("Read " + stored.instances().size() + " instances of " + key + " from " + folder
+          + ". The registry last confirmed them " + TimeUnit.MILLISECONDS.toSeconds(stored.ageMs()) + " s ago");
+      if (lists.restore(stored.instances(), stored.ageMs() > OLD_MS, System.nanoTime())) {
+        changed.run();
+      }
+    });
+  }
+
+  private void readServices() {
+    folder.read(Name.SERVICES, document -> {
+      List<String> names = new ArrayList<>();
+      document.required("services").forEach(name -> names.add(name.asText()));
+      return names;
+    }).ifPresent(names -> {
+      servicesFile.found();
+      services.restore(names, System.nanoTime());
+      changed.run();
+    });
+  }
+
+  private void writeAndRepeat() {
+    write();
+    long pauseMs = Math.min(WRITES_APART_MS << Math.min(Math.max(failures - 1, 0), 16), RETRY_MAX_MS);
+    thread.schedule(this::writeAndRepeat, pauseMs, TimeUnit.MILLISECONDS);
+  }
+
+  private void write() {
+    List<CacheFile<?>> files = new ArrayList<>(List.of(servicesFile));
+    vips.values().forEach(vip -> files.add(vip.file()));
+    Exception failure = null;
+    for (CacheFile<?> file : files) {
+      try {
+        file.writeIfDue(folder, System.nanoTime());
+      } catch (IOException | RuntimeException another) {
+        failure = another;
+      }
+    }
+    if (failure != null && failures == 0) {
+      LOG.warn("Cannot write to the cache folder " + folder + ", so lists are kept in memory only: " + failure
+          + ". Make the folder writable, free some space, or set " + Settings.CACHE_DIR + " to another folder");
+    }
+    failures = failure == null ? 0 : failures + 1;
+  }
+
+  private static ObjectNode encodeVip(String key, List<ServiceInstance> list) throws IOException {
+    ObjectNode content = Follower.JSON.createObjectNode().put("vip", key);
+    ArrayNode instances = content.putArray("instances");
+    for (InstanceInfo instance : list.stream().map(one -> ((EurekaServiceInstance) one).getInstanceInfo())
+        .sorted(Comparator.comparing(InstanceInfo::getAppName).thenComparing(InstanceInfo::getId)).toList()) {
+      instances.add(EurekaJson.write(instance));
+    }
+    return content;
+  }
+
+  private static ObjectNode encodeServices(List<String> names) {
+    ObjectNode content = Follower.JSON.createObjectNode();
+    names.stream().sorted().forEach(content.putArray("services")::add);
+    return content;
+  }
+}

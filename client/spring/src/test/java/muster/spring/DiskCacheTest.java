@@ -1,0 +1,163 @@
+package muster.spring;
+
+import static muster.spring.Events.list;
+import static muster.spring.Events.synced;
+import static muster.spring.PlayedNode.eventually;
+import static muster.spring.PlayedNode.reply;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.netflix.appinfo.InstanceInfo;
+import com.netflix.discovery.EurekaClient;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
+import org.springframework.cloud.netflix.eureka.EurekaServiceInstance;
+
+/** What a program knows after a restart. The tests play a node, and close and make the starter's lists. */
+@Timeout(120)
+@ExtendWith(OutputCaptureExtension.class)
+class DiskCacheTest {
+  private static final String SYNCED = synced(true, false, "1");
+
+  private final PlayedNode node = new PlayedNode();
+  private Discovery discovery;
+
+  @TempDir
+  Path folder;
+
+  @AfterEach
+  void stop() {
+    discovery.close();
+    node.close();
+  }
+
+  private void restart(boolean watchOnly) {
+    if (discovery != null) {
+      discovery.close();
+    }
+    node.config.setFetchRegistry(!watchOnly);
+    Nodes nodes = new Nodes(node.config, null, null);
+    discovery = new Discovery(node.config, new Settings(watchOnly, folder), nodes, event -> {}, () -> {});
+  }
+
+  private void killNode() {
+    node.responses.clear();
+    node.otherwise = 503;
+  }
+
+  private List<ServiceInstance> lookUp(String vip, List<InstanceInfo> ofEureka) {
+    discovery.follow(vip, false).join();
+    return discovery.bestList(vip, ofEureka.stream().<ServiceInstance>map(EurekaServiceInstance::new).toList());
+  }
+
+  private List<String> orders() {
+    return Events.ids(lookUp("orders", List.of()));
+  }
+
+  private List<String> services() {
+    discovery.followServices().join();
+    return discovery.services(List.of());
+  }
+
+  private void store(boolean watchOnly, String events) {
+    node.responses.put("/v1/watch", reply(200, events + SYNCED));
+    restart(watchOnly);
+    orders();
+    eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/vip-orders-*.jsonl"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void listsAndNamesSurviveRestartsWithoutNodes(boolean watchOnly) {
+    node.responses.put("/v1/services", reply(200, "{\"services\": [{\"name\": \"shop\", \"statuses\": {\"UP\": 1}}]}"));
+    store(watchOnly, list("orders", "a", "b"));
+    services();
+    eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/services-*.jsonl"));
+    killNode();
+    for (int start = 0; start < 2; start++) {
+      restart(watchOnly);
+      assertThat(services()).containsExactly("shop");
+      assertThat(orders()).containsExactlyInAnyOrder("a", "b");
+      assertThat(lookUp("unknown", List.of())).isEmpty();
+    }
+    discovery.close();
+    assertThat(folder.toFile().listFiles()).hasSize(2)
+        .allSatisfy(file -> assertThat(file).content().contains("127.0.0.1").doesNotContain("secret"));
+  }
+
+  @Test
+  void everyFieldOfAnInstanceSurvives() {
+    String json = """
+        {"service": "orders", "id": "a", "vip_address": "Shop,orders", "secure_vip_address": "safe", "status": "UP", \
+        "address": "::1", "host_name": "web.example", "port": 80, "secure_port": 443, "zone": "z", "app_group": "G", \
+        "asg_name": "asg", "country_id": 2, "incarnation": 7, "metadata": {"te_x$t": "${größe}\\n订单"}, \
+        "data_center": {"name": "Amazon", "metadata": {"instance-id": "i-1"}}, "up_since": "2026-01-01T00:00:02Z", \
+        "registered_at": "2026-01-01T00:00:00Z", "updated_at": "2026-01-01T00:00:01Z", \
+        "lease": {"interval_s": 10, "duration_s": 30}}\
+        """;
+    store(false, Events.change("orders", "a", json));
+    killNode();
+    restart(false);
+    assertThat(((EurekaServiceInstance) lookUp("ORDERS", List.of()).get(0)).getInstanceInfo())
+        .usingRecursiveComparison().ignoringFieldsMatchingRegexes(".*(Explicit|Relative)Url", ".*Unresolved", "version")
+        .isEqualTo(Events.info(json));
+  }
+
+  @Test
+  void emptyClustersTakeNothingAwayButFullOnesDo() {
+    store(true, list("orders", "a"));
+    node.responses.put("/v1/watch", reply(200, list("orders", "b") + SYNCED, "Muster-Refilling"));
+    restart(true);
+    eventually(() -> assertThat(orders()).containsExactlyInAnyOrder("a", "b"));
+    node.responses.put("/v1/watch", reply(200, SYNCED));
+    restart(true);
+    eventually(() -> assertThat(orders()).isEmpty());
+    node.awaitRequests("/v1/watch", 2);
+    discovery.close();
+    killNode();
+    restart(true);
+    assertThat(orders()).isEmpty();
+  }
+
+  @Test
+  void whereNoStreamWorksEurekasListReplacesTheFile() {
+    store(false, list("orders", "a"));
+    node.responses.clear();
+    restart(false);
+    assertThat(orders()).containsExactly("a");
+    assertThat(Events.ids(lookUp("orders", Events.infos("orders", "b")))).containsExactly("b");
+    assertThat(orders()).as("the last instance was drained").isEmpty();
+    Object eureka = Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {EurekaClient.class},
+        (proxy, method, arguments) -> Events.infos("orders", "c"));
+    discovery.onApplicationEvent(new HeartbeatEvent(eureka, 1));
+    restart(false);
+    assertThat(orders()).containsExactly("c");
+  }
+
+  @Test
+  void foldersThatCannotBeWrittenAreReportedOnceAndUsedWhenTheyCan(CapturedOutput log) throws IOException {
+    folder = Files.createFile(folder.resolve("in the way"));
+    node.responses.put("/v1/watch", reply(200, list("orders", "a") + SYNCED));
+    restart(false);
+    eventually(() -> assertThat(orders()).containsExactly("a"));
+    String warning = "Cannot write to the cache folder " + folder;
+    eventually(() -> assertThat(log).contains(warning, "set muster.cache-dir to another folder"));
+    node.awaitRequests("/v1/watch", 2);
+    Files.delete(folder);
+    eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/vip-orders-*.jsonl"));
+    assertThat(log.getAll()).containsOnlyOnce(warning);
+  }
+}
