@@ -43,7 +43,7 @@ final class CacheFolder {
   private static final int FORMAT = 1;
   private static final int SLUG_BYTES = 60;
   private static final int HASH_DIGITS = 16;
-  private static final String STEM = "(vip-[a-z0-9._-]*-[0-9a-f]{16}|services)";
+  private static final String STEM = "(vip-[a-z0-9._-]*-[0-9a-f]{16}|services|stream)";
   private static final String CLUSTER_AND_SUFFIX = "-[0-9a-f]{16}\\.jsonl";
   /** The unfinished files of killed processes, and lists that nobody uses, with the age at which they are removed. */
   private static final Map<Pattern, Duration> REMOVED = Map.of(
@@ -53,6 +53,7 @@ final class CacheFolder {
   /** Names a file. Its name on disk also has the cluster. */
   record Name(String kind, String stem) {
     static final Name SERVICES = new Name("services", "services");
+    static final Name STREAM = new Name("stream", "stream");
 
     /** {@code key} is a VIP address in upper case. */
     static Name ofVip(String key) {

@@ -68,9 +68,8 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
         : new CacheFolder(settings.cacheDir(), () -> nodes.list().stream().map(Node::root).distinct().toList());
     lists = new InstanceLists(onlyUp, emptyCaches);
     disk = new DiskCache(folder, lists, services, this::changed);
-    watcher = new InstanceWatcher(nodes, isAlone, lists, this::changed, this::save);
-    poller = new ServicePoller(nodes, isAlone, onlyUp, isAlone || folder != null, services, this::announce,
-        () -> disk.saveServices(services.list()));
+    watcher = new InstanceWatcher(nodes, isAlone, lists, disk, this::changed);
+    poller = new ServicePoller(nodes, isAlone, onlyUp, services, disk, this::announce);
     eurekaPoller = new EurekaPoller(nodes, watcher, poller, lists, services, onlyUp, this::polled);
     if (isAlone) {
       eurekaPoller.start(Math.max(config.getRegistryFetchIntervalSeconds(), 1), this::intervalEnded);
@@ -189,14 +188,10 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
     return watcher.wanted().names().size() > AWAITED_NAMES_MAX;
   }
 
-  private void save(Scope confirmed) {
-    disk.vips().stream().filter(confirmed::has).forEach(vip -> disk.save(vip, lists.instances(vip)));
-  }
-
   private void polled(EurekaPoller.Need need) {
     if (!need.scope().isEmpty()) {
       watcher.eurekaFetched();
-      save(need.scope());
+      disk.save(need.scope());
     }
     if (need.services()) {
       poller.eurekaFetched();

@@ -1,5 +1,6 @@
 package muster.spring;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.netflix.appinfo.InstanceInfo;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import muster.spring.CacheFolder.Name;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -48,11 +50,13 @@ final class DiskCache implements AutoCloseable {
   private final CacheFile<String> servicesFile = new CacheFile<>(Name.SERVICES, DiskCache::encodeServices);
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
       1, Follower.threads("muster-disk"), new ScheduledThreadPoolExecutor.DiscardPolicy());
+  private volatile String cursor;
   // Guarded by this.
   private boolean started;
   private CompletableFuture<Void> servicesRestored;
   // Only the thread uses the rest.
   private int failures;
+  private boolean isCursorDue;
 
   /** {@code folder} may be null. {@code changed} runs after a list was restored. */
   DiskCache(CacheFolder folder, InstanceLists lists, ServiceNames services, Runnable changed) {
@@ -61,6 +65,10 @@ final class DiskCache implements AutoCloseable {
     this.services = services;
     this.changed = changed;
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+  }
+
+  boolean isEnabled() {
+    return folder != null;
   }
 
   /** Reads the file of a VIP address, unless that has been done. The result completes then, or after a time limit. */
@@ -96,12 +104,36 @@ final class DiskCache implements AutoCloseable {
     return vips.keySet();
   }
 
+  /** Stores the starter's lists of these addresses, which the registry has just confirmed. */
+  void save(Scope confirmed) {
+    vips.keySet().stream().filter(confirmed::has).forEach(vip -> save(vip, lists.instances(vip)));
+  }
+
   /** Stores a list that the registry has just confirmed, unless the file of the address is still to be read. */
   void save(String vip, List<ServiceInstance> instances) {
     Vip known = vips.get(InstanceLists.key(vip));
     if (known != null && known.restored().isDone()) {
       known.file().offer(instances, System.currentTimeMillis());
     }
+  }
+
+  /**
+   * Returns the cursor of the stream that the files have come from, or null. With it, a node can tell whether it lacks
+   * writes that are in the files, as after a start from an old snapshot. This waits for the disk.
+   */
+  String restoreCursor() {
+    AtomicReference<String> stored = new AtomicReference<>();
+    if (folder != null) {
+      submit(() -> folder.read(Name.STREAM, document -> document).filter(document -> ageMs(document) <= OLD_MS)
+          .map(document -> document.path("cursor").asText()).filter(text -> text.matches("[!-~]{1,4000}"))
+          .ifPresent(stored::set)).join();
+    }
+    return stored.get();
+  }
+
+  /** Call it before the lists of that moment are saved. It is written only together with a list. */
+  void saveCursor(String latest) {
+    cursor = latest;
   }
 
   /** As {@link #restore}, for the names of all services. */
@@ -152,8 +184,7 @@ final class DiskCache implements AutoCloseable {
       if (!key.equals(document.path("vip").textValue())) {
         throw new IOException("it belongs to another VIP address");
       }
-      return new Stored(EurekaJson.read(document.required("instances")),
-          System.currentTimeMillis() - document.required("confirmed_at_ms").longValue());
+      return new Stored(EurekaJson.read(document.required("instances")), ageMs(document));
     }).ifPresent(stored -> {
       file.found();
       LOG.info("Read " + stored.instances().size() + " instances of " + key + " from " + folder
@@ -188,16 +219,29 @@ final class DiskCache implements AutoCloseable {
     Exception failure = null;
     for (CacheFile<?> file : files) {
       try {
-        file.writeIfDue(folder, System.nanoTime());
+        isCursorDue |= file.writeIfDue(folder, System.nanoTime());
       } catch (IOException | RuntimeException another) {
         failure = another;
       }
+    }
+    try {
+      if (isCursorDue && cursor != null) {
+        folder.write(Name.STREAM,
+            Follower.JSON.createObjectNode().put("cursor", cursor).put("confirmed_at_ms", System.currentTimeMillis()));
+      }
+      isCursorDue = false;
+    } catch (IOException | RuntimeException another) {
+      failure = another;
     }
     if (failure != null && failures == 0) {
       LOG.warn("Cannot write to the cache folder " + folder + ", so lists are kept in memory only: " + failure
           + ". Make the folder writable, free some space, or set " + Settings.CACHE_DIR + " to another folder");
     }
     failures = failure == null ? 0 : failures + 1;
+  }
+
+  private static long ageMs(JsonNode document) {
+    return System.currentTimeMillis() - document.path("confirmed_at_ms").longValue();
   }
 
   private static ObjectNode encodeVip(String key, List<ServiceInstance> list) throws IOException {

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import muster.spring.InstanceLists.Doubt;
 import muster.spring.Nodes.Node;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
@@ -21,7 +20,7 @@ final class InstanceWatcher extends Follower {
 
   private final InstanceLists lists;
   private final Runnable changed;
-  private final Consumer<Scope> confirmed;
+  private final DiskCache disk;
   private volatile Scope covered = Scope.NONE;
   // Guarded by this.
   private Scope wanted = Scope.NONE;
@@ -29,19 +28,17 @@ final class InstanceWatcher extends Follower {
   private boolean synced;
   private boolean failing;
   // Only the thread uses the rest.
+  private boolean hasBegun;
   private String cursor;
   /** Whether the last batch came from a node that was not refilling. */
   private boolean wasFull;
 
-  /**
-   * The thread calls {@code changed} when a name gets its first list, gets its first instance or loses its last. It
-   * calls {@code confirmed} whenever a node has shown that the lists of some names are current.
-   */
-  InstanceWatcher(Nodes nodes, boolean isAlone, InstanceLists lists, Runnable changed, Consumer<Scope> confirmed) {
+  /** The thread calls {@code changed} when a name gets its first list, gets its first instance or loses its last. */
+  InstanceWatcher(Nodes nodes, boolean isAlone, InstanceLists lists, DiskCache disk, Runnable changed) {
     super(nodes, isAlone, "instances");
     this.lists = lists;
     this.changed = changed;
-    this.confirmed = confirmed;
+    this.disk = disk;
   }
 
   boolean covers(String vip) {
@@ -81,6 +78,10 @@ final class InstanceWatcher extends Follower {
 
   @Override
   void read(Node node) throws IOException {
+    if (!hasBegun) {
+      hasBegun = true;
+      cursor = disk.restoreCursor();
+    }
     Scope scope;
     synchronized (this) {
       scope = wanted;
@@ -127,7 +128,8 @@ final class InstanceWatcher extends Follower {
       cursor = batch.id();
       covered = scope;
       confirm(node);
-      confirmed.accept(scope);
+      disk.saveCursor(cursor);
+      disk.save(scope);
       if (announce) {
         changed.run();
       }

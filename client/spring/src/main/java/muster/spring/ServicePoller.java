@@ -23,10 +23,9 @@ final class ServicePoller extends Follower {
   private static final long FIRST_LIST_WAIT_MS = 2_000;
 
   private final boolean onlyUp;
-  private final boolean preserves;
   private final ServiceNames names;
   private final Runnable changed;
-  private final Runnable confirmed;
+  private final DiskCache disk;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private volatile boolean covers;
   private volatile boolean failing;
@@ -37,18 +36,13 @@ final class ServicePoller extends Follower {
   private boolean pollWasQuiet;
   private long readNs;
 
-  /**
-   * With {@code preserves}, names stay for a while if a node may have lost them. The thread calls {@code changed} when
-   * the names have changed, and {@code confirmed} after each response.
-   */
-  ServicePoller(Nodes nodes, boolean isAlone, boolean onlyUp, boolean preserves, ServiceNames names, Runnable changed,
-      Runnable confirmed) {
+  /** The thread calls {@code changed} when the names have changed. */
+  ServicePoller(Nodes nodes, boolean isAlone, boolean onlyUp, ServiceNames names, DiskCache disk, Runnable changed) {
     super(nodes, isAlone, "services");
     this.onlyUp = onlyUp;
-    this.preserves = preserves;
     this.names = names;
     this.changed = changed;
-    this.confirmed = confirmed;
+    this.disk = disk;
   }
 
   /** The result completes with the first list, when all nodes have failed, or after a time limit. */
@@ -88,12 +82,13 @@ final class ServicePoller extends Follower {
       tagOfNames = asksForContent ? tagOfNames : tag;
     }
     response.close();
-    boolean doubtful = preserves && mayLackInstances(response);
+    // Otherwise the names are those that Eureka's client would get from this node.
+    boolean doubtful = (isAlone || disk.isEnabled()) && mayLackInstances(response);
     final boolean announce = names.accept(listed, doubtful, System.nanoTime()) || !covers;
     covers = true;
     failing = false;
     confirm(node);
-    confirmed.run();
+    disk.saveServices(names.list());
     if (announce) {
       changed.run();
     }

@@ -94,7 +94,7 @@ class DiskCacheTest {
       assertThat(lookUp("unknown", List.of())).isEmpty();
     }
     discovery.close();
-    assertThat(folder.toFile().listFiles()).hasSize(2)
+    assertThat(folder.toFile().listFiles()).hasSize(3)
         .allSatisfy(file -> assertThat(file).content().contains("127.0.0.1").doesNotContain("secret"));
   }
 
@@ -130,6 +130,20 @@ class DiskCacheTest {
     killNode();
     restart(true);
     assertThat(orders()).isEmpty();
+  }
+
+  @Test
+  void theFirstStreamShowsTheNodeHowFarTheFilesReach() {
+    store(true, list("orders", "a", "b"));
+    var behind = reply(200, list("orders", "a") + synced(true, true, "2"));
+    var unaware = reply(200, list("orders", "a") + synced(true, false, "2"));
+    discovery.close();
+    node.responses.put("/v1/watch", request ->
+        ("1".equals(request.getRequestHeaders().getFirst("Last-Event-ID")) ? behind : unaware).accept(request));
+    restart(true);
+    orders();
+    node.awaitRequests("/v1/watch", 2);
+    assertThat(orders()).containsExactlyInAnyOrder("a", "b");
   }
 
   @Test
