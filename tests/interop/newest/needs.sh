@@ -76,6 +76,7 @@ run_newest_spring() {
   need_packages openssl
   need_spring_caller newest "$newest_spring_boot" "$newest_spring_cloud"
   SPRING_BOOT=newest python_test "$root/tests/interop/spring/test_starter.py"
+  SPRING_BOOT=newest python_test "$root/tests/interop/spring/test_own_lists.py"
 }
 
 # The tests' version of Spring Cloud Alibaba, which has Nacos's client, is for Spring Boot 3.5.

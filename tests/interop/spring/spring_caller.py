@@ -1,6 +1,7 @@
 """Runs the Spring program in caller/, which tests/support/needs.sh builds, and instances for it to call."""
 import http.server
 import json
+import os
 import subprocess
 import threading
 from pathlib import Path
@@ -26,14 +27,16 @@ def trust_settings(certificate, folder):
 class Caller:
     """Use it in a `with` block. The first question waits until the program has started."""
 
-    def __init__(self, folder, boot, urls, *settings, jvm=()):
+    def __init__(self, folder, boot, urls, *settings, jvm=(), environment=None):
+        self.environment = os.environ | (environment or {})
         self.log = Path(folder) / "caller.log"
         self.command = ["setpriv", "--pdeathsig", "KILL", "java", *SMALL_JVM, *jvm, "-jar",
                         str(CACHE / f"spring-caller-{boot}" / "caller.jar"), f"--logging.file.name={self.log}",
                         "--eureka.client.service-url.defaultZone=" + ",".join(urls), *(f"--{one}" for one in settings)]
 
     def __enter__(self):
-        self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
+        self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8",
+                                        env=self.environment)
         return self
 
     def __exit__(self, *_):

@@ -2,12 +2,10 @@
 """Goal: with the starter, callers learn of changes from muster's stream, and use Eureka's list if there is none.
 Method: a Spring program with the installed starter calls instances by name. Its Eureka client fetches only at the
 start, so any change that the program sees came from the stream. SPRING_BOOT names the version: 3.5, 4 or newest."""
-import os
 import re
 import secrets
 import subprocess
 import sys
-import tempfile
 import unittest
 from pathlib import Path
 
@@ -19,14 +17,11 @@ import eureka
 import http_exchange
 import musterd
 import servers
+from caller_case import BOOT, NO_FETCHES, SOON_S, A, B, CallerTest, path, register
 from credentials import Credentials
 from spring_caller import BLOCKING, GATEWAY, Caller, Instance
 from tap import Tap
 
-BOOT = os.environ.get("SPRING_BOOT", "4")
-NO_FETCHES = "eureka.client.registry-fetch-interval-seconds=3600"
-SOON_S = 30  # less than the 35 s of the balancer's cache
-A, B = Instance("a"), Instance("b")
 # Registrations that the Eureka API completes or changes.
 NATIVE = {
     "plain": {"port": 8080},
@@ -40,48 +35,11 @@ NATIVE = {
 }
 
 
-def path(service, name):
-    return f"/v1/services/{service}/instances/{name}"
-
-
-def register(node, service, instance, **fields):
-    body = {"address": "127.0.0.1", "port": instance.port, "lease": {"duration_s": 600}, **fields}
-    reply = node.put(path(service, instance.name), body)
-    assert reply.status in (200, 201), reply.raw
-
-
 def trust_store(credentials, folder):
     store = f"{folder}/trust.p12"
     subprocess.run(["keytool", "-importcert", "-noprompt", "-file", credentials.authority.file, "-keystore", store,
                     "-storepass", "changeit"], check=True, capture_output=True)
     return store
-
-
-class CallerTest(unittest.TestCase):
-    maxDiff = None
-
-    @classmethod
-    def setUpClass(cls):
-        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
-
-    def soon(self, check):
-        musterd.eventually(SOON_S, check, "the change")
-
-    def reaches(self, kind, service, names):
-        """Waits until four calls in a row reach exactly these instances."""
-        self.soon(lambda: self.assertEqual({self.caller.ask(kind, service) for _ in range(4)}, set(names), kind))
-
-    def lists(self, service, names):
-        self.soon(lambda: self.assertEqual(sorted(self.caller.instances(service)), sorted(names)))
-
-    def follows_changes(self, node, kinds):
-        register(node, "orders", A)
-        register(node, "orders", B)
-        for kind in kinds:
-            self.reaches(kind, "orders", "ab")
-        node.put(path("orders", "a") + "/drain", {})
-        for kind in kinds:
-            self.reaches(kind, "orders", "b")
 
 
 class GatewayWithTls(CallerTest):

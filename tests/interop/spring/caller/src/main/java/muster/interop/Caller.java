@@ -92,15 +92,19 @@ public class Caller {
           yield body;
         }
       }
-      case "gateway" -> new RestTemplate().getForObject(
-          "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + "/" + name + "/",
-          String.class);
+      case "gateway" -> getOwn(context, "/" + name + "/");
+      case "actuator" -> getOwn(context, "/actuator/" + name);
       case "services" -> context.getBean(DiscoveryClient.class).getServices();
       case "instances" -> encode(context.getBean(DiscoveryClient.class).getInstances(name).stream()
           .map(instance -> ((EurekaServiceInstance) instance).getInstanceInfo()).toList());
       case "fetched" -> encode(context.getBean(EurekaClient.class).getInstancesByVipAddress(name, false));
       default -> throw new IllegalArgumentException("There is no command " + command);
     };
+  }
+
+  private static String getOwn(ConfigurableApplicationContext context, String path) {
+    return new RestTemplate().getForObject(
+        "http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + path, String.class);
   }
 
   private static List<String> encode(List<InstanceInfo> instances) {
