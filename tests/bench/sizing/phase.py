@@ -6,6 +6,9 @@ MEGA = 1e6
 LOOP = "CPU of the busiest event loop, %"
 UNSERVED = "longest time without a successful registration, s"
 FAILED = "failed requests"
+CPU = "CPU of all nodes, % of a core"
+FROM_CLIENTS, TO_WATCHERS, TO_EUREKA = "from clients, MB/s", "to watchers, MB/s", "to Eureka clients, MB/s"
+BETWEEN_NODES = "between nodes, MB/s"
 LEASES_ENDED = "leases that ended"
 
 
@@ -62,17 +65,17 @@ class Phase:
         preserved = max(one["muster_preserved_instances"] for one in self.between)
         behind = [one.get("muster_behind", 0) for one in self.between]
         return [
-            Row("CPU of all nodes, % of a core", sum(self.growth("cpu_s")) * percent, cost=True),
+            Row(CPU, sum(self.growth("cpu_s")) * percent, cost=True),
             Row("CPU of the busiest node, %", max(self.growth("cpu_s")) * percent, cost=True),
             Row(LOOP, max(self.growth("loop_s")) * percent, cost=True),
             Row("memory of the largest node, peak, MB", self.resident_bytes / MEGA, cost=True),
             Row("snapshot, MB", self.most("muster_snapshot_bytes") / MEGA, cost=True),
-            Row("from clients, MB/s", clients["sent_bytes"] * megabytes, cost=True),
+            Row(FROM_CLIENTS, clients["sent_bytes"] * megabytes, cost=True),
             Row("to instances, MB/s", clients["instance_bytes"] * megabytes, cost=True),
-            Row("to watchers, MB/s", clients["watcher_bytes"] * megabytes, cost=True),
-            Row("to Eureka clients, MB/s", clients["eureka_bytes"] * megabytes, cost=True),
+            Row(TO_WATCHERS, clients["watcher_bytes"] * megabytes, cost=True),
+            Row(TO_EUREKA, clients["eureka_bytes"] * megabytes, cost=True),
             Row("of that, deltas, MB/s", clients["delta_bytes"] * megabytes, cost=True),
-            Row("between nodes, MB/s", sum(self.growth("muster_link_sent_bytes_total")) * megabytes, cost=True),
+            Row(BETWEEN_NODES, sum(self.growth("muster_link_sent_bytes_total")) * megabytes, cost=True),
             Row("probes a second", sum(self.growth("muster_probes_total")) / self.seconds, cost=True),
             Row("repairs of Eureka clients a second", sum(self.growth("muster_delta_repairs_total")) / self.seconds),
             Row("heartbeats a second", clients["heartbeat"] / self.seconds),

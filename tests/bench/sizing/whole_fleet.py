@@ -18,6 +18,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[3]
 sys.path[1:1] = [str(ROOT / "tests" / "bench"), str(ROOT / "tests" / "support")]
 
+import goals
 import nodes
 import surroundings
 from cgroup_limit import SMALLEST_SHARE, limited
@@ -38,9 +39,8 @@ QUICK_LARGE_PHASES = {"start": 100, "steady": 60}
 # During HALF_CPU, each node gets half of the CPU time that it used in the phase before.
 HALF_CPU = "half the CPU"
 HALF_CPU_PHASES = {HALF_CPU: 120, "recovery": 120, "recovered": 30}
-LOAD_PARTS = ("instances", "watchers", "eureka")
 USUAL_CHURN = 0.1
-SIZE_MIN = 1_000
+SIZE_MIN, SPRING_SIZE_MIN = 1_000, 200
 SPARE_FILES = 1_000  # for the probes of the nodes
 METRICS_PERIOD_S = 5
 
@@ -52,10 +52,19 @@ def plan_for(size, options):
                        "StartSeconds": 60}
     if options.spring:
         # An application that waits for a slow node may open a second connection.
-        return plan | {"Spring": True, "Connections": size, "Services": size // 20, "Watchers": size // 3,
+        return plan | {"Spring": True, "Connections": size, "Services": size // 20,
+                       "WatchOnly": options.watch_only, "Watchers": size if options.watch_only else size // 3,
                        "StartSeconds": options.start, "Shards": math.ceil(1.25 * size / files_for_connections())}
     return plan | {"Connections": size // 20, "Services": size // 100, "Watchers": size // 50,
                    "EurekaClients": size // 200, "EagerEurekaClients": size // 10_000}
+
+
+def files_needed(size, options):
+    """The connections of the busiest process. A node of a Spring fleet has the most after the kill."""
+    plan = plan_for(size, options)
+    if not options.spring:
+        return max(plan["Connections"], plan["Watchers"])
+    return ((1 if options.watch_only else 2) * plan["Connections"] + plan["Watchers"]) // (options.nodes - 1)
 
 
 def files_for_connections():
@@ -137,8 +146,9 @@ def run(size, options, work, say, program=None):
         if options.busy:
             spin = ["setpriv", "--pdeathsig", "KILL", "sh", "-c", "while :; do :; done"]
             stack.callback(stack.enter_context(start(spin)).kill)
+        parts = ("instances", "watchers") if options.watch_only else ("instances", "watchers", "eureka")
         loads = [stack.enter_context(start([options.program, "-part", part, json.dumps(plan | {"Shard": shard})]))
-                 for part in LOAD_PARTS for shard in range(plan["Shards"])]
+                 for part in parts for shard in range(plan["Shards"])]
         phases = follow_phases(cluster, options.phases, begin, say)
         say("    checking the lists")
         lines = [load.stdout.readline() for load in loads]
@@ -148,7 +158,10 @@ def run(size, options, work, say, program=None):
     seen = [add_up(of_phase) for of_phase in zip(*(result["phases"] for result in results), strict=True)]
     rows = [phase.rows(clients) for phase, clients in zip(phases, seen, strict=True)]
     lists = add_up(result["lists"] or {} for result in results)
-    if options.spring:
+    if options.watch_only:
+        for of_phase, clients in zip(rows, seen, strict=True):
+            of_phase.append(Row("first list of a service, p99, ms", clients.get("first_list_p99_ms")))
+    elif options.spring:
         for of_phase, phase, clients in zip(rows, phases, seen, strict=True):
             of_phase += phase.spring_rows(clients, add_up(seen), size)
         rows[-1].append(Row("wrong entries in the last lists of Eureka clients", lists["eureka"], fault=True))
@@ -211,7 +224,14 @@ def publish(tables, options):
     return table
 
 
-def main():
+def name_of(options):
+    name = "fleet" + "-large" * options.large + "-spring" * options.spring + "-watch-only" * options.watch_only
+    name += "-busy" * options.busy + "-half-cpu" * options.half_cpu
+    return name + f"-{options.churn:g}" * (options.churn != USUAL_CHURN)
+
+
+def read_arguments():
+    """Returns the options and the sizes of each shape to measure."""
     parser = argparse.ArgumentParser(prog="tests/bench/run fleet", description=__doc__)
     parser.add_argument("--size", type=int, action="append", help="the instances; may be repeated (10000 and 100000)")
     parser.add_argument("--quick", action="store_true", help="a trial at one size, too short to judge a kill")
@@ -219,6 +239,10 @@ def main():
     shape.add_argument("--large", action="store_true",
                        help="small instances on 600 connections without TLS, and 15,000 watchers (250000 and 500000)")
     shape.add_argument("--spring", action="store_true", help="each instance is a Spring program (5000 and 15000)")
+    parser.add_argument("--watch-only", action="store_true",
+                        help="with --spring: each program has the starter with muster.watch.only=true")
+    parser.add_argument("--goals", action="store_true",
+                        help="with --watch-only: also runs the largest size without it, and compares the two")
     parser.add_argument("--churn", type=float, default=USUAL_CHURN, help="the %% replaced each second (%(default)s)")
     parser.add_argument("--nodes", type=int, default=3, help="the size of the cluster (3)")
     parser.add_argument("--start", type=int, default=180, help="with --spring: the seconds in which all start (180)")
@@ -232,29 +256,38 @@ def main():
     options = parser.parse_args()
     usual_sizes = [250_000, 500_000] if options.large else [5_000, 15_000] if options.spring else [10_000, 100_000]
     sizes = options.size or usual_sizes[:1 if options.quick else 2]
-    if min(sizes) < SIZE_MIN or options.rounds < 1:
-        parser.error(f"--size must be at least {SIZE_MIN}, and --rounds at least 1")
+    size_min = SPRING_SIZE_MIN if options.spring else SIZE_MIN
+    if min(sizes) < size_min or options.rounds < 1:
+        parser.error(f"--size must be at least {size_min}, and --rounds at least 1")
     if not 0 < options.churn <= 1 or options.nodes < 3 or options.start < 1:
         parser.error("--churn must be above 0 and at most 1, --nodes at least 3, and --start at least 1")
     if options.half_cpu and (options.quick or not options.spring):
         parser.error("--half-cpu needs --spring, and does not work with --quick")
-    largest = plan_for(max(sizes), options)
-    files = max(largest["Connections"], largest["Watchers"])
-    if options.spring:
-        files = (2 * largest["Connections"] + largest["Watchers"]) // (options.nodes - 1)
+    if options.watch_only and not options.spring:
+        parser.error("--watch-only needs --spring")
+    if options.goals and (options.half_cpu or not options.watch_only or len(set(sizes)) < 2):
+        parser.error("--goals needs --watch-only and two sizes, and does not work with --half-cpu")
+    options.phases = phases_for(options)
+    shapes = [(options, sizes)]
+    if options.goals:
+        shapes.append((argparse.Namespace(**vars(options) | {"watch_only": False}), [max(sizes)]))
+    files = max(files_needed(max(sizes), one) for one, _ in shapes)
     if files > files_for_connections():
         parser.error(f"a process needs {files + SPARE_FILES:,} open files; raise `ulimit -Hn`, or lower --size"
                      + ", or raise --nodes" * options.spring)
-    options.phases = phases_for(options)
-    options.name = "fleet" + "-large" * options.large + "-spring" * options.spring + "-busy" * options.busy
-    options.name += "-half-cpu" * options.half_cpu + f"-{options.churn:g}" * (options.churn != USUAL_CHURN)
-    say, tables, faults = surroundings.Progress(), {}, []
+    return shapes
+
+
+def measure(options, sizes, faults):
+    """Prints and returns the table of each size, and adds to `faults`."""
+    options.name = name_of(options)
+    say, tables, work = surroundings.Progress(), {}, "work-fleet" + "-watch-only" * options.watch_only
     for size in sizes:
         rounds, other_rounds = [], []
         for turn in range(options.rounds):
             say(f"{size:,} instances, round {turn + 1}")
             with surroundings.noting_failure(f"a round at {size:,}", faults):
-                rounds.append(run(size, options, options.out / f"work-fleet-{size}", say))
+                rounds.append(run(size, options, options.out / f"{work}-{size}", say))
                 tables[size] = combine(rounds)
                 publish(tables, options)
                 if options.against:
@@ -266,9 +299,20 @@ def main():
     if tables:
         print(f"\n{publish(tables, options)}\nwritten: {options.out}/{options.name}.json, {options.name}.md")
     may_fail = options.phases if options.busy else (HALF_CPU, "recovery")
-    faults += [f"{what} at {size:,} ({phase})" for size, rows in tables.items() for what, row in rows.items()
-               for phase, count in row["phases"].items()
+    faults += [f"{what} at {size:,}{' with --watch-only' * options.watch_only} ({phase})"
+               for size, rows in tables.items() for what, row in rows.items() for phase, count in row["phases"].items()
                if row["fault"] and count and not (what == FAILED and phase in may_fail)]
+    return tables
+
+
+def main():
+    shapes, faults = read_arguments(), []
+    options, sizes = shapes[0]
+    results = [measure(*shape, faults) for shape in shapes]
+    if options.goals and set(results[0]) == set(sizes) and results[1]:
+        table = goals.report(*results, steady="steady", after_kill=(KILL, SURVIVORS))
+        (options.out / f"{options.name}-goals.md").write_text(table + "\n", encoding="utf-8")
+        print(f"\n{table}\n\nwritten: {options.out}/{options.name}-goals.md")
     if faults:
         sys.exit(f"{'; '.join(faults)}: see the logs in {options.out}/work-fleet-*")
 

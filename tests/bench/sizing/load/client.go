@@ -72,7 +72,7 @@ type Client struct {
 
 // newClient returns a client on the host with this number.
 func newClient(kind string, host int) *Client {
-	client := &Client{kind: kind, from: addressOf(host), hasStarter: host/len(plan.Nodes)%3 == 0}
+	client := &Client{kind: kind, from: addressOf(host), hasStarter: plan.WatchOnly || host/len(plan.Nodes)%3 == 0}
 	home := host % len(plan.Nodes)
 	client.nodes = append(client.nodes, plan.Nodes[home])
 	for _, other := range rand.Perm(len(plan.Nodes)) {

@@ -27,8 +27,10 @@ type Plan struct {
 	Services              int
 	Watchers              int
 	ReplacementsPerSecond float64
-	Spring                bool // each instance is a Spring program; see spring.go
-	Large                 bool // no TLS, small instances that are not probed, and replacements in all services at once
+	Spring                bool  // each instance is a Spring program; see spring.go
+	WatchOnly             bool  // the Spring programs have muster.watch.only, and fetch nothing; see lookups.go
+	CalledServices        []int // with WatchOnly: what each of them calls, in place of a random choice
+	Large                 bool  // no TLS, small instances that are not probed, and replacements in all services at once
 	EurekaClients         int
 	EagerEurekaClients    int // these fetch the delta every second
 }
@@ -81,6 +83,10 @@ func main() {
 		check = startFleet().checkNodes
 	case "watchers":
 		fleet := followFleet()
+		if plan.WatchOnly {
+			check = startLookups(fleet)
+			break
+		}
 		watchers := startWatchers(fleet)
 		check = func() map[string]int { return fleet.checkWatchers(watchers) }
 	case "eureka":

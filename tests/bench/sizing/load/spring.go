@@ -88,7 +88,12 @@ func (a *Application) path() string {
 
 func (a *Application) renew(client *Client, due time.Duration) {
 	path := fmt.Sprintf("%s?status=UP&lastDirtyTimestamp=%d", a.path(), a.dirty)
-	if !a.registered.Load() || client.measure("heartbeat", due, "PUT", path, "", "").status == http.StatusNotFound {
+	headers := ""
+	if plan.WatchOnly { // beside deltas, their bytes do not matter
+		headers = "Accept: application/json\r\nContent-Type: application/json\r\n" +
+			"Accept-Encoding: gzip, x-gzip, deflate\r\n" + javaHeaders
+	}
+	if !a.registered.Load() || client.measure("heartbeat", due, "PUT", path, headers, "").status == http.StatusNotFound {
 		a.register(client, due, "UP")
 	}
 	noteSent(&a.sentAt, client, due)

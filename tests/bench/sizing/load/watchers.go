@@ -5,13 +5,16 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand"
+	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
 const (
 	servicesPerWatcher = 5
+	noService          = -1
 	alivePatience      = 1500 * time.Millisecond
 )
 
@@ -29,50 +32,96 @@ type List map[Instance]struct{}
 // Watcher follows some services over one stream, and keeps their lists.
 type Watcher struct {
 	sync.Mutex
-	fleet  *Fleet
-	lists  map[int]List
-	cursor string
+	fleet    *Fleet
+	services []int
+	lists    map[int]List
+	cursor   string
+	// The rest is for lookups.go.
+	headers string
+	awaited int          // the service whose first list is to come
+	listed  func() error // if it is set, it is called when a stream has sent its lists; an error ends the stream
+	conn    net.Conn
+	stopped atomic.Bool
 }
 
-func startWatchers(fleet *Fleet) (watchers []*Watcher) {
+func newWatcher(fleet *Fleet, services []int) *Watcher {
+	watcher := &Watcher{fleet: fleet, services: services, lists: map[int]List{}, awaited: noService}
+	for _, service := range services {
+		watcher.lists[service] = List{}
+	}
+	return watcher
+}
+
+func randomServices(below func(int) int) (services []int) {
+	for chosen := map[int]bool{}; len(services) < servicesPerWatcher; {
+		if service := below(plan.Services); !chosen[service] {
+			chosen[service], services = true, append(services, service)
+		}
+	}
+	return services
+}
+
+func watchPath(services []int) string {
 	parameter := "service"
 	if plan.Spring {
 		parameter = "vip"
 	}
+	path := "/v1/watch?alive_ms=" + strconv.FormatInt(aliveEvery().Milliseconds(), 10)
+	for _, service := range services {
+		path += "&" + parameter + "=" + serviceName(service)
+	}
+	return path
+}
+
+func startWatchers(fleet *Fleet) (watchers []*Watcher) {
 	for number := plan.Shard; number < plan.Watchers; number += plan.Shards {
-		watcher := &Watcher{fleet: fleet, lists: map[int]List{}}
-		path := "/v1/watch?alive_ms=" + strconv.FormatInt(aliveEvery().Milliseconds(), 10)
-		for len(watcher.lists) < servicesPerWatcher {
-			watcher.lists[rand.Intn(plan.Services)] = List{}
-		}
-		for service := range watcher.lists {
-			path += "&" + parameter + "=" + serviceName(service)
-		}
+		watcher, client := newWatcher(fleet, randomServices(rand.Intn)), newClient("watcher", number)
 		watchers = append(watchers, watcher)
 		start := allStarted() + spread(number, plan.Watchers, interval)
 		if plan.Spring {
 			start = spread(number, plan.Watchers, allStarted()) // with its application
 		}
-		go watcher.run(newClient("watcher", number), path, start)
+		go func() {
+			sleepUntil(start)
+			watcher.followAtAnyNode(client, watchPath(watcher.services))
+		}()
 	}
 	return watchers
 }
 
-func (w *Watcher) run(client *Client, path string, start time.Duration) {
-	sleepUntil(start)
+// followAtAnyNode returns when the watcher is stopped, or needs another stream.
+func (w *Watcher) followAtAnyNode(client *Client, path string) {
 	for {
-		client.moveOn(w.follow(client, path))
+		err := w.follow(client, path)
+		if err == errNewName || w.stopped.Load() {
+			return
+		}
+		client.moveOn(err)
 		time.Sleep(time.Duration(rand.Int63n(int64(100 * time.Millisecond))))
+	}
+}
+
+func (w *Watcher) stop() {
+	w.Lock()
+	defer w.Unlock()
+	if w.stopped.Store(true); w.conn != nil {
+		w.conn.Close()
 	}
 }
 
 // follow reads one stream, and returns why it has ended.
 func (w *Watcher) follow(client *Client, path string) error {
-	headers := ""
+	headers := w.headers
 	if w.cursor != "" {
-		headers = "Last-Event-ID: " + w.cursor + "\r\n"
+		headers += "Last-Event-ID: " + w.cursor + "\r\n"
 	}
 	response, err := client.send("GET", path, headers, "")
+	w.Lock()
+	w.conn = client.conn
+	w.Unlock()
+	if w.stopped.Load() {
+		return net.ErrClosed
+	}
 	if err != nil {
 		return err
 	}
@@ -94,6 +143,11 @@ func (w *Watcher) follow(client *Client, path string) error {
 		case "id":
 			w.cursor, client.failures = string(value), 0
 			client.conn.SetDeadline(time.Now().Add(aliveEvery() + alivePatience))
+			if w.listed != nil {
+				if err := w.listed(); err != nil {
+					return err
+				}
+			}
 		}
 	}
 }
@@ -112,7 +166,7 @@ func (w *Watcher) apply(event string, data []byte) {
 		_, known := list[instance]
 		if removed {
 			delete(list, instance)
-		} else if !known && w.cursor != "" && instance.generation > 0 {
+		} else if !known && w.cursor != "" && service != w.awaited && instance.generation > 0 {
 			tally.delay("event", time.Duration(w.fleet.places[instance.place].replacedAt.Load()))
 		}
 		if !removed {

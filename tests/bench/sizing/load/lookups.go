@@ -1,0 +1,78 @@
+package main
+
+import (
+	"errors"
+	"math/rand"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// The pause between an application's first calls to two services. Each of them opens the stream again.
+	lookupPause = 200 * time.Millisecond
+	// How long the starter lets a first call wait for its list, with muster.watch.only.
+	lookupWaitMax = 10 * time.Second
+	javaHeaders   = "Connection: keep-alive\r\nUser-Agent: Apache-HttpClient/5.5 (Java/17.0.15)\r\n"
+)
+
+var errNewName = errors.New("the application has looked up another service")
+
+// startLookups plays the stream of each application with muster.watch.only. Unlike other watchers, it ends when its
+// application is replaced. It returns the check of the lists.
+func startLookups(followed *Fleet) func() map[string]int {
+	fleet := &Fleet{places: make([]Place, plan.Instances)}
+	running := make([]atomic.Pointer[Watcher], plan.Instances)
+	fleet.playPlaces(func(instance Instance, due time.Duration) func(time.Duration) {
+		watcher := newWatcher(followed, calledServices(int(instance.place)))
+		running[instance.place].Store(watcher)
+		go watcher.lookUp(int(instance.place), due)
+		return func(time.Duration) { watcher.stop() }
+	})
+	return func() map[string]int {
+		var watchers []*Watcher
+		for place := plan.Shard; place < plan.Instances; place += plan.Shards {
+			watchers = append(watchers, running[place].Load())
+		}
+		return followed.checkWatchers(watchers)
+	}
+}
+
+// calledServices returns the services that the applications at a place call. All instances of a service call the same.
+func calledServices(place int) []int {
+	if plan.CalledServices != nil {
+		return plan.CalledServices
+	}
+	return randomServices(rand.New(rand.NewSource(int64(serviceOf(place)))).Intn)
+}
+
+// lookUp adds one service after another to the stream, and then follows them until the application ends.
+func (w *Watcher) lookUp(place int, due time.Duration) {
+	sleepUntil(due)
+	client := newClient("watcher", place)
+	defer client.disconnect()
+	w.headers = "Accept: text/event-stream\r\nMuster-Caller: " + strings.ToUpper(serviceName(serviceOf(place))) + "\r\n" +
+		javaHeaders
+	for count := 1; count <= len(w.services) && !w.stopped.Load(); count++ {
+		w.awaited = w.services[count-1]
+		tally.add("unanswered", due, 1)
+		w.listed = func() error {
+			tally.add("unanswered", due, -1)
+			tally.delay("first_list", due)
+			if now()-due > lookupWaitMax {
+				tally.add("failed", due, 1)
+			}
+			if w.listed, w.awaited = nil, noService; count < len(w.services) {
+				return errNewName
+			}
+			return nil
+		}
+		w.followAtAnyNode(client, watchPath(w.services[:count]))
+		if w.listed != nil { // the application has ended first
+			tally.add("unanswered", due, -1)
+		}
+		client.disconnect()
+		due = now() + lookupPause
+		sleepUntil(due)
+	}
+}
