@@ -118,6 +118,7 @@ class WatchOnly(CallerTest):
         self.assertEqual(health["status"], "UP")
         self.assertEqual(component(health, "discoveryClient")["details"]["services"], ["first"])
         self.assertEqual(component(health, "eureka")["details"]["applications"], {"FIRST": 1})
+        self.assertEqual(component(health, "eureka")["status"], "UNKNOWN")
         self.assertEqual(self.caller.instances("first", "fetched"), {})
         reads = {target for tap in self.taps for method, target, _ in tap.since() if method == "GET"}
         self.assertEqual({target for target in reads if "first" not in target.lower()} - {"/v1/whoami"}, set())
