@@ -88,7 +88,11 @@ final class EurekaPoller implements AutoCloseable {
         failing = false;
         current = null;
       }
-      afterEach.run();
+      try {
+        afterEach.run();
+      } catch (RuntimeException failure) { // the executor would never run this task again
+        LOG.warn("Cannot announce the end of an interval", failure);
+      }
     }, intervalS, intervalS, TimeUnit.SECONDS);
   }
 
