@@ -215,7 +215,8 @@ class WithoutStreams(CallerTest):
         def reads():
             return [target for method, target, status in tap.since() if method == "GET" and status in (200, 404)]
 
-        server = servers.Spring(self.folder)
+        # If a registration coincides with a read, the server can cache the old list until that expires.
+        server = servers.Spring(self.folder, options=["--eureka.server.response-cache-auto-expiration-in-seconds=1"])
         server.environment = {"JAVA_TOOL_OPTIONS": " ".join(SMALL_JVM)}
         self.enterContext(server)
         tap = self.enterContext(Tap(server.port))
