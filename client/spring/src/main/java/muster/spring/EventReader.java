@@ -22,14 +22,18 @@ final class EventReader {
   /** All instances of a service by id if {@code full}. Otherwise one of them, which is null if it was removed. */
   record Update(String service, boolean full, Map<String, InstanceInfo> instances, Set<String> weightless) {}
 
-  /** The events up to an id. With {@code complete}, services without a full list are gone. */
+  /** The events up to an id, or none for a sign of life. With {@code complete}, services without a full list are gone. */
   record Batch(List<Update> updates, boolean complete, boolean isolated, String id) {}
+
+  /** The fields of an empty comment, which a node sends instead of an id while nothing changes. */
+  private static final Map<String, String> SIGN_OF_LIFE = Map.of("", "");
 
   private final InputStream input;
   private final int bytesMax;
   private int bytes;
   private boolean synced;
   private boolean isolated;
+  private String lastId;
 
   EventReader(InputStream input, int bytesMax) {
     this.input = new BufferedInputStream(input);
@@ -54,7 +58,11 @@ final class EventReader {
         isolated = data.path("isolated").asBoolean();
       }
       if (synced && event.containsKey("id")) {
-        return new Batch(updates, complete, isolated, event.get("id"));
+        lastId = event.get("id");
+        return new Batch(updates, complete, isolated, lastId);
+      }
+      if (lastId != null && updates.isEmpty() && !complete && event.equals(SIGN_OF_LIFE)) {
+        return new Batch(updates, false, isolated, lastId);
       }
     }
   }

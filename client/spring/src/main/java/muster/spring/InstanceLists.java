@@ -107,6 +107,15 @@ final class InstanceLists {
         && known.getLeaseInfo().getRegistrationTimestamp() == instance.getLeaseInfo().getRegistrationTimestamp();
   }
 
+  boolean showsOnlyUp() {
+    return onlyUp;
+  }
+
+  /** The services that have an instance here, also one that is not shown. */
+  synchronized List<String> heldServices() {
+    return byService.keySet().stream().sorted().toList();
+  }
+
   /** How many batches were applied. */
   synchronized long batches() {
     return batches;
@@ -124,6 +133,7 @@ final class InstanceLists {
   synchronized boolean apply(Batch batch, Scope scope, Doubt doubt, long nowNs) {
     batches++;
     isPolled &= !batch.complete();
+    final boolean isResumedWider = !batch.complete() && !isPolled && !scope.equals(answered);
     answered = scope;
     wasDoubtful = batch.isolated() || doubt != Doubt.NONE;
     Predicate<Name> doubtful = name -> batch.isolated() || doubt == Doubt.ALL
@@ -139,6 +149,10 @@ final class InstanceLists {
       }
       update.instances().forEach((id, instance) -> set(new Name(update.service(), id), instance));
       update.weightless().forEach(id -> weightless.add(new Name(update.service(), id)));
+    }
+    if (isResumedWider) { // the batch has listed all instances of the new addresses
+      fromElsewhere.stream().filter(name -> scope.selects(get(name))).toList()
+          .forEach(name -> lose(name, doubtful.test(name), nowNs));
     }
     return settle(nowNs);
   }

@@ -17,6 +17,8 @@ final class InstanceWatcher extends Follower {
   private static final long ISOLATED_PATIENCE_NS = TimeUnit.SECONDS.toNanos(15);
   /** From nodes that are older or have a lower limit of names, and from proxies that find the URL too long. */
   private static final Set<Integer> FILTER_REFUSED = Set.of(400, 414, 431);
+  /** Muster-Resume is left out if it would bring a request near the 8000 bytes of some proxies. */
+  private static final int RESUME_BYTES_MAX = 6_000;
 
   private final InstanceLists lists;
   private final Runnable changed;
@@ -32,6 +34,8 @@ final class InstanceWatcher extends Follower {
   private String cursor;
   /** Whether the last batch came from a node that was not refilling. */
   private boolean wasFull;
+  /** Whether that node was not isolated either, and the batch was applied to its end. */
+  private boolean wasSure;
 
   /** The thread calls {@code changed} when a name gets its first list, gets its first instance or loses its last. */
   InstanceWatcher(Nodes nodes, boolean isAlone, InstanceLists lists, DiskCache disk, Runnable changed) {
@@ -88,10 +92,12 @@ final class InstanceWatcher extends Follower {
     }
     HttpGet request = node.get("/v1/watch?alive_ms=" + ALIVE_MS + scope.query());
     request.setHeader("Accept", "text/event-stream");
-    // The cursor makes a node tell if it has lost its data. With names, it sends full lists all the same. Without, it
-    // sends only the changes, so the lists must be those that the last stream has left.
+    request.setHeader("Muster-Omit", lists.showsOnlyUp() ? "idle-ids,not-up" : "idle-ids");
+    // The cursor makes a node tell if it has lost its data. With names, it sends full lists unless asked to resume.
+    // Without, it sends only the changes, so the lists must be those that the last stream has left.
     if (cursor != null && (!scope.all() || (covered.all() && !lists.isPolled()))) {
       request.setHeader("Last-Event-ID", cursor);
+      askToResume(request, scope);
     }
     try {
       ClassicHttpResponse response = open(request);
@@ -111,6 +117,17 @@ final class InstanceWatcher extends Follower {
     }
   }
 
+  /** Tells the node what the last stream has left. It may send full lists all the same, as older nodes do. */
+  private void askToResume(HttpGet request, Scope scope) {
+    if (scope.all() || covered.names().isEmpty() || lists.isPolled() || !wasSure) {
+      return;
+    }
+    String held = covered.held(lists.heldServices());
+    if (scope.query().length() + cursor.length() + held.length() <= RESUME_BYTES_MAX) {
+      request.setHeader("Muster-Resume", held);
+    }
+  }
+
   /** Returns when the stream must be opened again: for more names, or to replace the lists of a poll. */
   private void apply(EventReader events, Scope scope, Node node, boolean refilling) throws IOException {
     long patientUntilNs = System.nanoTime() + ISOLATED_PATIENCE_NS;
@@ -123,8 +140,10 @@ final class InstanceWatcher extends Follower {
         throw new IOException("the node is cut off from its peers");
       }
       Doubt doubt = !refilling ? Doubt.NONE : wasFull ? Doubt.ALL : Doubt.FROM_ELSEWHERE;
+      wasSure = false;
       final boolean announce = lists.apply(batch, scope, doubt, nowNs) || covered != scope;
       wasFull = !refilling;
+      wasSure = wasFull && !batch.isolated();
       cursor = batch.id();
       covered = scope;
       confirm(node);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.netflix.appinfo.InstanceInfo;
 import java.net.URLEncoder;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -55,6 +56,16 @@ record Scope(Set<String> names, boolean all) {
   }
 
   String query() {
-    return names.stream().sorted().map(name -> "&vip=" + URLEncoder.encode(name, UTF_8)).collect(Collectors.joining());
+    return parameters("vip", names);
+  }
+
+  /** The header Muster-Resume of a client that has these addresses, in these services. There must be an address. */
+  String held(Collection<String> services) {
+    return query().substring(1) + parameters("service", services);
+  }
+
+  private static String parameters(String name, Collection<String> values) {
+    return values.stream().sorted().map(value -> "&" + name + "=" + URLEncoder.encode(value, UTF_8))
+        .collect(Collectors.joining());
   }
 }
