@@ -1,4 +1,5 @@
 """A node of the fleet, and what can be measured of it from outside."""
+import contextlib
 import http.client
 import json
 import shutil
@@ -41,6 +42,13 @@ class FleetNode(nodes.Node):
         except (OSError, LoadFailed):
             return False
         return metrics.get("muster_ready") == 1 and metrics["muster_peers_linked"] == metrics["muster_peers_expected"]
+
+    def refills(self):
+        """Whether it tells clients that it may lack instances, as a new cluster does at first."""
+        connection, headers = self.connection(timeout=30)
+        with contextlib.closing(connection):
+            connection.request("GET", "/v1/whoami", headers=headers)
+            return "Muster-Refilling" in connection.getresponse().headers
 
     def loop_seconds(self):
         """How long the event loop has run, and has waited for a core. It is the first thread of the process."""

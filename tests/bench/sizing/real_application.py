@@ -82,6 +82,7 @@ def measure(options, work):
         until(180, registrations, "the real application's registration")
         play(["instances"], f"127.0.0.1:{node.port}", Shard=1, Shards=2)
         until(60, lambda: registrations() > PLACES // 2, "the fleet's registrations")
+        until(120, lambda: not node.refills(), "the end of the node's refill")  # until then, no stream is resumed
         play(["instances", "watchers"], played.address, Shard=OWN_PLACE, Shards=PLACES)
         until(60, lambda: played.connections, "the played application's start")
         for service in range(SERVICES):

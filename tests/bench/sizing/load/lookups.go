@@ -67,7 +67,7 @@ func (w *Watcher) lookUp(place int, due time.Duration) {
 			}
 			return nil
 		}
-		w.followAtAnyNode(client, watchPath(w.services[:count]))
+		w.followAtAnyNode(client, w.services[:count])
 		if w.listed != nil { // the application has ended first
 			tally.add("unanswered", due, -1)
 		}

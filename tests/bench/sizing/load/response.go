@@ -14,6 +14,7 @@ type Response struct {
 	length  int
 	chunked bool
 	cookie  string
+	refills bool   // the node may lack instances
 	body    []byte // nil if it was skipped
 	rest    *bufio.Reader
 }
@@ -32,6 +33,8 @@ func readResponse(from *bufio.Reader) (Response, error) {
 			response.length, _ = numberAfter(value, "")
 		case "Transfer-Encoding":
 			response.chunked = true
+		case "Muster-Refilling":
+			response.refills = true
 		case "Set-Cookie":
 			cookie, _, _ := bytes.Cut(bytes.TrimSpace(value), []byte(";"))
 			response.cookie = string(cookie)

@@ -36,6 +36,7 @@ type Watcher struct {
 	services []int
 	lists    map[int]List
 	cursor   string
+	covered  []int // the services of the stream that sent the cursor; none if its node was refilling or isolated
 	// The rest is for lookups.go.
 	headers string
 	awaited int          // the service whose first list is to come
@@ -83,16 +84,16 @@ func startWatchers(fleet *Fleet) (watchers []*Watcher) {
 		}
 		go func() {
 			sleepUntil(start)
-			watcher.followAtAnyNode(client, watchPath(watcher.services))
+			watcher.followAtAnyNode(client, watcher.services)
 		}()
 	}
 	return watchers
 }
 
 // followAtAnyNode returns when the watcher is stopped, or needs another stream.
-func (w *Watcher) followAtAnyNode(client *Client, path string) {
+func (w *Watcher) followAtAnyNode(client *Client, services []int) {
 	for {
-		err := w.follow(client, path)
+		err := w.follow(client, services)
 		if err == errNewName || w.stopped.Load() {
 			return
 		}
@@ -109,13 +110,30 @@ func (w *Watcher) stop() {
 	}
 }
 
+// starterHeaders returns the headers with which the starter saves bytes. Each address has the service of its name.
+func (w *Watcher) starterHeaders() string {
+	headers := "Muster-Omit: idle-ids,not-up\r\n"
+	if len(w.covered) == 0 {
+		return headers
+	}
+	vips, services := "", ""
+	for _, service := range w.covered {
+		vips += "&vip=" + serviceName(service)
+		services += "&service=" + serviceName(service)
+	}
+	return headers + "Muster-Resume: " + vips[1:] + services + "\r\n"
+}
+
 // follow reads one stream, and returns why it has ended.
-func (w *Watcher) follow(client *Client, path string) error {
+func (w *Watcher) follow(client *Client, services []int) error {
 	headers := w.headers
+	if plan.Spring {
+		headers += w.starterHeaders()
+	}
 	if w.cursor != "" {
 		headers += "Last-Event-ID: " + w.cursor + "\r\n"
 	}
-	response, err := client.send("GET", path, headers, "")
+	response, err := client.send("GET", watchPath(services), headers, "")
 	w.Lock()
 	w.conn = client.conn
 	w.Unlock()
@@ -129,6 +147,7 @@ func (w *Watcher) follow(client *Client, path string) error {
 		tally.add("failed", now(), 1)
 		return fmt.Errorf("status %d", response.status)
 	}
+	isolated := false
 	for reader, event := bufio.NewReader(response.stream()), ""; ; {
 		line, err := reader.ReadBytes('\n')
 		if err != nil {
@@ -140,8 +159,17 @@ func (w *Watcher) follow(client *Client, path string) error {
 			event = string(value)
 		case "data":
 			w.apply(event, value)
+			if event == "synced" {
+				isolated = bytes.Contains(value, []byte(`"isolated":true`))
+			}
+		case ":": // a sign of life without an id
+			client.failures = 0
+			client.conn.SetDeadline(time.Now().Add(aliveEvery() + alivePatience))
 		case "id":
-			w.cursor, client.failures = string(value), 0
+			w.cursor, w.covered, client.failures = string(value), services, 0
+			if response.refills || isolated {
+				w.covered = nil
+			}
 			client.conn.SetDeadline(time.Now().Add(aliveEvery() + alivePatience))
 			if w.listed != nil {
 				if err := w.listed(); err != nil {
