@@ -208,6 +208,12 @@ bool follows_forgotten_cancel(const Record& ended, const Record& news) {
   return version == news.home.version && version.origin == cancelled.origin && version > cancelled;
 }
 
+bool follows_forgotten_eviction(const Record& ended, const Record& news, std::chrono::milliseconds retention) {
+  if (!ended.metadata_overrides || !ended.tombstone || !ended.tombstone->evicted) return false;
+  if (!news.registration || news.superseded || news.registration->version != news.home.version) return false;
+  return news.registration->version.clock > newest(ended).clock + HybridClock::clock_at(retention.count());
+}
+
 bool was_forgotten_before(const Record& ended, const Record& later, std::chrono::milliseconds retention) {
   if (override_value(ended)) return false;
   if (field::heir.in(later).version) return newest(ended) < end_of_last_life(later);

@@ -35,11 +35,13 @@ class LocalKnowledge {
 /// `merged` has writes of other nodes, and is about to replace `before` at this one.
 Record corrected(Record merged, const Record& before, LocalKnowledge& local, const VersionSource& versions);
 
-// If one of these two holds, the node must forget `ended` before it merges, or the new life would get the old patches.
+// If one of these three holds, the node must forget `ended` before it merges, or the new life would get the old patches.
 
 /// Node A removes a patched instance, forgets the tombstone, and registers the instance anew. This node still has the
 /// tombstone and the patches when the `news` arrive.
 bool follows_forgotten_cancel(const Record& ended, const Record& news);
+/// The same after an eviction, which any node may have written. So only its age can show that it was forgotten.
+bool follows_forgotten_eviction(const Record& ended, const Record& news, std::chrono::milliseconds retention);
 /// A snapshot of this node has an ended life. The node forgot that, and then stored a `later` life in its database. Now
 /// it starts, and reads both.
 bool was_forgotten_before(const Record& ended, const Record& later, std::chrono::milliseconds retention);

@@ -130,7 +130,9 @@ void Replica::apply(const KeyedRecord& item, const std::string& by) {
   const auto news = unknown_part(item.record);
   if (!news) return;
   Slot* found = &records_.slot(item.key);
-  if (!found->live && follows_forgotten_cancel(found->entry->record, *news)) {
+  const Record& own = found->entry->record;
+  if (!found->live && (follows_forgotten_cancel(own, *news) ||
+                       (!startup_.ready() && follows_forgotten_eviction(own, *news, settings_.tombstone_retention)))) {
     lifecycle_.forget(*found);  // this may remove the slot
     found = &records_.slot(item.key);
   }

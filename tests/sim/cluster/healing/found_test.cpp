@@ -130,6 +130,22 @@ TEST_CASE("an offline state that the nodes had forgotten does not return from an
   CHECK(scene.healed(instance) == "UP 100");
 }
 
+TEST_CASE("the weight of an evicted lease that the nodes had forgotten does not return from an old snapshot") {
+  const Instance instance{};
+  ClusterOptions options = quick_cluster(3);
+  options.snapshot_period = 1h;
+  Scene scene(options);
+  scene.add(0, instance);
+  scene.set(0, instance, Part::weight, 0);
+  while (scene.site.cluster().node(2).has_instances(instance.service)) scene.run_for(1s);
+  scene.site.cluster().machine(2).save();
+  scene.run_for(40s);
+  scene.add(1, instance);
+  scene.site.kill(2);
+  scene.site.start(2);
+  CHECK(scene.healed(instance) == "UP 100");
+}
+
 TEST_CASE("a weight that the nodes had forgotten does not return from an old snapshot with a later drain") {
   const Instance instance{Api::nacos};
   ClusterOptions options = quick_cluster(3);
