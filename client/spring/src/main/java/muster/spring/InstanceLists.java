@@ -171,15 +171,18 @@ final class InstanceLists {
     wasDoubtful = doubtful;
     Map<Name, InstanceInfo> listed = new HashMap<>();
     found.forEach(instance -> listed.put(new Name(instance), instance));
-    for (Name name : known().stream().filter(one -> scope.selects(get(one))).toList()) {
+    // A poll does not find an instance by its secure address. So it ends such a one only if no other lookup needs it.
+    Predicate<Name> isJudged = name -> scope.finds(get(name))
+        || (scope.selects(get(name)) && !answered.finds(get(name)) && !fromElsewhere.contains(name));
+    for (Name name : known().stream().filter(isJudged).toList()) {
       if (!listed.containsKey(name)) {
         lose(name, doubtful, nowNs);
-      } else if (!scope.selects(listed.get(name))) {
+      } else if (!scope.finds(listed.get(name))) {
         set(name, null);
       }
     }
     listed.forEach((name, instance) -> {
-      if (scope.selects(instance)) {
+      if (scope.finds(instance)) {
         set(name, instance);
         fromElsewhere.add(name);
       }
@@ -195,7 +198,7 @@ final class InstanceLists {
   synchronized boolean restore(List<InstanceInfo> stored, boolean isOutdated, long nowNs) {
     for (InstanceInfo instance : stored) {
       Name name = new Name(instance);
-      boolean isLost = answered.selects(instance);
+      boolean isLost = answered.finds(instance);
       if (get(name) == null && (!isLost || wasDoubtful)) {
         set(name, instance);
         fromElsewhere.add(name);

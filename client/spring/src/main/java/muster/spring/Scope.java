@@ -7,7 +7,6 @@ import java.net.URLEncoder;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,10 +24,19 @@ record Scope(Set<String> names, boolean all) {
     return all || names.contains(InstanceLists.key(vip));
   }
 
-  /** Whether the instance has one of the addresses. */
+  /** Whether a stream sends the instance. It also does for a secure address. */
   boolean selects(InstanceInfo instance) {
-    return all || Stream.of(instance.getVIPAddress(), instance.getSecureVipAddress()).filter(Objects::nonNull)
-        .flatMap(vips -> Arrays.stream(vips.split(","))).anyMatch(this::has);
+    return finds(instance) || split(instance.getSecureVipAddress()).anyMatch(this::has);
+  }
+
+  /** Whether a lookup or a poll of one of the addresses finds the instance. */
+  boolean finds(InstanceInfo instance) {
+    return all || split(instance.getVIPAddress()).anyMatch(this::has);
+  }
+
+  /** The addresses in a comma list, which may be null. */
+  static Stream<String> split(String vips) {
+    return vips == null ? Stream.empty() : Arrays.stream(vips.split(","));
   }
 
   boolean isEmpty() {

@@ -8,6 +8,7 @@ import static muster.spring.Events.synced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.netflix.appinfo.InstanceInfo;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -212,6 +213,29 @@ class InstanceListsTest {
     poll(false, 1, "orders", "c");
     assertThat(ids("orders")).containsExactly("c");
     assertThat(ids("shop")).containsExactly("s");
+  }
+
+  @Test
+  void pollsSayNothingOfInstancesThatHaveTheirAddressOnlyAsTheSecureOne() {
+    List<InstanceInfo> canary = List.of(Events.info(instance("canary", "c", "canary", "UP")
+        .replace("\"port\"", "\"secure_vip_address\": \"orders\", \"port\"")));
+    poll(false, 0, "orders", "a");
+    lists.restore(canary, false, 0);
+    assertThat(ids("canary")).containsExactly("c");
+    lists.applyPoll(Scope.NONE.with("canary"), canary, false, 0, 0);
+    poll(false, 0, "orders", "a");
+    assertThat(ids("canary")).containsExactly("c");
+    poll(false, 0, "canary");
+    assertThat(ids("canary")).isEmpty();
+  }
+
+  @Test
+  void pollsRemoveWhatOnlyItsSecureAddressHasBrought() throws IOException {
+    String canary = instance("canary", "c", "canary", "UP")
+        .replace("\"port\"", "\"secure_vip_address\": \"orders\", \"port\"");
+    apply(change("canary", "c", canary) + COMPLETE, Scope.NONE.with("orders"), Doubt.NONE);
+    poll(false, 1, "orders", "a");
+    assertThat(lists.services()).containsExactly("orders");
   }
 
   @Test
