@@ -349,11 +349,12 @@ final class InstanceLists {
       setChanged |= shown ? shownServices.add(service) : shownServices.remove(service);
       byService.remove(service, Map.of());
     }
-    if (!changedVips.isEmpty()) {
-      emptyCaches.run();
-    }
+    final boolean hasChanged = !changedVips.isEmpty();
     changedVips.clear();
     changedServices.clear();
+    if (hasChanged) {
+      emptyCaches.run(); // it comes last, since a cache may throw
+    }
     return setChanged;
   }
 }

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import muster.spring.InstanceLists.Doubt;
 import org.junit.jupiter.api.Test;
 
@@ -85,6 +86,21 @@ class InstanceListsTest {
     apply(MORE);
     apply(change("orders", "b", "null") + MORE);
     assertThat(sizes).containsExactly(2, 1);
+  }
+
+  @Test
+  void changesGoOnAfterTheBalancersCacheHasThrown() throws IOException {
+    AtomicBoolean isBroken = new AtomicBoolean();
+    lists = new InstanceLists(true, () -> {
+      if (isBroken.getAndSet(false)) {
+        throw new IllegalStateException("the cache is broken");
+      }
+    });
+    apply(list("orders", "a") + list("shop", "s") + COMPLETE);
+    isBroken.set(true);
+    assertThatThrownBy(() -> apply(change("shop", "s", "null") + MORE)).hasMessage("the cache is broken");
+    apply(list("orders", "b") + COMPLETE);
+    assertThat(ids("orders")).containsExactly("b");
   }
 
   @Test
