@@ -176,7 +176,10 @@ final class DiskCache implements AutoCloseable {
       thread.execute(() -> folder.sweep(System.currentTimeMillis()));
       thread.schedule(this::writeAndRepeat, WRITES_APART_MS, TimeUnit.MILLISECONDS);
     }
-    return CompletableFuture.runAsync(read, thread).completeOnTimeout(null, DISK_WAIT_MS, TimeUnit.MILLISECONDS);
+    return CompletableFuture.runAsync(read, thread).exceptionally(failure -> { // or each later lookup would throw it
+      LOG.warn("Cannot finish restoring a list from " + folder, failure);
+      return null;
+    }).completeOnTimeout(null, DISK_WAIT_MS, TimeUnit.MILLISECONDS);
   }
 
   private void readVip(String key, CacheFile<ServiceInstance> file) {

@@ -99,6 +99,24 @@ class DiskCacheTest {
   }
 
   @Test
+  void lookupsWorkAlthoughTheBalancersCacheThrowsWhileFilesAreRead() {
+    node.responses.put("/v1/services", reply(200, "{\"services\": [{\"name\": \"shop\", \"statuses\": {\"UP\": 1}}]}"));
+    store(false, list("orders", "a"));
+    services();
+    eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/services-*.jsonl"));
+    discovery.close();
+    killNode();
+    Nodes nodes = new Nodes(node.config, null, null);
+    discovery = new Discovery(node.config, new Settings(false, folder), nodes, event -> {}, () -> {
+      if (Thread.currentThread().getName().equals("muster-disk")) {
+        throw new IllegalStateException("the cache is broken");
+      }
+    });
+    assertThat(services()).containsExactly("shop");
+    assertThat(orders()).containsExactly("a");
+  }
+
+  @Test
   void everyFieldOfAnInstanceSurvives() {
     String json = """
         {"service": "orders", "id": "a", "vip_address": "Shop,orders", "secure_vip_address": "safe", "status": "UP", \
