@@ -7,14 +7,18 @@ import com.netflix.appinfo.InstanceInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import muster.spring.CacheFolder.Name;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -40,7 +44,7 @@ final class DiskCache implements AutoCloseable {
 
   private record Vip(CacheFile<ServiceInstance> file, CompletableFuture<Void> restored) {}
 
-  private record Stored(List<InstanceInfo> instances, long ageMs) {}
+  private record Stored(List<InstanceInfo> instances, long confirmedAtMs) {}
 
   private final CacheFolder folder;
   private final InstanceLists lists;
@@ -183,19 +187,39 @@ final class DiskCache implements AutoCloseable {
   }
 
   private void readVip(String key, CacheFile<ServiceInstance> file) {
-    folder.read(Name.ofVip(key), document -> {
-      if (!key.equals(document.path("vip").textValue())) {
-        throw new IOException("it belongs to another VIP address");
-      }
-      return new Stored(EurekaJson.read(document.required("instances")), ageMs(document));
-    }).ifPresent(stored -> {
+    readFile(key).ifPresent(stored -> {
       file.found();
+      long ageMs = System.currentTimeMillis() - stored.confirmedAtMs();
       LOG.info("Read " + stored.instances().size() + " instances of " + key + " from " + folder
-          + ". The registry last confirmed them " + TimeUnit.MILLISECONDS.toSeconds(stored.ageMs()) + " s ago");
-      if (lists.restore(stored.instances(), stored.ageMs() > OLD_MS, System.nanoTime())) {
+          + ". The registry last confirmed them " + TimeUnit.MILLISECONDS.toSeconds(ageMs) + " s ago");
+      if (lists.restore(stillListed(key, stored), ageMs > OLD_MS, System.nanoTime())) {
         changed.run();
       }
     });
+  }
+
+  private Optional<Stored> readFile(String key) {
+    return folder.read(Name.ofVip(key), document -> {
+      if (!key.equals(document.path("vip").textValue())) {
+        throw new IOException("it belongs to another VIP address");
+      }
+      return new Stored(EurekaJson.read(document.required("instances")), document.path("confirmed_at_ms").longValue());
+    });
+  }
+
+  /** A restored instance is listed under all its addresses. So it stays out if the newer file of another lacks it. */
+  private List<InstanceInfo> stillListed(String key, Stored stored) {
+    Map<String, Optional<Set<List<String>>>> newer = new HashMap<>(Map.of(key, Optional.empty()));
+    Function<String, Optional<Set<List<String>>>> readIfNewer = other -> readFile(other)
+        .filter(found -> found.confirmedAtMs() > stored.confirmedAtMs())
+        .map(found -> found.instances().stream().map(DiskCache::nameOf).collect(Collectors.toSet()));
+    return stored.instances().stream().filter(instance -> Scope.split(instance.getVIPAddress())
+        .flatMap(vip -> newer.computeIfAbsent(InstanceLists.key(vip), readIfNewer).stream())
+        .allMatch(names -> names.contains(nameOf(instance)))).toList();
+  }
+
+  private static List<String> nameOf(InstanceInfo instance) {
+    return List.of(instance.getAppName(), instance.getId());
   }
 
   private void readServices() {

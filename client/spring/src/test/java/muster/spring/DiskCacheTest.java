@@ -135,6 +135,24 @@ class DiskCacheTest {
   }
 
   @Test
+  void theOlderFileOfAnotherAddressBringsNoInstanceBack() {
+    String gone = Events.change("orders", "gone", Events.instance("orders", "gone", "orders,Shop", "UP"));
+    String kept = Events.change("orders", "kept", Events.instance("orders", "kept", "orders,Shop", "UP"));
+    store(true, gone + kept + list("shop", "s"));
+    lookUp("shop", List.of());
+    eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/vip-shop-*.jsonl"));
+    discovery.close();
+    store(true, kept);
+    eventually(() -> assertThat(orders()).containsExactly("kept"));
+    node.awaitRequests("/v1/watch", 2);
+    discovery.close();
+    killNode();
+    restart(true);
+    assertThat(Events.ids(lookUp("shop", List.of()))).contains("kept", "s");
+    assertThat(orders()).containsExactly("kept");
+  }
+
+  @Test
   void emptyClustersTakeNothingAwayButFullOnesDo() {
     store(true, list("orders", "a"));
     node.responses.put("/v1/watch", reply(200, list("orders", "b") + SYNCED, "Muster-Refilling"));
