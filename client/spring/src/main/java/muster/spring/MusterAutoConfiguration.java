@@ -19,10 +19,13 @@ import org.springframework.cloud.netflix.eureka.reactive.EurekaReactiveDiscovery
 import org.springframework.cloud.netflix.eureka.reactive.EurekaReactiveDiscoveryClientConfiguration;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.PropertySource;
 import org.springframework.core.env.Environment;
+import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
  * Replaces Spring's discovery clients for Eureka. Adding clients would not do: Spring takes the first list that is not
@@ -31,8 +34,8 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration(
     before = {EurekaDiscoveryClientConfiguration.class, EurekaReactiveDiscoveryClientConfiguration.class})
 @ConditionalOnDiscoveryEnabled
-@ConditionalOnProperty(name = {"muster.watch.enabled", "eureka.client.enabled"}, matchIfMissing = true)
-@Conditional(MusterAutoConfiguration.WantsLists.class)
+@ConditionalOnProperty(name = "eureka.client.enabled", matchIfMissing = true)
+@Conditional({MusterAutoConfiguration.IsEnabled.class, MusterAutoConfiguration.WantsLists.class})
 @PropertySource("classpath:muster/spring/timeouts.properties") // every setting of the program takes precedence
 public class MusterAutoConfiguration {
   @Bean
@@ -41,7 +44,7 @@ public class MusterAutoConfiguration {
   }
 
   @Bean
-  @ConditionalOnProperty(name = Settings.WATCH_ONLY, havingValue = "true")
+  @Conditional(IsWatchOnly.class)
   static WithoutFetches musterWithoutFetches(BeanFactory beans) {
     return new WithoutFetches(beans);
   }
@@ -55,6 +58,20 @@ public class MusterAutoConfiguration {
     return new Discovery(config, Settings.of(environment), nodes, publisher, caches::changed);
   }
 
+  static class IsEnabled implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return Settings.isEnabled(context.getEnvironment());
+    }
+  }
+
+  static class IsWatchOnly implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return Settings.isWatchOnly(context.getEnvironment());
+    }
+  }
+
   /** A program that has turned Eureka's fetches off wants no lists, unless it asks for the starter's alone. */
   static class WantsLists extends AnyNestedCondition {
     WantsLists() {
@@ -64,7 +81,7 @@ public class MusterAutoConfiguration {
     @ConditionalOnProperty(name = "eureka.client.fetch-registry", matchIfMissing = true)
     static class Fetches {}
 
-    @ConditionalOnProperty(name = Settings.WATCH_ONLY, havingValue = "true")
+    @Conditional(IsWatchOnly.class)
     static class WatchesOnly {}
   }
 

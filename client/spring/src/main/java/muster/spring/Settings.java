@@ -1,7 +1,9 @@
 package muster.spring;
 
 import java.nio.file.Path;
-import org.springframework.core.env.PropertyResolver;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
 /**
@@ -12,13 +14,31 @@ import org.springframework.util.StringUtils;
  */
 record Settings(boolean watchOnly, Path cacheDir) {
   static final Settings DEFAULT = new Settings(false, null);
+  static final String ENABLED = "muster.watch.enabled";
   static final String WATCH_ONLY = "muster.watch.only";
   /** Spring also finds this one in the environment variable MUSTER_CACHE_DIR. */
   static final String CACHE_DIR = "muster.cache-dir";
 
-  static Settings of(PropertyResolver properties) {
+  static Settings of(Environment properties) {
     String folder = properties.getProperty(CACHE_DIR);
-    return new Settings(properties.getProperty(WATCH_ONLY, Boolean.class, false),
-        StringUtils.hasText(folder) ? Path.of(folder) : null);
+    return new Settings(isWatchOnly(properties), StringUtils.hasText(folder) ? Path.of(folder) : null);
+  }
+
+  static boolean isWatchOnly(Environment properties) {
+    return isOn(properties, WATCH_ONLY, false);
+  }
+
+  /** A value that is no boolean leaves the starter on, since programs with such a value have always started. */
+  static boolean isEnabled(Environment properties) {
+    try {
+      return isOn(properties, ENABLED, true);
+    } catch (BindException noBoolean) {
+      return true;
+    }
+  }
+
+  /** Accepts all of Spring's booleans, such as yes and 0. Throws a {@link BindException} for any other value. */
+  static boolean isOn(Environment properties, String name, boolean usual) {
+    return Binder.get(properties).bind(name, Boolean.class).orElse(usual);
   }
 }

@@ -97,6 +97,23 @@ class MusterAutoConfigurationTest {
         .run(context -> assertThat(context.getBean(EurekaClientConfig.class).shouldFetchRegistry()).isTrue());
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"yes", "on", "1", "true "})
+  void watchOnlyTakesEachOfSpringsBooleans(String value) {
+    MapPropertySource own = new MapPropertySource("own", Map.of(Settings.WATCH_ONLY, value));
+    runner.withInitializer(context -> context.getEnvironment().getPropertySources().addFirst(own))
+        .withPropertyValues("eureka.client.fetch-registry=false")
+        .run(context -> assertThat(context.getBean(Discovery.class).isAlone()).isTrue());
+  }
+
+  @Test
+  void theStarterIsOffWithAnyFalseButNotWithTypos() {
+    runner.withPropertyValues("muster.watch.enabled=off")
+        .run(context -> assertThat(context).doesNotHaveBean(Discovery.class));
+    runner.withPropertyValues("muster.watch.enabled=ture")
+        .run(context -> assertThat(context).hasSingleBean(Discovery.class));
+  }
+
   @Test
   void theCacheFolderComesFromThePropertyOrElseFromTheEnvironment() {
     StandardEnvironment environment = new StandardEnvironment();
