@@ -4,6 +4,7 @@ import com.netflix.appinfo.EurekaInstanceConfig;
 import com.netflix.discovery.AbstractDiscoveryClientOptionalArgs;
 import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.EurekaClientConfig;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -55,7 +56,12 @@ public class MusterAutoConfiguration {
       Environment environment) {
     EurekaInstanceConfig own = instance.getIfUnique();
     Nodes nodes = new Nodes(config, tls.getIfUnique(), own == null ? null : own.getAppname());
-    return new Discovery(config, Settings.of(environment), nodes, publisher, caches::changed);
+    Settings settings = Settings.of(environment);
+    Discovery discovery = new Discovery(config, settings, nodes, publisher, caches::changed);
+    LogFactory.getLog(MusterAutoConfiguration.class).info("muster's starter has "
+        + (settings.cacheDir() == null ? "no cache folder" : "the cache folder " + settings.cacheDir().toAbsolutePath())
+        + ", and " + Settings.WATCH_ONLY + " is " + (discovery.isAlone() ? "on" : "off"));
+    return discovery;
   }
 
   static class IsEnabled implements Condition {

@@ -11,11 +11,15 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.Cache;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
@@ -123,6 +127,14 @@ class MusterAutoConfigurationTest {
     assertThat(Settings.of(environment)).isEqualTo(new Settings(false, Path.of("lists")));
     environment.getPropertySources().addFirst(new MapPropertySource("own", Map.of("muster.cache-dir", "")));
     assertThat(Settings.of(environment)).isEqualTo(Settings.DEFAULT);
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void theLogConfirmsTheCacheFolderAndWatchOnly(CapturedOutput log, @TempDir Path folder) {
+    runner.run(context -> assertThat(log).contains("has no cache folder, and muster.watch.only is off"));
+    runner.withPropertyValues("muster.cache-dir=" + folder, "muster.watch.only=true")
+        .run(context -> assertThat(log).contains("the cache folder " + folder + ", and muster.watch.only is on"));
   }
 
   @Test

@@ -1,0 +1,83 @@
+package muster.spring;
+
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+
+/** Warns of settings that have no effect, also while the starter is off. It never stops the program's start. */
+@AutoConfiguration
+@Lazy(false)
+class SettingsWarnings implements InitializingBean {
+  private static final Log LOG = LogFactory.getLog(SettingsWarnings.class);
+  private static final List<String> KNOWN = List.of(Settings.CACHE_DIR, Settings.ENABLED, Settings.WATCH_ONLY);
+  private static final ConfigurationPropertyName MUSTER = ConfigurationPropertyName.of("muster");
+  /** The balancer checks its own settings. */
+  private static final ConfigurationPropertyName BALANCER = MUSTER.append("balancer");
+
+  private final Environment environment;
+
+  SettingsWarnings(Environment environment) {
+    this.environment = environment;
+  }
+
+  @Override
+  public void afterPropertiesSet() {
+    for (String name : unknownNames()) {
+      LOG.warn("The setting " + name + " is unknown, and has no effect. The starter has " + String.join(", ", KNOWN)
+          + " and " + BALANCER + ".*");
+    }
+    if (!isBoolean(Settings.ENABLED)) {
+      LOG.warn(Settings.ENABLED + " is neither true nor false, so the starter stays on");
+    }
+    if (!Settings.isEnabled(environment)) {
+      if (environment.containsProperty(Settings.CACHE_DIR)) {
+        warnOfDisabled(Settings.CACHE_DIR);
+      }
+      if (!isBoolean(Settings.WATCH_ONLY) || Settings.isWatchOnly(environment)) {
+        warnOfDisabled(Settings.WATCH_ONLY);
+      }
+    }
+  }
+
+  private static void warnOfDisabled(String name) {
+    LOG.warn(name + " has no effect, because " + Settings.ENABLED + "=false turns the starter off");
+  }
+
+  private boolean isBoolean(String name) {
+    try {
+      Settings.isOn(environment, name, false);
+      return true;
+    } catch (BindException noBoolean) {
+      return false;
+    }
+  }
+
+  /** Leaves out environment variables, since muster's other clients have their own, such as MUSTER_NODES. */
+  private Set<String> unknownNames() {
+    Set<String> names = new TreeSet<>();
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      if (source instanceof IterableConfigurationPropertySource listed
+          && !(source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource)) {
+        listed.stream().filter(SettingsWarnings::isUnknown).forEach(name -> names.add(name.toString()));
+      }
+    }
+    return names;
+  }
+
+  private static boolean isUnknown(ConfigurationPropertyName name) {
+    return MUSTER.isAncestorOf(name) && !BALANCER.isAncestorOf(name)
+        && KNOWN.stream().map(ConfigurationPropertyName::of).noneMatch(name::equals);
+  }
+}
