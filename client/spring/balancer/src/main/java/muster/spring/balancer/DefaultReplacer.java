@@ -36,7 +36,6 @@ final class DefaultReplacer implements BeanFactoryPostProcessor {
       registry.removeBeanDefinition(DEFAULT_BEAN);
       registry.registerBeanDefinition(DEFAULT_BEAN,
           new RootBeanDefinition(MusterLoadBalancer.class, () -> balancer(service, beans)));
-      LOG.info("Calls to " + service + " use muster's balancer");
     } else {
       String[] own = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, ReactorLoadBalancer.class, true, false);
       LOG.info("Calls to " + service + " keep their own balancer, " + String.join(", ", own)
@@ -53,8 +52,12 @@ final class DefaultReplacer implements BeanFactoryPostProcessor {
   }
 
   private static MusterLoadBalancer balancer(String service, BeanFactory beans) {
+    BalancerProperties settings = beans.getBean(BalancerProperties.class);
+    String header = settings.service(service).keyHeader();
+    LOG.info("Calls to " + service + " use muster's balancer, with the policy "
+        + (header == null ? "automatic" : "consistent_hash and the key header " + header));
     long start = System.nanoTime();
-    return new MusterLoadBalancer(service, beans.getBean(BalancerProperties.class),
+    return new MusterLoadBalancer(service, settings,
         () -> beans.getBeanProvider(ServiceInstanceListSupplier.class)
             .getIfAvailable(NoopServiceInstanceListSupplier::new),
         () -> System.nanoTime() - start, HAS_MICROMETER ? Metrics.ejectionCounter(service, beans) : () -> {});

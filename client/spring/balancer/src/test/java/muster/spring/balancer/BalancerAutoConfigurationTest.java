@@ -80,6 +80,16 @@ class BalancerAutoConfigurationTest {
   }
 
   @Test
+  void theLogNamesThePolicyAndTheKeyHeader(CapturedOutput log) {
+    enabled.withPropertyValues("muster.balancer.services.carts.key-header=X-User").run(context -> {
+      balancerOf(context, "orders");
+      balancerOf(context, "carts");
+    });
+    assertThat(log).contains("Calls to orders use muster's balancer, with the policy automatic",
+        "Calls to carts use muster's balancer, with the policy consistent_hash and the key header X-User");
+  }
+
+  @Test
   void theBalancerOfAllServicesStaysWhicheverConfigurationIsReadFirst() {
     for (String name : new String[] {"default.a", "default.e", "default.i", "default.m"}) {
       withOwnBalancer(name)
