@@ -65,6 +65,8 @@ final class EurekaPoller implements AutoCloseable {
   private Need tried = new Need(Scope.NONE, false);
   /** For the lookups whose first poll has not begun. */
   private Waits waiting;
+  /** For those whose first poll is under way, or null. */
+  private Waits running;
   // Only the thread uses the rest.
   /** The node that served the last poll, or null. */
   private Node current;
@@ -123,7 +125,8 @@ final class EurekaPoller implements AutoCloseable {
       waiting = new Waits();
       thread.execute(this::pollWhatIsNew);
     }
-    return failing ? DONE : hasList ? waiting.brief() : waiting.patient();
+    boolean hasWaitedInVain = running != null && running.brief().isDone();
+    return failing || (hasList && hasWaitedInVain) ? DONE : hasList ? waiting.brief() : waiting.patient();
   }
 
   private void pollWhatIsNew() {
@@ -131,10 +134,14 @@ final class EurekaPoller implements AutoCloseable {
     Need old;
     synchronized (this) {
       waits = waiting;
+      running = waits;
       waiting = null;
       old = tried;
     }
     poll(old);
+    synchronized (this) {
+      running = null;
+    }
     waits.brief().complete(null);
     waits.patient().complete(null);
   }

@@ -29,6 +29,8 @@ final class InstanceWatcher extends Follower {
   private CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
   private boolean synced;
   private boolean failing;
+  /** Whether no node has sent a batch since the last wait began. Another wait would then be in vain too. */
+  private boolean unanswered;
   // Only the thread uses the rest.
   private boolean hasBegun;
   private String cursor;
@@ -69,7 +71,8 @@ final class InstanceWatcher extends Follower {
       wanted = wanted.has(vip) ? wanted : wanted.with(vip);
     }
     if (wanted != before) {
-      if (ready.isDone() && !failing) {
+      if (ready.isDone() && !failing && !unanswered) {
+        unanswered = true;
         ready = new CompletableFuture<Void>().completeOnTimeout(null, FIRST_LIST_WAIT_MS, TimeUnit.MILLISECONDS);
       }
       if (synced) {
@@ -155,6 +158,7 @@ final class InstanceWatcher extends Follower {
       boolean isPolled = lists.isPolled();
       synchronized (this) {
         failing = false;
+        unanswered = false;
         synced = wanted == scope && !isPolled;
         if (!synced) {
           return;

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -114,6 +115,20 @@ class DiskCacheTest {
     });
     assertThat(services()).containsExactly("shop");
     assertThat(orders()).containsExactly("a");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyTheFirstLookupWaitsForNodesThatHang(boolean watchOnly) {
+    store(watchOnly, list("orders", "a") + list("shop", "s"));
+    lookUp("shop", List.of());
+    eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/vip-shop-*.jsonl"));
+    discovery.close();
+    List.of("/v1/watch", "/eureka/vips/orders").forEach(path -> node.responses.put(path, request -> {}));
+    restart(watchOnly);
+    assertThat(orders()).containsExactly("a");
+    assertThat(discovery.follow("shop", false)).succeedsWithin(Duration.ofMillis(900)); // a wait lasts 1 s or more
+    assertThat(Events.ids(lookUp("shop", List.of()))).containsExactly("s");
   }
 
   @Test
