@@ -109,7 +109,10 @@ final class InstanceWatcher extends Follower {
       synchronized (this) {
         boolean cancelledForNewName = synced && wanted != scope;
         synced = false;
-        if (failure instanceof Refused refused && FILTER_REFUSED.contains(refused.status) && !scope.all()) {
+        boolean isRefused = failure instanceof Refused refused && FILTER_REFUSED.contains(refused.status);
+        if (isRefused && request.containsHeader("Muster-Resume")) {
+          wasSure = false; // a proxy may object only to this header, so the next request goes without it
+        } else if (isRefused && !scope.all()) {
           wanted = Scope.ALL;
         } else if (!cancelledForNewName) {
           throw failure;

@@ -19,6 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 import org.springframework.cloud.netflix.eureka.EurekaClientConfigBean;
 
@@ -147,10 +149,23 @@ class DiscoveryTest {
     assertThat(orders()).containsExactly("a");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {400, 431})
+  void refusedResumptionsAreRepeatedWithoutTheHeader(int status) throws Exception {
+    followOrders().close();
+    try (HttpExchange resumed = requests.take()) {
+      assertThat(resumed.getRequestHeaders().getFirst("Muster-Resume")).isNotNull();
+      resumed.sendResponseHeaders(status, -1);
+    }
+    HttpExchange second = requests.take();
+    assertThat(second.getRequestHeaders().getFirst("Muster-Resume")).isNull();
+    assertThat(filter(second)).isEqualTo("vip=ORDERS");
+  }
+
   @Test
   void nodesThatRefuseTheFilterAreAskedForFullListsOfEverything() throws Exception {
     followOrders().close();
-    refuse(400, 1);
+    refuse(400, 2); // with Muster-Resume, and without
     HttpExchange second = respond(requests.take(), list("shop", "s") + synced(true, false, "second"));
     assertThat(filter(second)).isEmpty();
     assertThat(cursor(second)).isNull();
