@@ -58,10 +58,13 @@ record EurekaApi(Nodes nodes, Node node, boolean insists) {
     return found;
   }
 
-  /** Whether the lists may lack instances that run. A node of muster says so, but a Eureka server does not. */
-  boolean mayHaveLostData() throws IOException {
+  /**
+   * Whether the lists may lack instances that run. A node of muster says so. A Eureka server does not, and is believed
+   * if it {@code hasKeptRegistration}: if it lists one that the starter knows.
+   */
+  boolean mayHaveLostData(boolean hasKeptRegistration) throws IOException {
     try (ClassicHttpResponse response = send(node.get("/v1/whoami"))) {
-      return response.getCode() != 200 || Follower.mayLackInstances(response);
+      return Follower.mayLackInstances(response) || (response.getCode() != 200 && !hasKeptRegistration);
     }
   }
 

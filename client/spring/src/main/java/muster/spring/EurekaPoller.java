@@ -194,8 +194,7 @@ final class EurekaPoller implements AutoCloseable {
 
   private boolean pollNode(EurekaApi api, Need need, long batches) throws IOException {
     List<InstanceInfo> found = read(api, need);
-    // One registration that the node has kept shows that it has not lost its data.
-    boolean doubtful = api.insists() || (found.stream().noneMatch(lists::hasRegistration) && api.mayHaveLostData());
+    boolean doubtful = api.insists() || api.mayHaveLostData(found.stream().anyMatch(lists::hasRegistration));
     if (!need.scope().isEmpty() && !lists.applyPoll(need.scope(), found, doubtful, batches, System.nanoTime())) {
       return false;
     }

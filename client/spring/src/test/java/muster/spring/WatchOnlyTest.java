@@ -108,6 +108,15 @@ class WatchOnlyTest {
   }
 
   @Test
+  void nodesThatRefillAreDoubtedAlthoughTheyHaveKnownRegistrations() throws IOException {
+    node.responses.put("/v1/whoami", reply(200, "{}", "Muster-Refilling"));
+    node.lists(ORDERS, infos("orders", "a", "b"));
+    lookUp("orders");
+    node.lists(ORDERS, infos("orders", "a", "c"));
+    eventually(() -> assertThat(lookUp("orders")).containsExactlyInAnyOrder("a", "b", "c"));
+  }
+
+  @Test
   void theOnlyNodeIsPolledAlthoughItSendsItsReadersAway() throws IOException {
     node.lists(ORDERS, infos("orders", "a"));
     var served = node.responses.get(ORDERS);
