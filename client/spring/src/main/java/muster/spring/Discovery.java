@@ -19,7 +19,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import muster.spring.Nodes.Node;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
-import org.springframework.cloud.netflix.eureka.EurekaServiceInstance;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ApplicationListener;
 import org.springframework.util.StringUtils;
@@ -29,11 +28,6 @@ import org.springframework.util.StringUtils;
  * of a poll, and then the one from disk. Sends no request until the program asks. Thread-safe.
  */
 final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoCloseable {
-  /**
-   * Each new name opens the stream again. A program with more names than this is probably going through all services,
-   * and would be slow if it waited each time.
-   */
-  private static final int AWAITED_NAMES_MAX = 16;
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
   private final EurekaClientConfig config;
@@ -46,9 +40,7 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
   private final DiskCache disk;
   private final InstanceWatcher watcher;
   private final ServicePoller poller;
-  private final EurekaPoller eurekaPoller;
-  /** When Eureka's client first reported a fetch, or null. */
-  private volatile Long firstFetchNs;
+  private final Fallback fallback;
   /** Eureka's heartbeats have a Long that counts up. These count down, so that no two are equal. */
   private final AtomicLong heartbeats = new AtomicLong();
   /** Listeners may be slow, so they get a thread of their own. One event that waits stands for all later changes. */
@@ -70,9 +62,12 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
     disk = new DiskCache(folder, lists, services, this::changed);
     watcher = new InstanceWatcher(nodes, isAlone, lists, disk, this::changed);
     poller = new ServicePoller(nodes, isAlone, onlyUp, services, disk, this::announce);
-    eurekaPoller = new EurekaPoller(nodes, watcher, poller, lists, services, onlyUp, this::polled);
     if (isAlone) {
-      eurekaPoller.start(Math.max(config.getRegistryFetchIntervalSeconds(), 1), this::intervalEnded);
+      WatchOnly polls = new WatchOnly(nodes, watcher, poller, lists, services, disk, this::changed);
+      polls.start(config.getRegistryFetchIntervalSeconds(), emptyCaches, this::publishHeartbeat);
+      fallback = polls;
+    } else {
+      fallback = new EurekaFetches(watcher, poller, lists, services, disk, emptyCaches);
     }
   }
 
@@ -96,40 +91,17 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
 
   /** Adds a VIP address to the stream. The result completes when the caller should no longer wait for its list. */
   CompletableFuture<Void> follow(String vip, boolean eurekaHasInstances) {
-    if (!appliesWith(config)) {
-      return DONE;
-    }
-    if (isAlone) {
-      return followAlone(vip);
-    }
-    CompletableFuture<Void> ready = CompletableFuture.allOf(disk.restore(vip), watcher.follow(vip));
-    return eurekaHasInstances && hasManyNames() ? DONE : ready;
+    return appliesWith(config) ? fallback.follow(vip, eurekaHasInstances) : DONE;
   }
 
   /** The list to use after {@link #follow}. {@code ofEureka} must not change afterwards. */
   List<ServiceInstance> bestList(String vip, List<ServiceInstance> ofEureka) {
-    if (watcher.covers(vip) || (isAlone && ofEureka.isEmpty())) {
-      return lists.instances(vip);
-    }
-    if (!disk.isNewest(vip)) {
-      return ofEureka;
-    }
-    if (ofEureka.isEmpty()) {
-      return lists.instances(vip);
-    }
-    disk.save(vip, ofEureka);
-    return ofEureka;
+    return watcher.covers(vip) ? lists.instances(vip) : fallback.list(vip, ofEureka);
   }
 
   /** Begins to follow the names of the services. The result completes when the caller should no longer wait. */
   CompletableFuture<Void> followServices() {
-    if (!appliesWith(config)) {
-      return DONE;
-    }
-    CompletableFuture<Void> restored = disk.restoreServices();
-    CompletableFuture<Void> listed = poller.follow();
-    return !isAlone ? restored : CompletableFuture.allOf(restored, listed)
-        .thenCompose(done -> poller.covers() ? DONE : eurekaPoller.firstPollOfServices());
+    return appliesWith(config) ? fallback.followServices() : DONE;
   }
 
   /**
@@ -173,40 +145,6 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
     return all;
   }
 
-  /** Each lookup has to wait for its list. So a program that goes through all services gets the rest at once. */
-  private CompletableFuture<Void> followAlone(String vip) {
-    if (hasManyNames() && !watcher.wanted().has(vip) && services.list().contains(vip)) {
-      services.list().forEach(eurekaPoller::noteSpelling);
-      watcher.follow(services.list());
-    }
-    eurekaPoller.noteSpelling(vip);
-    return CompletableFuture.allOf(disk.restore(vip), watcher.follow(vip))
-        .thenCompose(done -> watcher.covers(vip) ? DONE : eurekaPoller.firstPoll(vip));
-  }
-
-  private boolean hasManyNames() {
-    return watcher.wanted().names().size() > AWAITED_NAMES_MAX;
-  }
-
-  private void polled(EurekaPoller.Need need) {
-    if (!need.scope().isEmpty()) {
-      watcher.eurekaFetched();
-      disk.save(need.scope());
-    }
-    if (need.services()) {
-      poller.eurekaFetched();
-      disk.saveServices(services.list());
-    }
-    changed();
-  }
-
-  /** Does what follows each fetch of Eureka's client. Listeners such as Spring Boot Admin rely on its heartbeat. */
-  private void intervalEnded() {
-    lists.shuffle();
-    emptyCaches.run();
-    publishHeartbeat();
-  }
-
   private void changed() {
     emptyCaches.run();
     announce();
@@ -225,42 +163,20 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
 
   @Override
   public void onApplicationEvent(HeartbeatEvent event) {
-    if (event.getSource() instanceof EurekaClient client && !isAlone) {
-      watcher.eurekaFetched();
-      poller.eurekaFetched();
-      replaceListsFromDisk(client);
-      lists.shuffle();
-      emptyCaches.run();
+    if (event.getSource() instanceof EurekaClient client) {
+      eurekaFetched(client, System.nanoTime());
     }
   }
 
-  /**
-   * Where no stream works, Eureka's list goes to disk. What it lacks stays in use for a lease, since its server may
-   * have lost its data.
-   */
-  private void replaceListsFromDisk(EurekaClient client) {
-    if (firstFetchNs == null) {
-      firstFetchNs = System.nanoTime();
-    }
-    if (System.nanoTime() - firstFetchNs > ServiceNames.PRESERVE_NS) {
-      lists.dropRestored();
-      if (!poller.covers()) {
-        services.clear();
-      }
-    }
-    for (String vip : disk.vips().stream().filter(one -> !watcher.covers(one)).toList()) {
-      List<InstanceInfo> fetched = client.getInstancesByVipAddress(vip, false);
-      if (!fetched.isEmpty() || !disk.isNewest(vip) || lists.instances(vip).isEmpty()) {
-        disk.save(vip, fetched.stream().<ServiceInstance>map(EurekaServiceInstance::new).toList());
-      }
-    }
+  void eurekaFetched(EurekaClient client, long nowNs) {
+    fallback.eurekaFetched(client, nowNs);
   }
 
   @Override
   public void close() {
     watcher.close();
     poller.close();
-    eurekaPoller.close();
+    fallback.close();
     disk.close();
     announcer.shutdownNow();
     nodes.close();

@@ -19,6 +19,11 @@ final class InstanceWatcher extends Follower {
   private static final Set<Integer> FILTER_REFUSED = Set.of(400, 414, 431);
   /** Muster-Resume is left out if it would bring a request near the 8000 bytes of some proxies. */
   private static final int RESUME_BYTES_MAX = 6_000;
+  /**
+   * Each new name opens the stream again. A program with more names than this is probably going through all services,
+   * and would be slow if it waited each time.
+   */
+  private static final int AWAITED_NAMES_MAX = 16;
 
   private final InstanceLists lists;
   private final Runnable changed;
@@ -53,6 +58,10 @@ final class InstanceWatcher extends Follower {
 
   synchronized Scope wanted() {
     return wanted;
+  }
+
+  synchronized boolean hasManyNames() {
+    return wanted.names().size() > AWAITED_NAMES_MAX;
   }
 
   /** The names whose changes arrive. There are none once the stream has failed at all nodes. */
