@@ -19,6 +19,8 @@ final class EurekaFetches implements Fallback {
   private final Runnable emptyCaches;
   /** When Eureka's client first reported a fetch, or null. */
   private volatile Long firstFetchNs;
+  /** Whether the fetches have gone on for a lease, so that a name which they lack has no instances. */
+  private volatile boolean isComplete;
 
   EurekaFetches(InstanceWatcher watcher, ServicePoller poller, InstanceLists lists, ServiceNames services,
       DiskCache disk, Runnable emptyCaches) {
@@ -49,7 +51,7 @@ final class EurekaFetches implements Fallback {
       return ofEureka;
     }
     if (ofEureka.isEmpty()) {
-      return lists.instances(vip);
+      return isComplete ? ofEureka : lists.instances(vip);
     }
     disk.save(vip, ofEureka);
     return ofEureka;
@@ -73,6 +75,7 @@ final class EurekaFetches implements Fallback {
       firstFetchNs = nowNs;
     }
     if (nowNs - firstFetchNs > ServiceNames.PRESERVE_NS) {
+      isComplete = true;
       lists.dropRestored();
       if (!poller.covers()) {
         services.clear();

@@ -213,6 +213,22 @@ class DiskCacheTest {
   }
 
   @Test
+  void filesServeNoFirstLookupAfterEurekasClientHasFetchedForOneLease() {
+    store(false, list("orders", "a"));
+    node.responses.clear();
+    EurekaClient eureka = (EurekaClient) Proxy.newProxyInstance(getClass().getClassLoader(),
+        new Class<?>[] {EurekaClient.class}, (proxy, method, arguments) -> List.of());
+    restart(false);
+    discovery.eurekaFetched(eureka, 0);
+    discovery.eurekaFetched(eureka, ServiceNames.PRESERVE_NS);
+    assertThat(orders()).containsExactly("a");
+    restart(false);
+    discovery.eurekaFetched(eureka, 0);
+    discovery.eurekaFetched(eureka, ServiceNames.PRESERVE_NS + 1);
+    assertThat(orders()).isEmpty();
+  }
+
+  @Test
   void foldersThatCannotBeWrittenAreReportedOnceAndUsedWhenTheyCan(CapturedOutput log) throws IOException {
     folder = Files.createFile(folder.resolve("in the way"));
     node.responses.put("/v1/watch", reply(200, list("orders", "a") + SYNCED));
