@@ -1,16 +1,20 @@
 package muster.spring.balancer;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
 
 /** The settings, which README.md describes. A bad value or an unknown name stops the application's start. */
 @ConfigurationProperties(prefix = "muster.balancer", ignoreUnknownFields = false)
-record BalancerProperties(boolean enabled, @DefaultValue("") String zone, @DefaultValue("0") Duration warmUp,
-    @DefaultValue("3") int ejectAfter, @DefaultValue("10s") Duration eject, @DefaultValue("5m") Duration ejectMax,
+record BalancerProperties(boolean enabled, @DefaultValue("") String zone,
+    @DefaultValue("0") @DurationUnit(ChronoUnit.SECONDS) Duration warmUp, @DefaultValue("3") int ejectAfter,
+    @DefaultValue("10s") @DurationUnit(ChronoUnit.SECONDS) Duration eject,
+    @DefaultValue("5m") @DurationUnit(ChronoUnit.SECONDS) Duration ejectMax,
     @DefaultValue Map<String, Service> services) {
   private static final Duration LONGEST = Duration.ofDays(365);
   private static final Pattern HEADER_NAME = Pattern.compile("[-!#$%&'*+.^_`|~0-9A-Za-z]+");

@@ -123,6 +123,12 @@ class BalancerAutoConfigurationTest {
   }
 
   @Test
+  void durationsWithoutUnitsAreSeconds() {
+    assertThat(Settings.of("warm-up=60", "eject=20", "eject-max=600"))
+        .isEqualTo(Settings.of("warm-up=1m", "eject=20s", "eject-max=10m"));
+  }
+
+  @Test
   void badSettingsStopTheStartAndAreNamed() {
     Map.of("enabled=ture", "'muster.balancer.enabled'",
         "eject-after=0", "muster.balancer.eject-after is 0, but it must be at least 1",

@@ -27,7 +27,8 @@ final class CasePlayer {
   CasePlayer(JsonNode one, Random generator, String... moreSettings) {
     List<String> settings = new ArrayList<>(List.of(moreSettings));
     one.path("settings").properties().forEach(entry ->
-        settings.add(entry.getKey().replace("_ms", "").replace('_', '-') + "=" + entry.getValue().asText()));
+        settings.add(entry.getKey().replace("_ms", "").replace('_', '-') + "=" + entry.getValue().asText()
+            + (entry.getKey().endsWith("_ms") ? "ms" : "")));
     DoubleSupplier random = generator == null ? () -> fixedRandom : generator::nextDouble;
     balancer = new Balancer(Settings.of(settings.toArray(String[]::new)), () -> now, random, (key, length) -> {});
     prepare(one);
