@@ -79,8 +79,8 @@ public class Picks {
     balancer = new SpringApplicationBuilder(LoadBalancerAutoConfiguration.class, BalancerAutoConfiguration.class)
         .bannerMode(Banner.Mode.OFF)
         .properties("logging.level.root=error", "muster.balancer.enabled=" + !variant.equals("spring"),
-            "muster.balancer.services.orders."
-                + (variant.equals("consistent_hash") ? "key-header=X-User" : "policy=automatic"))
+            "muster.balancer.services." + (variant.equals("consistent_hash") ? "orders" : "other")
+                + ".key-header=X-User")
         .initializers((GenericApplicationContext context) ->
             context.registerBean(ServiceInstanceListSupplier.class, () -> new FixedList(list)))
         .run().getBean(LoadBalancerClientFactory.class).getInstance("orders");

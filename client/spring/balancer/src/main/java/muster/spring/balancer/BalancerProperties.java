@@ -2,7 +2,6 @@ package muster.spring.balancer;
 
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -19,14 +18,8 @@ record BalancerProperties(boolean enabled, @DefaultValue("") String zone,
   private static final Duration LONGEST = Duration.ofDays(365);
   private static final Pattern HEADER_NAME = Pattern.compile("[-!#$%&'*+.^_`|~0-9A-Za-z]+");
 
-  /** The settings of one service. Without a key header, that is null. */
-  record Service(Policy policy, String keyHeader) {
-    Service {
-      if (policy == null) {
-        policy = keyHeader == null ? Policy.AUTOMATIC : Policy.CONSISTENT_HASH;
-      }
-    }
-  }
+  /** The settings of one service. With a key header its policy is consistent_hash, and with null automatic. */
+  record Service(String keyHeader) {}
 
   BalancerProperties {
     require(ejectAfter >= 1, "eject-after", ejectAfter, "it must be at least 1");
@@ -39,17 +32,13 @@ record BalancerProperties(boolean enabled, @DefaultValue("") String zone,
   /** The case of the name does not matter, since a gateway's routes often have it in capitals. */
   Service service(String name) {
     return services.entrySet().stream().filter(entry -> entry.getKey().equalsIgnoreCase(name))
-        .map(Map.Entry::getValue).findFirst().orElse(new Service(null, null));
+        .map(Map.Entry::getValue).findFirst().orElse(new Service(null));
   }
 
   private static void check(String name, Service service) {
-    String prefix = "services." + name + ".";
     String header = service.keyHeader();
-    require(header == null || HEADER_NAME.matcher(header).matches(), prefix + "key-header", '"' + header + '"',
-        "it must be the name of an HTTP header, such as X-User");
-    require((service.policy() == Policy.CONSISTENT_HASH) == (header != null), prefix + "policy",
-        service.policy().name().toLowerCase(Locale.ROOT),
-        header == null ? "it needs a key-header" : "only consistent_hash uses the key-header");
+    require(header == null || HEADER_NAME.matcher(header).matches(), "services." + name + ".key-header",
+        '"' + header + '"', "it must be the name of an HTTP header, such as X-User");
   }
 
   private static void requireBetween(String name, Duration value, Duration least, String nameOfLeast) {

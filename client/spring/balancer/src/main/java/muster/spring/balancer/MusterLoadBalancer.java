@@ -30,11 +30,11 @@ final class MusterLoadBalancer
     implements ReactorServiceInstanceLoadBalancer, LoadBalancerLifecycle<Object, Object, ServiceInstance> {
   /** The whole list is read at most this often, since without Spring's cache that can cost a request. */
   static final long LISTING_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final Choice WITHOUT_KEY = Choice.of(Policy.AUTOMATIC);
   private static final Log LOG = LogFactory.getLog(MusterLoadBalancer.class);
 
   private final String service;
   private final String keyHeader;
-  private final Choice choiceWithoutKey;
   private final SingletonSupplier<ServiceInstanceListSupplier> supplier;
   private final LongSupplier clock;
   private final Runnable countEjection;
@@ -47,10 +47,8 @@ final class MusterLoadBalancer
   /** The clock gives nanoseconds from 0. */
   MusterLoadBalancer(String service, BalancerProperties settings, Supplier<ServiceInstanceListSupplier> supplier,
       LongSupplier clock, Runnable countEjection) {
-    BalancerProperties.Service own = settings.service(service);
     this.service = service;
-    this.keyHeader = own.keyHeader();
-    this.choiceWithoutKey = Choice.of(keyHeader == null ? own.policy() : Policy.AUTOMATIC);
+    this.keyHeader = settings.service(service).keyHeader();
     this.supplier = SingletonSupplier.of(supplier);
     this.clock = clock;
     this.countEjection = countEjection;
@@ -140,7 +138,7 @@ final class MusterLoadBalancer
 
   private Choice choiceFor(Request<?> request) {
     String key = keyHeader == null ? null : Requests.header(request, keyHeader);
-    return key == null ? choiceWithoutKey : Choice.ofKey(key);
+    return key == null ? WITHOUT_KEY : Choice.ofKey(key);
   }
 
   private InstanceKey keyOf(Response<ServiceInstance> chosen) {

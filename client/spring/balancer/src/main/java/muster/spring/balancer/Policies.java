@@ -29,7 +29,6 @@ final class Policies {
           : inTurn(among, known);
       case CONSISTENT_HASH -> among.owners().usableOwner(choice.slot(), usable);
       case LEAST_ACTIVE -> lessActive(usable);
-      case ADAPTIVE -> firstOrBetter(byPoints(usable.targets()), usable, known);
       case ROUND_ROBIN -> smoothlyByWeight(usable.targets());
       case RANDOM -> usable.draw(random);
     };
@@ -84,17 +83,6 @@ final class Policies {
     Target second = among.secondTo(first, random);
     boolean isBusier = Evidence.isBusier(first, first.traffic.inFlight, second, second.traffic.inFlight, 1);
     return isBusier && Evidence.mayMove(first, second) ? second : first;
-  }
-
-  private Target byPoints(List<Target> targets) {
-    double left = random.getAsDouble() * targets.stream().mapToDouble(one -> one.weight * one.points).sum();
-    for (Target one : targets) {
-      left -= one.weight * one.points;
-      if (left < 0) {
-        return one;
-      }
-    }
-    return targets.get(targets.size() - 1);
   }
 
   /** With the weights 5, 1 and 1, the picks are a a b a c a a. */

@@ -19,7 +19,7 @@ final class Target {
   double weight;
   /** For the policy round_robin. */
   double credit;
-  /** For the policy adaptive. */
+  /** No policy here uses them, but the shared cases tell from them how each outcome has counted. */
   int points = POINTS_AT_START;
   /** The slot of the last call's key, if that call ended with a server error. */
   int badSlot = NO_SLOT;

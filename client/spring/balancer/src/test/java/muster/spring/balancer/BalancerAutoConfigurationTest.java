@@ -137,12 +137,9 @@ class BalancerAutoConfigurationTest {
         "warm-up=-1s", "muster.balancer.warm-up is -1000 ms",
         "warm-up=soon", "'muster.balancer.warm-up'",
         "zome=a", "[muster.balancer.zome]",
-        "services.s.policy=fastest", "'muster.balancer.services.s.policy'",
-        "services.s.policy=consistent_hash", "services.s.policy is consistent_hash, but it needs a key-header",
+        "services.s.policy=automatic", "[muster.balancer.services.s.policy]",
         "services.s.key-header=X User", "services.s.key-header is \"X User\", but it must be the name of an HTTP header"
     ).forEach((setting, message) -> enabled.withPropertyValues("muster.balancer." + setting)
         .run(context -> assertThat(context).getFailure().hasStackTraceContaining(message)));
-    enabled.withPropertyValues("muster.balancer.services.s.policy=random", "muster.balancer.services.s.key-header=K")
-        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("only consistent_hash uses"));
   }
 }
