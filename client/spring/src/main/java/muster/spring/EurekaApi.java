@@ -98,12 +98,12 @@ record EurekaApi(Nodes nodes, Node node, boolean insists) {
       }
       InputStream body = Follower.body(response);
       try (InputStream plain = response.containsHeader("Content-Encoding") ? new GZIPInputStream(body) : body) {
-        byte[] text = plain.readNBytes(Follower.BYTES_MAX + 1);
-        if (text.length > Follower.BYTES_MAX) {
+        try {
+          return Follower.readJson(plain, path);
+        } catch (IOException failure) {
           request.cancel(); // or closing would read the rest
-          throw new IOException(path + " has more than " + Follower.BYTES_MAX + " bytes");
+          throw failure;
         }
-        return Follower.JSON.readTree(text);
       }
     }
   }

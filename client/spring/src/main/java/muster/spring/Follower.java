@@ -1,5 +1,6 @@
 package muster.spring;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
@@ -167,6 +168,15 @@ abstract class Follower {
 
   static InputStream body(ClassicHttpResponse response) throws IOException {
     return response.getEntity() == null ? InputStream.nullInputStream() : response.getEntity().getContent();
+  }
+
+  /** Fails beyond {@link #BYTES_MAX}. {@code subject} names the document in that message. */
+  static JsonNode readJson(InputStream body, String subject) throws IOException {
+    byte[] text = body.readNBytes(BYTES_MAX + 1);
+    if (text.length > BYTES_MAX) {
+      throw new IOException(subject + " has more than " + BYTES_MAX + " bytes");
+    }
+    return JSON.readTree(text);
   }
 
   static boolean mayLackInstances(ClassicHttpResponse response) {

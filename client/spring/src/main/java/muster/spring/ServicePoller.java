@@ -120,12 +120,8 @@ final class ServicePoller extends Follower {
   }
 
   private List<String> parse(InputStream body) throws IOException {
-    byte[] text = body.readNBytes(BYTES_MAX + 1);
-    if (text.length > BYTES_MAX) {
-      throw new IOException("the list of services has more than " + BYTES_MAX + " bytes");
-    }
     List<String> found = new ArrayList<>();
-    for (JsonNode service : JSON.readTree(text).required("services")) {
+    for (JsonNode service : readJson(body, "the list of services").required("services")) {
       if (!onlyUp || service.path("statuses").path("UP").asInt() > 0) {
         found.add(service.required("name").asText());
       }

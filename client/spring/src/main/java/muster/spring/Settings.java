@@ -13,7 +13,6 @@ import org.springframework.util.StringUtils;
  * @param cacheDir the folder in which lists survive a restart, or null
  */
 record Settings(boolean watchOnly, Path cacheDir) {
-  static final Settings DEFAULT = new Settings(false, null);
   static final String ENABLED = "muster.watch.enabled";
   static final String WATCH_ONLY = "muster.watch.only";
   /** Spring also finds this one in the environment variable MUSTER_CACHE_DIR. */

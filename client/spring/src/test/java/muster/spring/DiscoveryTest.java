@@ -40,7 +40,8 @@ class DiscoveryTest {
     server.start();
     String root = "http://127.0.0.1:" + server.getAddress().getPort();
     config.getServiceUrl().put("defaultZone", root + "/one/eureka/," + root + "/two/eureka/");
-    discovery = new Discovery(config, Settings.DEFAULT, new Nodes(config, null, "shop, café"), events::add, () -> {});
+    Nodes nodes = new Nodes(config, null, "shop, café");
+    discovery = new Discovery(config, new Settings(false, null), nodes, events::add, () -> {});
   }
 
   @AfterEach

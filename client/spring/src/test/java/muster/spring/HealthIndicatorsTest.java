@@ -56,7 +56,7 @@ class HealthIndicatorsTest {
     try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
       config.getServiceUrl().put("defaultZone", "http://127.0.0.1:" + node.getLocalPort() + "/eureka/");
       Nodes nodes = new Nodes(config, null, null);
-      try (Discovery discovery = new Discovery(config, Settings.DEFAULT, nodes, event -> {}, () -> {})) {
+      try (Discovery discovery = new Discovery(config, new Settings(false, null), nodes, event -> {}, () -> {})) {
         var blocking = new WatchingDiscoveryClient(eureka, config, discovery);
         var reactive = new WatchingReactiveDiscoveryClient(eureka, config, discovery);
         assertThat((isReactive ? health(reactive) : health(blocking)).getStatus()).isEqualTo(Status.UP);

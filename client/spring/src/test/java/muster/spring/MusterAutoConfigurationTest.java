@@ -126,7 +126,7 @@ class MusterAutoConfigurationTest {
         .replace(name, new SystemEnvironmentPropertySource(name, Map.of("MUSTER_CACHE_DIR", "lists")));
     assertThat(Settings.of(environment)).isEqualTo(new Settings(false, Path.of("lists")));
     environment.getPropertySources().addFirst(new MapPropertySource("own", Map.of("muster.cache-dir", "")));
-    assertThat(Settings.of(environment)).isEqualTo(Settings.DEFAULT);
+    assertThat(Settings.of(environment)).isEqualTo(new Settings(false, null));
   }
 
   @Test

@@ -18,12 +18,12 @@ import java.util.function.LongSupplier;
 final class Balancer {
   private static final int WARM_UP_STEPS = 10;
 
+  final ServiceTraffic service = new ServiceTraffic();
   private final String zone;
   private final long warmUpStep;
   private final LongSupplier clock;
   private final DoubleSupplier random;
   private final BiConsumer<InstanceKey, Duration> onEjection;
-  private final ServiceTraffic service = new ServiceTraffic();
   private final Policies policies;
   private final Ejections ejections;
   private Map<InstanceKey, Target> targets = Map.of();
@@ -77,7 +77,8 @@ final class Balancer {
       weigh(now);
     }
     among.refresh(sorted, version, zone, now);
-    return among.usable().isEmpty() ? null : policies.pick(among, choice, tried, evidence(now)).key();
+    Evidence known = new Evidence(service, now);
+    return among.usable().isEmpty() ? null : policies.pick(among, choice, tried, known).key();
   }
 
   /** Null if the instance is not listed. */
@@ -117,10 +118,6 @@ final class Balancer {
   /** Null if the instance is not listed. */
   synchronized Target target(InstanceKey key) {
     return targets.get(key);
-  }
-
-  Evidence evidence(long now) {
-    return new Evidence(service, now);
   }
 
   /** Returns the length of the ejection that this outcome begins, or null. */

@@ -149,7 +149,7 @@ class SharedCasesTest {
           player.pick(AUTOMATIC, false);
         }
         Target first = player.target("a");
-        Evidence known = player.balancer.evidence(player.now);
+        Evidence known = new Evidence(player.balancer.service, player.now);
         double harm = known.harm(first, player.target("b"));
         assertThat(known.isSuspect(first.traffic) || harm <= 0).as("%s", step).isTrue();
         Map.of("harm", harm, "difference", known.difference(first, player.target("b")), "points", (double) first.points)
