@@ -34,7 +34,7 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
   private final Nodes nodes;
   private final ApplicationEventPublisher publisher;
   private final Runnable emptyCaches;
-  private final boolean isAlone;
+  private final boolean watchOnly;
   private final InstanceLists lists;
   private final ServiceNames services = new ServiceNames();
   private final DiskCache disk;
@@ -54,15 +54,15 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
     this.nodes = nodes;
     this.publisher = publisher;
     this.emptyCaches = emptyCaches;
-    isAlone = settings.watchOnly() && !config.shouldFetchRegistry() && appliesWith(config);
+    watchOnly = settings.watchOnly() && !config.shouldFetchRegistry() && appliesWith(config);
     boolean onlyUp = config.shouldFilterOnlyUpInstances();
     CacheFolder folder = settings.cacheDir() == null ? null
         : new CacheFolder(settings.cacheDir(), () -> nodes.list().stream().map(Node::root).distinct().toList());
     lists = new InstanceLists(onlyUp, emptyCaches);
     disk = new DiskCache(folder, lists, services, this::changed);
-    watcher = new InstanceWatcher(nodes, isAlone, lists, disk, this::changed);
-    poller = new ServicePoller(nodes, isAlone, onlyUp, services, disk, this::announce);
-    if (isAlone) {
+    watcher = new InstanceWatcher(nodes, watchOnly, lists, disk, this::changed);
+    poller = new ServicePoller(nodes, watchOnly, onlyUp, services, disk, this::announce);
+    if (watchOnly) {
       WatchOnly polls = new WatchOnly(nodes, watcher, poller, lists, services, disk, this::changed);
       polls.start(config.getRegistryFetchIntervalSeconds(), emptyCaches, this::publishHeartbeat);
       fallback = polls;
@@ -79,8 +79,8 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
   }
 
   /** Whether Eureka's client fetches nothing, so that all lists come from here. */
-  boolean isAlone() {
-    return isAlone;
+  boolean watchOnly() {
+    return watchOnly;
   }
 
   /** The stream's list of a VIP address. Without one, call {@link #follow} and then {@link #bestList}. */
@@ -130,7 +130,7 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
 
   /** The names for a health check, which must cost the registry nothing. */
   List<String> servicesAtHand(List<String> ofEureka) {
-    return isAlone ? services(ofEureka) : ofEureka;
+    return watchOnly ? services(ofEureka) : ofEureka;
   }
 
   /** The instances that the starter has, in the form of Eureka's list. */

@@ -17,10 +17,10 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 
 /**
  * Reads instances from one node through Eureka's API, which a Eureka server has too. An isolated node sends its readers
- * away, but serves one that {@code insists}.
+ * away, but serves one that {@code acceptsIsolated}.
  */
-record EurekaApi(Nodes nodes, Node node, boolean insists) {
-  static final int SENT_AWAY = 502;
+record EurekaApi(Nodes nodes, Node node, boolean acceptsIsolated) {
+  static final int ISOLATED_STATUS = 502;
 
   private static final int INSISTENT_ATTEMPTS = 3;
   private static final RequestConfig LIMITS =
@@ -81,7 +81,7 @@ record EurekaApi(Nodes nodes, Node node, boolean insists) {
       try {
         return getOnce(path);
       } catch (Follower.Refused refused) {
-        if (!insists || refused.status != SENT_AWAY || attempt == INSISTENT_ATTEMPTS) {
+        if (!acceptsIsolated || refused.status != ISOLATED_STATUS || attempt == INSISTENT_ATTEMPTS) {
           throw refused;
         }
       }

@@ -179,7 +179,8 @@ final class EurekaPoller implements AutoCloseable {
       } catch (IOException | RuntimeException failure) {
         LOG.debug("Cannot poll " + api.node(), failure);
         lastFailure = "at " + api.node() + ": " + failure;
-        if (failure instanceof Follower.Refused refused && refused.status == EurekaApi.SENT_AWAY && !api.insists()) {
+        if (failure instanceof Follower.Refused refused && refused.status == EurekaApi.ISOLATED_STATUS
+            && !api.acceptsIsolated()) {
           attempts.add(new EurekaApi(nodes, api.node(), true));
         }
       }
@@ -194,7 +195,7 @@ final class EurekaPoller implements AutoCloseable {
 
   private boolean pollNode(EurekaApi api, Need need, long batches) throws IOException {
     List<InstanceInfo> found = read(api, need);
-    boolean doubtful = api.insists() || api.mayHaveLostData(found.stream().anyMatch(lists::hasRegistration));
+    boolean doubtful = api.acceptsIsolated() || api.mayHaveLostData(found.stream().anyMatch(lists::hasRegistration));
     if (!need.scope().isEmpty() && !lists.applyPoll(need.scope(), found, doubtful, batches, System.nanoTime())) {
       return false;
     }

@@ -22,7 +22,9 @@ final class EventReader {
   /** All instances of a service by id if {@code full}. Otherwise one of them, which is null if it was removed. */
   record Update(String service, boolean full, Map<String, InstanceInfo> instances, Set<String> weightless) {}
 
-  /** The events up to an id, or none for a sign of life. With {@code complete}, services without a full list are gone. */
+  /**
+   * The events up to an id, or none for a sign of life. With {@code complete}, services without a full list are gone.
+   */
   record Batch(List<Update> updates, boolean complete, boolean isolated, String id) {}
 
   /** The fields of an empty comment, which a node sends instead of an id while nothing changes. */

@@ -63,7 +63,7 @@ abstract class Follower {
 
   final Nodes nodes;
   /** Whether Eureka's client has no list, so that the starter's must never be dropped. */
-  final boolean isAlone;
+  final boolean watchOnly;
   private final String subject;
   private final Thread thread;
   private final AtomicInteger failuresSinceFetch = new AtomicInteger(NO_FETCH);
@@ -77,9 +77,9 @@ abstract class Follower {
   private boolean othersFailed;
   private long beganNs;
 
-  Follower(Nodes nodes, boolean isAlone, String subject) {
+  Follower(Nodes nodes, boolean watchOnly, String subject) {
     this.nodes = nodes;
-    this.isAlone = isAlone;
+    this.watchOnly = watchOnly;
     this.subject = subject;
     thread = threads("muster-" + subject).newThread(this::run);
   }
@@ -239,7 +239,7 @@ abstract class Follower {
     if (!warned) {
       warned = true;
       LOG.warn("Cannot follow the " + subject + " at any node, so changes arrive only when "
-          + (isAlone ? "the starter polls" : "Eureka's client fetches") + " them. The last attempt, at " + node + ": "
+          + (watchOnly ? "the starter polls" : "Eureka's client fetches") + " them. The last attempt, at " + node + ": "
           + failure);
     }
     boolean refused = !hasData && failure instanceof Refused response && response.status < 500;

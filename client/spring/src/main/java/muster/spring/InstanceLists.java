@@ -27,7 +27,7 @@ final class InstanceLists {
   enum Doubt {
     NONE,
     /** Those from disk or from a poll: the cluster has started without its data, but before the last batch. */
-    FROM_ELSEWHERE,
+    FROM_DISK_OR_POLL,
     /** The cluster has started without its data since the last batch. */
     ALL
   }
@@ -51,7 +51,7 @@ final class InstanceLists {
   private final Map<Name, Long> preservedUntilNs = new HashMap<>();
   private final Set<Name> weightless = new HashSet<>();
   /** The instances from disk or from a poll, until a stream sends them. */
-  private final Set<Name> fromElsewhere = new HashSet<>();
+  private final Set<Name> fromDiskOrPoll = new HashSet<>();
   /** Those of them that are from a file that is over an hour old. */
   private final Set<Name> outdated = new HashSet<>();
   private final Set<String> changedServices = new HashSet<>();
@@ -137,7 +137,7 @@ final class InstanceLists {
     answered = scope;
     wasDoubtful = batch.isolated() || doubt != Doubt.NONE;
     Predicate<Name> doubtful = name -> batch.isolated() || doubt == Doubt.ALL
-        || (doubt == Doubt.FROM_ELSEWHERE && fromElsewhere.contains(name));
+        || (doubt == Doubt.FROM_DISK_OR_POLL && fromDiskOrPoll.contains(name));
     if (batch.complete()) {
       Set<String> unlisted = new HashSet<>(byService.keySet());
       batch.updates().stream().filter(Update::full).map(Update::service).forEach(unlisted::remove);
@@ -151,7 +151,7 @@ final class InstanceLists {
       update.weightless().forEach(id -> weightless.add(new Name(update.service(), id)));
     }
     if (isResumedWider) { // the batch has listed all instances of the new addresses
-      fromElsewhere.stream().filter(name -> scope.selects(get(name))).toList()
+      fromDiskOrPoll.stream().filter(name -> scope.selects(get(name))).toList()
           .forEach(name -> lose(name, doubtful.test(name), nowNs));
     }
     return settle(nowNs);
@@ -173,7 +173,7 @@ final class InstanceLists {
     found.forEach(instance -> listed.put(new Name(instance), instance));
     // A poll does not find an instance by its secure address. So it ends such a one only if no other lookup needs it.
     Predicate<Name> isJudged = name -> scope.finds(get(name))
-        || (scope.selects(get(name)) && !answered.finds(get(name)) && !fromElsewhere.contains(name));
+        || (scope.selects(get(name)) && !answered.finds(get(name)) && !fromDiskOrPoll.contains(name));
     for (Name name : known().stream().filter(isJudged).toList()) {
       if (!listed.containsKey(name)) {
         lose(name, doubtful, nowNs);
@@ -184,7 +184,7 @@ final class InstanceLists {
     listed.forEach((name, instance) -> {
       if (scope.finds(instance)) {
         set(name, instance);
-        fromElsewhere.add(name);
+        fromDiskOrPoll.add(name);
       }
     });
     settle(nowNs);
@@ -201,7 +201,7 @@ final class InstanceLists {
       boolean isLost = answered.finds(instance);
       if (get(name) == null && (!isLost || wasDoubtful)) {
         set(name, instance);
-        fromElsewhere.add(name);
+        fromDiskOrPoll.add(name);
         if (isOutdated) {
           outdated.add(name);
         }
@@ -216,7 +216,7 @@ final class InstanceLists {
 
   /** Removes the instances from disk that no stream has judged, because Eureka's list has taken their place. */
   synchronized void dropRestored() {
-    fromElsewhere.stream().filter(name -> !preservedUntilNs.containsKey(name)).toList()
+    fromDiskOrPoll.stream().filter(name -> !preservedUntilNs.containsKey(name)).toList()
         .forEach(name -> set(name, null));
     show();
   }
@@ -236,7 +236,7 @@ final class InstanceLists {
   synchronized void clear() {
     List.of(byService, byVip, preservedUntilNs, shownLists).forEach(Map::clear);
     shownServices.clear();
-    List.of(weightless, fromElsewhere, outdated).forEach(Set::clear);
+    List.of(weightless, fromDiskOrPoll, outdated).forEach(Set::clear);
     answered = Scope.NONE;
   }
 
@@ -252,7 +252,7 @@ final class InstanceLists {
   /** Handles the instances that a full list lacks. It says nothing of those that were restored for other addresses. */
   private void removeOthers(String service, Set<String> listed, Predicate<Name> doubtful, long nowNs) {
     byService.getOrDefault(service, Map.of()).keySet().stream().filter(id -> !listed.contains(id))
-        .map(id -> new Name(service, id)).filter(name -> !fromElsewhere.contains(name) || answered.selects(get(name)))
+        .map(id -> new Name(service, id)).filter(name -> !fromDiskOrPoll.contains(name) || answered.selects(get(name)))
         .toList().forEach(name -> lose(name, doubtful.test(name), nowNs));
   }
 
@@ -291,7 +291,7 @@ final class InstanceLists {
   private void set(Name name, InstanceInfo instance) {
     preservedUntilNs.remove(name);
     weightless.remove(name);
-    fromElsewhere.remove(name);
+    fromDiskOrPoll.remove(name);
     outdated.remove(name);
     put(name, instance);
   }

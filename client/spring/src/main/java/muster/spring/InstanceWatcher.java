@@ -45,8 +45,8 @@ final class InstanceWatcher extends Follower {
   private boolean wasSure;
 
   /** The thread calls {@code changed} when a name gets its first list, gets its first instance or loses its last. */
-  InstanceWatcher(Nodes nodes, boolean isAlone, InstanceLists lists, DiskCache disk, Runnable changed) {
-    super(nodes, isAlone, "instances");
+  InstanceWatcher(Nodes nodes, boolean watchOnly, InstanceLists lists, DiskCache disk, Runnable changed) {
+    super(nodes, watchOnly, "instances");
     this.lists = lists;
     this.changed = changed;
     this.disk = disk;
@@ -154,7 +154,7 @@ final class InstanceWatcher extends Follower {
       } else if (nowNs - patientUntilNs > 0) {
         throw new IOException("the node is cut off from its peers");
       }
-      Doubt doubt = !refilling ? Doubt.NONE : wasFull ? Doubt.ALL : Doubt.FROM_ELSEWHERE;
+      Doubt doubt = !refilling ? Doubt.NONE : wasFull ? Doubt.ALL : Doubt.FROM_DISK_OR_POLL;
       wasSure = false;
       final boolean announce = lists.apply(batch, scope, doubt, nowNs) || covered != scope;
       wasFull = !refilling;
@@ -193,7 +193,7 @@ final class InstanceWatcher extends Follower {
   void forget() {
     covered = Scope.NONE;
     cursor = null;
-    if (!isAlone) {
+    if (!watchOnly) {
       lists.clear();
     }
     changed.run();

@@ -60,7 +60,7 @@ public class MusterAutoConfiguration {
     Discovery discovery = new Discovery(config, settings, nodes, publisher, caches::changed);
     LogFactory.getLog(MusterAutoConfiguration.class).info("muster's starter has "
         + (settings.cacheDir() == null ? "no cache folder" : "the cache folder " + settings.cacheDir().toAbsolutePath())
-        + ", and " + Settings.WATCH_ONLY + " is " + (discovery.isAlone() ? "on" : "off"));
+        + ", and " + Settings.WATCH_ONLY + " is " + (discovery.watchOnly() ? "on" : "off"));
     return discovery;
   }
 

@@ -37,8 +37,8 @@ final class ServicePoller extends Follower {
   private long readNs;
 
   /** The thread calls {@code changed} when the names have changed. */
-  ServicePoller(Nodes nodes, boolean isAlone, boolean onlyUp, ServiceNames names, DiskCache disk, Runnable changed) {
-    super(nodes, isAlone, "services");
+  ServicePoller(Nodes nodes, boolean watchOnly, boolean onlyUp, ServiceNames names, DiskCache disk, Runnable changed) {
+    super(nodes, watchOnly, "services");
     this.onlyUp = onlyUp;
     this.names = names;
     this.changed = changed;
@@ -83,7 +83,7 @@ final class ServicePoller extends Follower {
     }
     response.close();
     // Otherwise the names are those that Eureka's client would get from this node.
-    boolean doubtful = (isAlone || disk.isEnabled()) && mayLackInstances(response);
+    boolean doubtful = (watchOnly || disk.isEnabled()) && mayLackInstances(response);
     final boolean announce = names.accept(listed, doubtful, System.nanoTime()) || !covers;
     covers = true;
     failing = false;
@@ -110,7 +110,7 @@ final class ServicePoller extends Follower {
   @Override
   void forget() {
     covers = false;
-    if (!isAlone) {
+    if (!watchOnly) {
       names.clear();
     }
     tagOfNames = null;

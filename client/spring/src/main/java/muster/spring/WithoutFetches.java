@@ -42,7 +42,7 @@ final class WithoutFetches implements BeanPostProcessor {
   /** Spring Boot 4 has moved the class that an indicator returns, so no subclass would fit both versions. */
   private Object indicatorWithOurLists(Object original) {
     Discovery discovery = beans.getBean(Discovery.class);
-    if (!discovery.isAlone()) {
+    if (!discovery.watchOnly()) {
       return original;
     }
     EurekaClient client = beans.getBean(EurekaClient.class);

@@ -180,10 +180,10 @@ class InstanceListsTest {
   @Test
   void listsFromDiskStayForTheirLeasesWhileTheClusterRefills() throws IOException {
     restore(false, "orders", "a", "b");
-    apply(list("orders", "a") + COMPLETE, Scope.ALL, Doubt.FROM_ELSEWHERE);
+    apply(list("orders", "a") + COMPLETE, Scope.ALL, Doubt.FROM_DISK_OR_POLL);
     restore(false, "late", "l");
     assertThat(ids("orders")).containsExactlyInAnyOrder("a", "b");
-    apply(COMPLETE, Scope.ALL, Doubt.FROM_ELSEWHERE);
+    apply(COMPLETE, Scope.ALL, Doubt.FROM_DISK_OR_POLL);
     assertThat(lists.services()).containsExactlyInAnyOrder("orders", "late");
     assertThat(ids("orders")).as("this cluster has listed a, and so knows that it is gone").containsExactly("b");
     nowS = 90;
@@ -201,9 +201,9 @@ class InstanceListsTest {
   @Test
   void outdatedListsGiveWayToAnyThatIsNotEmpty() throws IOException {
     restore(true, "orders", "a", "b");
-    apply(COMPLETE, Scope.ALL, Doubt.FROM_ELSEWHERE);
+    apply(COMPLETE, Scope.ALL, Doubt.FROM_DISK_OR_POLL);
     assertThat(ids("orders")).containsExactlyInAnyOrder("a", "b");
-    apply(change("orders", "c", instance("orders", "c", "orders", "UP")) + MORE, Scope.ALL, Doubt.FROM_ELSEWHERE);
+    apply(change("orders", "c", instance("orders", "c", "orders", "UP")) + MORE, Scope.ALL, Doubt.FROM_DISK_OR_POLL);
     assertThat(ids("orders")).containsExactly("c");
   }
 
@@ -211,7 +211,7 @@ class InstanceListsTest {
   void eurekasListEndsOnlyWhatNoStreamHasJudged() throws IOException {
     restore(false, "orders", "a");
     restore(false, "shop", "s");
-    apply(COMPLETE, Scope.NONE.with("shop"), Doubt.FROM_ELSEWHERE);
+    apply(COMPLETE, Scope.NONE.with("shop"), Doubt.FROM_DISK_OR_POLL);
     lists.dropRestored();
     assertThat(lists.services()).containsExactly("shop");
   }

@@ -89,7 +89,7 @@ class MusterAutoConfigurationTest {
   void watchOnlyTurnsEurekasFetchesOffWhateverTheProgramHasSet(boolean fetches) {
     runner.withPropertyValues("muster.watch.only=true", "eureka.client.fetch-registry=" + fetches).run(context -> {
       assertThat(context.getBean(EurekaClientConfig.class).shouldFetchRegistry()).isFalse();
-      assertThat(context.getBean(Discovery.class).isAlone()).isTrue();
+      assertThat(context.getBean(Discovery.class).watchOnly()).isTrue();
     });
   }
 
@@ -107,7 +107,7 @@ class MusterAutoConfigurationTest {
     MapPropertySource own = new MapPropertySource("own", Map.of(Settings.WATCH_ONLY, value));
     runner.withInitializer(context -> context.getEnvironment().getPropertySources().addFirst(own))
         .withPropertyValues("eureka.client.fetch-registry=false")
-        .run(context -> assertThat(context.getBean(Discovery.class).isAlone()).isTrue());
+        .run(context -> assertThat(context.getBean(Discovery.class).watchOnly()).isTrue());
   }
 
   @Test

@@ -26,8 +26,8 @@ final class Balancer {
   private final BiConsumer<InstanceKey, Duration> onEjection;
   private final Policies policies;
   private final Ejections ejections;
-  private Map<InstanceKey, Target> targets = Map.of();
-  private List<Target> sorted = List.of();
+  private Map<InstanceKey, InstanceState> targets = Map.of();
+  private List<InstanceState> sorted = List.of();
   /** Changes with the list, the weights and the ejections. */
   private long version;
   private long nextWeighing = Long.MAX_VALUE;
@@ -47,22 +47,23 @@ final class Balancer {
   /** Sets the instances of the whole service. It keeps what it knows about those processes, and forgets the others. */
   synchronized void update(Collection<Endpoint> endpoints) {
     long now = clock.getAsLong();
-    long warmUpBegan = targets.isEmpty() ? Target.NO_WARM_UP : now; // no others could take the calls of the first
+    // The first instances need no warm-up, since no others could take their calls.
+    long warmUpBegan = targets.isEmpty() ? InstanceState.NO_WARM_UP : now;
     sorted.forEach(one -> one.isListed = false);
-    Map<InstanceKey, Target> listed = new HashMap<>();
+    Map<InstanceKey, InstanceState> listed = new HashMap<>();
     for (Endpoint endpoint : endpoints) {
-      Target target = targets.get(endpoint.key());
+      InstanceState target = targets.get(endpoint.key());
       if (target == null || target.endpoint.incarnation() != endpoint.incarnation()) {
-        target = new Target(endpoint, warmUpBegan, random.getAsDouble() * endpoint.weight());
+        target = new InstanceState(endpoint, warmUpBegan, random.getAsDouble() * endpoint.weight());
       }
       target.endpoint = endpoint;
       target.isListed = true;
       listed.put(endpoint.key(), target);
     }
     targets = listed;
-    sorted = listed.values().stream().sorted(Comparator.comparing(Target::key)).toList();
+    sorted = listed.values().stream().sorted(Comparator.comparing(InstanceState::key)).toList();
     weigh(now);
-    ejections.setCandidates(Target.candidates(sorted), now);
+    ejections.setCandidates(InstanceState.candidates(sorted), now);
   }
 
   /** Its first turn is random, so that applications that start together begin with different instances. */
@@ -83,7 +84,7 @@ final class Balancer {
 
   /** Null if the instance is not listed. */
   synchronized Call begin(InstanceKey key, Choice choice) {
-    Target target = target(key);
+    InstanceState target = target(key);
     return target == null ? null : new Call(target, choice.slot(), service, clock.getAsLong());
   }
 
@@ -109,19 +110,19 @@ final class Balancer {
   void report(InstanceKey key, Outcome outcome) {
     Duration ejection;
     synchronized (this) {
-      Target target = target(key);
-      ejection = target == null ? null : learn(target, Target.NO_SLOT, outcome, false, clock.getAsLong());
+      InstanceState target = target(key);
+      ejection = target == null ? null : learn(target, InstanceState.NO_SLOT, outcome, false, clock.getAsLong());
     }
     announce(key, ejection);
   }
 
   /** Null if the instance is not listed. */
-  synchronized Target target(InstanceKey key) {
+  synchronized InstanceState target(InstanceKey key) {
     return targets.get(key);
   }
 
   /** Returns the length of the ejection that this outcome begins, or null. */
-  private Duration learn(Target target, int slot, Outcome outcome, boolean wasThrottled, long now) {
+  private Duration learn(InstanceState target, int slot, Outcome outcome, boolean wasThrottled, long now) {
     if (!outcome.isEvidence()) {
       return null;
     }
@@ -132,9 +133,9 @@ final class Balancer {
     if (outcome.isFailure()) {
       policies.noteFailure();
     }
-    int badSlot = outcome == Outcome.SERVER_ERROR ? slot : Target.NO_SLOT;
+    int badSlot = outcome == Outcome.SERVER_ERROR ? slot : InstanceState.NO_SLOT;
     // One key that always fails would eject each of its owners in turn.
-    boolean isSameBadKey = badSlot != Target.NO_SLOT && badSlot == target.badSlot;
+    boolean isSameBadKey = badSlot != InstanceState.NO_SLOT && badSlot == target.badSlot;
     target.badSlot = badSlot;
     boolean ejects = !isSameBadKey && ejections.judge(target, outcome.isFailure(), now);
     return ejects ? Duration.ofNanos(target.ejection.until() - now) : null;
@@ -149,9 +150,9 @@ final class Balancer {
   /** Sets the weights of this moment of the warm-up, and when they change next. */
   private void weigh(long now) {
     nextWeighing = Long.MAX_VALUE;
-    for (Target one : sorted) {
+    for (InstanceState one : sorted) {
       one.weight = one.fullWeight();
-      if (one.warmUpBegan != Target.NO_WARM_UP && now < one.warmUpBegan + warmUpStep * (WARM_UP_STEPS - 1)) {
+      if (one.warmUpBegan != InstanceState.NO_WARM_UP && now < one.warmUpBegan + warmUpStep * (WARM_UP_STEPS - 1)) {
         long steps = (now - one.warmUpBegan) / warmUpStep + 1;
         one.weight *= (double) steps / WARM_UP_STEPS;
         nextWeighing = Math.min(nextWeighing, one.warmUpBegan + steps * warmUpStep);

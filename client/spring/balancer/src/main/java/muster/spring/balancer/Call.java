@@ -11,14 +11,14 @@ final class Call {
   /** After so many times, it is a timeout. */
   private static final double OVERDUE_FACTOR = 5;
 
-  final Target target;
+  final InstanceState target;
   final int slot;
   private final ServiceTraffic service;
   private final long began;
   private int status = NO_STATUS;
   private boolean hasEnded;
 
-  Call(Target target, int slot, ServiceTraffic service, long now) {
+  Call(InstanceState target, int slot, ServiceTraffic service, long now) {
     this.target = target;
     this.slot = slot;
     this.service = service;

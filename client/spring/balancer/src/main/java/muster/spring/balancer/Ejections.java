@@ -35,7 +35,7 @@ final class Ejections {
   private final long longest;
   private final DoubleSupplier random;
   private final Runnable onChange;
-  private List<Target> candidates = List.of();
+  private List<InstanceState> candidates = List.of();
 
   Ejections(BalancerProperties settings, DoubleSupplier random, Runnable onChange) {
     this.failuresToEject = settings.ejectAfter();
@@ -45,13 +45,13 @@ final class Ejections {
     this.onChange = onChange;
   }
 
-  void setCandidates(List<Target> candidates, long now) {
+  void setCandidates(List<InstanceState> candidates, long now) {
     this.candidates = candidates;
     spareIfAllFail(now);
   }
 
   /** Records whether a call has failed, and returns whether that ejects its instance. */
-  boolean judge(Target target, boolean failed, long now) {
+  boolean judge(InstanceState target, boolean failed, long now) {
     if (!target.isListed || (target.ejection != null && target.ejection.until > now)) {
       return false;
     }
@@ -76,7 +76,7 @@ final class Ejections {
   }
 
   /** Whether it is ejected, or has failed at least so many times in a row, and recently. */
-  private boolean isOut(Target target, int failures, long now) {
+  private boolean isOut(InstanceState target, int failures, long now) {
     State state = target.ejection;
     return state != null
         && (state.lasts(now) || (state.failures >= failures && now - target.traffic.endedAt < firstLength));
@@ -88,7 +88,7 @@ final class Ejections {
     boolean succeeded = false;
     double calls = 0;
     double failures = 0;
-    for (Target one : candidates) {
+    for (InstanceState one : candidates) {
       if (isOut(one, 1, now)) {
         out++;
       } else if (one.ejection == null || one.ejection.failures == 0) {
@@ -112,7 +112,7 @@ final class Ejections {
   /** If all fail, probably the whole service is overloaded. Then all are used, and none is ejected for a while. */
   private void spareIfAllFail(long now) {
     if (candidates.stream().allMatch(one -> isOut(one, failuresToEject, now))) {
-      for (Target one : candidates) {
+      for (InstanceState one : candidates) {
         one.ejection = new State();
         one.ejection.until = now + 2 * firstLength;
         one.ejection.spared = true;

@@ -20,19 +20,19 @@ record Evidence(ServiceTraffic service, long now) {
   private static final double STRAINED_FAILURE_RATE = 0.1001;
 
   /** Keeps calls from an instance that refuses them at once, and so only seems idle. */
-  static boolean mayMove(Target first, Target second) {
+  static boolean mayMove(InstanceState first, InstanceState second) {
     return first.traffic.refused || !second.traffic.refused;
   }
 
   /** Compares two counts of calls. With a cost of 0.5, the first instance must be more than twice as busy. */
-  static boolean isBusier(Target first, int own, Target second, int other, double cost) {
+  static boolean isBusier(InstanceState first, int own, InstanceState second, int other, double cost) {
     double greater = Math.max(first.weight, second.weight);
     double margin = Math.abs(first.weight - second.weight);
     return cost * (own * second.weight + greater) > other * first.weight + greater + margin;
   }
 
   /** A strained instance takes another's calls only while, for its weight, at most half as many wait for it. */
-  static boolean wouldOverload(Target first, Target second) {
+  static boolean wouldOverload(InstanceState first, InstanceState second) {
     Traffic other = second.traffic;
     if (2 * other.waiting * first.weight <= first.traffic.waiting * second.weight) {
       return false;
@@ -55,7 +55,7 @@ record Evidence(ServiceTraffic service, long now) {
   }
 
   /** For the policy automatic: the first instance keeps exp(-harm) of its turns. */
-  double harm(Target first, Target second) {
+  double harm(InstanceState first, InstanceState second) {
     if (wouldOverload(first, second)) {
       return 0;
     }
@@ -68,13 +68,13 @@ record Evidence(ServiceTraffic service, long now) {
   }
 
   /** For those who want the quickest: the logarithm of how many times worse the first instance is. */
-  double difference(Target first, Target second) {
+  double difference(InstanceState first, InstanceState second) {
     double slower = excessLength(first.traffic) - excessLength(second.traffic);
     double counted = Math.max(0, Math.abs(slower) - Math.abs(Math.log(first.weight / second.weight)));
     return trouble(first, second) - trouble(second, first) + Math.copySign(counted, slower);
   }
 
-  private double delay(Target first, Target second) {
+  private double delay(InstanceState first, InstanceState second) {
     Traffic own = first.traffic;
     Traffic other = second.traffic;
     double ratio = first.weight / second.weight;
@@ -90,11 +90,11 @@ record Evidence(ServiceTraffic service, long now) {
     return hasRoom ? delay : Math.min(delay, 0);
   }
 
-  private double trouble(Target first, Target second) {
+  private double trouble(InstanceState first, InstanceState second) {
     return failing(first.traffic, second.traffic.failures) + pile(first, second);
   }
 
-  private double pile(Target first, Target second) {
+  private double pile(InstanceState first, InstanceState second) {
     if (!isSilent(first.traffic)) {
       return 0;
     }

@@ -25,17 +25,17 @@ final class Owners {
   private static final long[] LOGS = IntStream.rangeClosed(0, 1024)
       .mapToLong(i -> Math.round(StrictMath.log(1 + i / 1024.0) / StrictMath.log(2) * 0x1p32)).toArray();
 
-  private final List<Target> candidates;
+  private final List<InstanceState> candidates;
   /** For each candidate, the first two words of the SHA-256 of its id. */
   private final long[] digests;
   private final boolean hasEqualWeights;
 
-  Owners(List<Target> candidates) {
+  Owners(List<InstanceState> candidates) {
     this.candidates = candidates;
     // Of instances that share an id, as Consul's may, the first would own all their keys.
     Map<String, Long> uses =
         candidates.stream().collect(Collectors.groupingBy(one -> one.key().id(), Collectors.counting()));
-    this.digests = candidates.stream().map(Target::key)
+    this.digests = candidates.stream().map(InstanceState::key)
         .mapToLong(key -> digest(uses.get(key.id()) == 1 ? key.id() : key.id() + "@" + key.address())).toArray();
     this.hasEqualWeights = candidates.stream().allMatch(one -> one.fullWeight() == candidates.get(0).fullWeight());
   }
@@ -56,9 +56,9 @@ final class Owners {
   }
 
   /** If the slot's owner is not usable, that of another slot counts, so that its keys spread over all others. */
-  Target usableOwner(int slot, Pool usable) {
+  InstanceState usableOwner(int slot, Pool usable) {
     for (int attempt = 0; attempt <= SLOT_TRIES; attempt++) {
-      Target owner = owner(attempt == 0 ? slot : mix(slot + attempt * SLOT_STEP) & SLOT_MASK);
+      InstanceState owner = owner(attempt == 0 ? slot : mix(slot + attempt * SLOT_STEP) & SLOT_MASK);
       if (usable.contains(owner)) {
         return owner;
       }
@@ -66,7 +66,7 @@ final class Owners {
     return usable.targets().get(0);
   }
 
-  private Target owner(int slot) {
+  private InstanceState owner(int slot) {
     int best = 0;
     long nearest = 0;
     for (int at = 0; at < digests.length; at++) {

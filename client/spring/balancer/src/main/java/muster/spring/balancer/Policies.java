@@ -21,7 +21,7 @@ final class Policies {
   }
 
   /** The selection must have a usable instance. `tried` is null for a first attempt. */
-  Target pick(Selection among, Choice choice, InstanceKey tried, Evidence known) {
+  InstanceState pick(Selection among, Choice choice, InstanceKey tried, Evidence known) {
     Pool usable = tried == null ? among.usable() : among.usableAfter(tried);
     return switch (choice.policy()) {
       // A retry takes no turn: else all first attempts could go to the same instance.
@@ -34,12 +34,12 @@ final class Policies {
     };
   }
 
-  private Target inTurn(Selection among, Evidence known) {
+  private InstanceState inTurn(Selection among, Evidence known) {
     if (!staysInZone(among.near(), among.usable())) {
       return unlessHarmful(among.nextInTurn(), among.usable(), known);
     }
-    Target own = unlessHarmful(among.nextNearInTurn(), among.near(), known);
-    Target better = firstOrBetter(own, among.usable(), known);
+    InstanceState own = unlessHarmful(among.nextNearInTurn(), among.near(), known);
+    InstanceState better = firstOrBetter(own, among.usable(), known);
     return Evidence.wouldOverload(own, better) ? own : better;
   }
 
@@ -55,14 +55,14 @@ final class Policies {
     return hasFailed && !known.isAtLimit() && 3 * random.getAsDouble() >= 1;
   }
 
-  private Target unlessHarmful(Target first, Pool among, Evidence known) {
+  private InstanceState unlessHarmful(InstanceState first, Pool among, Evidence known) {
     first.traffic.crowd.add(first.traffic.waiting);
     if (!known.isSuspect(first.traffic)) {
       return first;
     }
     double tolerated = -Math.log1p(-random.getAsDouble());
     for (int compared = 0; compared < COMPARISONS; compared++) {
-      Target second = among.secondTo(first, random);
+      InstanceState second = among.secondTo(first, random);
       if (Evidence.mayMove(first, second) && known.harm(first, second) > tolerated) {
         return second;
       }
@@ -71,25 +71,25 @@ final class Policies {
   }
 
   /** The first instance, or a random other one if that is more than twice as good. */
-  private Target firstOrBetter(Target first, Pool among, Evidence known) {
-    Target second = among.secondTo(first, random);
+  private InstanceState firstOrBetter(InstanceState first, Pool among, Evidence known) {
+    InstanceState second = among.secondTo(first, random);
     double cost = Math.exp(known.difference(first, second)) / TWICE_AS_BUSY;
     boolean isBusier = Evidence.isBusier(first, first.traffic.waiting, second, second.traffic.waiting, cost);
     return isBusier && Evidence.mayMove(first, second) ? second : first;
   }
 
-  private Target lessActive(Pool among) {
-    Target first = among.draw(random);
-    Target second = among.secondTo(first, random);
+  private InstanceState lessActive(Pool among) {
+    InstanceState first = among.draw(random);
+    InstanceState second = among.secondTo(first, random);
     boolean isBusier = Evidence.isBusier(first, first.traffic.inFlight, second, second.traffic.inFlight, 1);
     return isBusier && Evidence.mayMove(first, second) ? second : first;
   }
 
   /** With the weights 5, 1 and 1, the picks are a a b a c a a. */
-  private static Target smoothlyByWeight(List<Target> targets) {
+  private static InstanceState smoothlyByWeight(List<InstanceState> targets) {
     double total = 0;
-    Target best = targets.get(0);
-    for (Target one : targets) {
+    InstanceState best = targets.get(0);
+    for (InstanceState one : targets) {
       one.credit += one.weight;
       total += one.weight;
       if (one.credit > best.credit) {

@@ -13,14 +13,14 @@ final class Pool {
   private static final int SECOND_DRAWS_MAX = 8;
   /** 2^64 divided by the golden ratio, whose multiples spread evenly. */
   private static final long GOLDEN_STEP = 0x9e3779b97f4a7c15L;
-  private static final Comparator<Target> BY_KEY = Comparator.comparing(Target::key);
+  private static final Comparator<InstanceState> BY_KEY = Comparator.comparing(InstanceState::key);
 
-  private final List<Target> targets;
+  private final List<InstanceState> targets;
   /** Of the weights up to each target. */
   private final double[] sums;
   private final boolean hasEqualWeights;
 
-  Pool(List<Target> targets) {
+  Pool(List<InstanceState> targets) {
     this.targets = targets;
     this.sums = targets.stream().mapToDouble(one -> one.weight).toArray();
     this.hasEqualWeights = Arrays.stream(sums).allMatch(weight -> weight == sums[0]);
@@ -29,7 +29,7 @@ final class Pool {
     }
   }
 
-  List<Target> targets() {
+  List<InstanceState> targets() {
     return targets;
   }
 
@@ -37,11 +37,11 @@ final class Pool {
     return targets.isEmpty();
   }
 
-  boolean contains(Target target) {
+  boolean contains(InstanceState target) {
     return Collections.binarySearch(targets, target, BY_KEY) >= 0;
   }
 
-  Pool only(Predicate<Target> wanted) {
+  Pool only(Predicate<InstanceState> wanted) {
     return new Pool(targets.stream().filter(wanted).toList());
   }
 
@@ -50,22 +50,22 @@ final class Pool {
   }
 
   /** Picks each target with a probability that is proportional to its weight. */
-  Target draw(DoubleSupplier random) {
+  InstanceState draw(DoubleSupplier random) {
     return at(random.getAsDouble());
   }
 
   /** A weighted round robin that needs only a counter, however long the list is. */
-  Target inTurn(long turn) {
+  InstanceState inTurn(long turn) {
     return hasEqualWeights ? targets.get((int) (turn % sums.length)) : at((turn * GOLDEN_STEP >>> 11) * 0x1p-53);
   }
 
   /** Draws another target, if there is one. */
-  Target secondTo(Target first, DoubleSupplier random) {
+  InstanceState secondTo(InstanceState first, DoubleSupplier random) {
     if (targets.size() == 1) {
       return targets.get(0);
     }
     for (int draws = 0; draws < SECOND_DRAWS_MAX; draws++) {
-      Target second = draw(random);
+      InstanceState second = draw(random);
       if (second != first) {
         return second;
       }
@@ -75,7 +75,7 @@ final class Pool {
   }
 
   /** The target at this part of all weights, from 0 to 1. */
-  private Target at(double part) {
+  private InstanceState at(double part) {
     if (hasEqualWeights) {
       return targets.get((int) (part * sums.length));
     }

@@ -9,8 +9,8 @@ import java.util.Set;
  */
 final class Selection {
   private final Set<InstanceKey> keys;
-  private List<Target> listed;
-  private List<Target> candidates;
+  private List<InstanceState> listed;
+  private List<InstanceState> candidates;
   private Owners owners;
   private long version = -1;
   private long nextEjectionEnd;
@@ -26,17 +26,17 @@ final class Selection {
   }
 
   /** Call it before each pick. `version` changes with the list, the weights and the ejections. */
-  void refresh(List<Target> listed, long version, String zone, long now) {
+  void refresh(List<InstanceState> listed, long version, String zone, long now) {
     if (listed != this.listed) {
       this.listed = listed;
-      candidates = Target.candidates(listed.stream().filter(one -> keys.contains(one.key())).toList());
+      candidates = InstanceState.candidates(listed.stream().filter(one -> keys.contains(one.key())).toList());
       owners = null;
     }
     if (version != this.version || now >= nextEjectionEnd) {
       this.version = version;
       nextEjectionEnd = candidates.stream().filter(one -> one.isEjected(now)).mapToLong(one -> one.ejection.until())
           .min().orElse(Long.MAX_VALUE);
-      List<Target> working = candidates.stream().filter(one -> !one.isEjected(now)).toList();
+      List<InstanceState> working = candidates.stream().filter(one -> !one.isEjected(now)).toList();
       usable = new Pool(working.isEmpty() ? candidates : working);
       near = usable.only(one -> !zone.isEmpty() && zone.equals(one.endpoint.zone()));
     }
@@ -61,11 +61,11 @@ final class Selection {
     return near;
   }
 
-  Target nextInTurn() {
+  InstanceState nextInTurn() {
     return usable.inTurn(turn++);
   }
 
-  Target nextNearInTurn() {
+  InstanceState nextNearInTurn() {
     return near.inTurn(nearTurn++);
   }
 

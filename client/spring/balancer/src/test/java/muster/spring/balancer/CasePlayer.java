@@ -67,7 +67,7 @@ final class CasePlayer {
     return listed.containsKey(id) ? listed.get(id).key() : new InstanceKey(id, "10.0.0.1", 80);
   }
 
-  Target target(String id) {
+  InstanceState target(String id) {
     return balancer.target(key(id));
   }
 

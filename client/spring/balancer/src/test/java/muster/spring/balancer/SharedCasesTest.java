@@ -148,7 +148,7 @@ class SharedCasesTest {
         for (int turn = 0; turn < step.path("turns").asInt(); turn++) {
           player.pick(AUTOMATIC, false);
         }
-        Target first = player.target("a");
+        InstanceState first = player.target("a");
         Evidence known = new Evidence(player.balancer.service, player.now);
         double harm = known.harm(first, player.target("b"));
         assertThat(known.isSuspect(first.traffic) || harm <= 0).as("%s", step).isTrue();

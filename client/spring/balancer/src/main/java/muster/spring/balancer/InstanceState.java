@@ -3,7 +3,7 @@ package muster.spring.balancer;
 import java.util.List;
 
 /** What the balancer knows about one instance. It has a fixed size, and ends with the process that it describes. */
-final class Target {
+final class InstanceState {
   static final long NO_WARM_UP = -1;
   static final int NO_SLOT = -1;
   private static final int POINTS_AT_START = 100;
@@ -26,15 +26,15 @@ final class Target {
   /** Null while its calls succeed. */
   Ejections.State ejection;
 
-  Target(Endpoint endpoint, long warmUpBegan, double credit) {
+  InstanceState(Endpoint endpoint, long warmUpBegan, double credit) {
     this.endpoint = endpoint;
     this.warmUpBegan = warmUpBegan;
     this.credit = credit;
   }
 
   /** Those that have weight, or all if none has. */
-  static List<Target> candidates(List<Target> targets) {
-    List<Target> weighted = targets.stream().filter(one -> one.endpoint.weight() > 0).toList();
+  static List<InstanceState> candidates(List<InstanceState> targets) {
+    List<InstanceState> weighted = targets.stream().filter(one -> one.endpoint.weight() > 0).toList();
     return weighted.isEmpty() ? targets : weighted;
   }
 
