@@ -25,6 +25,7 @@ from waiting import until
 PLACES, SERVICES, INSTANCES_OF_SERVICE, REPLACEMENTS_PER_SECOND = 200, 5, 20, 0.2
 OWN_PLACE = PLACES - 2  # no run is long enough to replace it
 START_S = 5
+LIST_BYTES_MIN = 250 * INSTANCES_OF_SERVICE  # less than any list, and more than a handshake
 DIFFERENCE_MAX = 0.1
 RECEIVED, SENT, BOTH, CONNECTIONS = "bytes received", "bytes sent", "all bytes", "new connections"
 
@@ -34,16 +35,28 @@ class Meter(Cable):
 
     def __init__(self, target):
         self.counts, self.read_before = Counter(), Counter()
+        self.of_connections, self.received_before = [], None
         super().__init__(target)
 
     def shape(self, from_client, from_server):
-        return self.counted(from_client, SENT), self.counted(from_server, RECEIVED)
+        own = Counter()
+        with self.lock:
+            self.of_connections.append(own)
+        return self.counted(from_client, SENT, own), self.counted(from_server, RECEIVED, own)
 
-    def counted(self, pieces, name):
+    def counted(self, pieces, name, own):
         for piece in pieces:
             with self.lock:
                 self.counts.update({name: len(piece), BOTH: len(piece)})
+                own[name] += len(piece)
             yield piece
+
+    def has_all_lists(self):
+        """Whether a stream for each service has got its list, and nothing has arrived since the last question."""
+        with self.lock:
+            before, self.received_before = self.received_before, self.counts[RECEIVED]
+            lists = sum(own[RECEIVED] >= LIST_BYTES_MIN for own in self.of_connections)
+        return lists >= SERVICES and before == self.received_before
 
     def since_last_reading(self):
         with self.lock:
@@ -87,7 +100,7 @@ def measure(options, work):
         until(60, lambda: played.connections, "the played application's start")
         for service in range(SERVICES):
             assert len(caller.instances(f"service-{service:04}")) >= INSTANCES_OF_SERVICE - 1
-        time.sleep(3)  # until the played application has its lists too
+        until(60, played.has_all_lists, "the played application's lists", pause=0.1)
         start = [meter.since_last_reading() for meter in meters]
         time.sleep(options.seconds)
         return {"start": start, f"the next {options.seconds} s": [meter.since_last_reading() for meter in meters]}

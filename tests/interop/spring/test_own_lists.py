@@ -98,7 +98,10 @@ class Restarts(CallerTest):
 
 
 class WatchOnly(CallerTest):
-    """A reactive program without routes, and three nodes whose requests are recorded."""
+    """A reactive program without routes, and three nodes whose requests are recorded. The tests share them, because
+    they start slowly, and are numbered because each leaves traces. The first needs a program that has read nothing
+    else, and the third one that has not yet asked for the services. The last two kill nodes, and the fifth wipes
+    them."""
 
     @classmethod
     def setUpClass(cls):
