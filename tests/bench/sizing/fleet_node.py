@@ -3,11 +3,14 @@ import contextlib
 import http.client
 import json
 import shutil
+import ssl
 import time
 from pathlib import Path
 
 import nodes
 from load import LoadFailed
+
+METRICS_ATTEMPTS = 10
 
 
 class FleetNode(nodes.Node):
@@ -27,6 +30,10 @@ class FleetNode(nodes.Node):
         self.start()
 
     def metrics(self):
+        """An overloaded node closes some new connections, so this asks again."""
+        for _ in range(METRICS_ATTEMPTS - 1):
+            with contextlib.suppress(ConnectionResetError, ssl.SSLEOFError):
+                return nodes.metrics(*self.connection(timeout=30))
         return nodes.metrics(*self.connection(timeout=30))
 
     def connection(self, timeout):
