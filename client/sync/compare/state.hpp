@@ -131,8 +131,8 @@ struct Link {
   bool keeps_stale = false;          ///< Imports that outlast their source become stale, and do not end: see stale.hpp.
   /// How long the source may be unreachable before imports whose ports fail become stale. Absent: they never do.
   std::optional<std::chrono::milliseconds> tries_ports_after = {};
+  std::string reserve_below = {};     ///< The value of the imports' `threshold_key`, unless it is empty.
   bool is_reserve = false;            ///< Imports get the metadata `reserve_key`.
-  std::string reserve_below = {};     ///< The value of their `threshold_key`, unless it is empty.
   bool originals_always_win = false;  ///< An original in muster takes the place of a copy even while it is DOWN.
   bool has_vip_addresses = false;     ///< Imports may have VIP addresses other than their service.
   bool lists_on_request = false;      ///< The other registry implements `Registry::list_again`.

@@ -35,7 +35,7 @@ class LocalKnowledge {
 /// `merged` has writes of other nodes, and is about to replace `before` at this one.
 Record corrected(Record merged, const Record& before, LocalKnowledge& local, const VersionSource& versions);
 
-// If one of these three holds, the node must forget `ended` before it merges, or the new life would get the old patches.
+// If any of these holds, the node must forget `ended` before it merges, or the new life would get the old patches.
 
 /// Node A removes a patched instance, forgets the tombstone, and registers the instance anew. This node still has the
 /// tombstone and the patches when the `news` arrive.

@@ -91,7 +91,7 @@ class SilentHosts(muster_command.CommandTest):
 
         def is_kept_alive(connection):
             ends = ["sport", "=", f":{self.cluster[0].port}", "dport", "=", f":{connection.getsockname()[1]}"]
-            return "keepalive" in subprocess.run(["ss", "-Htno", *ends], check=True, capture_output=True, text=True).stdout
+            return "keepalive" in subprocess.check_output(["ss", "-Htno", *ends], text=True)
 
         eventually(SOON_S, lambda: self.assertTrue(is_kept_alive(other) or is_kept_alive(watched)))
         if is_kept_alive(other):
