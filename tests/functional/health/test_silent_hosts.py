@@ -85,7 +85,8 @@ class SilentHosts(muster_command.CommandTest):
         self.assertEqual(connection.getresponse().status, 204)
 
     def test_a_host_is_still_watched_after_a_firewall_has_forgotten_one_of_its_connections(self):
-        self.register("127.0.0.7", LEASE)
+        for service in ("orders", "billing"):
+            self.register("127.0.0.7", LEASE, service)
         other = self.register("127.0.0.6", LEASE, service="billing").sock
         watched = self.register("127.0.0.6", LEASE).sock
 
