@@ -192,7 +192,7 @@ void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
   if (seen.proof != Proof::lease) checks_.found_dead(slot);
 }
 
-/// An answer ends the suspicion. While that lasts, the instance is shown only because the rule no longer applies.
+/// If the port is still suspected, its host has not answered: the rule was turned off, or too many others are silent.
 Circumstance Liveness::why_shown_after_silence(const Slot& slot) const {
   if (!slot.port.is_suspected()) return Circumstance::none;
   const bool is_rule_off = !settings_.crash_detection.enabled || settings_.crash_detection.silence.count() == 0;

@@ -24,7 +24,7 @@ namespace muster::core {
 ///    half of the registry may be silent.
 /// 3. Then each peer must confirm that it cannot connect either. An overloaded peer makes no probes, so nothing is
 ///    hidden until it has caught up. A peer that is silent itself is not asked. But a node that has lost most of its
-///    peers hides nothing, unless it has only one, or they have all ended.
+///    peers hides nothing. That does not apply in a cluster of two, or if all peers have closed their links.
 /// 4. The instance is hidden if a probe still times out after `crash_detection.silence` of silence. The peers follow
 ///    after one failed probe of their own.
 ///

@@ -96,7 +96,7 @@ class Leases {
   bool misses_heartbeat(const Slot& slot) const {
     return is_home(slot) ? time_.running() >= late_at(slot) : !states_.reported(slot);
   }
-  /// Whether the last renewal here is not late yet, even if the time in which this node was away counts.
+  /// Whether the client has renewed here within one and a half intervals. Pauses of this node count as time.
   bool has_renewed_lately(const Slot& slot) const;
   /// Whether the home node is a peer whose beacons arrive, and at which the lease has not run out.
   bool is_renewed_at_peer(const Slot& slot) const;
