@@ -7,6 +7,7 @@ option(MUSTER_TESTS "Build the tests" OFF)
 option(MUSTER_WERROR "Treat warnings as errors" OFF)
 option(MUSTER_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 option(MUSTER_SMALL_BATCHES "Compile only a few sources together, so that an edit is built sooner" OFF)
+option(MUSTER_QUICK_BUILD "Optimise less where that shortens a release build most. Requests get a little slower" OFF)
 option(MUSTER_QUICK_LINK "Link with gold if it is installed, which takes less than half the time" OFF)
 set(MUSTER_SANITIZE "" CACHE STRING "Sanitizers to build with: 'address,undefined', 'thread' or empty")
 if(MUSTER_TESTS AND NOT MUSTER_SERVER)
@@ -28,9 +29,37 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_BUILD_TYPE Release)
   endif()
 endif()
-# No NDEBUG anywhere: checks for programmers' errors stay on in what users run.
-set(CMAKE_CXX_FLAGS_RELEASE "-O2")
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g")
+# These replace only CMake's defaults, and leave the level to CXXFLAGS if those name one. They have no NDEBUG: checks
+# for programmers' errors stay on in what users run.
+if(NOT CMAKE_CXX_FLAGS MATCHES "(^| )-O")
+  set(optimisation -O2)
+endif()
+if(CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O3 -DNDEBUG")
+  set(CMAKE_CXX_FLAGS_RELEASE "${optimisation}")
+endif()
+if(CMAKE_CXX_FLAGS_RELWITHDEBINFO STREQUAL "-O2 -g -DNDEBUG")
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "${optimisation} -g")
+endif()
+# For sources that are slow to optimise, and do little work for a request.
+if(MUSTER_QUICK_BUILD)
+  set(MUSTER_LESS_OPTIMISED $<$<CONFIG:Release>:-O1>)
+endif()
+
+# The usual hardening of Linux distributions. A packager's flags come later on the command line, and so they win.
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+  set(hardening "-fstack-protector-strong -fstack-clash-protection")
+  if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
+    string(APPEND hardening " -fcf-protection")
+  elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
+    string(APPEND hardening " -mbranch-protection=standard")
+  endif()
+  # Defining the macro twice is an error, and some compilers define it by themselves.
+  string(TOUPPER ${CMAKE_BUILD_TYPE} build_type)
+  if(NOT "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${build_type}}" MATCHES _FORTIFY_SOURCE)
+    string(APPEND hardening " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
+  endif()
+  string(PREPEND CMAKE_CXX_FLAGS "${hardening} ")
+endif()
 
 # muster_batches(TARGET [BATCH SOURCE...]...) compiles the sources of a target together, so that their headers are read
 # and their templates are compiled only once. Each BATCH names sources that are compiled apart from the rest: they
@@ -197,7 +226,7 @@ if(MUSTER_SERVER)
       target_compile_options(${target} PRIVATE --param=inline-unit-growth=100)
     endforeach()
   endif()
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  if(MUSTER_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # These passes lengthen the first build. Without them, a heartbeat takes about 1.5 % more instructions.
     # -fno-thread-jumps would save more, but g++ 12 then warns wrongly when a vector is assigned from a set.
     set(without_slow_passes -fno-tree-vectorize -fno-schedule-insns2 -fno-tree-pta -fno-ipa-modref -fno-ipa-cp

@@ -15,4 +15,4 @@ target_sources(muster_config PRIVATE
   value.cpp
 )
 muster_batches(muster_config)
-target_compile_options(muster_config PRIVATE $<$<CONFIG:Release>:-O1>)  # it runs at a start or a reload
+target_compile_options(muster_config PRIVATE ${MUSTER_LESS_OPTIMISED})  # it runs at a start or a reload

@@ -1,7 +1,7 @@
 # The command `muster`.
 find_package(CLI11 REQUIRED)
 # It waits for the network, and -O2 takes much longer for CLI11 and JSON.
-add_compile_options($<$<CONFIG:Release>:-O1>)
+add_compile_options(${MUSTER_LESS_OPTIMISED})
 if(MUSTER_SANITIZE)
   add_compile_options(-O0)
 endif()
@@ -83,7 +83,9 @@ add_executable(muster_cli
   ${PROJECT_SOURCE_DIR}/proto/v1/read_time.cpp
 )
 muster_batches(muster_cli)
-set_source_files_properties(command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)  # CLI11 reads only a few words
+if(MUSTER_QUICK_BUILD)
+  set_source_files_properties(command_line.cpp PROPERTIES COMPILE_OPTIONS -O0)  # CLI11 reads only a few words
+endif()
 target_link_libraries(muster_cli PRIVATE
   muster_cli_register muster_client muster_options nlohmann_json::nlohmann_json CLI11::CLI11)
 target_link_options(muster_cli PRIVATE -Wl,-z,relro,-z,now)

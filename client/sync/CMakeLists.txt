@@ -1,7 +1,7 @@
 # The program muster-sync. Only `--target muster_sync` builds it, and only `--component muster-sync` installs it.
 find_package(CLI11 REQUIRED)
 # It waits for the network, and -O2 takes much longer for Beast, CLI11 and JSON.
-add_compile_options($<$<CONFIG:Release>:-O1>)
+add_compile_options(${MUSTER_LESS_OPTIMISED})
 if(MUSTER_SANITIZE)
   add_compile_options(-O0)
 endif()

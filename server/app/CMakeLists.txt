@@ -111,7 +111,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(muster_app PRIVATE -Wno-mismatched-new-delete -Wno-subobject-linkage)  # as muster_http
 endif()
 # Little of this code runs for a request, and -O2 takes much longer for CLI11, spdlog and JSON.
-target_compile_options(muster_app PRIVATE $<$<CONFIG:Release>:-O1>)
+target_compile_options(muster_app PRIVATE ${MUSTER_LESS_OPTIMISED})
 
 add_executable(musterd main.cpp)
 target_link_libraries(musterd PRIVATE muster_app)

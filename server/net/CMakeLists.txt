@@ -55,4 +55,4 @@ set_target_properties(muster_net PROPERTIES MUSTER_WITHOUT_DESCRIPTORS ON)
 add_subdirectory(dns)
 muster_batches(muster_net)
 # -O2 takes much longer for Beast's WebSocket, which runs once for a whole batch of messages.
-set_source_files_properties(peers/web_socket.cpp PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O1>)
+set_source_files_properties(peers/web_socket.cpp PROPERTIES COMPILE_OPTIONS "${MUSTER_LESS_OPTIMISED}")

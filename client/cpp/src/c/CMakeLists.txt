@@ -8,7 +8,7 @@ target_link_libraries(muster_c PRIVATE muster_options muster_client nlohmann_jso
 target_link_options(muster_c PRIVATE -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map -Wl,-z,nodelete)
 set_target_properties(muster_c PROPERTIES OUTPUT_NAME muster VERSION ${PROJECT_VERSION} SOVERSION 0
   LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
-target_compile_options(muster_c PRIVATE $<$<CONFIG:Release>:-O1>)  # as muster_client_registry
+target_compile_options(muster_c PRIVATE ${MUSTER_LESS_OPTIMISED})  # as muster_client_registry
 if(MUSTER_SANITIZE)
   target_compile_options(muster_c PRIVATE -O0)
 endif()

@@ -46,7 +46,7 @@ target_include_directories(muster_client_registry PRIVATE ../../include)
 target_link_libraries(muster_client_registry PRIVATE muster_options nlohmann_json::nlohmann_json OpenSSL::SSL Threads::Threads)
 set_target_properties(muster_client_registry PROPERTIES POSITION_INDEPENDENT_CODE ON)
 # It waits for the network, and -O2 takes much longer for Asio and JSON. The balancer is optimised fully.
-target_compile_options(muster_client_registry PRIVATE $<$<CONFIG:Release>:-O1>)
+target_compile_options(muster_client_registry PRIVATE ${MUSTER_LESS_OPTIMISED})
 if(MUSTER_SANITIZE)
   # With sanitizers, optimising Asio's templates takes five times as long as compiling them.
   target_compile_options(muster_client_registry PRIVATE -O0)
