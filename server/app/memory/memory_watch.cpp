@@ -110,8 +110,14 @@ void MemoryWatch::check() {
     read = measure();
   }
   note_problem(read.problem);
-  const std::size_t free_bytes = free_heap(measurement_of(read.use));
+  std::size_t free_bytes = free_heap(measurement_of(read.use));
   MemoryMeasurement now = measurement_of(read.use, free_bytes);
+  // The last count may be seconds old, which is too old to begin refusing on.
+  if (!plan_.is_exhausted && now.limit != 0 && now.room <= now.margin()) {
+    free_heap_due_ = {};
+    free_bytes = free_heap(measurement_of(read.use));
+    now = measurement_of(read.use, free_bytes);
+  }
   // Sockets do not count towards memory.limit_bytes, so only the control group can lack room for them.
   if (free_bytes > 0 && now.limit == settings_.limit_bytes && read.problem.empty())
     now.room_for_sockets = std::min(now.room, measure_cgroup().use.room());
