@@ -13,6 +13,7 @@ add_library(muster_core STATIC
   catalog/other_hosts.cpp
   catalog/port_index.cpp
   catalog/reserves.cpp
+  catalog/supplies.cpp
   cluster/anti_entropy.cpp
   cluster/confirmations.cpp
   cluster/knowledge.cpp

@@ -8,6 +8,7 @@
 #include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/base/timer_wheel.hpp"
+#include "server/core/catalog/supplies.hpp"
 #include "server/core/cluster/confirmations.hpp"
 #include "server/core/encoding/dated_writes.hpp"
 #include "server/core/health/returning_peers.hpp"
@@ -655,6 +656,21 @@ bool Node::has_reserves(std::string_view service) const {
   if (service.empty() || catalog.reserves() == 0) return catalog.reserves() > 0;
   const Service* const known = catalog.find_service(service);
   return known != nullptr && known->standings;
+}
+bool Node::has_idle_reserve(std::string_view service) const {
+  const Service* const known = impl_->records.catalog().find_service(service);
+  return known != nullptr && known->standings && known->standings->has_idle_reserve();
+}
+Supply Node::supply(std::string_view service) const {
+  const Service* const known = impl_->records.catalog().find_service(service);
+  return known != nullptr ? known->supply : Supply{};
+}
+std::vector<std::string> Node::services_with_unusual_supply() const {
+  return impl_->records.catalog().services_with_unusual_supply();
+}
+OutageEvidence Node::outage_evidence(std::string_view service) const {
+  const Service* const known = impl_->records.catalog().find_service(service);
+  return known != nullptr ? core::outage_evidence(impl_->records.catalog(), *known) : OutageEvidence{};
 }
 bool Node::is_behind(const VersionVector& known) const {
   return impl_->change_feed.is_behind(known);

@@ -23,6 +23,7 @@
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/known_port.hpp"
 #include "server/core/values/probe.hpp"
+#include "server/core/values/supply.hpp"
 #include "server/core/values/update.hpp"
 #include "server/core/values/view.hpp"
 
@@ -168,6 +169,12 @@ class Node {
   /// Whether the service has a reserve; or, for an empty name, any service. Its status does not follow from known()
   /// either.
   bool has_reserves(std::string_view service = {}) const;
+  bool has_idle_reserve(std::string_view service) const;
+  Supply supply(std::string_view service) const;
+  /// The services with live instances for which Supply::is_usual() is false, in no particular order.
+  std::vector<std::string> services_with_unusual_supply() const;
+  /// Reads every instance of the service. Precondition: Supply::own_working is 0.
+  OutageEvidence outage_evidence(std::string_view service) const;
   /// Whether this node lacks writes that a reader knows. An update would then bring back older states.
   bool is_behind(const VersionVector& known) const;
   SelfPreservationView self_preservation(Now now) const;

@@ -6,6 +6,7 @@
 #include <cassert>
 
 #include "proto/model/service_name.hpp"
+#include "server/core/catalog/supplies.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/content_hash.hpp"
 #include "server/core/values/failure_facts.hpp"
@@ -212,6 +213,7 @@ void Catalog::count_in(Slot& slot) {
   if (entry.record.extensions) count_extensions(slot, true);
   if (entry.presumed_dead()) ++presumed_dead_, ++slot.service->presumed_dead;
   if (slot.service->standings) count_standing(*slot.service, entry, true);
+  count_supply(slot, true);
   tree_.add(slot, entry.presumed_dead() || entry.standing.is_idle ? hash_by_record_alone(entry) : hash);
 }
 
@@ -232,6 +234,7 @@ void Catalog::count_out(Slot& slot) {
   if (entry.record.extensions) count_extensions(slot, false);
   if (entry.presumed_dead()) --presumed_dead_, --slot.service->presumed_dead;
   if (slot.service->standings) count_standing(*slot.service, entry, false);
+  count_supply(slot, false);
   tree_.subtract(slot);
 }
 
@@ -330,6 +333,7 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
   if (!live) orphan_bytes_ += memory_of_orphan(*entry);
   if (slot.live) {
     if (has_crashed && !slot.has_crashed) note_size_before_crash(*slot.service);
+    if (!live) set_lease_state(slot, LeaseState::ok, slot.lateness.since_s());
     count_out(slot);
     if (!same_addresses) {
       index_vips(*slot.service, *slot.entry, false);
@@ -337,7 +341,6 @@ void Catalog::replace(Slot& slot, EntryPtr entry, bool live) {
       ports_.remove(slot);
     }
     if (!live) {
-      set_lease_state(slot, LeaseState::ok, slot.lateness.since_s());
       leaves_.erase(slot);
       tree_.erase(slot);
     }
@@ -377,6 +380,7 @@ void Catalog::changed(Service& service, std::uint64_t revision) {
 void Catalog::set_lease_state(Slot& slot, LeaseState state, std::uint32_t now_s) {
   Lateness& lateness = slot.lateness;
   if (lateness.state_ == state) return;
+  if (slot.live) count_supply(slot, false);
   --by_lease_state_[static_cast<std::size_t>(lateness.state_)];
   ++by_lease_state_[static_cast<std::size_t>(state)];
   if (state == LeaseState::ok) {
@@ -396,10 +400,24 @@ void Catalog::set_lease_state(Slot& slot, LeaseState state, std::uint32_t now_s)
   }
   lateness.state_ = state;
   lateness.since_s_ = now_s;
-  if (slot.live) OrderedLeaves::touch_lease(slot);
+  if (slot.live) count_supply(slot, true), OrderedLeaves::touch_lease(slot);
   ++slot.service->lease_states_revision;
   slot.service->lease_states_of_views.reset();
   slot.service->view.reset();
+}
+
+void Catalog::set_doubt(Slot& slot, Doubt doubt) {
+  if (slot.lateness.doubt_ == doubt) return;
+  if (slot.live) count_supply(slot, false);
+  slot.lateness.doubt_ = doubt;
+  if (slot.live) count_supply(slot, true);
+}
+
+std::vector<std::string> Catalog::services_with_unusual_supply() const {
+  std::vector<std::string> out;
+  for (const auto& [name, service] : services_)
+    if (service->size > 0 && !service->supply.is_usual()) out.emplace_back(name);
+  return out;
 }
 
 std::vector<Slot*> Catalog::overdue_by_service() const {

@@ -56,7 +56,7 @@ class Catalog {
   /// These set the other facts of Lateness, which end with the lateness.
   static void set_found_here(Slot& slot) { slot.lateness.is_found_here_ = true; }
   static void set_hides(Slot& slot, bool hides) { slot.lateness.hides_ = hides; }
-  static void set_doubt(Slot& slot, Doubt doubt) { slot.lateness.doubt_ = doubt; }
+  static void set_doubt(Slot& slot, Doubt doubt);
 
   ServiceViewPtr service_view(std::string_view name) const;
   RegistryViewPtr registry_view() const;
@@ -102,6 +102,7 @@ class Catalog {
   std::vector<Slot*> overdue_by_service() const;
   /// The number of instances that are UP, and renew, pass their checks or have an open port.
   std::size_t serving(const Service& service) const;
+  std::vector<std::string> services_with_unusual_supply() const;
   const AddressIndex& addresses() const { return addresses_; }
   const PortIndex& ports() const { return ports_; }
   /// A write to an instance that may have or be a successor marks its endpoints, for Successors to examine.

@@ -16,6 +16,7 @@
 #include "server/core/catalog/scopes.hpp"
 #include "server/core/values/record_memory.hpp"
 #include "server/core/values/reserve.hpp"
+#include "server/core/values/supply.hpp"
 #include "server/core/values/view.hpp"
 
 // What a node keeps for itself about services and instances, beside the immutable entries that readers get.
@@ -47,6 +48,7 @@ struct Service {
   std::size_t size = 0;   ///< live instances
   StatusCounts counts{};
   std::size_t presumed_dead = 0;
+  Supply supply;
   std::unique_ptr<Standings> standings;  ///< of its live instances; null unless one of them is a reserve
   Shortage shortage;
   std::size_t bytes = 0;                 ///< the part of Catalog::live_bytes() for its instances

@@ -212,15 +212,17 @@ TroubledServices Liveness::troubled_services() const {
   const Catalog& catalog = records_.catalog();
   std::map<std::string_view, Counts> services;
   for (const Slot* slot : checks_.timing_out()) {
+    if (slot->entry->standing.rank != Rank::own) continue;
     Counts& counts = services[*slot->service->name];
     if (slot->entry->visible == Status::up) ++counts.timing_out;
     if (is_unreachable(slot->entry->record)) ++counts.silent;
   }
   for (const Slot* slot : catalog.overdue())
-    if (slot->entry->presumed_dead() && slot->port.state() == Port::silent) ++services[*slot->service->name].silent;
+    if (slot->entry->presumed_dead() && slot->port.state() == Port::silent && slot->entry->standing.rank == Rank::own)
+      ++services[*slot->service->name].silent;
   TroubledServices out;
   for (const auto& [name, counts] : services) {
-    const std::size_t up = catalog.find_service(name)->up();
+    const std::size_t up = catalog.find_service(name)->supply.own_up;
     if (counts.timing_out * 2 > up) out.checks_time_out.emplace_back(name);
     if (up > 0 && counts.silent > up) out.mostly_silent.emplace_back(name);
   }

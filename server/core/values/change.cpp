@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/core/encoding/drain_ledger.hpp"
+#include "server/core/values/reserve.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::core {
@@ -69,6 +70,12 @@ Source source_of(Cause cause, const Record& record, const Entry* earlier) {
 }
 
 }  // namespace
+
+bool is_reserve(const Change& change) {
+  const Entry& last = change.new_status || !change.earlier ? *change.entry : *change.earlier;
+  if (change.new_status || change.earlier) return last.standing.rank != Rank::own;
+  return last.record.registration && last.record.registration->payload && rank_of(last.record) != Rank::own;
+}
 
 Cause cause_of_override(const Record& before, const Record& after) {
   const OverridesByOwner earlier = overrides_by_owner(before), later = overrides_by_owner(after);

@@ -54,6 +54,9 @@ struct Change : ContentChange {  ///< `revision` is 0 if content did not change
   bool is_unseen() const { return circumstance >= Circumstance::check_failing; }
 };
 
+/// Whether the instance is a reserve, or was one when it left.
+bool is_reserve(const Change& change);
+
 /// Whether a change of the overrides has only ended one (`undrained`), or not (`drained`).
 Cause cause_of_override(const Record& before, const Record& after);
 

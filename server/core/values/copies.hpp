@@ -7,8 +7,17 @@
 // What the nodes know of the copies that muster-sync writes. A copy reports the state of its original.
 namespace muster::core {
 
+inline constexpr std::string_view prefix_of_copies = "muster-sync.";
+
 inline bool is_id_of_copy(std::string_view id) {
-  return id.starts_with("muster-sync.");
+  return id.starts_with(prefix_of_copies);
+}
+
+/// The name of the link that has written the copy. Empty for any other id.
+inline std::string_view link_of_copy(std::string_view id) {
+  if (!is_id_of_copy(id)) return {};
+  id.remove_prefix(prefix_of_copies.size());
+  return id.substr(0, id.find('.'));
 }
 
 /// Whether the record is that of a copy whose original is not UP. Only its link can end that, by registering it again.

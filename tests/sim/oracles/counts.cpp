@@ -8,6 +8,27 @@ namespace {
 
 constexpr std::string_view name = "counts";
 
+/// No view says which instances are UP only because their service fails open, so some counts have only bounds.
+bool has_right_supply(const core::Node& node, const core::ServiceView& service) {
+  core::Supply recount;
+  std::uint32_t renewing = 0;
+  service.for_each([&](const core::EntryPtr& entry) {
+    const bool is_own = entry->standing.rank == core::Rank::own;
+    recount.own += is_own ? 1 : 0;
+    if (entry->visible != core::Status::up) return;
+    ++(is_own ? recount.own_up : recount.reserves_up);
+    const auto overdue = service.lease_states().find(entry->id);
+    if (is_own && overdue == service.lease_states().end())
+      ++renewing;
+    else if (is_own && overdue->second == core::LeaseState::preserved)
+      ++recount.own_preserved;
+  });
+  const core::Supply supply = node.supply(service.name);
+  return supply.own == recount.own && supply.own_up == recount.own_up && supply.reserves_up == recount.reserves_up &&
+         supply.reserves_serving <= recount.reserves_up && supply.own_preserved <= recount.own_preserved &&
+         supply.own_working >= renewing && supply.own_working <= recount.own_up - recount.own_preserved;
+}
+
 }  // namespace
 
 void Counts::poll(SimNode& node, const Poll& poll) {
@@ -59,6 +80,7 @@ void Counts::check_services(SimNode& node, const core::ServicesView& services, c
     });
     if (size == 0 || size != view->size || size != summary.size || counts != view->counts || counts != summary.counts)
       violated(node, name, "service " + *summary.name + " is counted wrongly");
+    if (!has_right_supply(node.core(), *view)) violated(node, name, "service " + *summary.name + " has a wrong supply");
     if (!(view->hash == summary.hash) || view->revision != summary.revision)
       violated(node, name, "service " + *summary.name + " has another hash or revision in the registry");
     hash += view->hash;
