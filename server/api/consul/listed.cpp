@@ -21,7 +21,7 @@ bool is_drained(const core::Record& record) {
 /// The nodes keep no output, since it would change with every run. `muster why` has the last result.
 void add_own_health(const core::Entry& entry, wire::Listed& out) {
   const std::vector<model::Check>& checks = out.service.checks;
-  const bool is_up = entry.visible == core::Status::up;
+  const bool is_up = entry.is_up_or_idle();
   const bool is_unreachable = core::is_unreachable(entry.record);
   const bool knows_which = is_unreachable && std::ranges::any_of(checks, [](const model::Check& check) {
                              return check.kind != CheckKind::ttl && check.state == CheckState::failing;
@@ -77,15 +77,15 @@ wire::Listed listed_of(const core::Entry& entry) {
     out.health.push_back(
         {"_service_maintenance:" + service.id, "Service Maintenance Mode", wire::critical, "maintenance", reason});
   }
-  const bool unexplained =
-      entry.visible != core::Status::up && std::ranges::count(out.health, wire::critical, &wire::Health::status) == 0;
-  const bool warns = entry.visible == core::Status::up && core::is_id_of_copy(entry.id) &&
+  // Scripts deregister what is critical, and dashboards count it. An idle reserve is in no list that callers use.
+  const bool is_well = entry.is_up_or_idle();
+  const bool unexplained = !is_well && std::ranges::count(out.health, wire::critical, &wire::Health::status) == 0;
+  const bool warns = is_well && core::is_id_of_copy(entry.id) &&
                      core::has_original_that_warns(model::unpacked(*record.registration->payload));
   const std::string_view while_up = warns ? wire::warning : wire::passing;
   if (unexplained || warns || service.agent.empty())
     out.health.push_back({(service.agent.empty() ? "service:" : "muster:") + service.id,
-                          "Service '" + service.name + "' check",
-                          entry.visible == core::Status::up ? while_up : wire::critical, "", "",
+                          "Service '" + service.name + "' check", is_well ? while_up : wire::critical, "", "",
                           std::string(model::to_string(entry.visible))});
   return out;
 }
